@@ -51,7 +51,7 @@ pub(crate) async fn ready(call: Call) -> Result<Reply, Failure> {
         Ok(()) => plain("ready\n"),
         Err(problem) => plain(format!("{problem}\n"))
             .status(StatusCode::SERVICE_UNAVAILABLE)
-            .ending(ReplyOutcome::Unavailable),
+            .outcome(ReplyOutcome::Unavailable),
     })
 }
 

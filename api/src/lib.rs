@@ -15,12 +15,12 @@ mod routes;
 
 use std::sync::Arc;
 
-use tessera_api_http::state::Shared;
+use tessera_api_http::state::SharedState;
 
 pub use tessera_api_http::client_address::{InvalidNetwork, Network};
 pub use tessera_api_http::dispatch::Routes;
 pub use tessera_api_http::rate_limit::Limits;
-pub use tessera_api_http::server::{Pem, Serving, Tls, TlsError, serve, serve_behind};
+pub use tessera_api_http::server::{Pem, ServerState, Tls, TlsError, serve, serve_with_proxies};
 pub use tessera_api_http::settings::{ApiSettings, BODY_BYTES_MAX};
 pub use tessera_api_http::uploads::FILE_BYTES_MAX;
 pub use tessera_api_radius::Radius;
@@ -43,6 +43,6 @@ pub fn router(api: Api) -> Result<Routes, prometheus::Error> {
 
 /// Like [`router`], but also returns the RADIUS server.
 pub fn services(api: Api) -> Result<(Routes, Radius), prometheus::Error> {
-    let shared = Arc::new(Shared::new(api.node, api.settings, tessera_api_web::ERROR_PAGES)?);
+    let shared = Arc::new(SharedState::new(api.node, api.settings, tessera_api_web::ERROR_PAGES)?);
     Ok((routes::routes(&shared), Radius::new(shared)))
 }

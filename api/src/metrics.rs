@@ -11,15 +11,17 @@ use tessera_api_http::describe::{Content, Doc};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 
-use self::redact::Blur;
+use self::redact::RandomRounding;
 
-pub(crate) const METRICS: Doc =
-    Doc::new("Metrics in the text format of Prometheus.", &[Content::Other("Returns metrics in the Prometheus text format.")])
-        .notes(
-            "Available to addresses in the node's `http.metrics_clients`. API keys with the `monitoring` scope get \
+pub(crate) const METRICS: Doc = Doc::new(
+    "Metrics in the text format of Prometheus.",
+    &[Content::Other("Returns metrics in the Prometheus text format.")],
+)
+.notes(
+    "Available to addresses in the node's `http.metrics_clients`. API keys with the `monitoring` scope get \
              additional detail.",
-        )
-        .statuses(&[(401, "The API key is not valid."), (403, "The caller is not allowed to read metrics.")]);
+)
+.statuses(&[(401, "The API key is not valid."), (403, "The caller is not allowed to read metrics.")]);
 
 /// Never includes user or token names. Without an API key, also redacts anything that could reveal an individual login.
 pub(crate) async fn metrics(call: Call) -> Result<Reply, Failure> {
@@ -30,10 +32,10 @@ pub(crate) async fn metrics(call: Call) -> Result<Reply, Failure> {
         tracing::warn!(%error, "failed to encode metrics");
     }
     store::write(&mut text, &call);
-    let named = call.caller.administrator.is_some();
-    external::write(&mut text, &call, named);
-    if !named {
-        text = redact::redact(&text, &call.shared.extension::<Blur>());
+    let has_api_key = call.caller.administrator.is_some();
+    external::write(&mut text, &call, has_api_key);
+    if !has_api_key {
+        text = redact::redact(&text, &call.shared.extension::<RandomRounding>());
     }
     Ok(Reply::new(HeaderValue::from_static("text/plain; version=0.0.4"), text))
 }

@@ -26,14 +26,14 @@ const INTRODUCTION: &str = "The HTTP API of a Tessera node. Any node in a cluste
 pub(crate) type Document = std::sync::OnceLock<Value>;
 
 /// Builds the document for these routes.
-pub(crate) fn document(lines: &[RouteSpec]) -> Value {
+pub(crate) fn document(routes: &[RouteSpec]) -> Value {
     let mut generator = SchemaSettings::draft2020_12()
         .for_serialize()
         .with(|own| own.inline_subschemas = true)
         .into_generator();
     let mut paths = Map::new();
-    for line in lines {
-        paths.insert(line.path.to_owned(), Value::Object(operations(line, &mut generator)));
+    for route in routes {
+        paths.insert(route.path.to_owned(), Value::Object(operations(route, &mut generator)));
     }
     json!({
         "openapi": "3.1.0",
@@ -78,8 +78,7 @@ fn operations(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String,
 }
 
 fn operation(route: &RouteSpec, method: &str, generator: &mut SchemaGenerator) -> Value {
-    let name: Vec<&str> =
-        route.path.split(|sign: char| !sign.is_ascii_alphanumeric() && sign != '_').collect();
+    let name: Vec<&str> = route.path.split(|c: char| !c.is_ascii_alphanumeric() && c != '_').collect();
     let name = name.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("_");
     let mut operation = json!({
         "operationId": format!("{method}_{name}"),
@@ -94,7 +93,7 @@ fn operation(route: &RouteSpec, method: &str, generator: &mut SchemaGenerator) -
     if !description.is_empty() {
         insert(&mut operation, "description", json!(description.join(" ")));
     }
-    if method == "post" && (route.doc.others.is_some() || sent(route).next().is_some()) {
+    if method == "post" && (route.doc.extra_params.is_some() || body_params(route).next().is_some()) {
         insert(&mut operation, "requestBody", body(route));
     }
     if route.access.is_administrative() {
@@ -107,27 +106,29 @@ fn operation(route: &RouteSpec, method: &str, generator: &mut SchemaGenerator) -
     operation
 }
 
-fn sent(route: &RouteSpec) -> impl Iterator<Item = &'static Param> {
-    route.doc.all().filter(|param| param.place == ParamLocation::Sent)
+fn body_params(route: &RouteSpec) -> impl Iterator<Item = &'static Param> {
+    route.doc.all_params().filter(|param| param.location == ParamLocation::QueryOrBody)
 }
 
 fn parameters(route: &RouteSpec, method: &str) -> Vec<Value> {
     let mut all = Vec::new();
-    for param in route.doc.all() {
-        let (place, sent) = match param.place {
+    for param in route.doc.all_params() {
+        let (location, is_listed) = match param.location {
             ParamLocation::Path => ("path", true),
-            ParamLocation::Sent => ("query", method == "get"),
+            ParamLocation::QueryOrBody => ("query", method == "get"),
         };
-        if !sent {
+        if !is_listed {
             continue;
         }
         for (name, schema) in schemas(param) {
             let required = param.required && !matches!(param.kind, ParamType::List);
-            all.push(json!({ "name": name, "in": place, "required": required, "description": param.about,
-                    "schema": schema }));
+            all.push(
+                json!({ "name": name, "in": location, "required": required, "description": param.description,
+                    "schema": schema }),
+            );
         }
     }
-    if route.doc.repeatable {
+    if route.doc.idempotent {
         all.push(json!({ "name": "Idempotency-Key", "in": "header", "required": false,
                 "description": "retries with the same key get the original reply for one minute",
                 "schema": { "type": "string", "pattern": "^[!-~]{1,128}$" } }));
@@ -138,9 +139,9 @@ fn parameters(route: &RouteSpec, method: &str) -> Vec<Value> {
 fn body(route: &RouteSpec) -> Value {
     let mut properties = Map::new();
     let mut required = BTreeSet::new();
-    for param in sent(route) {
+    for param in body_params(route) {
         for (name, mut schema) in schemas(param) {
-            insert(&mut schema, "description", json!(param.about));
+            insert(&mut schema, "description", json!(param.description));
             properties.insert(name, schema);
         }
         if param.required && !matches!(param.kind, ParamType::List) {
@@ -148,12 +149,12 @@ fn body(route: &RouteSpec) -> Value {
         }
     }
     let mut schema = json!({ "type": "object", "properties": properties, "required": required });
-    if let Some(about) = route.doc.others {
+    if let Some(about) = route.doc.extra_params {
         let text = json!({ "type": "string", "description": about });
         insert(&mut schema, "additionalProperties", text);
     }
     let media = json!({ "schema": schema });
-    let content = if route.takes == RequestClass::File {
+    let content = if route.class == RequestClass::File {
         json!({ "multipart/form-data": media })
     } else {
         json!({ "application/x-www-form-urlencoded": media, "application/json": media })
@@ -182,10 +183,10 @@ fn responses(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, 
     }
     let may_change_without_credential =
         matches!(route.access, Access::Open | Access::User) && route.methods != Methods::Get;
-    if rate_limit::guards(route.path) || may_change_without_credential {
+    if rate_limit::allows_guessing(route.path) || may_change_without_credential {
         add(429, page("Rate limit exceeded. `Retry-After` gives the number of seconds to wait."));
     }
-    if route.doc.repeatable {
+    if route.doc.idempotent {
         add(422, page("The Idempotency-Key was used for another request."));
     }
     for (status, about) in route.doc.statuses {
@@ -217,7 +218,7 @@ fn content(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, Va
                 let detail = detail.map(|detail| json!(detail(generator)));
                 json_forms.push(envelope(&result, detail));
             }
-            Content::Neither => {
+            Content::FalseStatus => {
                 let result = json!({ "status": { "const": false }, "value": { "const": false } });
                 json_forms.push(envelope(&object(&result, &[]), None));
             }
@@ -307,26 +308,26 @@ fn failure() -> Value {
 
 #[cfg(test)]
 mod tests {
-    use tessera_api_http::describe::{at, optional, required, value};
+    use tessera_api_http::describe::{optional, path_param, required, value};
     use tessera_core::decide::rights::Right;
     use tessera_core::policy::catalogue::cluster;
 
     use super::*;
 
     const DOC: Doc = Doc::new("Does something.", &[value::<bool>()]).takes(&[
-        &[at("name", "its name")],
+        &[path_param("name", "its name")],
         &[required("pin", ParamType::Secret, "a PIN"), optional("serial", ParamType::List, "serial numbers")],
     ]);
 
     fn described(access: Access, path: &'static str) -> Value {
-        let line = RouteSpec { path, methods: Methods::Any, access, takes: RequestClass::Form, doc: &DOC };
+        let line = RouteSpec { path, methods: Methods::Any, access, class: RequestClass::Form, doc: &DOC };
         document(&[line])["paths"][path].clone()
     }
 
     #[test]
-    fn parameters_stand_where_the_method_has_them() {
+    fn parameter_location_depends_on_the_method() {
         let path = described(Access::Admin(Right::Session), "/x/{name}");
-        let places = |method: &str| -> Vec<(Value, Value, Value)> {
+        let locations = |method: &str| -> Vec<(Value, Value, Value)> {
             let all = path[method]["parameters"].as_array().unwrap().iter();
             all.map(|param| (param["name"].clone(), param["in"].clone(), param["required"].clone())).collect()
         };
@@ -334,8 +335,8 @@ mod tests {
         let in_path = row("name", "path", true);
         let query =
             [row("pin", "query", true), row("serial", "query", false), row("serial[]", "query", false)];
-        assert_eq!(places("get"), [vec![in_path.clone()], query.to_vec()].concat());
-        assert_eq!(places("post"), [in_path]);
+        assert_eq!(locations("get"), [vec![in_path.clone()], query.to_vec()].concat());
+        assert_eq!(locations("post"), [in_path]);
         let form = &path["post"]["requestBody"]["content"]["application/x-www-form-urlencoded"]["schema"];
         assert_eq!(form["required"], json!(["pin"]));
         assert_eq!(form["properties"]["serial[]"]["type"], "array");
@@ -343,14 +344,14 @@ mod tests {
     }
 
     #[test]
-    fn who_may_call_decides_security_and_refusals() {
+    fn access_rule_determines_security_and_error_responses() {
         let open = described(Access::Open, "/x/{name}");
         assert!(open["get"].get("security").is_none() && open["get"]["responses"].get("401").is_none());
         let admin = described(Access::Admin(Right::Session), "/x/{name}");
         assert_eq!(admin["post"]["security"], json!([{ "session": [], "csrf": [] }, { "key": [] }]));
         assert!(admin["get"]["responses"]["401"].is_object() && admin["get"]["responses"]["403"].is_object());
         assert!(admin["get"].get("description").is_none());
-        let order = described(Access::Admin(Right::To(&cluster::KEYS)), "/x/{name}");
+        let order = described(Access::Admin(Right::Global(&cluster::KEYS)), "/x/{name}");
         assert_eq!(order["post"]["description"], "Requires the `cluster/keys` permission.");
     }
 }

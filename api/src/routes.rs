@@ -11,13 +11,13 @@ use tessera_api_http::endpoint::{Access, Methods};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, plain_page};
 use tessera_api_http::router::RouteTable;
-use tessera_api_http::state::Shared;
+use tessera_api_http::state::SharedState;
 
 use crate::health;
 use crate::metrics;
 use crate::openapi::{self, Document};
 
-pub(crate) fn routes(shared: &Arc<Shared>) -> Routes {
+pub(crate) fn routes(shared: &Arc<SharedState>) -> Routes {
     use Access::{Monitoring, Open};
     use Methods::Get;
 
@@ -28,7 +28,7 @@ pub(crate) fn routes(shared: &Arc<Shared>) -> Routes {
         .add("/metrics", Get, Monitoring, metrics::metrics, &metrics::METRICS)
         .add("/openapi.json", Get, Open, openapi::openapi, &openapi::OPENAPI)
         .add("/", Get, Open, root, &ROOT);
-    shared.extension::<Document>().get_or_init(|| openapi::document(table.lines()));
+    shared.extension::<Document>().get_or_init(|| openapi::document(table.specs()));
     table.finish()
 }
 

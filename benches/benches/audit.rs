@@ -69,7 +69,7 @@ async fn measure(node: &Node, name: &str, conditions: Vec<Condition>, sort: Colu
         let query =
             Query { conditions: conditions.clone(), sort, descending: true, take: 15, ..Query::default() };
         let start = Instant::now();
-        let trail = node.trail().await.unwrap();
+        let trail = node.audit_log().await.unwrap();
         let found = trail.search(query).await.unwrap();
         let rows = trail.rows(found.numbers).await.unwrap();
         times.push(start.elapsed());
@@ -98,7 +98,7 @@ async fn main() {
     fill(&node, rows).await;
     println!("{rows} rows written in {} s", start.elapsed().as_secs());
     let start = Instant::now();
-    node.trail().await.unwrap().search(Query::default()).await.unwrap();
+    node.audit_log().await.unwrap().search(Query::default()).await.unwrap();
     println!("first search after that: {} ms", start.elapsed().as_millis());
     for (name, conditions, sort) in [
         ("newest page", Vec::new(), Column::Number),

@@ -19,7 +19,7 @@ use tessera_core::policy::{Directory, Identity, PolicySet, Subject};
 use tessera_core::record::PolicyV1;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::{PolicyName, UserEntry};
-use tessera_core::zone::Moment;
+use tessera_core::zone::WallTime;
 
 const POLICIES: usize = 1000;
 
@@ -107,7 +107,7 @@ fn policies(c: &mut Criterion) {
         user: Some(identity),
         realm: Some("branch42"),
         client: Some(IpAddr::V4(Ipv4Addr::new(10, 2, 3, 4))),
-        moment: Some(Moment::of(UnixMillis(1_795_293_000_000))),
+        time: Some(WallTime::of(UnixMillis(1_795_293_000_000))),
     };
     let mut group = c.benchmark_group("look-ups of one login, 1,000 policies");
     let generators: [(&str, PolicyGenerator); 3] = [

@@ -67,7 +67,7 @@ struct Admin {
 impl Admin {
     async fn login(router: Routes) -> Self {
         let request = form("/admin/login").body(Body::from(format!("username=admin&password={PASSWORD}")));
-        let reply = router.answer(PEER, request.unwrap()).await;
+        let reply = router.handle(PEER, request.unwrap()).await;
         let cookies: Vec<String> = reply
             .headers()
             .get_all(SET_COOKIE)
@@ -80,13 +80,13 @@ impl Admin {
 
     async fn set(&self, path: &str, parameters: &str) {
         let request = form(path).header(COOKIE, &self.cookies).header("X-CSRF-TOKEN", &self.csrf);
-        let reply = self.router.answer(PEER, request.body(Body::from(parameters.to_owned())).unwrap());
+        let reply = self.router.handle(PEER, request.body(Body::from(parameters.to_owned())).unwrap());
         assert_eq!(value(reply.await).await, true, "{path}");
     }
 
     async fn show(&self, query: &str) -> Value {
         let request = Request::get(format!("/admin/show?{query}")).header(COOKIE, &self.cookies);
-        value(self.router.answer(PEER, request.body(Body::empty()).unwrap()).await).await
+        value(self.router.handle(PEER, request.body(Body::empty()).unwrap()).await).await
     }
 }
 

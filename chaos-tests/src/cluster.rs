@@ -4,7 +4,7 @@
 //! proxies in [`crate::network`]. A killed node restarts with the same configuration file. Dropping the [`Cluster`]
 //! stops all nodes. Set `TESSERA_CHAOS_KEEP=<directory>` to keep a copy of the data and logs.
 
-mod breaking;
+mod control;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -18,15 +18,15 @@ use futures::future::join_all;
 use tempfile::TempDir;
 
 use crate::disk::SmallDisk;
-use crate::environment::{self, Choices};
+use crate::environment::{self, SeededRng};
 use crate::history::History;
-use crate::layout::{ADMIN, ADMIN_PASSWORD, Layout, Place};
+use crate::layout::{ADMIN, ADMIN_PASSWORD, Layout, NodeLayout};
 use crate::network::Network;
-use crate::site::Site;
+use crate::test_client::TestClient;
 use crate::wait;
 
 /// Timeout for asking a node for the current leader.
-const STATUS_LIMIT: Duration = Duration::from_secs(3);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Look-ahead window of the tokens; wide enough for the OTPs used up by unanswered requests.
 pub const COUNT_WINDOW: u64 = 50;
@@ -48,7 +48,7 @@ pub struct Options {
 
 #[derive(Debug)]
 struct Node {
-    place: Place,
+    layout: NodeLayout,
     url: String,
     /// `None` while the node is stopped.
     process: Option<Child>,
@@ -65,37 +65,37 @@ pub struct Cluster {
     network: Network,
     history: Arc<History>,
     /// One logged-in client per node, used to find the leader.
-    observers: Vec<Site>,
+    observers: Vec<TestClient>,
     layout: Layout,
     options: Options,
     /// The format level that nodes started from now on claim to support.
     level: Option<i64>,
     zones: BTreeMap<u64, String>,
     // Declared last so that it is dropped after the processes and disks.
-    folder: TempDir,
+    directory: TempDir,
 }
 
 impl Cluster {
     /// Starts a cluster and waits until all its nodes are ready.
-    pub async fn start(nodes: u16, choices: &mut Choices) -> Result<Self> {
-        Self::start_with(nodes, &Options::default(), choices).await
+    pub async fn start(nodes: u16, rng: &mut SeededRng) -> Result<Self> {
+        Self::start_with(nodes, &Options::default(), rng).await
     }
 
-    pub async fn start_with(nodes: u16, options: &Options, choices: &mut Choices) -> Result<Self> {
+    pub async fn start_with(nodes: u16, options: &Options, rng: &mut SeededRng) -> Result<Self> {
         let program = options.initial_program.clone().map_or_else(environment::program, Ok)?;
-        let folder = tempfile::Builder::new().prefix("tessera-chaos-").tempdir()?;
-        let layout = Layout::create(&program, folder.path(), nodes, choices)?;
-        let mut network = Network::new(choices);
-        let last = layout.places.last().map(|place| place.id);
+        let directory = tempfile::Builder::new().prefix("tessera-chaos-").tempdir()?;
+        let layout = Layout::create(&program, directory.path(), nodes, rng)?;
+        let mut network = Network::new(rng);
+        let last = layout.nodes.last().map(|node_layout| node_layout.id);
         let mut members = BTreeMap::new();
-        for place in layout.places.clone() {
-            network.add(place.id, place.advertised, place.listening).await?;
-            let wants_disk = options.small_disk && last == Some(place.id);
-            let disk = if wants_disk { SmallDisk::mount(&place.data_dir) } else { None };
+        for node_layout in layout.nodes.clone() {
+            network.add(node_layout.id, node_layout.advertised, node_layout.listening).await?;
+            let wants_disk = options.small_disk && last == Some(node_layout.id);
+            let disk = if wants_disk { SmallDisk::mount(&node_layout.data_dir) } else { None };
             let faults = options.faults.iter().map(|line| (first_word(line), line.clone())).collect();
-            let url = format!("http://{}", place.http);
+            let url = format!("http://{}", node_layout.http);
             let (process, frozen) = (None, false);
-            members.insert(place.id, Node { place, url, process, frozen, faults, disk });
+            members.insert(node_layout.id, Node { layout: node_layout, url, process, frozen, faults, disk });
         }
         let history = Arc::new(History::default());
         let (observers, level, options) = (Vec::new(), None, options.clone());
@@ -109,7 +109,7 @@ impl Cluster {
             options,
             level,
             zones: BTreeMap::new(),
-            folder,
+            directory,
         };
         let ids = cluster.ids();
         for id in &ids {
@@ -117,7 +117,7 @@ impl Cluster {
             cluster.launch(*id)?;
         }
         cluster.wait_ready(&ids).await?;
-        cluster.observers = cluster.sites().await?;
+        cluster.observers = cluster.node_clients().await?;
         Ok(cluster)
     }
 
@@ -155,7 +155,7 @@ impl Cluster {
     }
 
     /// Returns the IDs of the nodes that are running and not frozen.
-    pub fn awake(&self) -> Vec<u64> {
+    pub fn responsive(&self) -> Vec<u64> {
         let awake = |node: &Node| node.process.is_some() && !node.frozen;
         self.nodes.iter().filter(|(_, node)| awake(node)).map(|(id, _)| *id).collect()
     }
@@ -165,7 +165,7 @@ impl Cluster {
     }
 
     pub fn data_dir(&self, id: u64) -> Result<&Path> {
-        Ok(&self.node(id)?.place.data_dir)
+        Ok(&self.node(id)?.layout.data_dir)
     }
 
     /// Returns the ID of the node on the small disk, if any.
@@ -177,8 +177,8 @@ impl Cluster {
         &self.program
     }
 
-    pub fn folder(&self) -> &Path {
-        self.folder.path()
+    pub fn directory(&self) -> &Path {
+        self.directory.path()
     }
 
     pub fn layout(&self) -> &Layout {
@@ -186,71 +186,71 @@ impl Cluster {
     }
 
     /// Adds a node without starting it.
-    pub async fn adopt(&mut self, place: Place) -> Result<()> {
-        self.network.add(place.id, place.advertised, place.listening).await?;
-        let url = format!("http://{}", place.http);
+    pub async fn add_node(&mut self, node_layout: NodeLayout) -> Result<()> {
+        self.network.add(node_layout.id, node_layout.advertised, node_layout.listening).await?;
+        let url = format!("http://{}", node_layout.http);
         let node = Node {
             url,
             process: None,
             frozen: false,
             faults: BTreeMap::new(),
             disk: None,
-            place: place.clone(),
+            layout: node_layout.clone(),
         };
-        self.nodes.insert(place.id, node);
+        self.nodes.insert(node_layout.id, node);
         Ok(())
     }
 
     /// Stops tracking a node that has shut down permanently.
-    pub fn forget(&mut self, id: u64) {
+    pub fn remove_node(&mut self, id: u64) {
         self.nodes.remove(&id);
     }
 
     /// Returns a logged-in client that uses the given nodes.
-    pub async fn site_of(&self, ids: &[u64]) -> Result<Site> {
+    pub async fn client_for(&self, ids: &[u64]) -> Result<TestClient> {
         let urls: Result<Vec<String>> = ids.iter().map(|id| Ok(self.url(*id)?.to_owned())).collect();
         self.logged_in(None, &urls?).await
     }
 
     /// Returns one logged-in client per node, ordered by node ID.
-    pub async fn sites(&self) -> Result<Vec<Site>> {
-        let mut sites = Vec::new();
+    pub async fn node_clients(&self) -> Result<Vec<TestClient>> {
+        let mut node_clients = Vec::new();
         for (id, node) in &self.nodes {
-            sites.push(self.logged_in(Some(*id), std::slice::from_ref(&node.url)).await?);
+            node_clients.push(self.logged_in(Some(*id), std::slice::from_ref(&node.url)).await?);
         }
-        Ok(sites)
+        Ok(node_clients)
     }
 
     /// Returns a logged-in client that uses all nodes.
-    pub async fn site_of_all(&self) -> Result<Site> {
+    pub async fn cluster_client(&self) -> Result<TestClient> {
         let urls: Vec<String> = self.nodes.values().map(|node| node.url.clone()).collect();
         self.logged_in(None, &urls).await
     }
 
-    async fn logged_in(&self, node: Option<u64>, urls: &[String]) -> Result<Site> {
-        let site = Site::new(node, urls, self.history.clone())?;
+    async fn logged_in(&self, node: Option<u64>, urls: &[String]) -> Result<TestClient> {
+        let client = TestClient::new(node, urls, self.history.clone())?;
         // A busy machine may keep the nodes from agreeing on a leader for a while.
-        let login = || async { site.client().login(ADMIN, ADMIN_PASSWORD).await.ok() };
+        let login = || async { client.client().login(ADMIN, ADMIN_PASSWORD).await.ok() };
         wait::until("the administrator to log in", login).await.with_context(|| format!("at {urls:?}"))?;
-        Ok(site)
+        Ok(client)
     }
 
     /// Raises the fail counter limit so that tokens never lock, and widens the look-ahead window.
     pub async fn relax_limits(&self) -> Result<()> {
-        let site = self.site_of_all().await?;
+        let client = self.cluster_client().await?;
         for (key, value) in
             [("DefaultMaxFailCount", "1000000"), ("DefaultCountWindow", &COUNT_WINDOW.to_string())]
         {
-            let set = || async { site.client().set_config(key, value, None).await.ok() };
+            let set = || async { client.client().set_config(key, value, None).await.ok() };
             wait::until("a setting to be applied", set).await.context(key)?;
         }
         Ok(())
     }
 
     /// Waits until the cluster status shows exactly one leader and returns its ID.
-    pub async fn leader(&self, site: &Site) -> Result<u64> {
+    pub async fn leader(&self, client: &TestClient) -> Result<u64> {
         wait::until("one leader in /cluster/status", || async {
-            let status = site.client().cluster_status().await.ok()?;
+            let status = client.client().cluster_status().await.ok()?;
             let mut leaders = status.nodes.iter().filter(|node| node.reachable && node.role == "leader");
             let leader = leaders.next()?.id.parse().ok()?;
             leaders.next().is_none().then_some(leader)
@@ -260,10 +260,10 @@ impl Cluster {
 
     /// Returns the leader with the highest term known to any node, or `None` if no node reports one in time.
     pub async fn current_leader(&self) -> Option<u64> {
-        let awake = self.awake();
-        let asked = self.observers.iter().filter(|site| site.node.is_some_and(|id| awake.contains(&id)));
-        let answers = join_all(asked.map(|site| async {
-            tokio::time::timeout(STATUS_LIMIT, site.client().cluster_status()).await.ok()?.ok()
+        let awake = self.responsive();
+        let asked = self.observers.iter().filter(|client| client.node.is_some_and(|id| awake.contains(&id)));
+        let answers = join_all(asked.map(|client| async {
+            tokio::time::timeout(STATUS_TIMEOUT, client.client().cluster_status()).await.ok()?.ok()
         }))
         .await;
         let nodes = answers.into_iter().flatten().flat_map(|status| status.nodes);
@@ -293,7 +293,7 @@ impl Cluster {
 
     /// Returns the tail of every node's log.
     pub fn logs(&self) -> String {
-        self.nodes.values().map(|node| tail(&node.place.log)).collect()
+        self.nodes.values().map(|node| tail(&node.layout.log)).collect()
     }
 }
 
@@ -305,9 +305,9 @@ impl Node {
     /// Replaces the fault file atomically, so that the node never reads a partial one.
     fn write_faults(&self) -> Result<()> {
         let lines: Vec<&str> = self.faults.values().map(String::as_str).collect();
-        let new = self.place.faults.with_extension("new");
+        let new = self.layout.faults.with_extension("new");
         fs::write(&new, lines.join("\n") + "\n")?;
-        fs::rename(&new, &self.place.faults)?;
+        fs::rename(&new, &self.layout.faults)?;
         Ok(())
     }
 }
@@ -320,8 +320,8 @@ impl Drop for Cluster {
                 let _ = (child.kill(), child.wait());
             }
         }
-        if let Some(folder) = std::env::var_os("TESSERA_CHAOS_KEEP") {
-            let _ = Command::new("cp").arg("-a").arg(self.folder.path()).arg(folder).status();
+        if let Some(directory) = std::env::var_os("TESSERA_CHAOS_KEEP") {
+            let _ = Command::new("cp").arg("-a").arg(self.directory.path()).arg(directory).status();
         }
     }
 }

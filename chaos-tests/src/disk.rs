@@ -22,25 +22,26 @@ const SOURCE: &str = "tessera-chaos-";
 /// A mounted disk; unmounted when dropped.
 #[derive(Debug)]
 pub struct SmallDisk {
-    at: PathBuf,
+    mount_point: PathBuf,
 }
 
 impl SmallDisk {
     /// Mounts an empty disk. Returns `None` if this process is not allowed to.
-    pub fn mount(at: &Path) -> Option<Self> {
+    pub fn mount(mount_point: &Path) -> Option<Self> {
         unmount_abandoned();
         let source = format!("{SOURCE}{}", std::process::id());
         let mounted = Command::new("mount")
             .args(["-t", "tmpfs", "-o", SIZE, &source])
-            .arg(at)
+            .arg(mount_point)
             .output()
             .is_ok_and(|output| output.status.success());
-        mounted.then(|| Self { at: at.to_owned() })
+        mounted.then(|| Self { mount_point: mount_point.to_owned() })
     }
 
     /// Fills all remaining space.
     pub fn fill(&self) -> Result<()> {
-        let mut file = File::create(self.at.join(BALLAST)).context("failed to create the ballast file")?;
+        let mut file =
+            File::create(self.mount_point.join(BALLAST)).context("failed to create the ballast file")?;
         // Write large blocks first, then fill the remainder with small ones.
         for size in [1 << 20, 1 << 12] {
             let block = vec![0x5a; size];
@@ -56,19 +57,19 @@ impl SmallDisk {
         Ok(())
     }
 
-    pub fn relieve(&self) {
-        let _ = fs::remove_file(self.at.join(BALLAST));
+    pub fn free(&self) {
+        let _ = fs::remove_file(self.mount_point.join(BALLAST));
     }
 }
 
 impl Drop for SmallDisk {
     fn drop(&mut self) {
-        unmount(&self.at);
+        unmount(&self.mount_point);
     }
 }
 
-fn unmount(at: &Path) {
-    let _ = Command::new("umount").arg("--lazy").arg(at).output();
+fn unmount(mount_point: &Path) {
+    let _ = Command::new("umount").arg("--lazy").arg(mount_point).output();
 }
 
 /// Unmounts disks left behind by killed test runs.
@@ -76,11 +77,11 @@ fn unmount_abandoned() {
     let mounts = fs::read_to_string("/proc/mounts").unwrap_or_default();
     for line in mounts.lines() {
         let mut fields = line.split(' ');
-        let (source, at) = (fields.next().unwrap_or_default(), fields.next().unwrap_or_default());
+        let (source, mount_point) = (fields.next().unwrap_or_default(), fields.next().unwrap_or_default());
         if let Some(pid) = source.strip_prefix(SOURCE)
             && !Path::new("/proc").join(pid).exists()
         {
-            unmount(Path::new(at));
+            unmount(Path::new(mount_point));
         }
     }
 }
@@ -91,15 +92,15 @@ mod tests {
 
     #[test]
     #[ignore = "deploy: needs mount, and root to run it"]
-    fn a_filled_disk_takes_nothing_and_a_relieved_one_does() {
-        let folder = tempfile::tempdir().unwrap();
-        let disk = SmallDisk::mount(folder.path())
+    fn a_filled_disk_rejects_writes_until_freed() {
+        let directory = tempfile::tempdir().unwrap();
+        let disk = SmallDisk::mount(directory.path())
             .expect("failed to mount a tmpfs: this test needs `mount` and root; use `./test deploy`");
         disk.fill().unwrap();
-        let path = folder.path().join("more");
+        let path = directory.path().join("more");
         let full = fs::write(&path, [1; 8192]).unwrap_err();
         assert_eq!(full.kind(), std::io::ErrorKind::StorageFull);
-        disk.relieve();
+        disk.free();
         fs::write(&path, [1; 8192]).unwrap();
         drop(disk);
         assert!(!path.exists(), "the disk is gone");

@@ -5,12 +5,12 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, bail};
 
-const SEED: u64 = 1;
+const DEFAULT_SEED: u64 = 1;
 
 /// Returns the binary under test: `TESSERA_BIN` if set, otherwise `tessera` in this test's build directory.
 pub fn program() -> Result<PathBuf> {
-    if let Some(named) = env::var_os("TESSERA_BIN") {
-        let path = PathBuf::from(named);
+    if let Some(value) = env::var_os("TESSERA_BIN") {
+        let path = PathBuf::from(value);
         if !path.is_file() {
             bail!("TESSERA_BIN is set to {}, which is not a file", path.display());
         }
@@ -18,8 +18,8 @@ pub fn program() -> Result<PathBuf> {
     }
     let test = env::current_exe().context("failed to locate the test executable")?;
     // <target>/<profile>/deps/it-<hash> belongs to <target>/<profile>/tessera.
-    let beside = test.ancestors().skip(1).take(3).map(|folder| folder.join("tessera"));
-    beside.into_iter().find(|path| path.is_file()).with_context(|| {
+    let candidates = test.ancestors().skip(1).take(3).map(|directory| directory.join("tessera"));
+    candidates.into_iter().find(|path| path.is_file()).with_context(|| {
         format!(
             "these tests need the `tessera` binary; build it with `cargo build -p tessera` in the same build \
              directory ({}), or set TESSERA_BIN",
@@ -39,19 +39,19 @@ pub fn optional_number(name: &str) -> Option<u64> {
 
 /// Returns `TESSERA_CHAOS_SEED` or the default seed. Every report includes it.
 pub fn seed() -> u64 {
-    number("TESSERA_CHAOS_SEED", SEED)
+    number("TESSERA_CHAOS_SEED", DEFAULT_SEED)
 }
 
 /// A small random number generator (splitmix64). A seed reproduces a run as far as process timing allows.
 #[derive(Debug, Clone)]
-pub struct Choices(u64);
+pub struct SeededRng(u64);
 
-impl Choices {
+impl SeededRng {
     pub fn new(seed: u64) -> Self {
         Self(seed)
     }
 
-    pub fn bits(&mut self) -> u64 {
+    pub fn next_u64(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
         let mut mixed = self.0;
         mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
@@ -62,7 +62,7 @@ impl Choices {
     /// Returns a number in `low..=high`.
     pub fn between(&mut self, low: u64, high: u64) -> u64 {
         let span = high.saturating_sub(low).saturating_add(1);
-        low.saturating_add(self.bits() % span.max(1))
+        low.saturating_add(self.next_u64() % span.max(1))
     }
 
     /// Shuffles the items (Fisher-Yates).
@@ -86,21 +86,21 @@ mod tests {
 
     /// The published first outputs of splitmix64 for the seed 1234567.
     #[test]
-    fn choices_are_splitmix64() {
-        let mut choices = Choices::new(1_234_567);
-        assert_eq!(choices.bits(), 6_457_827_717_110_365_317);
-        assert_eq!(choices.bits(), 3_203_168_211_198_807_973);
+    fn rng_matches_splitmix64() {
+        let mut rng = SeededRng::new(1_234_567);
+        assert_eq!(rng.next_u64(), 6_457_827_717_110_365_317);
+        assert_eq!(rng.next_u64(), 3_203_168_211_198_807_973);
     }
 
     #[test]
-    fn choices_stay_within_their_bounds() {
-        let mut choices = Choices::new(1);
-        let seen: Vec<u64> = (0..200).map(|_| choices.between(3, 5)).collect();
+    fn random_values_stay_in_range() {
+        let mut rng = SeededRng::new(1);
+        let seen: Vec<u64> = (0..200).map(|_| rng.between(3, 5)).collect();
         assert!(seen.iter().all(|n| (3..=5).contains(n)) && [3, 4, 5].iter().all(|n| seen.contains(n)));
-        assert_eq!(choices.pick::<u8>(&[]), None);
-        assert_eq!(choices.pick(&[7]), Some(&7));
+        assert_eq!(rng.pick::<u8>(&[]), None);
+        assert_eq!(rng.pick(&[7]), Some(&7));
         let mut items: Vec<u8> = (0..50).collect();
-        choices.shuffle(&mut items);
+        rng.shuffle(&mut items);
         assert!(!items.is_sorted());
         items.sort_unstable();
         assert_eq!(items, (0..50).collect::<Vec<u8>>());

@@ -3,26 +3,26 @@
 //! To add one, add a variant to [`Fault`], give it a name, list it in [`Fault::HARD`] or [`Fault::SOFT`], and handle it
 //! in `Fault::inject`. Record anything that must be undone in `ActiveFaults`.
 
-mod wounds;
+mod active;
 
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 
-pub use wounds::Wounds;
+pub use active::ActiveFaults;
 
 use crate::cluster::Cluster;
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::wait;
 
 /// How long responses are held before being dropped. Shorter than the election timeout (450 ms), to avoid an election.
-const HELD_BACK: Duration = Duration::from_millis(250);
+const RESPONSE_HOLD_TIME: Duration = Duration::from_millis(250);
 
 /// A node with a full disk stops at its next write, if there is one within this time.
 const DISK_FULL_LIMIT: Duration = Duration::from_secs(3);
 
 /// 4 Mbit/s, in bytes per second.
-pub const THIN_LINE: u32 = 500_000;
+pub const LOW_BANDWIDTH: u32 = 500_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
@@ -37,19 +37,19 @@ pub enum Fault {
     /// A follower is frozen and resumed.
     FollowerFrozen,
     /// No node can talk to the leader.
-    LeaderAlone,
+    LeaderIsolated,
     /// A minority without the leader is cut off from the rest.
     MinorityCutOff,
     /// Traffic from the leader is dropped; traffic to it gets through.
-    LeaderUnheard,
+    LeaderOutboundCut,
     /// Traffic to the leader is dropped; traffic from it gets through.
-    LeaderDeaf,
+    LeaderInboundCut,
     /// One link is cut in one direction.
     OneWay,
     /// The cluster is split in two, with one node connected to both sides.
     Bridge,
     /// The leader's responses to a follower are repeatedly dropped and the connection is reset.
-    AnswersLost,
+    ResponsesLost,
     /// A node's disk is full.
     DiskFull,
     /// A write to the disk of one node does not return.
@@ -67,7 +67,7 @@ pub enum Fault {
     /// All disks are so slow that votes miss their usual timeout.
     SlowDisks,
     /// All links are throttled.
-    ThinLines,
+    LowBandwidth,
     /// All nodes take a snapshot.
     Snapshot,
     /// A node joins during other faults and is removed once they are healed.
@@ -82,13 +82,13 @@ impl Fault {
         Self::AllKilled,
         Self::LeaderFrozen,
         Self::FollowerFrozen,
-        Self::LeaderAlone,
+        Self::LeaderIsolated,
         Self::MinorityCutOff,
-        Self::LeaderUnheard,
-        Self::LeaderDeaf,
+        Self::LeaderOutboundCut,
+        Self::LeaderInboundCut,
         Self::OneWay,
         Self::Bridge,
-        Self::AnswersLost,
+        Self::ResponsesLost,
         Self::DiskFull,
         Self::DiskHangs,
         Self::RollingRestart,
@@ -101,7 +101,7 @@ impl Fault {
         Self::ClockStep,
         Self::SlowDisk,
         Self::SlowDisks,
-        Self::ThinLines,
+        Self::LowBandwidth,
         Self::Snapshot,
         Self::NodeJoins,
     ];
@@ -114,13 +114,13 @@ impl Fault {
             Self::AllKilled => "all nodes killed",
             Self::LeaderFrozen => "leader frozen",
             Self::FollowerFrozen => "follower frozen",
-            Self::LeaderAlone => "leader cut off",
+            Self::LeaderIsolated => "leader cut off",
             Self::MinorityCutOff => "minority cut off",
-            Self::LeaderUnheard => "leader cannot send",
-            Self::LeaderDeaf => "leader cannot receive",
+            Self::LeaderOutboundCut => "leader cannot send",
+            Self::LeaderInboundCut => "leader cannot receive",
             Self::OneWay => "one direction of a link cut",
             Self::Bridge => "bridge partition",
-            Self::AnswersLost => "responses lost",
+            Self::ResponsesLost => "responses lost",
             Self::DiskFull => "disk full",
             Self::DiskHangs => "disk hangs",
             Self::RollingRestart => "rolling restart",
@@ -129,78 +129,82 @@ impl Fault {
             Self::ClockStep => "clock step",
             Self::SlowDisk => "slow disk",
             Self::SlowDisks => "slow disks everywhere",
-            Self::ThinLines => "limited bandwidth",
+            Self::LowBandwidth => "limited bandwidth",
             Self::Snapshot => "snapshot",
             Self::NodeJoins => "node joins and leaves",
         }
     }
 
     /// Injects the fault, and records what has to be healed.
-    pub async fn begin(
+    pub async fn inject(
         self,
         cluster: &mut Cluster,
-        choices: &mut Choices,
-        wounds: &mut Wounds,
+        rng: &mut SeededRng,
+        active_faults: &mut ActiveFaults,
     ) -> Result<()> {
-        cluster.history().fault(self.name());
-        let roles = Roles::find(cluster, choices).await?;
+        cluster.history().count_fault(self.name());
+        let roles = Roles::find(cluster, rng).await?;
         let Roles { leader, follower, others } = &roles;
         match self {
-            Self::LeaderKilled => wounds.kill(cluster, &[*leader]).await?,
-            Self::FollowerKilled => wounds.kill(cluster, &[*follower]).await?,
-            Self::AllKilled => wounds.kill(cluster, &cluster.ids()).await?,
-            Self::LeaderFrozen => wounds.freeze(cluster, *leader)?,
-            Self::FollowerFrozen => wounds.freeze(cluster, *follower)?,
-            Self::LeaderAlone => cluster.network().separate(&[*leader], others),
+            Self::LeaderKilled => active_faults.kill(cluster, &[*leader]).await?,
+            Self::FollowerKilled => active_faults.kill(cluster, &[*follower]).await?,
+            Self::AllKilled => active_faults.kill(cluster, &cluster.ids()).await?,
+            Self::LeaderFrozen => active_faults.freeze(cluster, *leader)?,
+            Self::FollowerFrozen => active_faults.freeze(cluster, *follower)?,
+            Self::LeaderIsolated => cluster.network().partition(&[*leader], others),
             Self::MinorityCutOff => {
                 let (minority, majority) = roles.minority();
-                cluster.network().separate(&minority, &majority);
+                cluster.network().partition(&minority, &majority);
             }
-            Self::LeaderUnheard => others.iter().for_each(|other| cluster.network().cut(*leader, *other)),
-            Self::LeaderDeaf => others.iter().for_each(|other| cluster.network().cut(*other, *leader)),
-            Self::OneWay if choices.between(0, 1) == 0 => cluster.network().cut(*leader, *follower),
+            Self::LeaderOutboundCut => others.iter().for_each(|other| cluster.network().cut(*leader, *other)),
+            Self::LeaderInboundCut => others.iter().for_each(|other| cluster.network().cut(*other, *leader)),
+            Self::OneWay if rng.between(0, 1) == 0 => cluster.network().cut(*leader, *follower),
             Self::OneWay => cluster.network().cut(*follower, *leader),
             Self::Bridge => {
-                let bridge = roles.either(choices);
+                let bridge = roles.leader_or_follower(rng);
                 let rest: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != bridge).collect();
                 let (one, other) = rest.split_at(rest.len() / 2);
-                cluster.network().separate(one, other);
+                cluster.network().partition(one, other);
             }
-            Self::AnswersLost => lose_answers(cluster, &roles).await,
-            Self::DiskFull => disk_full(cluster, choices, wounds, *follower).await?,
-            Self::DiskHangs => wounds.switch(cluster, roles.either(choices), "disk-hangs")?,
+            Self::ResponsesLost => drop_responses(cluster, &roles).await,
+            Self::DiskFull => disk_full(cluster, rng, active_faults, *follower).await?,
+            Self::DiskHangs => {
+                active_faults.set_switch(cluster, roles.leader_or_follower(rng), "disk-hangs")?
+            }
             Self::RollingRestart => rolling_restart(cluster).await?,
             Self::Delay => {
                 // One-way latency, ranging from metropolitan to intercontinental.
-                let delay = Duration::from_millis(choices.between(3, 80));
+                let delay = Duration::from_millis(rng.between(3, 80));
                 cluster.network().change_all(|link| link.delay = delay);
             }
             Self::Loss => {
-                let lost = choices.between(5, 50);
-                cluster.network().change_all(|link| link.lost_of_thousand = lost);
+                let lost = rng.between(5, 50);
+                cluster.network().change_all(|link| link.loss_per_mille = lost);
             }
             Self::ClockStep => {
-                let sign = if choices.between(0, 1) == 0 { "-" } else { "" };
-                let unit = choices.pick(&[1_000, 60_000, 3_600_000, 86_400_000]).copied().unwrap_or(1_000);
-                let step = format!("clock-step-ms {sign}{}", choices.between(2, 50) * unit);
-                wounds.switch(cluster, roles.either(choices), &step)?;
+                let sign = if rng.between(0, 1) == 0 { "-" } else { "" };
+                let unit = rng.pick(&[1_000, 60_000, 3_600_000, 86_400_000]).copied().unwrap_or(1_000);
+                let step = format!("clock-step-ms {sign}{}", rng.between(2, 50) * unit);
+                active_faults.set_switch(cluster, roles.leader_or_follower(rng), &step)?;
             }
             Self::SlowDisk => {
-                let delay = format!("sync-delay-ms {}", choices.between(20, 300));
-                wounds.switch(cluster, roles.either(choices), &delay)?;
+                let delay = format!("sync-delay-ms {}", rng.between(20, 300));
+                active_faults.set_switch(cluster, roles.leader_or_follower(rng), &delay)?;
             }
             Self::SlowDisks => {
-                let delay = format!("sync-delay-ms {}", choices.between(300, 450));
-                cluster.ids().into_iter().try_for_each(|id| wounds.switch(cluster, id, &delay))?;
+                let delay = format!("sync-delay-ms {}", rng.between(300, 450));
+                cluster.ids().into_iter().try_for_each(|id| active_faults.set_switch(cluster, id, &delay))?;
             }
-            Self::ThinLines => cluster.network().change_all(|link| link.bytes_per_second = Some(THIN_LINE)),
+            Self::LowBandwidth => {
+                cluster.network().change_all(|link| link.bytes_per_second = Some(LOW_BANDWIDTH))
+            }
             Self::Snapshot => {
-                let number = format!("snapshot {}", choices.between(1, 1 << 40));
+                let number = format!("snapshot {}", rng.between(1, 1 << 40));
                 cluster.ids().into_iter().try_for_each(|id| cluster.set_fault(id, &number))?;
             }
-            Self::NodeJoins => wounds.let_join(cluster).await?,
+            Self::NodeJoins => active_faults.start_joining_node(cluster).await?,
         }
-        cluster.note_majority();
+        cluster.record_quorum();
         Ok(())
     }
 }
@@ -217,18 +221,18 @@ struct Roles {
 
 impl Roles {
     /// Without a leader, a random node is treated as one.
-    async fn find(cluster: &Cluster, choices: &mut Choices) -> Result<Self> {
+    async fn find(cluster: &Cluster, rng: &mut SeededRng) -> Result<Self> {
         let ids = cluster.ids();
         let known = cluster.current_leader().await;
-        let leader = known.or_else(|| choices.pick(&ids).copied()).context("there are no nodes")?;
+        let leader = known.or_else(|| rng.pick(&ids).copied()).context("there are no nodes")?;
         let others: Vec<u64> = ids.into_iter().filter(|id| *id != leader).collect();
-        let follower = choices.pick(&others).copied().context("there is only one node")?;
+        let follower = rng.pick(&others).copied().context("there is only one node")?;
         Ok(Self { leader, follower, others })
     }
 
     /// Picks the leader or the follower at random, since they fail in different ways.
-    fn either(&self, choices: &mut Choices) -> u64 {
-        if choices.between(0, 1) == 0 { self.leader } else { self.follower }
+    fn leader_or_follower(&self, rng: &mut SeededRng) -> u64 {
+        if rng.between(0, 1) == 0 { self.leader } else { self.follower }
     }
 
     /// Splits the nodes into the largest possible minority, starting with `follower`, and a majority with the leader.
@@ -241,32 +245,32 @@ impl Roles {
     }
 }
 
-async fn lose_answers(cluster: &Cluster, roles: &Roles) {
+async fn drop_responses(cluster: &Cluster, roles: &Roles) {
     for _ in 0..3 {
         cluster.network().cut(roles.leader, roles.follower);
-        wait::pause(HELD_BACK).await;
+        wait::pause(RESPONSE_HOLD_TIME).await;
         cluster.network().reset(roles.follower, roles.leader);
         cluster.network().change(roles.leader, roles.follower, |link| link.cut = false);
-        wait::pause(HELD_BACK).await;
+        wait::pause(RESPONSE_HOLD_TIME).await;
     }
 }
 
 /// Fills a node's disk. The node may not write, and thus stop, in time; healing restarts it either way.
 async fn disk_full(
     cluster: &mut Cluster,
-    choices: &mut Choices,
-    wounds: &mut Wounds,
+    rng: &mut SeededRng,
+    active_faults: &mut ActiveFaults,
     follower: u64,
 ) -> Result<()> {
-    let real = cluster.with_small_disk().filter(|_| choices.between(0, 2) > 0);
+    let real = cluster.with_small_disk().filter(|_| rng.between(0, 2) > 0);
     let node = real.unwrap_or(follower);
-    wounds.fill_disk(cluster, node, real.is_some())?;
-    cluster.wait_ended(node, DISK_FULL_LIMIT).await?;
+    active_faults.fill_disk(cluster, node, real.is_some())?;
+    cluster.exits_within(node, DISK_FULL_LIMIT).await?;
     Ok(())
 }
 
 async fn rolling_restart(cluster: &mut Cluster) -> Result<()> {
-    for id in cluster.awake() {
+    for id in cluster.responsive() {
         cluster.terminate(id).await?;
         cluster.restart(&[id]).await?;
     }
@@ -278,7 +282,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_fault_is_hard_or_soft_and_has_a_name_of_its_own() {
+    fn fault_names_are_unique() {
         let mut names: Vec<&str> = Fault::HARD.iter().chain(&Fault::SOFT).map(|fault| fault.name()).collect();
         let count = names.len();
         names.sort_unstable();
@@ -287,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn a_minority_can_be_missed() {
+    fn minority_excludes_the_leader() {
         let roles = |leader, follower, others: &[u64]| Roles { leader, follower, others: others.to_vec() };
         assert_eq!(roles(1, 3, &[2, 3]).minority(), (vec![3], vec![2, 1]));
         assert_eq!(roles(2, 4, &[1, 3, 4, 5]).minority(), (vec![4, 1], vec![3, 5, 2]));

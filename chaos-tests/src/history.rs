@@ -5,13 +5,13 @@ use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use crate::oracle::Kind;
-use crate::site::Shown;
+use crate::oracle::TokenKind;
+use crate::test_client::TokenCounters;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Sent {
+pub enum SentOtp {
     /// The OTP of this counter (TOTP: time step).
-    Right(u64),
+    Valid(u64),
     /// Digits that are not a valid OTP for the token.
     Wrong,
 }
@@ -21,7 +21,7 @@ pub enum Outcome {
     /// `value: true`.
     Accepted,
     /// `value: false`.
-    Refused,
+    Rejected,
     /// HTTP 503: the outcome is unknown.
     Unavailable,
     /// No complete response: the connection broke or timed out.
@@ -29,20 +29,20 @@ pub enum Outcome {
     /// No connection was made, so nothing was sent.
     NotSent,
     /// A response that should never occur in these tests.
-    Strange(String),
+    Unexpected(String),
 }
 
 impl Outcome {
     /// Returns true if the server accepted or rejected the login.
-    pub fn is_answer(&self) -> bool {
-        matches!(self, Self::Accepted | Self::Refused)
+    pub fn is_definite(&self) -> bool {
+        matches!(self, Self::Accepted | Self::Rejected)
     }
 
     /// Returns true if the request may have been carried out without the client knowing.
     pub fn is_unknown(&self) -> bool {
         match self {
-            Self::Unavailable | Self::Unanswered(_) | Self::Strange(_) => true,
-            Self::Accepted | Self::Refused | Self::NotSent => false,
+            Self::Unavailable | Self::Unanswered(_) | Self::Unexpected(_) => true,
+            Self::Accepted | Self::Rejected | Self::NotSent => false,
         }
     }
 }
@@ -51,8 +51,8 @@ impl Outcome {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Attempt {
     pub serial: String,
-    pub kind: Kind,
-    pub sent: Sent,
+    pub kind: TokenKind,
+    pub sent: SentOtp,
     /// The target node, or `None` if the client picked one itself.
     pub node: Option<u64>,
     /// When it was sent, from the start of the history.
@@ -66,8 +66,8 @@ impl Attempt {
     /// Returns the counter if a valid OTP was sent.
     pub fn counter(&self) -> Option<u64> {
         match self.sent {
-            Sent::Right(counter) => Some(counter),
-            Sent::Wrong => None,
+            SentOtp::Valid(counter) => Some(counter),
+            SentOtp::Wrong => None,
         }
     }
 
@@ -92,7 +92,7 @@ impl fmt::Display for Attempt {
 
 /// One `/admin/init` request.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Enrolment {
+pub struct Enrollment {
     pub serial: String,
     /// True if the server confirmed it.
     pub acknowledged: bool,
@@ -100,16 +100,16 @@ pub struct Enrolment {
 
 /// One `/admin/show` request for one token, with its answer.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Reading {
+pub struct TokenRead {
     pub serial: String,
     pub started: Duration,
     pub ended: Duration,
-    pub shown: Shown,
+    pub counters: TokenCounters,
 }
 
 /// The point at which quorum was gained or lost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Majority {
+pub struct QuorumChange {
     pub from: Duration,
     pub exists: bool,
 }
@@ -128,11 +128,11 @@ pub struct Outage {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Record {
     pub attempts: Vec<Attempt>,
-    pub enrolments: Vec<Enrolment>,
-    pub readings: Vec<Reading>,
+    pub enrollments: Vec<Enrollment>,
+    pub reads: Vec<TokenRead>,
     pub outages: Vec<Outage>,
     /// Gains and losses of quorum, in chronological order.
-    pub majorities: Vec<Majority>,
+    pub quorum_changes: Vec<QuorumChange>,
     /// How often each fault was injected.
     pub faults: BTreeMap<&'static str, usize>,
 }
@@ -201,28 +201,28 @@ impl History {
         self.lock().clone()
     }
 
-    pub fn attempt(&self, attempt: Attempt) {
+    pub fn add_attempt(&self, attempt: Attempt) {
         self.lock().attempts.push(attempt);
     }
 
-    pub fn enrolment(&self, enrolment: Enrolment) {
-        self.lock().enrolments.push(enrolment);
+    pub fn add_enrollment(&self, enrollment: Enrollment) {
+        self.lock().enrollments.push(enrollment);
     }
 
-    pub fn reading(&self, reading: Reading) {
-        self.lock().readings.push(reading);
+    pub fn add_read(&self, reading: TokenRead) {
+        self.lock().reads.push(reading);
     }
 
     /// Records whether there is a majority from now on.
-    pub fn majority(&self, exists: bool) {
+    pub fn set_quorum(&self, exists: bool) {
         let from = self.now();
-        let majorities = &mut self.lock().majorities;
+        let majorities = &mut self.lock().quorum_changes;
         if majorities.last().is_none_or(|last| last.exists != exists) {
-            majorities.push(Majority { from, exists });
+            majorities.push(QuorumChange { from, exists });
         }
     }
 
-    pub fn fault(&self, name: &'static str) {
+    pub fn count_fault(&self, name: &'static str) {
         let mut record = self.lock();
         let count = record.faults.entry(name).or_default();
         *count = count.saturating_add(1);
@@ -250,12 +250,12 @@ impl History {
         accepted.any(|attempt| attempt.started > since && condition(attempt))
     }
 
-    pub fn down(&self, node: u64) {
+    pub fn mark_down(&self, node: u64) {
         let from = self.now();
         self.lock().outages.push(Outage { node, from, until: None });
     }
 
-    pub fn up(&self, node: u64) {
+    pub fn mark_up(&self, node: u64) {
         let now = self.now();
         for outage in self.lock().outages.iter_mut().filter(|outage| outage.node == node) {
             outage.until.get_or_insert(now);
@@ -273,12 +273,12 @@ mod tests {
     use crate::invariant::histories::{attempt, record};
 
     #[test]
-    fn the_gap_is_between_successes_after_a_moment() {
+    fn longest_gap_counts_only_successes_after_the_start() {
         let logins = [
-            attempt(0, 10, 1, Sent::Right(0), Outcome::Accepted),
-            attempt(900, 1_000, 1, Sent::Right(1), Outcome::Accepted),
-            attempt(1_000, 1_900, 1, Sent::Right(2), Outcome::Refused),
-            attempt(1_100, 2_500, 1, Sent::Right(3), Outcome::Accepted),
+            attempt(0, 10, 1, SentOtp::Valid(0), Outcome::Accepted),
+            attempt(900, 1_000, 1, SentOtp::Valid(1), Outcome::Accepted),
+            attempt(1_000, 1_900, 1, SentOtp::Valid(2), Outcome::Rejected),
+            attempt(1_100, 2_500, 1, SentOtp::Valid(3), Outcome::Accepted),
         ];
         let record_of = record(&logins);
         assert_eq!(record_of.longest_gap(Duration::from_millis(900)), Duration::from_millis(1_500));

@@ -6,10 +6,10 @@ use anyhow::{Context as _, Result, bail};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-use crate::wait::LIMIT;
+use crate::wait::TIMEOUT;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Answer {
+pub struct Response {
     pub status: u16,
     pub body: Vec<u8>,
     /// Time from the first byte sent to the last one received.
@@ -17,13 +17,13 @@ pub struct Answer {
 }
 
 /// Sends a GET, or a POST if `form` is given, and reads the whole response. Times out after [`TIMEOUT`].
-pub async fn request(url: &str, path: &str, form: Option<&str>) -> Result<Answer> {
-    tokio::time::timeout(LIMIT, exchange(url, path, form))
+pub async fn request(url: &str, path: &str, form: Option<&str>) -> Result<Response> {
+    tokio::time::timeout(TIMEOUT, exchange(url, path, form))
         .await
-        .with_context(|| format!("no response from {url}{path} within {} ms", LIMIT.as_millis()))?
+        .with_context(|| format!("no response from {url}{path} within {} ms", TIMEOUT.as_millis()))?
 }
 
-async fn exchange(url: &str, path: &str, form: Option<&str>) -> Result<Answer> {
+async fn exchange(url: &str, path: &str, form: Option<&str>) -> Result<Response> {
     let host = url.strip_prefix("http://").context("only plain HTTP is supported")?;
     let started = Instant::now();
     let mut stream = TcpStream::connect(host).await.with_context(|| format!("cannot connect to {host}"))?;
@@ -39,13 +39,15 @@ async fn exchange(url: &str, path: &str, form: Option<&str>) -> Result<Answer> {
     let mut bytes = Vec::new();
     stream.read_to_end(&mut bytes).await.context("failed to read the response")?;
     let (status, body) = split(&bytes)?;
-    Ok(Answer { status, body, elapsed: started.elapsed() })
+    Ok(Response { status, body, elapsed: started.elapsed() })
 }
 
 /// Status and body. Chunked bodies are not decoded: all that matters here is whether there is one.
 fn split(bytes: &[u8]) -> Result<(u16, Vec<u8>)> {
-    let end =
-        bytes.windows(4).position(|four| four == b"\r\n\r\n").context("the response headers are incomplete")?;
+    let end = bytes
+        .windows(4)
+        .position(|four| four == b"\r\n\r\n")
+        .context("the response headers are incomplete")?;
     let head = String::from_utf8_lossy(bytes.get(..end).unwrap_or_default());
     let Some(status) = head.split_whitespace().nth(1).and_then(|code| code.parse().ok()) else {
         bail!("invalid HTTP status line");
@@ -58,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn status_and_body_are_told_apart() {
+    fn splits_status_and_body() {
         let empty = b"HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n";
         assert_eq!(split(empty).unwrap(), (503, Vec::new()));
         assert_eq!(split(b"HTTP/1.1 200 OK\r\n\r\nready\n").unwrap(), (200, b"ready\n".to_vec()));

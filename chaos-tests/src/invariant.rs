@@ -3,15 +3,15 @@
 //! Each check returns a list of violation messages, so that the check itself can be tested with a bad history.
 
 pub mod answered;
-pub mod answers_again;
 pub mod equal_digests;
+pub mod linearizable;
 pub mod liveness;
-pub mod never_back;
+pub mod monotonic_counters;
+pub mod no_false_rejection;
 pub mod no_replay;
-pub mod no_wrong_no;
 pub mod nothing_lost;
-pub mod one_order;
 pub mod ready_serves;
+pub mod recovers;
 
 use anyhow::{Result, bail};
 
@@ -19,16 +19,16 @@ use crate::history::{Outcome, Record};
 
 /// Runs all checks that need only the history.
 pub fn check_history(record: &Record) -> Result<()> {
-    none("no_replay", &no_replay::violations(record))?;
-    none("no_false_rejection", &no_wrong_no::violations(record))?;
-    none("answered", &answered::violations(record))?;
-    none("monotonic_counters", &never_back::violations(record))?;
-    none("recovers", &answers_again::violations(record))?;
-    none("linearizable", &one_order::check(record).violations)
+    ensure_none("no_replay", &no_replay::violations(record))?;
+    ensure_none("no_false_rejection", &no_false_rejection::violations(record))?;
+    ensure_none("answered", &answered::violations(record))?;
+    ensure_none("monotonic_counters", &monotonic_counters::violations(record))?;
+    ensure_none("recovers", &recovers::violations(record))?;
+    ensure_none("linearizable", &linearizable::check(record).violations)
 }
 
 /// Turns violations into an error.
-pub fn none(invariant: &str, violations: &[String]) -> Result<()> {
+pub fn ensure_none(invariant: &str, violations: &[String]) -> Result<()> {
     if violations.is_empty() {
         return Ok(());
     }
@@ -42,13 +42,13 @@ pub(crate) mod histories {
 
     use std::time::Duration;
 
-    use crate::history::{Attempt, Outcome, Record, Sent};
-    use crate::oracle::Kind;
+    use crate::history::{Attempt, Outcome, Record, SentOtp};
+    use crate::oracle::TokenKind;
 
-    pub(crate) fn attempt(from: u64, to: u64, node: u64, sent: Sent, outcome: Outcome) -> Attempt {
+    pub(crate) fn attempt(from: u64, to: u64, node: u64, sent: SentOtp, outcome: Outcome) -> Attempt {
         Attempt {
             serial: "T".into(),
-            kind: Kind::Hotp,
+            kind: TokenKind::Hotp,
             sent,
             node: Some(node),
             started: Duration::from_millis(from),

@@ -9,7 +9,7 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result, bail};
 
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::process::{self, ReservedPort};
 
 /// The first administrator.
@@ -23,7 +23,7 @@ const NODES_MAX: u8 = 90;
 
 /// Paths and addresses of one node.
 #[derive(Debug, Clone)]
-pub struct Place {
+pub struct NodeLayout {
     pub id: u64,
     pub config: PathBuf,
     /// Log, snapshots and history.
@@ -42,97 +42,87 @@ pub struct Place {
 
 #[derive(Debug)]
 pub struct Layout {
-    folder: PathBuf,
+    directory: PathBuf,
     cluster_id: String,
     ports: (ReservedPort, ReservedPort),
     /// The initial nodes.
-    pub places: Vec<Place>,
+    pub nodes: Vec<NodeLayout>,
 }
 
 impl Layout {
     /// Creates the keys, certificates and configuration files for `nodes` nodes.
-    pub fn create(program: &Path, folder: &Path, nodes: u16, choices: &mut Choices) -> Result<Self> {
+    pub fn create(program: &Path, directory: &Path, nodes: u16, rng: &mut SeededRng) -> Result<Self> {
         let nodes = u8::try_from(nodes).ok().filter(|nodes| *nodes <= NODES_MAX).context("too many nodes")?;
-        let addresses: Vec<Ipv4Addr> =
-            (1..=NODES_MAX).take(usize::from(nodes) + 8).map(listening_at).collect();
+        let addresses: Vec<Ipv4Addr> = (1..=NODES_MAX).take(usize::from(nodes) + 8).map(listen_ip).collect();
         let ports = (process::reserve_port(&addresses)?, process::reserve_port(&addresses)?);
-        let random = format!("{:016x}{:016x}", choices.bits(), choices.bits());
+        let random = format!("{:016x}{:016x}", rng.next_u64(), rng.next_u64());
         let part = |from: usize, to: usize| random.get(from..to).unwrap_or_default().to_owned();
         // A random UUID (RFC 9562 section 5.4).
         let cluster_id =
             format!("{}-{}-4{}-8{}-{}", part(0, 8), part(8, 12), part(13, 16), part(17, 20), part(20, 32));
-        let mut layout = Self { folder: folder.to_owned(), cluster_id, ports, places: Vec::new() };
-        layout.places = (1..=nodes).map(|id| layout.place(id)).collect();
+        let mut layout = Self { directory: directory.to_owned(), cluster_id, ports, nodes: Vec::new() };
+        layout.nodes = (1..=nodes).map(|id| layout.node_layout(id)).collect();
         layout.write(program)?;
         Ok(layout)
     }
 
     /// Returns the layout for a node that joins later.
-    pub fn another(&self, id: u64) -> Result<Place> {
+    pub fn extra_node(&self, id: u64) -> Result<NodeLayout> {
         let id = u8::try_from(id).ok().filter(|id| *id <= NODES_MAX).context("too many nodes")?;
-        Ok(self.place(id))
+        Ok(self.node_layout(id))
     }
 
     /// Returns the root directory, which contains the cluster CA.
-    pub fn folder(&self) -> &Path {
-        &self.folder
+    pub fn directory(&self) -> &Path {
+        &self.directory
     }
 
     pub fn cluster_id(&self) -> &str {
         &self.cluster_id
     }
 
-    fn place(&self, id: u8) -> Place {
-        let folder = self.folder.join(format!("node-{id}"));
+    fn node_layout(&self, id: u8) -> NodeLayout {
+        let directory = self.directory.join(format!("node-{id}"));
         let (cluster, http) = (self.ports.0.number, self.ports.1.number);
-        Place {
+        NodeLayout {
             id: id.into(),
-            config: folder.join("node.toml"),
-            data_dir: folder.join("data"),
-            faults: folder.join("faults"),
-            log: folder.join("node.log"),
-            listening: SocketAddr::from((listening_at(id), cluster)),
-            advertised: SocketAddr::from((advertised_at(id), cluster)),
-            http: SocketAddr::from((listening_at(id), http)),
+            config: directory.join("node.toml"),
+            data_dir: directory.join("data"),
+            faults: directory.join("faults"),
+            log: directory.join("node.log"),
+            listening: SocketAddr::from((listen_ip(id), cluster)),
+            advertised: SocketAddr::from((advertised_ip(id), cluster)),
+            http: SocketAddr::from((listen_ip(id), http)),
         }
     }
 
     fn write(&self, program: &Path) -> Result<()> {
-        let file = |name: &str| self.folder.join(name).display().to_string();
+        let file = |name: &str| self.directory.join(name).display().to_string();
         run(program, &["key", "new", &file("cluster.key")])?;
         let id = &self.cluster_id;
         run(
             program,
             &["cert", "ca", "--cluster-id", id, "--out", &file("ca.pem"), "--key-out", &file("ca-key.pem")],
         )?;
-        write_private(&self.folder.join("admin-password"), ADMIN_PASSWORD)?;
-        for place in &self.places {
-            let folder = self.folder.join(format!("node-{}", place.id));
-            fs::create_dir(&folder)?;
-            fs::create_dir(&place.data_dir)?;
-            let number = place.id.to_string();
+        write_private(&self.directory.join("admin-password"), ADMIN_PASSWORD)?;
+        for node_layout in &self.nodes {
+            let directory = self.directory.join(format!("node-{}", node_layout.id));
+            fs::create_dir(&directory)?;
+            fs::create_dir(&node_layout.data_dir)?;
+            let number = node_layout.id.to_string();
             let (out, key) =
                 (file(&format!("node-{number}/node.pem")), file(&format!("node-{number}/key.pem")));
-            let authority = (file("ca.pem"), file("ca-key.pem"));
+            let ca = (file("ca.pem"), file("ca-key.pem"));
             let mut arguments = vec!["cert", "node", "--cluster-id", id, "--node-id", &number];
-            arguments.extend([
-                "--ca-cert",
-                &authority.0,
-                "--ca-key",
-                &authority.1,
-                "--out",
-                &out,
-                "--key-out",
-                &key,
-            ]);
+            arguments.extend(["--ca-cert", &ca.0, "--ca-key", &ca.1, "--out", &out, "--key-out", &key]);
             run(program, &arguments)?;
-            fs::write(&place.config, self.configuration(place))?;
+            fs::write(&node_layout.config, self.configuration(node_layout))?;
         }
         Ok(())
     }
 
-    fn configuration(&self, place: &Place) -> String {
-        let Place { id, listening, advertised, http, .. } = place;
+    fn configuration(&self, node_layout: &NodeLayout) -> String {
+        let NodeLayout { id, listening, advertised, http, .. } = node_layout;
         let first = *id == 1;
         let mut text = format!(
             "[node]\nid = {id}\nname = \"node-{id}\"\ndata_dir = \"data\"\n\n\
@@ -147,7 +137,7 @@ impl Layout {
         if first {
             let _ = write!(text, "\n[admin]\nuser = \"{ADMIN}\"\npassword_file = \"../admin-password\"\n");
         }
-        for Place { id, advertised, http, .. } in &self.places {
+        for NodeLayout { id, advertised, http, .. } in &self.nodes {
             let _ = write!(
                 text,
                 "\n[[members]]\nid = {id}\ncluster = \"{advertised}\"\nhttp = \"http://{http}\"\n"
@@ -157,11 +147,11 @@ impl Layout {
     }
 }
 
-fn listening_at(id: u8) -> Ipv4Addr {
+fn listen_ip(id: u8) -> Ipv4Addr {
     Ipv4Addr::new(127, 0, 0, id.saturating_add(10))
 }
 
-fn advertised_at(id: u8) -> Ipv4Addr {
+fn advertised_ip(id: u8) -> Ipv4Addr {
     Ipv4Addr::new(127, 0, 0, id.saturating_add(110))
 }
 

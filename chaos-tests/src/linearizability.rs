@@ -37,7 +37,7 @@ pub struct Call<O> {
 pub enum Verdict {
     Linearizable,
     /// Contains the index of the first call that cannot be linearized.
-    Unexplained(usize),
+    NotLinearizable(usize),
     /// The search gave up.
     Undecided,
 }
@@ -68,7 +68,7 @@ struct Search<'a, S: Specification> {
     /// Indexes of each call's two events.
     sent_at: Vec<usize>,
     answered_at: Vec<usize>,
-    placed: Vec<u64>,
+    linearized: Vec<u64>,
     state: S::State,
     seen: HashSet<(Vec<u64>, S::State)>,
     /// The calls linearized so far, each with the preceding state.
@@ -87,18 +87,18 @@ impl<'a, S: Specification> Search<'a, S> {
         let (mut sent_at, mut answered_at) = (vec![NONE; calls.len()], vec![NONE; calls.len()]);
         let last = order.len().wrapping_sub(1);
         let mut events = Vec::with_capacity(order.len());
-        for (place, (_, is_answer, call)) in order.into_iter().enumerate() {
-            let places = if is_answer { &mut answered_at } else { &mut sent_at };
-            if let Some(slot) = places.get_mut(call) {
-                *slot = place;
+        for (index, (_, is_answer, call)) in order.into_iter().enumerate() {
+            let indexes = if is_answer { &mut answered_at } else { &mut sent_at };
+            if let Some(slot) = indexes.get_mut(call) {
+                *slot = index;
             }
-            let next = if place == last { NONE } else { place.wrapping_add(1) };
-            events.push(Event { call, is_answer, previous: place.wrapping_sub(1), next });
+            let next = if index == last { NONE } else { index.wrapping_add(1) };
+            events.push(Event { call, is_answer, previous: index.wrapping_sub(1), next });
         }
         let head = if events.is_empty() { NONE } else { 0 };
         let placed = vec![0; calls.len().div_ceil(64)];
         let (state, seen, path) = (object.initial(), HashSet::new(), Vec::new());
-        Self { object, calls, events, head, sent_at, answered_at, placed, state, seen, path }
+        Self { object, calls, events, head, sent_at, answered_at, linearized: placed, state, seen, path }
     }
 
     fn run(&mut self, limit: usize) -> Verdict {
@@ -109,7 +109,7 @@ impl<'a, S: Specification> Search<'a, S> {
         while waiting > 0 {
             match self.events.get(at).copied() {
                 Some(event) if !event.is_answer => {
-                    if self.place(event.call) {
+                    if self.try_linearize(event.call) {
                         waiting = waiting.saturating_sub(usize::from(self.is_answered(event.call)));
                         at = self.head;
                         if self.seen.len() > limit {
@@ -125,12 +125,12 @@ impl<'a, S: Specification> Search<'a, S> {
                     {
                         (fewest, unexplained) = (waiting, event.call);
                     }
-                    let Some(call) = self.take_back() else { return Verdict::Unexplained(unexplained) };
+                    let Some(call) = self.backtrack() else { return Verdict::NotLinearizable(unexplained) };
                     waiting = waiting.saturating_add(usize::from(self.is_answered(call)));
                     at = self
                         .sent_at
                         .get(call)
-                        .and_then(|place| self.events.get(*place))
+                        .and_then(|index| self.events.get(*index))
                         .map_or(NONE, |event| event.next);
                 }
             }
@@ -143,11 +143,11 @@ impl<'a, S: Specification> Search<'a, S> {
     }
 
     /// Linearizes `call` next, if that is valid and leads to an unvisited state.
-    fn place(&mut self, call: usize) -> bool {
+    fn try_linearize(&mut self, call: usize) -> bool {
         let Some(operation) = self.calls.get(call).map(|call| &call.operation) else { return false };
         let Some(next) = self.object.apply(&self.state, operation) else { return false };
         self.flip(call);
-        if !self.seen.insert((self.placed.clone(), next.clone())) {
+        if !self.seen.insert((self.linearized.clone(), next.clone())) {
             self.flip(call);
             return false;
         }
@@ -157,7 +157,7 @@ impl<'a, S: Specification> Search<'a, S> {
         true
     }
 
-    fn take_back(&mut self) -> Option<usize> {
+    fn backtrack(&mut self) -> Option<usize> {
         let (call, state) = self.path.pop()?;
         self.state = state;
         self.flip(call);
@@ -168,36 +168,36 @@ impl<'a, S: Specification> Search<'a, S> {
     }
 
     fn flip(&mut self, call: usize) {
-        if let Some(word) = self.placed.get_mut(call / 64) {
+        if let Some(word) = self.linearized.get_mut(call / 64) {
             *word ^= 1 << (call % 64);
         }
     }
 
-    fn unlink(&mut self, place: Option<usize>) {
-        let Some(Event { previous, next, .. }) = place.and_then(|place| self.events.get(place)).copied()
+    fn unlink(&mut self, index: Option<usize>) {
+        let Some(Event { previous, next, .. }) = index.and_then(|index| self.events.get(index)).copied()
         else {
             return;
         };
         self.join(previous, next, next, previous);
     }
 
-    fn relink(&mut self, place: Option<usize>) {
-        let Some((place, Event { previous, next, .. })) =
-            place.and_then(|place| Some((place, *self.events.get(place)?)))
+    fn relink(&mut self, index: Option<usize>) {
+        let Some((index, Event { previous, next, .. })) =
+            index.and_then(|index| Some((index, *self.events.get(index)?)))
         else {
             return;
         };
-        self.join(previous, place, next, place);
+        self.join(previous, index, next, index);
     }
 
     /// Sets the successor of `previous` and the predecessor of `next`.
-    fn join(&mut self, previous: usize, behind: usize, next: usize, before: usize) {
+    fn join(&mut self, previous: usize, successor: usize, next: usize, predecessor: usize) {
         match self.events.get_mut(previous) {
-            Some(event) => event.next = behind,
-            None => self.head = behind,
+            Some(event) => event.next = successor,
+            None => self.head = successor,
         }
         if let Some(event) = self.events.get_mut(next) {
-            event.previous = before;
+            event.previous = predecessor;
         }
     }
 }
@@ -254,12 +254,12 @@ mod tests {
     }
 
     #[test]
-    fn sequential_histories_are_judged_like_a_program() {
+    fn checks_sequential_histories() {
         expect(&[], Verdict::Linearizable);
         expect(&[call(0, 1, Write(5)), call(2, 3, Read(5))], Verdict::Linearizable);
-        expect(&[call(0, 1, Write(5)), call(2, 3, Read(0))], Verdict::Unexplained(1));
+        expect(&[call(0, 1, Write(5)), call(2, 3, Read(0))], Verdict::NotLinearizable(1));
         let behind = [call(0, 1, Write(5)), call(2, 3, Read(5)), call(4, 5, Read(6)), call(6, 7, Read(5))];
-        expect(&behind, Verdict::Unexplained(2));
+        expect(&behind, Verdict::NotLinearizable(2));
     }
 
     /// Herlihy and Wing's figure of a register: a read concurrent with a write may see the old or the new value.
@@ -268,16 +268,16 @@ mod tests {
         for seen in [0, 5] {
             expect(&[call(0, 10, Write(5)), call(1, 9, Read(seen))], Verdict::Linearizable);
         }
-        expect(&[call(0, 10, Write(5)), call(1, 9, Read(7))], Verdict::Unexplained(1));
+        expect(&[call(0, 10, Write(5)), call(1, 9, Read(7))], Verdict::NotLinearizable(1));
         // A request sent at the very moment of another's answer counts as concurrent.
         expect(&[call(0, 10, Write(5)), call(10, 12, Read(0))], Verdict::Linearizable);
     }
 
     /// The classic counterexample: each read alone could be explained, but not the new value followed by the old one.
     #[test]
-    fn a_value_once_seen_does_not_vanish_again() {
+    fn stale_read_is_not_linearizable() {
         let new_then_old = [call(0, 100, Write(5)), call(10, 20, Read(5)), call(30, 40, Read(0))];
-        expect(&new_then_old, Verdict::Unexplained(2));
+        expect(&new_then_old, Verdict::NotLinearizable(2));
         let old_then_new = [call(0, 100, Write(5)), call(10, 20, Read(0)), call(30, 40, Read(5))];
         expect(&old_then_new, Verdict::Linearizable);
     }
@@ -296,25 +296,25 @@ mod tests {
             ]
         };
         expect(&calls(1, 2), Verdict::Linearizable);
-        assert!(matches!(check(&Register, &calls(2, 1), 1_000_000), Verdict::Unexplained(_)));
+        assert!(matches!(check(&Register, &calls(2, 1), 1_000_000), Verdict::NotLinearizable(_)));
     }
 
     #[test]
-    fn of_two_swaps_from_one_value_only_one_succeeds() {
+    fn only_one_concurrent_swap_succeeds() {
         let both = [call(0, 10, Swap(0, 1, Some(true))), call(0, 10, Swap(0, 2, Some(true)))];
-        assert!(matches!(check(&Register, &both, 1_000_000), Verdict::Unexplained(_)));
+        assert!(matches!(check(&Register, &both, 1_000_000), Verdict::NotLinearizable(_)));
         let one = [call(0, 10, Swap(0, 1, Some(true))), call(0, 10, Swap(0, 2, Some(false)))];
         expect(&one, Verdict::Linearizable);
     }
 
     #[test]
-    fn a_request_of_unknown_outcome_may_have_happened_or_not_at_any_time_later() {
+    fn unknown_outcome_may_take_effect_later_or_never() {
         let seen = |value| [unknown(0, Write(5)), call(10, 20, Read(0)), call(30, 40, Read(value))];
         expect(&seen(0), Verdict::Linearizable);
         expect(&seen(5), Verdict::Linearizable);
-        expect(&seen(6), Verdict::Unexplained(2));
+        expect(&seen(6), Verdict::NotLinearizable(2));
         // But not before it was sent, and not twice.
-        expect(&[call(0, 10, Read(5)), unknown(20, Write(5))], Verdict::Unexplained(0));
+        expect(&[call(0, 10, Read(5)), unknown(20, Write(5))], Verdict::NotLinearizable(0));
         let twice = [
             unknown(0, Swap(0, 5, None)),
             call(10, 20, Read(5)),
@@ -322,12 +322,12 @@ mod tests {
             call(50, 60, Read(0)),
             call(70, 80, Read(5)),
         ];
-        expect(&twice, Verdict::Unexplained(4));
+        expect(&twice, Verdict::NotLinearizable(4));
         expect(&[unknown(0, Write(5)), unknown(1, Write(6))], Verdict::Linearizable);
     }
 
     #[test]
-    fn a_search_that_grows_too_large_is_given_up() {
+    fn search_gives_up_at_the_limit() {
         let mut calls: Vec<_> = (0..20).map(|value| unknown(0, Write(value + 1))).collect();
         calls.push(call(10, 20, Read(99)));
         assert_eq!(check(&Register, &calls, 1_000), Verdict::Undecided);
@@ -335,24 +335,24 @@ mod tests {
 
     /// Checks the search against the definition: all orders of all subsets, on small random histories.
     #[test]
-    fn the_search_agrees_with_trying_every_order() {
-        let mut choices = crate::environment::Choices::new(20_261_122);
+    fn search_agrees_with_brute_force() {
+        let mut rng = crate::environment::SeededRng::new(20_261_122);
         let (mut yes, mut no) = (0, 0);
         for _ in 0..3_000 {
-            let count = choices.between(1, 5);
+            let count = rng.between(1, 5);
             let calls: Vec<Call<Access>> = (0..count)
                 .map(|_| {
-                    let sent = choices.between(0, 20);
-                    let value = choices.between(0, 2);
-                    let other = choices.between(0, 2);
-                    let done = choices.between(0, 1) == 1;
-                    let known = choices.between(0, 3) > 0;
-                    let operation = match choices.between(0, 2) {
+                    let sent = rng.between(0, 20);
+                    let value = rng.between(0, 2);
+                    let other = rng.between(0, 2);
+                    let done = rng.between(0, 1) == 1;
+                    let known = rng.between(0, 3) > 0;
+                    let operation = match rng.between(0, 2) {
                         0 => Write(value),
                         1 if known => Read(value),
                         _ => Swap(value, other, known.then_some(done)),
                     };
-                    let answered = sent + choices.between(1, 12);
+                    let answered = sent + rng.between(1, 12);
                     if known { call(sent, answered, operation) } else { unknown(sent, operation) }
                 })
                 .collect();

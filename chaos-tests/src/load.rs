@@ -10,31 +10,33 @@ use futures::future::join_all;
 use futures::stream::{self, StreamExt as _};
 use tokio::task::JoinSet;
 
-use crate::environment::Choices;
-use crate::history::{Outcome, Record, Sent};
-use crate::oracle::{self, Kind, Token};
+use crate::environment::SeededRng;
+use crate::history::{Outcome, Record, SentOtp};
+use crate::oracle::{self, Token, TokenKind};
 use crate::phone::Phone;
-use crate::site::Site;
+use crate::test_client::TestClient;
 use crate::wait;
 
-const ENROLMENTS_AT_ONCE: usize = 24;
+const ENROLLMENT_CONCURRENCY: usize = 24;
 
-const ENROLMENT_ATTEMPTS: usize = 5;
+const ENROLLMENT_ATTEMPTS: usize = 5;
 
-const LOGINS_AT_ONCE: usize = 32;
+const REPLAY_CONCURRENCY: usize = 32;
 
 /// Connections to a stopped node fail immediately, so retrying without a pause would spin.
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_millis(20);
 
 /// Pause between requests for low-rate clients.
-const PAUSE_OF_THE_CURIOUS: Duration = Duration::from_millis(15);
+const LOW_RATE_PAUSE: Duration = Duration::from_millis(15);
 
 /// Enrolls tokens round-robin across the nodes, with retries because requests can fail on a busy machine.
-pub async fn enrol_all(sites: &[Site], tokens: &[Token]) -> Result<()> {
-    let pairs = tokens.iter().zip(sites.iter().cycle());
+pub async fn enroll_all(node_clients: &[TestClient], tokens: &[Token]) -> Result<()> {
+    let pairs = tokens.iter().zip(node_clients.iter().cycle());
     let failed = stream::iter(pairs)
-        .map(|(token, site)| async move { (!enrolled(site, token).await).then(|| token.serial.clone()) })
-        .buffer_unordered(ENROLMENTS_AT_ONCE)
+        .map(|(token, client)| async move {
+            (!enroll_with_retries(client, token).await).then(|| token.serial.clone())
+        })
+        .buffer_unordered(ENROLLMENT_CONCURRENCY)
         .filter_map(|failed| async move { failed })
         .collect::<Vec<_>>()
         .await;
@@ -44,10 +46,10 @@ pub async fn enrol_all(sites: &[Site], tokens: &[Token]) -> Result<()> {
     Ok(())
 }
 
-async fn enrolled(site: &Site, token: &Token) -> bool {
-    for _ in 0..ENROLMENT_ATTEMPTS {
+async fn enroll_with_retries(client: &TestClient, token: &Token) -> bool {
+    for _ in 0..ENROLLMENT_ATTEMPTS {
         // An unacknowledged enrollment may have been carried out.
-        if site.enrol(token).await || site.look(token).await {
+        if client.enroll(token).await || client.read_token(token).await {
             return true;
         }
     }
@@ -55,37 +57,37 @@ async fn enrolled(site: &Site, token: &Token) -> bool {
 }
 
 /// Sends the same OTP to all nodes concurrently.
-pub async fn everywhere(sites: &[Site], token: &Token, counter: u64) -> Vec<Outcome> {
-    join_all(sites.iter().map(|site| site.login(token, counter))).await
+pub async fn login_on_all(node_clients: &[TestClient], token: &Token, counter: u64) -> Vec<Outcome> {
+    join_all(node_clients.iter().map(|client| client.login(token, counter))).await
 }
 
 /// Makes `replay_otps` replay every OTP.
 pub const ALL: usize = usize::MAX;
 
 /// Sends the last OTPs of each token once more, to random nodes.
-pub async fn send_again(
-    sites: &[Site],
+pub async fn replay_otps(
+    node_clients: &[TestClient],
     tokens: &[Token],
     record: &Record,
     last: usize,
-    choices: &mut Choices,
+    rng: &mut SeededRng,
 ) {
     let sent: BTreeSet<(&str, u64)> = record
         .attempts
         .iter()
         .filter_map(|attempt| Some((attempt.serial.as_str(), attempt.counter()?)))
         .collect();
-    let requests: Vec<(&Token, u64, &Site)> = tokens
+    let requests: Vec<(&Token, u64, &TestClient)> = tokens
         .iter()
         .flat_map(|token| {
             let of_token = sent.range((token.serial.as_str(), 0)..=(token.serial.as_str(), u64::MAX));
             of_token.rev().take(last).map(move |(_, counter)| (token, *counter))
         })
-        .filter_map(|(token, counter)| Some((token, counter, choices.pick(sites)?)))
+        .filter_map(|(token, counter)| Some((token, counter, rng.pick(node_clients)?)))
         .collect();
     stream::iter(requests)
-        .for_each_concurrent(LOGINS_AT_ONCE, |(token, counter, site)| async move {
-            site.login(token, counter).await;
+        .for_each_concurrent(REPLAY_CONCURRENCY, |(token, counter, client)| async move {
+            client.login(token, counter).await;
         })
         .await;
 }
@@ -100,15 +102,15 @@ pub struct Load {
 
 impl Load {
     /// Spawns a worker that keeps logging in with fresh OTPs, round-robin across the nodes.
-    pub fn logins(&mut self, tokens: Vec<Token>, sites: &[Site]) {
-        let (stop, sites, done) = (self.stop.clone(), sites.to_vec(), self.done.clone());
+    pub fn logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
+        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.done.clone());
         self.workers.spawn(async move {
-            let mut turn = sites.iter().cycle();
+            let mut round_robin = node_clients.iter().cycle();
             let mut users: Vec<(Token, u64)> = tokens.into_iter().map(|token| (token, 0)).collect();
             while !stop.load(Ordering::Relaxed) {
                 for (token, counter) in &mut users {
-                    let Some(site) = turn.next() else { return };
-                    if site.login(token, *counter).await != Outcome::NotSent {
+                    let Some(client) = round_robin.next() else { return };
+                    if client.login(token, *counter).await != Outcome::NotSent {
                         // Whatever the answer was, the OTP counts as used (client crate, `outcome_is_unknown`).
                         *counter = counter.saturating_add(1);
                         done.fetch_add(1, Ordering::Relaxed);
@@ -121,17 +123,17 @@ impl Load {
     }
 
     /// Like [`Load::logins`], but each login is repeated under its `Idempotency-Key` until it is answered.
-    pub fn insistent_logins(&mut self, tokens: Vec<Token>, sites: &[Site]) {
-        let (stop, sites, done) = (self.stop.clone(), sites.to_vec(), self.done.clone());
+    pub fn retrying_logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
+        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.done.clone());
         self.workers.spawn(async move {
-            let mut turn = sites.iter().cycle();
+            let mut round_robin = node_clients.iter().cycle();
             for counter in 0.. {
                 for token in &tokens {
-                    let Some(site) = turn.next() else { return };
+                    let Some(client) = round_robin.next() else { return };
                     if stop.load(Ordering::Relaxed) {
                         return;
                     }
-                    site.insistent_login(token, counter).await;
+                    client.login_with_retries(token, counter).await;
                     done.fetch_add(1, Ordering::Relaxed);
                 }
             }
@@ -139,15 +141,15 @@ impl Load {
     }
 
     /// Spawns a worker that cycles through the tokens and sends each OTP to all nodes concurrently.
-    pub fn simultaneous_logins(&mut self, tokens: Vec<Token>, sites: &[Site]) {
-        let (stop, sites, done) = (self.stop.clone(), sites.to_vec(), self.done.clone());
+    pub fn simultaneous_logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
+        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.done.clone());
         self.workers.spawn(async move {
             for counter in 0.. {
                 for token in &tokens {
                     if stop.load(Ordering::Relaxed) {
                         return;
                     }
-                    everywhere(&sites, token, counter).await;
+                    login_on_all(&node_clients, token, counter).await;
                     done.fetch_add(1, Ordering::Relaxed);
                 }
             }
@@ -155,99 +157,99 @@ impl Load {
     }
 
     /// Spawns a worker that sends each token's current TOTP to all nodes concurrently, repeating it before it expires.
-    pub fn simultaneous_timed_logins(&mut self, tokens: Vec<Token>, sites: &[Site]) {
-        let (stop, sites, done) = (self.stop.clone(), sites.to_vec(), self.done.clone());
+    pub fn simultaneous_totp_logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
+        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.done.clone());
         self.workers.spawn(async move {
             for token in tokens.iter().cycle() {
                 if stop.load(Ordering::Relaxed) {
                     return;
                 }
-                everywhere(&sites, token, oracle::time_step()).await;
+                login_on_all(&node_clients, token, oracle::time_step()).await;
                 done.fetch_add(1, Ordering::Relaxed);
-                wait::pause(PAUSE_OF_THE_CURIOUS).await;
+                wait::pause(LOW_RATE_PAUSE).await;
             }
         });
     }
 
     /// Spawns a worker that starts push logins and confirms every other one. The confirmation and the final request
     /// each go to all nodes concurrently.
-    pub fn confirmed_logins(&mut self, phone: Phone, sites: &[Site]) {
-        let (stop, sites, done) = (self.stop.clone(), sites.to_vec(), self.done.clone());
+    pub fn push_logins(&mut self, phone: Phone, node_clients: &[TestClient]) {
+        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.done.clone());
         self.workers.spawn(async move {
-            for (number, site) in sites.iter().cycle().enumerate() {
+            for (number, client) in node_clients.iter().cycle().enumerate() {
                 if stop.load(Ordering::Relaxed) {
                     return;
                 }
-                let about = number.to_string();
-                let Some(transaction) = phone.asked(site, &about).await else {
+                let label = number.to_string();
+                let Some(transaction) = phone.start_login(client, &label).await else {
                     wait::pause(PAUSE_AFTER_FAILURE).await;
                     continue;
                 };
-                let mut sent = Sent::Wrong;
-                let shown = phone
-                    .shows(site)
+                let mut sent = SentOtp::Wrong;
+                let challenge = phone
+                    .pending_logins(client)
                     .await
                     .into_iter()
-                    .find(|(question, _)| question.lines().next() == Some(&about));
-                if let Some((_, nonce)) = shown.filter(|_| number % 2 == 0) {
-                    sent = Sent::Right(0);
-                    join_all(sites.iter().map(|site| phone.confirms(site, &nonce))).await;
+                    .find(|(question, _)| question.lines().next() == Some(&label));
+                if let Some((_, nonce)) = challenge.filter(|_| number % 2 == 0) {
+                    sent = SentOtp::Valid(0);
+                    join_all(node_clients.iter().map(|client| phone.confirm(client, &nonce))).await;
                 }
                 let login = format!("{}/{transaction}", phone.serial);
-                join_all(sites.iter().map(|site| site.go_on(&login, sent))).await;
+                join_all(node_clients.iter().map(|client| client.finish_push_login(&login, sent))).await;
                 done.fetch_add(1, Ordering::Relaxed);
             }
         });
     }
 
     /// Spawns a worker that keeps reading tokens, round-robin across the nodes.
-    pub fn looks(&mut self, tokens: Vec<Token>, sites: &[Site]) {
-        let (stop, sites, done) = (self.stop.clone(), sites.to_vec(), self.done.clone());
+    pub fn token_reads(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
+        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.done.clone());
         self.workers.spawn(async move {
-            let mut turn = sites.iter().cycle();
+            let mut round_robin = node_clients.iter().cycle();
             for token in tokens.iter().cycle() {
-                let Some(site) = turn.next() else { return };
+                let Some(client) = round_robin.next() else { return };
                 if stop.load(Ordering::Relaxed) {
                     return;
                 }
-                if site.look(token).await {
+                if client.read_token(token).await {
                     done.fetch_add(1, Ordering::Relaxed);
                 }
-                wait::pause(PAUSE_OF_THE_CURIOUS).await;
+                wait::pause(LOW_RATE_PAUSE).await;
             }
         });
     }
 
     /// Spawns a worker that sends only wrong OTPs.
-    pub fn guesses(&mut self, tokens: Vec<Token>, sites: &[Site]) {
-        let (stop, sites, done) = (self.stop.clone(), sites.to_vec(), self.done.clone());
+    pub fn guesses(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
+        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.done.clone());
         self.workers.spawn(async move {
             let wrong: Vec<(Token, String)> =
-                tokens.into_iter().map(|token| (token.clone(), token.wrong(0))).collect();
-            let mut turn = sites.iter().cycle();
+                tokens.into_iter().map(|token| (token.clone(), token.wrong_otp(0))).collect();
+            let mut round_robin = node_clients.iter().cycle();
             for (token, digits) in wrong.iter().cycle() {
-                let Some(site) = turn.next() else { return };
+                let Some(client) = round_robin.next() else { return };
                 if stop.load(Ordering::Relaxed) {
                     return;
                 }
-                site.wrong_login(token, digits).await;
+                client.wrong_login(token, digits).await;
                 done.fetch_add(1, Ordering::Relaxed);
             }
         });
     }
 
     /// Spawns a worker that keeps enrolling new tokens.
-    pub fn enrolments(&mut self, prefix: &str, seed: u64, sites: &[Site]) {
-        let (stop, sites, done) = (self.stop.clone(), sites.to_vec(), self.done.clone());
+    pub fn enrollments(&mut self, prefix: &str, seed: u64, node_clients: &[TestClient]) {
+        let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.done.clone());
         let prefix = prefix.to_owned();
         self.workers.spawn(async move {
-            let mut choices = Choices::new(seed);
-            for (number, site) in sites.iter().cycle().enumerate() {
+            let mut rng = SeededRng::new(seed);
+            for (number, client) in node_clients.iter().cycle().enumerate() {
                 if stop.load(Ordering::Relaxed) {
                     return;
                 }
-                let token = Token::new(format!("{prefix}{number:05}"), Kind::Hotp, &mut choices);
-                if site.enrol(&token).await {
+                let token = Token::new(format!("{prefix}{number:05}"), TokenKind::Hotp, &mut rng);
+                if client.enroll(&token).await {
                     done.fetch_add(1, Ordering::Relaxed);
                 } else {
                     wait::pause(PAUSE_AFTER_FAILURE).await;

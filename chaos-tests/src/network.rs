@@ -24,7 +24,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::wait;
 
 /// Read buffer size in bytes.
@@ -34,7 +34,7 @@ const CHUNK: usize = 64 * 1024;
 const IN_FLIGHT: usize = 64;
 
 /// How long to wait when accepting a connection has failed.
-const ACCEPT_AGAIN: Duration = Duration::from_millis(50);
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// The least time TCP waits before it retransmits a lost packet (Linux: `TCP_RTO_MIN`).
 const RETRANSMISSION: Duration = Duration::from_millis(200);
@@ -47,28 +47,28 @@ pub struct Link {
     /// Added latency.
     pub delay: Duration,
     /// Chunks per thousand that are lost and retransmitted.
-    pub lost_of_thousand: u64,
+    pub loss_per_mille: u64,
     /// The bandwidth of each connection; `None` for no limit.
     pub bytes_per_second: Option<u32>,
 }
 
 /// Source and destination node IDs.
-type Way = (u64, u64);
+type Direction = (u64, u64);
 
 #[derive(Debug, Clone, Default)]
 struct State {
-    links: BTreeMap<Way, Link>,
+    links: BTreeMap<Direction, Link>,
     /// Incrementing a counter resets the connections in that direction.
-    resets: BTreeMap<Way, u64>,
+    resets: BTreeMap<Direction, u64>,
 }
 
 impl State {
-    fn link(&self, way: Way) -> Link {
-        self.links.get(&way).copied().unwrap_or_default()
+    fn link(&self, direction: Direction) -> Link {
+        self.links.get(&direction).copied().unwrap_or_default()
     }
 
-    fn reset(&self, way: Way) -> u64 {
-        self.resets.get(&way).copied().unwrap_or_default()
+    fn reset(&self, direction: Direction) -> u64 {
+        self.resets.get(&direction).copied().unwrap_or_default()
     }
 }
 
@@ -79,17 +79,17 @@ pub struct Network {
     state: Arc<watch::Sender<State>>,
     pids: Arc<Mutex<BTreeMap<u64, u32>>>,
     proxies: JoinSet<()>,
-    randomness: u64,
+    seed: u64,
 }
 
 impl Network {
-    pub fn new(choices: &mut Choices) -> Self {
+    pub fn new(rng: &mut SeededRng) -> Self {
         Self {
             nodes: BTreeSet::new(),
             state: Arc::new(watch::Sender::new(State::default())),
             pids: Arc::default(),
             proxies: JoinSet::new(),
-            randomness: choices.bits(),
+            seed: rng.next_u64(),
         }
     }
 
@@ -109,7 +109,7 @@ impl Network {
             listening,
             state: self.state.clone(),
             pids: self.pids.clone(),
-            randomness: self.randomness ^ node,
+            seed: self.seed ^ node,
         };
         self.nodes.insert(node);
         self.proxies.spawn(proxy.run(listener));
@@ -126,7 +126,7 @@ impl Network {
     }
 
     /// Cuts all links between two groups of nodes.
-    pub fn separate(&self, some: &[u64], others: &[u64]) {
+    pub fn partition(&self, some: &[u64], others: &[u64]) {
         for (one, other) in some.iter().flat_map(|one| others.iter().map(move |other| (*one, *other))) {
             self.cut(one, other);
             self.cut(other, one);
@@ -138,7 +138,7 @@ impl Network {
     }
 
     pub fn change_all(&self, change: impl Fn(&mut Link)) {
-        for (from, to) in self.ways() {
+        for (from, to) in self.directions() {
             self.change(from, to, &change);
         }
     }
@@ -157,12 +157,12 @@ impl Network {
     }
 
     /// Returns true if two nodes can talk to each other.
-    pub fn connects(&self, one: u64, other: u64) -> bool {
+    pub fn is_connected(&self, one: u64, other: u64) -> bool {
         let state = self.state.borrow();
         !state.link((one, other)).cut && !state.link((other, one)).cut
     }
 
-    fn ways(&self) -> Vec<Way> {
+    fn directions(&self) -> Vec<Direction> {
         let nodes = &self.nodes;
         nodes
             .iter()
@@ -183,13 +183,13 @@ struct Proxy {
     listening: SocketAddr,
     state: Arc<watch::Sender<State>>,
     pids: Arc<Mutex<BTreeMap<u64, u32>>>,
-    randomness: u64,
+    seed: u64,
 }
 
 impl Proxy {
     async fn run(self, listener: TcpListener) {
         let mut connections = JoinSet::new();
-        let mut choices = Choices::new(self.randomness);
+        let mut rng = SeededRng::new(self.seed);
         loop {
             tokio::select! {
                 Ok((stream, peer)) = listener.accept() => {
@@ -197,11 +197,11 @@ impl Proxy {
                     let owner = stream.local_addr().ok().and_then(|local| owner_of(peer, local, &pids));
                     // The connection is not from a node, or the node has just died.
                     let Some(from) = owner else { continue };
-                    connections.spawn(self.connect(from, stream, &mut choices));
+                    connections.spawn(self.connect(from, stream, &mut rng));
                 }
                 Some(_) = connections.join_next() => {}
                 // `accept` failed, possibly because file descriptors ran out.
-                else => wait::pause(ACCEPT_AGAIN).await,
+                else => wait::pause(ACCEPT_RETRY_DELAY).await,
             }
         }
     }
@@ -210,27 +210,27 @@ impl Proxy {
         &self,
         from: u64,
         incoming: TcpStream,
-        choices: &mut Choices,
+        rng: &mut SeededRng,
     ) -> impl Future<Output = ()> + use<> {
-        let (there, back) = ((from, self.target), (self.target, from));
+        let (outbound, inbound) = ((from, self.target), (self.target, from));
         let listening = self.listening;
         let mut state = self.state.subscribe();
-        let reset = state.borrow_and_update().reset(there);
-        let (forth, answer) = (self.state.subscribe(), self.state.subscribe());
-        let (mut one, mut other) = (Choices::new(choices.bits()), Choices::new(choices.bits()));
+        let reset = state.borrow_and_update().reset(outbound);
+        let (outbound_state, answer) = (self.state.subscribe(), self.state.subscribe());
+        let (mut one, mut other) = (SeededRng::new(rng.next_u64()), SeededRng::new(rng.next_u64()));
         async move {
             let Ok(outgoing) = TcpStream::connect(listening).await else { return };
             let _ = (incoming.set_nodelay(true), outgoing.set_nodelay(true));
             let (from_source, to_source) = incoming.into_split();
             let (from_target, to_target) = outgoing.into_split();
             let both = futures::future::join(
-                carry(from_source, to_target, there, forth, &mut one),
-                carry(from_target, to_source, back, answer, &mut other),
+                relay(from_source, to_target, outbound, outbound_state, &mut one),
+                relay(from_target, to_source, inbound, answer, &mut other),
             );
             tokio::select! {
                 _ = both => {}
                 // Dropping both halves closes the connections.
-                _ = state.wait_for(|state| state.reset(there) != reset) => {}
+                _ = state.wait_for(|state| state.reset(outbound) != reset) => {}
             }
         }
     }
@@ -239,32 +239,35 @@ impl Proxy {
 /// Data in transit: bytes, or the end of the connection.
 type Chunk = (Instant, Option<Vec<u8>>);
 
-async fn carry(
+async fn relay(
     source: OwnedReadHalf,
     target: OwnedWriteHalf,
-    way: Way,
+    direction: Direction,
     state: watch::Receiver<State>,
-    choices: &mut Choices,
+    rng: &mut SeededRng,
 ) {
     let (sender, receiver) = mpsc::channel(IN_FLIGHT);
     let links = state.clone();
-    futures::future::join(read(source, way, links, choices, sender), write(receiver, target, way, state))
-        .await;
+    futures::future::join(
+        read(source, direction, links, rng, sender),
+        write(receiver, target, direction, state),
+    )
+    .await;
 }
 
 async fn read(
     mut source: OwnedReadHalf,
-    way: Way,
+    direction: Direction,
     state: watch::Receiver<State>,
-    choices: &mut Choices,
+    rng: &mut SeededRng,
     sender: mpsc::Sender<Chunk>,
 ) {
     loop {
         let mut bytes = vec![0; CHUNK];
         let length = source.read(&mut bytes).await.unwrap_or_default();
         bytes.truncate(length);
-        let link = state.borrow().link(way);
-        let lost = link.lost_of_thousand > choices.between(0, 999);
+        let link = state.borrow().link(direction);
+        let lost = link.loss_per_mille > rng.between(0, 999);
         let due = Instant::now() + link.delay + if lost { RETRANSMISSION } else { Duration::ZERO };
         let chunk = (length > 0).then_some(bytes);
         let ended = chunk.is_none();
@@ -277,15 +280,15 @@ async fn read(
 async fn write(
     mut receiver: mpsc::Receiver<Chunk>,
     mut target: OwnedWriteHalf,
-    way: Way,
+    direction: Direction,
     mut state: watch::Receiver<State>,
 ) {
     while let Some((due, chunk)) = receiver.recv().await {
         let length = u32::try_from(chunk.as_ref().map_or(0, Vec::len)).unwrap_or(u32::MAX);
-        let bandwidth = state.borrow().link(way).bytes_per_second;
-        let on_the_line = bandwidth.and_then(|rate| Duration::from_secs(length.into()).checked_div(rate));
-        sleep_until(on_the_line.map_or(due, |time| due.max(Instant::now() + time))).await;
-        if state.wait_for(|state| !state.link(way).cut).await.is_err() {
+        let bandwidth = state.borrow().link(direction).bytes_per_second;
+        let transmit_time = bandwidth.and_then(|rate| Duration::from_secs(length.into()).checked_div(rate));
+        sleep_until(transmit_time.map_or(due, |time| due.max(Instant::now() + time))).await;
+        if state.wait_for(|state| !state.link(direction).cut).await.is_err() {
             return;
         }
         let written = match chunk {
@@ -308,7 +311,7 @@ fn owner_of(peer: SocketAddr, local: SocketAddr, pids: &BTreeMap<u64, u32>) -> O
 
 /// Looks for a connection in the table `/proc/net/tcp`.
 fn inode_of(table: &str, own: SocketAddr, other: SocketAddr) -> Option<u64> {
-    let (own, other) = (in_hex(own)?, in_hex(other)?);
+    let (own, other) = (hex_address(own)?, hex_address(other)?);
     table.lines().skip(1).find_map(|line| {
         let fields: Vec<&str> = line.split_whitespace().collect();
         let found = *fields.get(1)? == own && *fields.get(2)? == other;
@@ -317,7 +320,7 @@ fn inode_of(table: &str, own: SocketAddr, other: SocketAddr) -> Option<u64> {
 }
 
 /// Formats an address as in `/proc/net/tcp`: the IP as a native-endian integer, then the port.
-fn in_hex(address: SocketAddr) -> Option<String> {
+fn hex_address(address: SocketAddr) -> Option<String> {
     let IpAddr::V4(ip) = address.ip() else { return None };
     Some(format!("{:08X}:{:04X}", u32::from_ne_bytes(ip.octets()), address.port()))
 }
@@ -350,7 +353,7 @@ mod tests {
                 });
             }
         });
-        let mut network = Network::new(&mut Choices::new(3));
+        let mut network = Network::new(&mut SeededRng::new(3));
         let advertised = network.add(2, "127.0.0.1:0".parse().unwrap(), listening).await.unwrap();
         network.set_pid(1, std::process::id());
         (network, advertised)
@@ -364,13 +367,13 @@ mod tests {
             assert!(echoes(&mut stream, b"one").await);
             // Cut only the return path, so that the request arrives but the echo does not.
             network.cut(2, 1);
-            assert!(!network.connects(1, 2));
+            assert!(!network.is_connected(1, 2));
             stream.write_all(b"two").await?;
             let mut answer = [0; 3];
             let held = tokio::time::timeout(Duration::from_millis(300), stream.read_exact(&mut answer)).await;
             assert!(held.is_err(), "got {answer:?}");
             network.heal();
-            tokio::time::timeout(wait::LIMIT, stream.read_exact(&mut answer)).await??;
+            tokio::time::timeout(wait::TIMEOUT, stream.read_exact(&mut answer)).await??;
             assert_eq!(&answer, b"two");
             Ok(())
         })
@@ -385,9 +388,9 @@ mod tests {
             network.change(1, 2, |link| link.delay = delay);
             network.change(2, 1, |link| link.delay = delay);
             let mut stream = TcpStream::connect(address).await?;
-            let begun = Instant::now();
+            let started = Instant::now();
             assert!(echoes(&mut stream, b"slowly").await);
-            assert!(begun.elapsed() >= delay * 2, "{:?}", begun.elapsed());
+            assert!(started.elapsed() >= delay * 2, "{:?}", started.elapsed());
             Ok(())
         })
         .unwrap();
@@ -401,7 +404,7 @@ mod tests {
             assert!(echoes(&mut stream, b"one").await);
             network.reset(1, 2);
             let mut byte = [0; 1];
-            let ended = tokio::time::timeout(wait::LIMIT, stream.read(&mut byte)).await?;
+            let ended = tokio::time::timeout(wait::TIMEOUT, stream.read(&mut byte)).await?;
             assert!(matches!(ended, Ok(0) | Err(_)));
             let mut stream = TcpStream::connect(address).await?;
             assert!(echoes(&mut stream, b"again").await);
@@ -412,7 +415,7 @@ mod tests {
 
     /// The table as the manual page shows it, on a little-endian machine.
     #[test]
-    fn connections_are_found_in_the_table_of_the_kernel() {
+    fn finds_connection_in_proc_net_tcp() {
         let table = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n\
              \x20  0: 0100007F:1F90 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 100 1\n\
              \x20  1: 0100007F:C000 0B00007F:1F90 01 00000000:00000000 00:00000000 00000000     0        0 4711 1\n";

@@ -9,12 +9,12 @@ use serde::Deserialize;
 use tokio::process::Command;
 
 use crate::cluster::Cluster;
-use crate::layout::{ADMIN, ADMIN_PASSWORD, Place};
+use crate::layout::{ADMIN, ADMIN_PASSWORD, NodeLayout};
 use crate::wait;
 
 /// The output of `tessera cluster token --json` and `replace --json`.
 #[derive(Debug, Deserialize)]
-pub struct Token {
+pub struct JoinToken {
     /// Id of the new node.
     pub node: u64,
     pub token: String,
@@ -22,7 +22,7 @@ pub struct Token {
 
 /// How a new node finds its cluster.
 #[derive(Debug)]
-pub enum Way<'a> {
+pub enum JoinMethod<'a> {
     /// It waits for `tessera cluster join`.
     Command,
     /// Its configuration names a peer and holds the token.
@@ -34,14 +34,14 @@ pub enum Way<'a> {
 }
 
 /// Runs a CLI command against the given nodes as the administrator.
-pub async fn run(cluster: &Cluster, at: &[u64], arguments: &[&str]) -> Result<Output> {
-    let urls: Result<Vec<&str>> = at.iter().map(|id| cluster.url(*id)).collect();
+pub async fn run(cluster: &Cluster, nodes: &[u64], arguments: &[&str]) -> Result<Output> {
+    let urls: Result<Vec<&str>> = nodes.iter().map(|id| cluster.url(*id)).collect();
     let output = Command::new(cluster.program())
         .args(arguments)
         .env("TESSERA_URL", urls?.join(","))
         .env("TESSERA_USER", ADMIN)
         .env("TESSERA_PASSWORD", ADMIN_PASSWORD)
-        .env("XDG_STATE_HOME", cluster.folder().join("operator"))
+        .env("XDG_STATE_HOME", cluster.directory().join("operator"))
         .kill_on_drop(true)
         .output()
         .await?;
@@ -49,70 +49,82 @@ pub async fn run(cluster: &Cluster, at: &[u64], arguments: &[&str]) -> Result<Ou
 }
 
 /// Runs a command that must succeed; returns its output.
-pub async fn succeed(cluster: &Cluster, at: &[u64], arguments: &[&str]) -> Result<String> {
-    let output = run(cluster, at, arguments).await?;
-    let said = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "tessera {} ended with {}:\n{said}", arguments.join(" "), output.status);
+pub async fn run_ok(cluster: &Cluster, nodes: &[u64], arguments: &[&str]) -> Result<String> {
+    let output = run(cluster, nodes, arguments).await?;
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    ensure!(
+        output.status.success(),
+        "tessera {} ended with {}:\n{stderr}",
+        arguments.join(" "),
+        output.status
+    );
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
 /// Runs a command that must exit with status 1 and returns its stderr.
-pub async fn refused(cluster: &Cluster, at: &[u64], arguments: &[&str]) -> Result<String> {
-    let output = run(cluster, at, arguments).await?;
-    let said = String::from_utf8_lossy(&output.stderr).into_owned();
+pub async fn run_expecting_error(cluster: &Cluster, nodes: &[u64], arguments: &[&str]) -> Result<String> {
+    let output = run(cluster, nodes, arguments).await?;
+    let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
     if output.status.code() != Some(1) {
-        bail!("tessera {} should have been rejected, but exited with {}:\n{said}", arguments.join(" "), output.status);
+        bail!(
+            "tessera {} should have been rejected, but exited with {}:\n{stderr}",
+            arguments.join(" "),
+            output.status
+        );
     }
-    Ok(said)
+    Ok(stderr)
 }
 
 /// Returns a join token, from `tessera cluster token` or `replace`.
-pub async fn token(cluster: &Cluster, at: &[u64], arguments: &[&str]) -> Result<Token> {
+pub async fn join_token(cluster: &Cluster, nodes: &[u64], arguments: &[&str]) -> Result<JoinToken> {
     let all: Vec<&str> = ["cluster"].iter().chain(arguments).chain(&["--json"]).copied().collect();
-    let printed = succeed(cluster, at, &all).await?;
-    serde_json::from_str(&printed).with_context(|| format!("not a token: {printed}"))
+    let stdout = run_ok(cluster, nodes, &all).await?;
+    serde_json::from_str(&stdout).with_context(|| format!("not a token: {stdout}"))
 }
 
 /// Replaces a lost node using the documented procedure. Returns the new node's ID once it is ready.
-pub async fn replace(cluster: &mut Cluster, at: &[u64], old: u64) -> Result<u64> {
-    let token = token(cluster, at, &["replace", &old.to_string()]).await?;
-    cluster.forget(old);
-    let config = lay_out(cluster, token.node, &Way::Command).await?.display().to_string();
+pub async fn replace(cluster: &mut Cluster, nodes: &[u64], old: u64) -> Result<u64> {
+    let token = join_token(cluster, nodes, &["replace", &old.to_string()]).await?;
+    cluster.remove_node(old);
+    let config = provision(cluster, token.node, &JoinMethod::Command).await?.display().to_string();
     cluster.launch(token.node)?;
-    let limit = wait::LIMIT.as_secs().to_string();
+    let limit = wait::TIMEOUT.as_secs().to_string();
     let arguments = ["cluster", "join", "--config", &config, "--token", &token.token, "--wait", &limit];
-    succeed(cluster, at, &arguments).await?;
+    run_ok(cluster, nodes, &arguments).await?;
     cluster.wait_ready(&[token.node]).await?;
     Ok(token.node)
 }
 
 /// Writes the certificate and configuration of a new node and adds it to the harness. Nothing is started.
-pub async fn lay_out(cluster: &mut Cluster, id: u64, way: &Way<'_>) -> Result<PathBuf> {
-    let place = cluster.layout().another(id)?;
+pub async fn provision(cluster: &mut Cluster, id: u64, method: &JoinMethod<'_>) -> Result<PathBuf> {
+    let node_layout = cluster.layout().extra_node(id)?;
     let cluster_id = cluster.layout().cluster_id().to_owned();
-    let folder = place.config.parent().context("the configuration file has no parent directory")?.to_owned();
-    fs::create_dir_all(&folder)?;
+    let directory =
+        node_layout.config.parent().context("the configuration file has no parent directory")?.to_owned();
+    fs::create_dir_all(&directory)?;
     let number = id.to_string();
-    let path = |folder: &Path, name: &str| folder.join(name).display().to_string();
-    let authority = cluster.layout().folder();
-    let (ca, ca_key) = (path(authority, "ca.pem"), path(authority, "ca-key.pem"));
-    let (certificate, key) = (path(&folder, "node.pem"), path(&folder, "key.pem"));
+    let path = |directory: &Path, name: &str| directory.join(name).display().to_string();
+    let ca_dir = cluster.layout().directory();
+    let (ca, ca_key) = (path(ca_dir, "ca.pem"), path(ca_dir, "ca-key.pem"));
+    let (certificate, key) = (path(&directory, "node.pem"), path(&directory, "key.pem"));
     let mut arguments = vec!["cert", "node", "--cluster-id", &cluster_id, "--node-id", &number];
     arguments.extend(["--ca", &ca, "--ca-key", &ca_key, "--out", &certificate, "--key-out", &key]);
-    succeed(cluster, &[], &arguments).await?;
-    let joining = match way {
-        Way::Command => String::new(),
-        Way::Configuration { peer, token } => format!("join = [\"{peer}\"]\njoin_token = \"{token}\"\n"),
+    run_ok(cluster, &[], &arguments).await?;
+    let joining = match method {
+        JoinMethod::Command => String::new(),
+        JoinMethod::Configuration { peer, token } => {
+            format!("join = [\"{peer}\"]\njoin_token = \"{token}\"\n")
+        }
     };
-    let Place { listening, advertised, http, .. } = &place;
+    let NodeLayout { listening, advertised, http, .. } = &node_layout;
     let text = format!(
         "[node]\nid = {id}\nname = \"node-{id}\"\ndata_dir = \"data\"\n\n[cluster]\nid = \"{cluster_id}\"\n\
          listen = \"{listening}\"\nadvertise = \"{advertised}\"\nkey_file = \"../cluster.key\"\nca_file = \"../ca.pem\"\n\
          certificate_file = \"node.pem\"\nprivate_key_file = \"key.pem\"\n{joining}\n[http]\nlisten = \"{http}\"\n\
          url = \"http://{http}\"\nplain = true\n\n[session]\ncookie_secure = false\n"
     );
-    let config = place.config.clone();
+    let config = node_layout.config.clone();
     fs::write(&config, text)?;
-    cluster.adopt(place).await?;
+    cluster.add_node(node_layout).await?;
     Ok(config)
 }

@@ -5,7 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha1::Sha1;
 
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 
 /// Digits of every OTP used here.
 pub const DIGITS: u32 = 6;
@@ -24,7 +24,7 @@ const DISTINCT_WITHIN: usize = 60;
 const WRONG_WITHIN: u64 = 2_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub enum TokenKind {
     /// RFC 4226: a counter of uses.
     Hotp,
     /// RFC 6238: the number of the time step.
@@ -35,7 +35,7 @@ pub enum Kind {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Token {
     pub serial: String,
-    pub kind: Kind,
+    pub kind: TokenKind,
     key: [u8; 20],
 }
 
@@ -44,24 +44,24 @@ impl Token {
     ///
     /// With six digits, one in a few hundred seeds repeats an OTP within the window. The server correctly accepts that
     /// OTP twice, which would look like a replay.
-    pub fn new(serial: impl Into<String>, kind: Kind, choices: &mut Choices) -> Self {
+    pub fn new(serial: impl Into<String>, kind: TokenKind, rng: &mut SeededRng) -> Self {
         let serial = serial.into();
         loop {
             let mut key = [0; 20];
             for chunk in key.chunks_mut(8) {
-                for (byte, random) in chunk.iter_mut().zip(choices.bits().to_be_bytes()) {
+                for (byte, random) in chunk.iter_mut().zip(rng.next_u64().to_be_bytes()) {
                     *byte = random;
                 }
             }
-            if !recurs(&key, kind) {
+            if !has_repeated_otp(&key, kind) {
                 return Self { serial, kind, key };
             }
         }
     }
 
     /// Creates `count` tokens with numbered serials.
-    pub fn several(prefix: &str, count: usize, kind: Kind, choices: &mut Choices) -> Vec<Self> {
-        (0..count).map(|number| Self::new(format!("{prefix}{number:05}"), kind, choices)).collect()
+    pub fn batch(prefix: &str, count: usize, kind: TokenKind, rng: &mut SeededRng) -> Vec<Self> {
+        (0..count).map(|number| Self::new(format!("{prefix}{number:05}"), kind, rng)).collect()
     }
 
     /// Returns the seed in the format that `/admin/init` expects.
@@ -75,7 +75,7 @@ impl Token {
     }
 
     /// Returns digits that are not a valid OTP for any counter close to `near`.
-    pub fn wrong(&self, near: u64) -> String {
+    pub fn wrong_otp(&self, near: u64) -> String {
         let first = near.saturating_sub(WRONG_WITHIN);
         let right: std::collections::BTreeSet<u32> =
             (first..near.saturating_add(WRONG_WITHIN)).map(|counter| hotp(&self.key, counter)).collect();
@@ -90,10 +90,10 @@ pub fn time_step() -> u64 {
 }
 
 /// Returns true if the seed produces the same OTP twice within a window.
-fn recurs(key: &[u8], kind: Kind) -> bool {
+fn has_repeated_otp(key: &[u8], kind: TokenKind) -> bool {
     let first = match kind {
-        Kind::Hotp => 0,
-        Kind::Totp => time_step().saturating_sub(DISTINCT / 2),
+        TokenKind::Hotp => 0,
+        TokenKind::Totp => time_step().saturating_sub(DISTINCT / 2),
     };
     let values: Vec<u32> =
         (first..first.saturating_add(DISTINCT)).map(|counter| hotp(key, counter)).collect();
@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     fn rfc_token() -> Token {
-        Token { serial: "RFC".into(), kind: Kind::Hotp, key: *b"12345678901234567890" }
+        Token { serial: "RFC".into(), kind: TokenKind::Hotp, key: *b"12345678901234567890" }
     }
 
     /// RFC 4226 appendix D.
@@ -146,8 +146,8 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_otp_is_wrong_for_every_counter_around() {
-        let wrong = rfc_token().wrong(5);
+    fn wrong_otp_matches_no_nearby_counter() {
+        let wrong = rfc_token().wrong_otp(5);
         assert_eq!(wrong.len(), 6);
         assert!((0..2_000).all(|counter| rfc_token().otp(counter) != wrong));
     }
@@ -158,12 +158,12 @@ mod tests {
     fn no_otp_recurs_within_a_window() {
         let window = usize::try_from(crate::cluster::COUNT_WINDOW).unwrap();
         for seed in [1_777_598_801, 1_335_620_352] {
-            let mut choices = Choices::new(seed);
+            let mut rng = SeededRng::new(seed);
             // Skip the random values that cluster setup consumes.
             for _ in 0..2 {
-                choices.bits();
+                rng.next_u64();
             }
-            for token in Token::several("T", 1_000, Kind::Hotp, &mut choices) {
+            for token in Token::batch("T", 1_000, TokenKind::Hotp, &mut rng) {
                 let otps: Vec<String> = (0..100).map(|counter| token.otp(counter)).collect();
                 for (at, otp) in otps.iter().enumerate() {
                     let next = &otps[at + 1..];
@@ -178,8 +178,8 @@ mod tests {
     }
 
     #[test]
-    fn tokens_have_seeds_and_serials_of_their_own() {
-        let tokens = Token::several("T", 3, Kind::Hotp, &mut Choices::new(9));
+    fn tokens_have_distinct_seeds_and_serials() {
+        let tokens = Token::batch("T", 3, TokenKind::Hotp, &mut SeededRng::new(9));
         assert_eq!(tokens[2].serial, "T00002");
         assert_ne!(tokens[0].seed_hex(), tokens[1].seed_hex());
         assert_eq!(rfc_token().seed_hex(), "3132333435363738393031323334353637383930");

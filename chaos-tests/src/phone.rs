@@ -14,7 +14,7 @@ use rsa::pkcs8::{EncodePrivateKey as _, EncodePublicKey as _};
 use serde_json::Value;
 use tessera_client::{CheckRequest, InitRequest, Method, Secret, Verdict};
 
-use crate::site::Site;
+use crate::test_client::TestClient;
 
 const BITS: usize = 2048;
 const PATH: &str = "/ttype/push";
@@ -30,7 +30,7 @@ pub struct Phone {
 }
 
 /// Enrolls and pairs `count` phones. They share one key because key generation is slow.
-pub async fn several(site: &Site, count: usize) -> Result<Vec<Phone>> {
+pub async fn enroll_phones(client: &TestClient, count: usize) -> Result<Vec<Phone>> {
     for (scope, action) in [
         ("enrollment", "push_app=privacyidea".to_owned()),
         (
@@ -40,42 +40,42 @@ pub async fn several(site: &Site, count: usize) -> Result<Vec<Phone>> {
             ),
         ),
     ] {
-        let everybody = [("realm", "*"), ("user", "*"), ("client", "*"), ("active", "True")];
-        let own = [("name", scope), ("scope", scope), ("action", action.as_str())];
-        site.client().call(Method::Post, "/system/setPolicy", &[&own[..], &everybody].concat()).await?;
+        let conditions = [("realm", "*"), ("user", "*"), ("client", "*"), ("active", "True")];
+        let policy = [("name", scope), ("scope", scope), ("action", action.as_str())];
+        client.client().call(Method::Post, "/system/setPolicy", &[&policy[..], &conditions].concat()).await?;
     }
-    let made = PrivateKey::new(&mut SysRng, BITS)?;
-    let key = RsaKeyPair::from_pkcs8(made.to_pkcs8_der()?.as_bytes()).ok().context("invalid RSA key")?;
+    let created = PrivateKey::new(&mut SysRng, BITS)?;
+    let key = RsaKeyPair::from_pkcs8(created.to_pkcs8_der()?.as_bytes()).ok().context("invalid RSA key")?;
     let key = Arc::new(key);
-    let public = BASE64.encode(made.to_public_key().to_public_key_der()?.as_bytes());
+    let public = BASE64.encode(created.to_public_key().to_public_key_der()?.as_bytes());
     let mut phones = Vec::new();
     for number in 0..count {
         let phone = Phone { serial: format!("PHONE{number:03}"), key: Arc::clone(&key) };
-        phone.pair(site, &public).await.with_context(|| format!("{} is not paired", phone.serial))?;
+        phone.pair(client, &public).await.with_context(|| format!("{} is not paired", phone.serial))?;
         phones.push(phone);
     }
     Ok(phones)
 }
 
 impl Phone {
-    async fn pair(&self, site: &Site, public: &str) -> Result<()> {
+    async fn pair(&self, client: &TestClient, public: &str) -> Result<()> {
         let request = InitRequest {
             token_type: "push".to_owned(),
             serial: Some(self.serial.clone()),
             pin: Some(Secret::new(PIN)),
             ..InitRequest::default()
         };
-        let made = site.client().init_token(&request).await?;
-        let url = made.pairing_url.context("the response has no pairing URL")?;
-        let written =
+        let created = client.client().init_token(&request).await?;
+        let url = created.pairing_url.context("the response has no pairing URL")?;
+        let credential =
             url.expose().split(['?', '&']).find_map(|part| part.strip_prefix("enrollment_credential="));
-        let sent = [
+        let params = [
             ("serial", self.serial.as_str()),
-            ("enrollment_credential", written.context("the pairing URL has no credential")?),
+            ("enrollment_credential", credential.context("the pairing URL has no credential")?),
             ("fbtoken", "no_firebase_token"),
             ("pubkey", public),
         ];
-        let reply = site.client().call(Method::Post, PATH, &sent).await?;
+        let reply = client.client().call(Method::Post, PATH, &params).await?;
         ensure!(is_true(&reply), "{reply}");
         Ok(())
     }
@@ -88,22 +88,22 @@ impl Phone {
     }
 
     /// Starts a login with the PIN and returns its transaction ID. `label` distinguishes it from other logins.
-    pub async fn asked(&self, site: &Site, about: &str) -> Option<String> {
+    pub async fn start_login(&self, client: &TestClient, label: &str) -> Option<String> {
         let request =
-            CheckRequest { data: Some(about.to_owned()), ..CheckRequest::serial(&*self.serial, PIN) };
-        match site.client().check_s(&request).await {
+            CheckRequest { data: Some(label.to_owned()), ..CheckRequest::serial(&*self.serial, PIN) };
+        match client.client().check_s(&request).await {
             Ok(Verdict::Challenge(challenge)) => Some(challenge.transaction_id),
             Ok(_) | Err(_) => None,
         }
     }
 
     /// Polls for pending logins and returns their questions and nonces.
-    pub async fn shows(&self, site: &Site) -> Vec<(String, String)> {
+    pub async fn pending_logins(&self, client: &TestClient) -> Vec<(String, String)> {
         let now = Timestamp::try_from(SystemTime::now()).unwrap_or_default();
         let now = now.strftime("%Y-%m-%dT%H:%M:%S.%6fZ").to_string();
         let signature = self.sign(&format!("{}|{now}", self.serial));
-        let sent = [("serial", self.serial.as_str()), ("timestamp", &now), ("signature", &signature)];
-        let Ok(reply) = site.client().call(Method::Get, PATH, &sent).await else { return Vec::new() };
+        let params = [("serial", self.serial.as_str()), ("timestamp", &now), ("signature", &signature)];
+        let Ok(reply) = client.client().call(Method::Get, PATH, &params).await else { return Vec::new() };
         let listed = reply.pointer("/result/value").and_then(Value::as_array);
         let text = |one: &Value, name: &str| Some(one.get(name)?.as_str()?.to_owned());
         let logins = listed.into_iter().flatten();
@@ -111,10 +111,10 @@ impl Phone {
     }
 
     /// Confirms a login. Returns true if the server accepted the confirmation.
-    pub async fn confirms(&self, site: &Site, nonce: &str) -> bool {
+    pub async fn confirm(&self, client: &TestClient, nonce: &str) -> bool {
         let signature = self.sign(&format!("{nonce}|{}", self.serial));
-        let sent = [("serial", self.serial.as_str()), ("nonce", nonce), ("signature", &signature)];
-        site.client().call(Method::Post, PATH, &sent).await.is_ok_and(|reply| is_true(&reply))
+        let params = [("serial", self.serial.as_str()), ("nonce", nonce), ("signature", &signature)];
+        client.client().call(Method::Post, PATH, &params).await.is_ok_and(|reply| is_true(&reply))
     }
 }
 

@@ -81,7 +81,7 @@ mod tests {
         let mut child = Command::new("cat").stdin(std::process::Stdio::piped()).spawn().unwrap();
         assert!(is_alive(child.id()));
         signal(Signal::Terminate, &[child.id()]).unwrap();
-        let deadline = std::time::Instant::now() + crate::wait::LIMIT;
+        let deadline = std::time::Instant::now() + crate::wait::TIMEOUT;
         while is_alive(child.id()) {
             assert!(std::time::Instant::now() < deadline);
             std::thread::yield_now();

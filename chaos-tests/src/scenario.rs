@@ -34,16 +34,16 @@ use std::future::Future;
 use anyhow::{Context as _, Result};
 
 use crate::cluster::{Cluster, Options};
-use crate::environment::{self, Choices};
+use crate::environment::{self, SeededRng};
 use crate::history::{Outcome, Record};
 
 #[derive(Debug, Default)]
-pub struct Figures {
+pub struct ScenarioReport {
     title: String,
     lines: Vec<(String, String)>,
 }
 
-impl Figures {
+impl ScenarioReport {
     pub fn add(&mut self, name: &str, value: impl fmt::Display) {
         self.lines.push((name.to_owned(), value.to_string()));
     }
@@ -61,7 +61,7 @@ impl Figures {
         let text = format!(
             "{} accepted, {} rejected, {} got 503, {} with unknown outcome in total, {} not sent",
             record.count(&Outcome::Accepted),
-            record.count(&Outcome::Refused),
+            record.count(&Outcome::Rejected),
             record.count(&Outcome::Unavailable),
             record.count_unknown(),
             record.count(&Outcome::NotSent),
@@ -70,7 +70,7 @@ impl Figures {
     }
 }
 
-impl fmt::Display for Figures {
+impl fmt::Display for ScenarioReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{}", self.title)?;
         self.lines.iter().try_for_each(|(name, value)| writeln!(f, "  {name}: {value}"))
@@ -78,30 +78,30 @@ impl fmt::Display for Figures {
 }
 
 /// Runs a scenario on a new cluster of `nodes`.
-pub async fn run<F>(name: &str, nodes: u16, body: F) -> Result<Figures>
+pub async fn run<F>(name: &str, nodes: u16, body: F) -> Result<ScenarioReport>
 where
-    F: AsyncFnOnce(&mut Cluster, &mut Choices, &mut Figures) -> Result<()>,
+    F: AsyncFnOnce(&mut Cluster, &mut SeededRng, &mut ScenarioReport) -> Result<()>,
 {
     run_with(name, nodes, &Options::default(), body).await
 }
 
 /// Like [`run`], with custom cluster options.
-pub async fn run_with<F>(name: &str, nodes: u16, options: &Options, body: F) -> Result<Figures>
+pub async fn run_with<F>(name: &str, nodes: u16, options: &Options, body: F) -> Result<ScenarioReport>
 where
-    F: AsyncFnOnce(&mut Cluster, &mut Choices, &mut Figures) -> Result<()>,
+    F: AsyncFnOnce(&mut Cluster, &mut SeededRng, &mut ScenarioReport) -> Result<()>,
 {
     let seed = environment::seed();
-    let mut choices = Choices::new(seed);
+    let mut rng = SeededRng::new(seed);
     let title = format!("scenario {name}, TESSERA_CHAOS_SEED={seed}");
-    let mut figures = Figures { title, lines: Vec::new() };
-    let mut cluster = Cluster::start_with(nodes, options, &mut choices).await?;
-    let begun = cluster.history().now();
+    let mut summary = ScenarioReport { title, lines: Vec::new() };
+    let mut cluster = Cluster::start_with(nodes, options, &mut rng).await?;
+    let started = cluster.history().now();
     cluster.relax_limits().await.context("failed to apply the test settings")?;
-    let result = body(&mut cluster, &mut choices, &mut figures).await;
-    figures.add("duration", format!("{} ms", cluster.history().now().saturating_sub(begun).as_millis()));
+    let result = body(&mut cluster, &mut rng, &mut summary).await;
+    summary.add("duration", format!("{} ms", cluster.history().now().saturating_sub(started).as_millis()));
     match result {
-        Ok(()) => Ok(figures),
-        Err(error) => Err(error.context(format!("{figures}\n{}", cluster.logs()))),
+        Ok(()) => Ok(summary),
+        Err(error) => Err(error.context(format!("{summary}\n{}", cluster.logs()))),
     }
 }
 

@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, bail};
 
 /// How often a condition is checked.
-const POLL: Duration = Duration::from_millis(25);
+const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// The deadline of every wait and every request. It only guards against hanging, and says nothing about speed.
-pub const LIMIT: Duration = Duration::from_secs(120);
+pub const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Polls `probe` until it returns a value. `what` describes the condition for the timeout error.
 pub async fn until<T, F, P>(what: &str, mut probe: P) -> Result<T>
@@ -22,10 +22,10 @@ where
         if let Some(found) = probe().await {
             return Ok(found);
         }
-        if started.elapsed() >= LIMIT {
-            bail!("timed out after {} ms waiting for {what}", LIMIT.as_millis());
+        if started.elapsed() >= TIMEOUT {
+            bail!("timed out after {} ms waiting for {what}", TIMEOUT.as_millis());
         }
-        pause(POLL).await;
+        pause(POLL_INTERVAL).await;
     }
 }
 

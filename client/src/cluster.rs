@@ -62,7 +62,7 @@ pub struct ClusterReport {
     /// Issues such as low disk space, clock skew, or a zone with a majority of the voters.
     pub warnings: Vec<String>,
     /// The zones of the reachable nodes that have one, by [`NodeStatus::id`].
-    pub zones: std::collections::BTreeMap<String, String>,
+    pub zones: BTreeMap<String, String>,
 }
 
 /// One cluster node, as seen by the responding node.

@@ -30,7 +30,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_hash_accepts_its_password_and_no_other() {
+    fn hash_accepts_only_its_password() {
         let stored = hash(&"geheim".into()).unwrap();
         assert!(stored.expose().starts_with("$argon2id$v=19$"), "{}", stored.expose());
         assert!(verify(&stored, &"geheim".into()));
@@ -39,20 +39,20 @@ mod tests {
     }
 
     #[test]
-    fn two_hashes_of_one_password_differ() {
+    fn hashes_are_salted() {
         assert_ne!(hash(&"geheim".into()).unwrap(), hash(&"geheim".into()).unwrap());
     }
 
     /// Test vector from the argon2 reference implementation (test.c, argon2id, version 19).
     #[test]
-    fn a_hash_of_the_reference_implementation_is_accepted() {
+    fn accepts_reference_test_vector() {
         let stored = "$argon2id$v=19$m=256,t=2,p=1$c29tZXNhbHQ$nf65EOgLrQMR/uIPnA4rEsF5h7TKyQwu9U1bMCHGi/4";
         assert!(verify(&stored.into(), &"password".into()));
         assert!(!verify(&stored.into(), &"passwort".into()));
     }
 
     #[test]
-    fn what_is_no_hash_matches_nothing() {
+    fn invalid_hash_never_matches() {
         for stored in
             ["", "*", "geheim", "$argon2id$", "$5$saltsalt$gOjOtoMpVhru2uyjeJSEc/JaLQWOXMNmlOnj6T4AtC."]
         {

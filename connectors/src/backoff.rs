@@ -13,45 +13,45 @@ use tessera_core::time::UnixMillis;
 pub(crate) struct Backoff {
     /// Time is measured from here, so changes of the system clock do not matter.
     started: Instant,
-    known: Mutex<Rule>,
+    state: Mutex<Rule>,
 }
 
 impl Default for Backoff {
     fn default() -> Self {
-        Self { started: Instant::now(), known: Mutex::default() }
+        Self { started: Instant::now(), state: Mutex::default() }
     }
 }
 
 impl Backoff {
     /// Calls `f` with the backoff state and with `now` converted to its time base.
-    pub(crate) fn consult<T>(&self, now: Instant, ask: impl FnOnce(&mut Rule, UnixMillis) -> T) -> T {
-        let passed = now.saturating_duration_since(self.started).as_millis();
-        let now = UnixMillis(u64::try_from(passed).unwrap_or(u64::MAX));
-        ask(&mut self.known.lock().unwrap_or_else(PoisonError::into_inner), now)
+    pub(crate) fn with_state<T>(&self, now: Instant, f: impl FnOnce(&mut Rule, UnixMillis) -> T) -> T {
+        let elapsed = now.saturating_duration_since(self.started).as_millis();
+        let now = UnixMillis(u64::try_from(elapsed).unwrap_or(u64::MAX));
+        f(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner), now)
     }
 
     /// Returns how much longer the server is blocked, or `None` if it may be used.
     pub(crate) fn blocked(&self, server: &str, now: Instant) -> Option<Duration> {
-        self.consult(now, |known, now| Some(between(now, known.blocked_until(server, now)?)))
+        self.with_state(now, |state, now| Some(between(now, state.blocked_until(server, now)?)))
     }
 
     /// Returns the number of blocked servers.
     pub(crate) fn count(&self, now: Instant) -> usize {
-        self.consult(now, |known, now| known.count(now))
+        self.with_state(now, |state, now| state.count(now))
     }
 
     /// Returns true if the last request to the server failed, however long ago.
     pub(crate) fn has_failed(&self, server: &str) -> bool {
-        self.consult(self.started, |known, _| known.has_failed(server))
+        self.with_state(self.started, |state, _| state.has_failed(server))
     }
 
-    pub(crate) fn succeeded(&self, server: &str) {
-        self.consult(self.started, |known, _| known.reached(server));
+    pub(crate) fn record_success(&self, server: &str) {
+        self.with_state(self.started, |state, _| state.record_success(server));
     }
 
     /// Records a failure and returns how long the server is blocked.
-    pub(crate) fn failed(&self, server: &str, now: Instant) -> Duration {
-        self.consult(now, |known, now| between(now, known.failed(server, now)))
+    pub(crate) fn record_failure(&self, server: &str, now: Instant) -> Duration {
+        self.with_state(now, |state, now| between(now, state.record_failure(server, now)))
     }
 }
 
@@ -64,12 +64,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn blocks_grow_with_each_failure_in_a_row() {
+    fn backoff_grows_with_consecutive_failures() {
         let (backoff, mut now) = (Backoff::default(), Instant::now());
         for seconds in [60, 90, 150, 270, 510, 990, 1950, 3870, 7710, 7710] {
             let time = Duration::from_secs(seconds);
             assert_eq!(backoff.blocked("a", now), None);
-            assert_eq!(backoff.failed("a", now), time);
+            assert_eq!(backoff.record_failure("a", now), time);
             assert_eq!(backoff.blocked("a", now), Some(time));
             assert_eq!((backoff.blocked("b", now), backoff.count(now)), (None, 1));
             now += time;
@@ -78,15 +78,15 @@ mod tests {
     }
 
     #[test]
-    fn a_success_forgives_and_a_late_failure_does_not_count_twice() {
+    fn success_resets_backoff_and_late_failure_counts_once() {
         let (backoff, now) = (Backoff::default(), Instant::now());
-        backoff.failed("a", now);
+        backoff.record_failure("a", now);
         let later = now + Duration::from_secs(20);
-        assert_eq!(backoff.failed("a", later), Duration::from_secs(40));
+        assert_eq!(backoff.record_failure("a", later), Duration::from_secs(40));
         assert!(backoff.has_failed("a"));
-        backoff.succeeded("a");
+        backoff.record_success("a");
         assert!(!backoff.has_failed("a"));
         assert_eq!(backoff.blocked("a", later), None);
-        assert_eq!(backoff.failed("a", later), Duration::from_secs(60));
+        assert_eq!(backoff.record_failure("a", later), Duration::from_secs(60));
     }
 }

@@ -10,7 +10,7 @@ use data_encoding::HEXLOWER;
 use futures::future::BoxFuture;
 use sha2::{Digest as _, Sha256};
 use tessera_core::facts::{Answer, Question, ResolverRef};
-use tessera_core::message::Outgoing;
+use tessera_core::message::OutgoingMessage;
 use tessera_core::record::ResolverKind;
 use tessera_core::resolver_failure::ResolverFailure;
 use tessera_core::secret::{Keyring, SecretText};
@@ -20,27 +20,27 @@ use tokio::sync::Semaphore;
 use crate::admin_password;
 use crate::backoff::Backoff;
 use crate::message::{DeliveryError, Messenger};
-use crate::open_resolvers::{OpenResolvers, Reading};
 use crate::resolver::{
     Definition, LdapResolver, ManagedResolver, PasswdConfig, PasswdResolver, ResolverError, SqlResolver,
     UserIdResolver,
 };
+use crate::resolver_cache::{PendingLoad, ResolverCache};
 use crate::signature;
 use crate::signing_key;
 use crate::upstream::forward::{ForwardError, ForwardServers};
 use crate::upstream::yubico::{YubicoError, YubicoServers};
-use crate::user_cache::{AskedFor, UserCache};
+use crate::user_cache::{LookupKey, UserCache};
 
 /// The passwd resolver parameter that holds the file's content when it is stored in the cluster.
 const CONTENT: &str = "content";
 
 /// Limit on concurrent admin password hashes. Each needs 19 MiB of memory.
-const ADMIN_HASHES_AT_ONCE: usize = 4;
+const MAX_CONCURRENT_HASHES: usize = 4;
 
 /// The node's connections to the outside world.
 pub struct Connectors {
     root_dir: PathBuf,
-    open: OpenResolvers,
+    open: ResolverCache,
     users: UserCache,
     backoff: Arc<Backoff>,
     admin_hashes: Semaphore,
@@ -51,7 +51,7 @@ pub struct Connectors {
 
 /// This node's view of external servers and files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Outlook {
+pub struct ConnectorStatus {
     /// Number of servers that are temporarily blocked after failures.
     pub blocked_servers: u64,
     /// Name and file fingerprint of each passwd resolver in use.
@@ -68,13 +68,13 @@ impl Connectors {
     /// Creates the connectors. `root_dir` replaces `%(here)s` in file names.
     #[must_use]
     pub fn new(root_dir: PathBuf) -> Self {
-        let admin_hashes = Semaphore::new(ADMIN_HASHES_AT_ONCE);
+        let admin_hashes = Semaphore::new(MAX_CONCURRENT_HASHES);
         let (yubico, forward) = (YubicoServers::default(), ForwardServers::default());
         let (users, backoff) = (UserCache::default(), Arc::default());
         let messenger = Messenger::new(root_dir.clone(), None);
         Self {
             root_dir,
-            open: OpenResolvers::default(),
+            open: ResolverCache::default(),
             users,
             backoff,
             admin_hashes,
@@ -86,8 +86,8 @@ impl Connectors {
 
     /// Sets the directory for e-mail template files (`file://name`). Without one, templates must be inline.
     #[must_use]
-    pub fn with_mail_templates(self, folder: Option<PathBuf>) -> Self {
-        Self { messenger: Messenger::new(self.root_dir.clone(), folder), ..self }
+    pub fn with_mail_templates(self, dir: Option<PathBuf>) -> Self {
+        Self { messenger: Messenger::new(self.root_dir.clone(), dir), ..self }
     }
 
     /// Answers a question. Failures become [`Answer::ResolverFailed`] or [`Answer::Unavailable`] with a message for
@@ -99,20 +99,20 @@ impl Connectors {
         let answered = if let Question::UserByLogin { resolver, login } = question {
             self.user_by_login(resolver, login, keyring).await
         } else {
-            self.answer_on_heap(question, keyring).await
+            self.answer_boxed(question, keyring).await
         };
         answered.unwrap_or_else(|error| {
             if let ConnectorError::Resolver(failure) = &error {
                 return Answer::ResolverFailed(ResolverFailure::new(
                     failure.failure_cause().clone(),
-                    explain(&error),
+                    error_chain(&error),
                 ));
             }
-            Answer::Unavailable(explain(&error))
+            Answer::Unavailable(error_chain(&error))
         })
     }
 
-    fn answer_on_heap<'a>(
+    fn answer_boxed<'a>(
         &'a self,
         question: &'a Question,
         keyring: &'a Keyring,
@@ -122,7 +122,7 @@ impl Connectors {
 
     /// Returns the last known status of external servers and files, without contacting them.
     #[must_use]
-    pub fn outlook(&self) -> Outlook {
+    pub fn status(&self) -> ConnectorStatus {
         let now = Instant::now();
         let blocked = self.backoff.count(now)
             + self.messenger.blocked(now)
@@ -130,7 +130,7 @@ impl Connectors {
             + self.yubico.count_down(now);
         let mut files = self.open.fingerprints();
         files.sort_unstable();
-        Outlook { blocked_servers: u64::try_from(blocked).unwrap_or(u64::MAX), files }
+        ConnectorStatus { blocked_servers: u64::try_from(blocked).unwrap_or(u64::MAX), files }
     }
 
     /// Delivers a message. Must be called within a tokio runtime.
@@ -139,7 +139,7 @@ impl Connectors {
     /// On error, the message was not sent, as far as this node can tell.
     pub fn deliver<'a>(
         &'a self,
-        message: &'a Outgoing,
+        message: &'a OutgoingMessage,
         keyring: &'a Keyring,
     ) -> BoxFuture<'a, Result<(), DeliveryError>> {
         Box::pin(self.messenger.deliver(message, keyring))
@@ -162,8 +162,8 @@ impl Connectors {
                     self.resolver(resolver, keyring).await?.check_password(user_id, password).await?;
                 Answer::Verdict(verdict.is_match())
             }
-            Question::PasswordMark { resolver, user_id } => {
-                let mark = self.resolver(resolver, keyring).await?.password_mark(user_id).await?;
+            Question::PasswordFingerprint { resolver, user_id } => {
+                let mark = self.resolver(resolver, keyring).await?.password_version(user_id).await?;
                 // The hash itself never leaves this process.
                 Answer::Hash(SecretText::new(HEXLOWER.encode(&Sha256::digest(mark.expose()))))
             }
@@ -172,11 +172,11 @@ impl Connectors {
             }
             Question::LoadResolver { resolver } => {
                 // The definition might never be stored, so the resolver is not cached.
-                self.open(resolver, keyring, true, &mut Reading::default()).await?;
+                self.open(resolver, keyring, true, &mut PendingLoad::default()).await?;
                 Answer::Loaded
             }
             Question::TestResolver { resolver } => {
-                Answer::Tested(self.resolver(resolver, keyring).await?.test().await?)
+                Answer::ResolverTested(self.resolver(resolver, keyring).await?.test().await?)
             }
             Question::TestProvider { channel, provider, content } => {
                 let test = self.messenger.test(*channel, provider, content.as_deref(), keyring);
@@ -184,18 +184,20 @@ impl Connectors {
             }
             Question::VerifyPasswordHash { hash, password } => {
                 let (hash, password) = (hash.clone(), password.clone());
-                Answer::Verdict(self.hashing(move || admin_password::verify(&hash, &password)).await?)
+                Answer::Verdict(self.run_hashing(move || admin_password::verify(&hash, &password)).await?)
             }
             Question::HashPassword { password } => {
                 let password: SecretText = password.clone();
-                Answer::Hash(self.hashing(move || admin_password::hash(&password)).await??)
+                Answer::Hash(self.run_hashing(move || admin_password::hash(&password)).await??)
             }
-            Question::MakeSigningKey => Answer::SigningKey(self.hashing(signing_key::make).await??),
+            Question::MakeSigningKey => Answer::SigningKey(self.run_hashing(signing_key::generate).await??),
             Question::ValidateYubico { urls, client_id, secret, otp } => {
-                let reply = self.yubico.ask(urls, client_id, secret, otp).await?;
+                let reply = self.yubico.verify(urls, client_id, secret, otp).await?;
                 Answer::Yubico { nonce: reply.nonce, body: reply.body }
             }
-            Question::AskServer { servers, login } => Answer::Remote(self.forward.ask(servers, login).await?),
+            Question::ForwardLogin { servers, login } => {
+                Answer::Remote(self.forward.forward(servers, login).await?)
+            }
             Question::UsersById { resolver, user_ids, .. } => {
                 let mut users = Vec::with_capacity(user_ids.len());
                 for user_id in user_ids {
@@ -204,7 +206,7 @@ impl Connectors {
                 Answer::Users(users)
             }
             // The node handles queueing itself.
-            Question::Turn { .. } => Answer::Loaded,
+            Question::ListPermit { .. } => Answer::Loaded,
             Question::VerifySignature { public_key, message, signature } => {
                 Answer::Verdict(signature::verify(public_key, message.as_bytes(), signature)?)
             }
@@ -217,13 +219,13 @@ impl Connectors {
         login: &str,
         keyring: &Keyring,
     ) -> Result<Answer, ConnectorError> {
-        let asked = AskedFor::Login(login.into());
-        if let Some(user) = self.users.get(resolver, &asked, Instant::now()) {
+        let key = LookupKey::Login(login.into());
+        if let Some(user) = self.users.get(resolver, &key, Instant::now()) {
             return Ok(Answer::User(Some(user)));
         }
         let mut users = self.resolver(resolver, keyring).await?.find_by_login(login).await?;
         let only = users.first().filter(|_| users.len() == 1);
-        self.users.put(resolver, asked, only, Instant::now());
+        self.users.put(resolver, key, only, Instant::now());
         Ok(if users.len() > 1 { Answer::Users(users) } else { Answer::User(users.pop()) })
     }
 
@@ -233,12 +235,12 @@ impl Connectors {
         id: &UserId,
         keyring: &Keyring,
     ) -> Result<Option<Arc<UserEntry>>, ConnectorError> {
-        let asked = AskedFor::Id(id.as_str().into());
-        if let Some(user) = self.users.get(resolver, &asked, Instant::now()) {
+        let key = LookupKey::Id(id.as_str().into());
+        if let Some(user) = self.users.get(resolver, &key, Instant::now()) {
             return Ok(Some(user));
         }
         let user = self.resolver(resolver, keyring).await?.find_by_uid(id).await?;
-        self.users.put(resolver, asked, user.as_ref(), Instant::now());
+        self.users.put(resolver, key, user.as_ref(), Instant::now());
         Ok(user)
     }
 
@@ -252,77 +254,79 @@ impl Connectors {
         if resolver.attributes.is_empty() {
             return self.user_by_id(resolver, id, keyring).await;
         }
-        if let Some(user) = self.users.get(resolver, &AskedFor::Id(id.as_str().into()), Instant::now()) {
+        if let Some(user) = self.users.get(resolver, &LookupKey::Id(id.as_str().into()), Instant::now()) {
             return Ok(Some(user));
         }
-        Ok(self.resolver(resolver, keyring).await?.show_by_uid(id).await?)
+        Ok(self.resolver(resolver, keyring).await?.find_for_listing(id).await?)
     }
 
     /// Returns the resolver for this definition, opening it on first use and whenever the definition changes.
     async fn resolver(
         &self,
-        wanted: &ResolverRef,
+        requested: &ResolverRef,
         keyring: &Keyring,
     ) -> Result<Arc<dyn UserIdResolver>, ConnectorError> {
-        match self.open.get(wanted, Instant::now()) {
-            Some(known) => Ok(known),
-            None => Box::pin(self.open_once(wanted, keyring)).await,
+        match self.open.get(requested, Instant::now()) {
+            Some(cached) => Ok(cached),
+            None => Box::pin(self.open_once(requested, keyring)).await,
         }
     }
 
     async fn open_once(
         &self,
-        wanted: &ResolverRef,
+        requested: &ResolverRef,
         keyring: &Keyring,
     ) -> Result<Arc<dyn UserIdResolver>, ConnectorError> {
-        let mut turn = self.open.turn(wanted).await;
-        if let Some(known) = self.open.get(wanted, Instant::now()) {
-            return Ok(known);
+        let mut guard = self.open.lock_for_open(requested).await;
+        if let Some(cached) = self.open.get(requested, Instant::now()) {
+            return Ok(cached);
         }
-        let resolver = self.open(wanted, keyring, false, &mut turn).await?;
-        self.open.put(wanted, Arc::clone(&resolver), Instant::now());
+        let resolver = self.open(requested, keyring, false, &mut guard).await?;
+        self.open.put(requested, Arc::clone(&resolver), Instant::now());
         Ok(resolver)
     }
 
     /// Opens a resolver. With `must_work`, it has to be usable now; otherwise it may recover later.
     async fn open(
         &self,
-        wanted: &ResolverRef,
+        requested: &ResolverRef,
         keyring: &Keyring,
-        tried: bool,
-        reading: &mut Reading,
+        must_work: bool,
+        pending: &mut PendingLoad,
     ) -> Result<Arc<dyn UserIdResolver>, ConnectorError> {
-        let name = wanted.spec.resolver();
-        let definition = Definition::new(name.as_str(), wanted, keyring);
-        Ok(match wanted.definition.kind {
-            ResolverKind::Passwd if wanted.definition.parameters.contains_key(CONTENT) => {
-                let content = definition.secret(CONTENT).map_err(|error| definition.unusable(error))?;
+        let name = requested.spec.resolver();
+        let definition = Definition::new(name.as_str(), requested, keyring);
+        Ok(match requested.definition.kind {
+            ResolverKind::Passwd if requested.definition.parameters.contains_key(CONTENT) => {
+                let content = definition.secret(CONTENT).map_err(|error| definition.misconfigured(error))?;
                 let name = name.to_string();
                 Arc::new(
-                    reading
-                        .finish(&wanted.definition, move || PasswdResolver::of_text(&name, &content))
+                    pending
+                        .finish(&requested.definition, move || PasswdResolver::from_text(&name, &content))
                         .await??,
                 )
             }
             ResolverKind::Passwd => {
                 let file_name =
-                    definition.required("fileName").map_err(|error| definition.unusable(error))?;
+                    definition.required("fileName").map_err(|error| definition.misconfigured(error))?;
                 let config = PasswdConfig {
                     name: name.to_string(),
                     file_name: file_name.to_owned(),
                     root_dir: self.root_dir.clone(),
                 };
                 let read = move || {
-                    if tried { PasswdResolver::open(&config) } else { Ok(PasswdResolver::new(&config)) }
+                    if must_work { PasswdResolver::open(&config) } else { Ok(PasswdResolver::new(&config)) }
                 };
-                Arc::new(reading.finish(&wanted.definition, read).await??)
+                Arc::new(pending.finish(&requested.definition, read).await??)
             }
             ResolverKind::Ldap => Arc::new(LdapResolver::new(&definition, Arc::clone(&self.backoff)).await?),
-            ResolverKind::Sql if wanted.definition.readonly => Arc::new(ManagedResolver::new(&definition)?),
+            ResolverKind::Sql if requested.definition.readonly => {
+                Arc::new(ManagedResolver::new(&definition)?)
+            }
             ResolverKind::Sql => {
                 let resolver = SqlResolver::new(&definition, &self.root_dir, Arc::clone(&self.backoff))?;
-                if tried {
-                    resolver.reach().await?;
+                if must_work {
+                    resolver.probe().await?;
                 }
                 Arc::new(resolver)
             }
@@ -330,7 +334,7 @@ impl Connectors {
     }
 
     /// Computes password hashes outside the runtime's threads, a few at a time.
-    async fn hashing<T, F>(&self, work: F) -> Result<T, ConnectorError>
+    async fn run_hashing<T, F>(&self, work: F) -> Result<T, ConnectorError>
     where
         T: Send + 'static,
         F: FnOnce() -> T + Send + 'static,
@@ -363,7 +367,7 @@ enum ConnectorError {
 }
 
 /// Formats an error and all its causes on one line.
-fn explain(error: &dyn Error) -> String {
+fn error_chain(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
     while let Some(error) = cause {
@@ -383,16 +387,16 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn requests_that_find_a_resolver_closed_read_its_file_once() {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::write(folder.path().join("users"), "alice:x:1:1:Alice:/:/\n").unwrap();
+    async fn concurrent_requests_open_a_resolver_once() {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("users"), "alice:x:1:1:Alice:/:/\n").unwrap();
         let parameters = [("fileName".into(), Parameter::Plain("users".into()))].into();
         let definition = Arc::new(ResolverV1 { kind: ResolverKind::Passwd, parameters, readonly: false });
-        let wanted =
+        let requested =
             ResolverRef { spec: "a.b".into(), definition, max_age: None, attributes: Arc::default() };
         let (connectors, keyring) =
-            (Connectors::new(folder.path().to_owned()), Keyring::new(KeyId(1), &[7; 32]));
-        let opened = try_join_all((0..20).map(|_| connectors.resolver(&wanted, &keyring))).await.unwrap();
+            (Connectors::new(dir.path().to_owned()), Keyring::new(KeyId(1), &[7; 32]));
+        let opened = try_join_all((0..20).map(|_| connectors.resolver(&requested, &keyring))).await.unwrap();
         assert!(opened.iter().all(|resolver| Arc::ptr_eq(resolver, &opened[0])));
     }
 }

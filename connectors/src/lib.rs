@@ -13,11 +13,11 @@ extern crate self as tessera_connectors;
 mod admin_password;
 mod backoff;
 mod connectors;
-mod heard;
 mod message;
-mod open_resolvers;
 pub mod password;
 pub mod resolver;
+mod resolver_cache;
+mod server_health;
 mod signature;
 mod signing_key;
 #[cfg(test)]
@@ -33,5 +33,5 @@ mod tls;
 mod upstream;
 mod user_cache;
 
-pub use connectors::{Connectors, Outlook};
+pub use connectors::{ConnectorStatus, Connectors};
 pub use message::DeliveryError;

@@ -6,8 +6,8 @@
 mod device;
 mod digest;
 mod http;
-mod letter;
 mod mail;
+mod mime;
 mod settings;
 mod smpp;
 mod template;
@@ -18,9 +18,9 @@ use std::time::Duration;
 use tessera_core::decide::messages::outbox::DELIVERY_SECONDS;
 use tessera_core::facts::ProviderTest;
 use tessera_core::message::class::ProviderClass;
-use tessera_core::message::route::{Handover, Next, Route};
-use tessera_core::message::text::{Carried, Content, Wording};
-use tessera_core::message::{Outgoing, ProviderRef};
+use tessera_core::message::route::{NextStep, Route, SendOutcome};
+use tessera_core::message::text::{Content, MessageBody, MessageValues};
+use tessera_core::message::{OutgoingMessage, ProviderRef};
 use tessera_core::record::Channel;
 use tessera_core::secret::{Keyring, SecretText};
 use tokio::time::{Instant, timeout, timeout_at};
@@ -29,11 +29,11 @@ use self::settings::Settings;
 use crate::backoff::Backoff;
 
 /// Maximum number of characters of a reply shown in a provider test.
-const SAID_MAX: usize = 2000;
+const REPLY_CHARS_MAX: usize = 2000;
 
 /// A provider did not accept a message. The error text never contains the message or a password.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Problem {
+pub(crate) enum ProviderError {
     /// The provider is unreachable, so another one may be tried.
     #[error("{0}")]
     Unavailable(String),
@@ -45,10 +45,7 @@ pub(crate) enum Problem {
     Refused(String),
     /// The provider rejected the message. Its reply may echo the message, so it is shown only in provider tests.
     #[error("{problem}")]
-    Answered {
-        problem: String,
-        reply: String,
-    },
+    ErrorReply { problem: String, reply: String },
 }
 
 /// A failed delivery, as it is logged.
@@ -56,10 +53,7 @@ pub(crate) enum Problem {
 pub enum DeliveryError {
     /// A provider was reachable but rejected the message.
     #[error("provider {name} did not accept the message: {problem}")]
-    Refused {
-        name: String,
-        problem: String,
-    },
+    Refused { name: String, problem: String },
     #[error("no {channel} provider is reachable{last}")]
     NoneReachable {
         channel: &'static str,
@@ -72,10 +66,10 @@ pub enum DeliveryError {
 #[derive(Debug)]
 pub(crate) struct Messenger {
     /// Base directory for relative file names.
-    here: PathBuf,
-    templates: Option<PathBuf>,
+    root_dir: PathBuf,
+    template_dir: Option<PathBuf>,
     backoff: Backoff,
-    centres: smpp::Sessions,
+    smpp_sessions: smpp::Sessions,
 }
 
 impl Messenger {
@@ -84,53 +78,64 @@ impl Messenger {
         self.backoff.count(now)
     }
 
-    pub(crate) fn new(here: PathBuf, templates: Option<PathBuf>) -> Self {
-        Self { here, templates, backoff: Backoff::default(), centres: smpp::Sessions::default() }
+    pub(crate) fn new(root_dir: PathBuf, templates: Option<PathBuf>) -> Self {
+        Self {
+            root_dir,
+            template_dir: templates,
+            backoff: Backoff::default(),
+            smpp_sessions: smpp::Sessions::default(),
+        }
     }
 
     /// Tries the message's providers until one accepts it, for at most [`DELIVERY_SECONDS`].
-    pub(crate) async fn deliver(&self, message: &Outgoing, keyring: &Keyring) -> Result<(), DeliveryError> {
-        let end = Instant::now() + Duration::from_secs(DELIVERY_SECONDS);
+    pub(crate) async fn deliver(
+        &self,
+        message: &OutgoingMessage,
+        keyring: &Keyring,
+    ) -> Result<(), DeliveryError> {
+        let deadline = Instant::now() + Duration::from_secs(DELIVERY_SECONDS);
         let mut route = Route::new(message.providers.iter().map(|provider| provider.name.clone()).collect());
         // Only SMS can have several providers. A sole provider is always tried.
         let own = Backoff::default();
         let backoff = if message.channel == Channel::Sms { &self.backoff } else { &own };
-        let mut next = backoff.consult(now(), |known, now| route.begin(known, now));
+        let mut next = backoff.with_state(now(), |state, now| route.begin(state, now));
         let mut last = String::new();
         let mut left = u32::try_from(message.providers.len()).unwrap_or(u32::MAX).max(1);
         loop {
             let name = match next {
-                Next::Try(name) => name,
-                Next::Sent => return Ok(()),
-                Next::Refused => return Err(DeliveryError::Refused { name: last, problem: String::new() }),
-                Next::NoneReachable => {
+                NextStep::Try(name) => name,
+                NextStep::Sent => return Ok(()),
+                NextStep::Refused => {
+                    return Err(DeliveryError::Refused { name: last, problem: String::new() });
+                }
+                NextStep::NoneReachable => {
                     return Err(DeliveryError::NoneReachable { channel: message.channel.name(), last });
                 }
             };
-            let share = end.saturating_duration_since(Instant::now()) / left;
+            let share = deadline.saturating_duration_since(Instant::now()) / left;
             left = left.saturating_sub(1).max(1);
             let provider = message.providers.iter().find(|provider| provider.name == name);
-            let handed = match provider {
-                Some(provider) => self.hand_over(message, provider, keyring, share).await,
-                None => Err(Problem::Refused("the provider no longer exists".to_owned())),
+            let result = match provider {
+                Some(provider) => self.send_with_timeout(message, provider, keyring, share).await,
+                None => Err(ProviderError::Refused("the provider no longer exists".to_owned())),
             };
-            let problem = match handed {
+            let problem = match result {
                 Ok(_) => {
-                    backoff.succeeded(name.as_str());
+                    backoff.record_success(name.as_str());
                     return Ok(());
                 }
-                Err(Problem::Refused(problem) | Problem::Answered { problem, .. }) => {
+                Err(ProviderError::Refused(problem) | ProviderError::ErrorReply { problem, .. }) => {
                     return Err(DeliveryError::Refused { name: name.to_string(), problem });
                 }
                 Err(problem) => problem,
             };
             tracing::warn!(provider = %name, %problem, "message provider is unreachable");
             last = format!(": {name}: {problem}");
-            next = backoff.consult(now(), |known, now| {
+            next = backoff.with_state(now(), |state, now| {
                 // A busy provider is skipped for this message only.
-                let mut forgotten = known.clone();
-                let known = if matches!(problem, Problem::Busy(_)) { &mut forgotten } else { known };
-                route.report(Handover::Unavailable, known, now)
+                let mut scratch = state.clone();
+                let state = if matches!(problem, ProviderError::Busy(_)) { &mut scratch } else { state };
+                route.report(SendOutcome::Unavailable, state, now)
             });
         }
     }
@@ -146,42 +151,44 @@ impl Messenger {
         let limit = Duration::from_secs(DELIVERY_SECONDS);
         let settings = match Settings::open(channel, provider, keyring, limit) {
             Ok(settings) => settings,
-            Err(problem) => return ProviderTest { problem: Some(problem.to_string()), said: String::new() },
+            Err(problem) => {
+                return ProviderTest { problem: Some(problem.to_string()), response: String::new() };
+            }
         };
-        let tried = match content {
+        let result = match content {
             Some(content) => {
                 let (id, providers) = (content.transaction.as_str().into(), vec![provider.clone()]);
-                let message = Outgoing { id, channel, providers, content: content.clone() };
-                self.hand_over(&message, provider, keyring, limit).await
+                let message = OutgoingMessage { id, channel, providers, content: content.clone() };
+                self.send_with_timeout(&message, provider, keyring, limit).await
             }
             None => {
-                let reached = timeout(limit, self.reach(channel, provider, &settings)).await;
-                reached.unwrap_or_else(|_| Err(Problem::Unavailable("timed out".to_owned())))
+                let reached = timeout(limit, self.probe(channel, provider, &settings)).await;
+                reached.unwrap_or_else(|_| Err(ProviderError::Unavailable("timed out".to_owned())))
             }
         };
-        let (problem, said) = match tried {
+        let (problem, said) = match result {
             Ok(said) => (None, said),
-            Err(Problem::Answered { problem, reply }) => (Some(problem), reply),
+            Err(ProviderError::ErrorReply { problem, reply }) => (Some(problem), reply),
             Err(problem) => (Some(problem.to_string()), String::new()),
         };
-        let said = settings.covered(&said).chars().take(SAID_MAX).collect();
-        ProviderTest { problem, said }
+        let said = settings.redact(&said).chars().take(REPLY_CHARS_MAX).collect();
+        ProviderTest { problem, response: said }
     }
 
-    async fn reach(
+    async fn probe(
         &self,
         channel: Channel,
         provider: &ProviderRef,
         settings: &Settings,
-    ) -> Result<String, Problem> {
+    ) -> Result<String, ProviderError> {
         let reached = match class_of(channel, provider)? {
-            ProviderClass::HttpSms | ProviderClass::RestSms => http::reach(settings).await,
-            ProviderClass::CustomVoice => http::reach_voice(settings).await,
-            ProviderClass::DefaultPush => http::reach_push(settings).await,
-            ProviderClass::SmtpSms => mail::reach_sms(settings).await,
-            ProviderClass::SmppSms => smpp::reach(&self.centres, settings).await,
-            ProviderClass::SmtpEmail => mail::reach_mail(settings).await,
-            ProviderClass::DeviceSms | ProviderClass::FileSms => Err(Problem::Refused(
+            ProviderClass::HttpSms | ProviderClass::RestSms => http::probe(settings).await,
+            ProviderClass::CustomVoice => http::probe_voice(settings).await,
+            ProviderClass::DefaultPush => http::probe_push(settings).await,
+            ProviderClass::SmtpSms => mail::probe_sms(settings).await,
+            ProviderClass::SmppSms => smpp::probe(&self.smpp_sessions, settings).await,
+            ProviderClass::SmtpEmail => mail::probe_mail(settings).await,
+            ProviderClass::DeviceSms | ProviderClass::FileSms => Err(ProviderError::Refused(
                 "this provider can only be tested by sending a message; specify a recipient".to_owned(),
             )),
         };
@@ -189,46 +196,46 @@ impl Messenger {
     }
 
     /// Returns the provider's reply.
-    async fn hand_over(
+    async fn send_with_timeout(
         &self,
-        message: &Outgoing,
+        message: &OutgoingMessage,
         provider: &ProviderRef,
         keyring: &Keyring,
         limit: Duration,
-    ) -> Result<String, Problem> {
+    ) -> Result<String, ProviderError> {
         let settings = Settings::open(message.channel, provider, keyring, limit)?;
-        let end = Instant::now() + limit;
-        let sent = timeout_at(end, self.send(message, provider, &settings));
-        sent.await.unwrap_or_else(|_| Err(Problem::Unavailable("timed out".to_owned())))
+        let deadline = Instant::now() + limit;
+        let sent = timeout_at(deadline, self.send(message, provider, &settings));
+        sent.await.unwrap_or_else(|_| Err(ProviderError::Unavailable("timed out".to_owned())))
     }
 
     async fn send(
         &self,
-        message: &Outgoing,
+        message: &OutgoingMessage,
         provider: &ProviderRef,
         settings: &Settings,
-    ) -> Result<String, Problem> {
+    ) -> Result<String, ProviderError> {
         let class = class_of(message.channel, provider)?;
         let Content { to, wording, .. } = &message.content;
-        let carried: Carried<'_> = message.content.carried();
+        let carried: MessageValues<'_> = message.content.placeholder_values();
         match (class, wording) {
-            (ProviderClass::SmtpEmail, Wording::Mail(text)) => {
-                mail::send(settings, self.templates.as_deref(), to, text, carried).await
+            (ProviderClass::SmtpEmail, MessageBody::Mail(text)) => {
+                mail::send(settings, self.template_dir.as_deref(), to, text, carried).await
             }
-            (ProviderClass::SmtpEmail, Wording::Notice(text)) => {
+            (ProviderClass::SmtpEmail, MessageBody::Notice(text)) => {
                 mail::send_plain(settings, to, text, carried).await
             }
-            (ProviderClass::CustomVoice, Wording::Call(text)) => {
+            (ProviderClass::CustomVoice, MessageBody::Call(text)) => {
                 http::call(settings, to, text, carried.otp).await
             }
-            (ProviderClass::DefaultPush, Wording::Push) => {
+            (ProviderClass::DefaultPush, MessageBody::Push) => {
                 http::push(settings, to, &message.content.transaction, carried.otp).await
             }
-            (class, Wording::Sms(text)) => {
+            (class, MessageBody::Sms(text)) => {
                 let (to, text) = (settings.number(to), text.fill(carried));
                 self.send_sms(class, settings, &to, &text).await
             }
-            _ => Err(Problem::Refused("the provider does not support this message type".to_owned())),
+            _ => Err(ProviderError::Refused("the provider does not support this message type".to_owned())),
         }
     }
 
@@ -238,25 +245,25 @@ impl Messenger {
         settings: &Settings,
         to: &str,
         text: &SecretText,
-    ) -> Result<String, Problem> {
-        let silent = match class {
+    ) -> Result<String, ProviderError> {
+        let result = match class {
             ProviderClass::HttpSms => return http::request(settings, to, text).await,
             ProviderClass::RestSms => return http::rest(settings, to, text).await,
             ProviderClass::SmtpSms => return mail::send_sms(settings, to, text).await,
-            ProviderClass::SmppSms => smpp::submit(&self.centres, settings, to, text).await,
+            ProviderClass::SmppSms => smpp::submit(&self.smpp_sessions, settings, to, text).await,
             ProviderClass::DeviceSms => device::run(settings, to, text).await,
-            ProviderClass::FileSms => device::write(settings, &self.here, to, text).await,
+            ProviderClass::FileSms => device::write(settings, &self.root_dir, to, text).await,
             ProviderClass::SmtpEmail | ProviderClass::CustomVoice | ProviderClass::DefaultPush => {
-                Err(Problem::Refused("the provider does not support SMS".to_owned()))
+                Err(ProviderError::Refused("the provider does not support SMS".to_owned()))
             }
         };
-        silent.map(|()| String::new())
+        result.map(|()| String::new())
     }
 }
 
-fn class_of(channel: Channel, provider: &ProviderRef) -> Result<ProviderClass, Problem> {
+fn class_of(channel: Channel, provider: &ProviderRef) -> Result<ProviderClass, ProviderError> {
     let class = ProviderClass::find(channel, &provider.definition.class);
-    class.ok_or_else(|| Problem::Refused("unknown provider class".to_owned()))
+    class.ok_or_else(|| ProviderError::Refused("unknown provider class".to_owned()))
 }
 
 fn now() -> std::time::Instant {

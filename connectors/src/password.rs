@@ -212,37 +212,37 @@ mod tests {
     }
 
     #[track_caller]
-    fn matches_only(stored: &str, password: &str) {
+    fn assert_matches_only(stored: &str, password: &str) {
         check(stored, password, PasswordVerdict::Match);
         check(stored, &format!("!{password}"), PasswordVerdict::Mismatch);
-        let mut damaged = stored.to_owned();
-        let last = damaged.pop().unwrap();
-        damaged.push(if last == '.' { '0' } else { '.' });
-        check(&damaged, password, PasswordVerdict::Mismatch);
+        let mut corrupt = stored.to_owned();
+        let last = corrupt.pop().unwrap();
+        corrupt.push(if last == '.' { '0' } else { '.' });
+        check(&corrupt, password, PasswordVerdict::Mismatch);
     }
 
     /// Vectors from `openssl passwd -1 -salt …` and glibc's `crypt(3)`.
     #[test]
     fn md5_crypt_accepts_only_the_right_password() {
-        matches_only("$1$abcdefgh$G//4keteveJp0qb8z2DxG/", "password");
-        matches_only("$1$abcdefgh$M55TzYaaccxVGbptZWaxX/", "");
-        matches_only("$1$abcdefgh$w8efuf/ipST06D/6ll0Jc0", UMLAUTS);
-        matches_only("$1$abcdefgh$84E8/spazQHWrSgDJeC6U/", "aaaaaaaaa");
-        matches_only("$1$abcdefgh$Osgr7x9dpgaPTEJNWhxBi1", &"x".repeat(130));
-        matches_only("$1$s$86LMLBF75kT8k49Mbjn6l0", "password");
-        matches_only("$1$$I2o9Z7NcvQAKp7wyCTlia0", "password");
+        assert_matches_only("$1$abcdefgh$G//4keteveJp0qb8z2DxG/", "password");
+        assert_matches_only("$1$abcdefgh$M55TzYaaccxVGbptZWaxX/", "");
+        assert_matches_only("$1$abcdefgh$w8efuf/ipST06D/6ll0Jc0", UMLAUTS);
+        assert_matches_only("$1$abcdefgh$84E8/spazQHWrSgDJeC6U/", "aaaaaaaaa");
+        assert_matches_only("$1$abcdefgh$Osgr7x9dpgaPTEJNWhxBi1", &"x".repeat(130));
+        assert_matches_only("$1$s$86LMLBF75kT8k49Mbjn6l0", "password");
+        assert_matches_only("$1$$I2o9Z7NcvQAKp7wyCTlia0", "password");
     }
 
     /// Vectors from glibc's `crypt(3)`.
     #[test]
     fn des_crypt_accepts_only_the_right_password() {
-        matches_only("abJnggxhB/yWI", "password");
-        matches_only("abmF1QH4PEr.E", "");
-        matches_only("ab6aKIykdvtlk", UMLAUTS);
-        matches_only("./xZjzHv5vzVE", "password");
-        matches_only("./Una9Fi.seRo", "");
-        matches_only("zZDDIZ0NOlPzw", "password");
-        matches_only("QxWDF46PFmEvU", "été");
+        assert_matches_only("abJnggxhB/yWI", "password");
+        assert_matches_only("abmF1QH4PEr.E", "");
+        assert_matches_only("ab6aKIykdvtlk", UMLAUTS);
+        assert_matches_only("./xZjzHv5vzVE", "password");
+        assert_matches_only("./Una9Fi.seRo", "");
+        assert_matches_only("zZDDIZ0NOlPzw", "password");
+        assert_matches_only("QxWDF46PFmEvU", "été");
     }
 
     /// Vector from glibc's `crypt(3)`: the scheme looks at eight characters only.
@@ -256,46 +256,46 @@ mod tests {
     /// Vectors from the passlib documentation (40000 rounds) and from passlib 1.7.4.
     #[test]
     fn sha1_crypt_accepts_only_the_right_password() {
-        matches_only("$sha1$40000$jtNX3nZ2$hBNaIXkt4wBI2o5rsi8KejSjNqIq", "password");
-        matches_only("$sha1$1000$saltstring$FistISjrTWcPSLnAug9KFiCXb5Wx", "");
-        matches_only("$sha1$1000$saltstring$4zRtpUd0Uum71B3qbS1qjvpbZP7V", UMLAUTS);
-        matches_only("$sha1$1000$saltstring$99wxIxA3R0QKfJTwT9Qur3tbrnAv", &"x".repeat(130));
-        matches_only("$sha1$1$$DHQjV2WRIIwSz6DbaJ3Nk6GLxuQI", "password");
+        assert_matches_only("$sha1$40000$jtNX3nZ2$hBNaIXkt4wBI2o5rsi8KejSjNqIq", "password");
+        assert_matches_only("$sha1$1000$saltstring$FistISjrTWcPSLnAug9KFiCXb5Wx", "");
+        assert_matches_only("$sha1$1000$saltstring$4zRtpUd0Uum71B3qbS1qjvpbZP7V", UMLAUTS);
+        assert_matches_only("$sha1$1000$saltstring$99wxIxA3R0QKfJTwT9Qur3tbrnAv", &"x".repeat(130));
+        assert_matches_only("$sha1$1$$DHQjV2WRIIwSz6DbaJ3Nk6GLxuQI", "password");
         let longest_salt = format!("$sha1$12${}$OzJT0aQklID50pokMCdhResuxZL3", "a".repeat(64));
-        matches_only(&longest_salt, UMLAUTS);
+        assert_matches_only(&longest_salt, UMLAUTS);
     }
 
     /// Vectors from `openssl passwd -5 -salt …` and glibc's `crypt(3)`.
     #[test]
     fn sha256_crypt_accepts_only_the_right_password() {
-        matches_only("$5$saltsalt$gOjOtoMpVhru2uyjeJSEc/JaLQWOXMNmlOnj6T4AtC.", "password");
-        matches_only("$5$saltsalt$09agN5RZ2meWdEdnEusqsq5G7RwwghB8jCKoWWADxW/", "");
-        matches_only("$5$saltsalt$QEfisszIf8OljVuLk/JLizSAgYKKl.AQOBdsbDg6Fk0", &"x".repeat(130));
-        matches_only("$5$rounds=1000$saltsalt$SWuINtOVoR351hh31PztrqdhAyf.Zk0yAGBtoTSWpf7", UMLAUTS);
-        matches_only("$5$0123456789abcdef$PX3YLE5zr/sP/9ZVvgTCBM3Fki2Fw9JDaXBHrVMrrj2", UMLAUTS);
-        matches_only("$5$$CLGZSctXDzltsSzuX0KLDSrRFT56bf20ioi5f8Johv8", UMLAUTS);
+        assert_matches_only("$5$saltsalt$gOjOtoMpVhru2uyjeJSEc/JaLQWOXMNmlOnj6T4AtC.", "password");
+        assert_matches_only("$5$saltsalt$09agN5RZ2meWdEdnEusqsq5G7RwwghB8jCKoWWADxW/", "");
+        assert_matches_only("$5$saltsalt$QEfisszIf8OljVuLk/JLizSAgYKKl.AQOBdsbDg6Fk0", &"x".repeat(130));
+        assert_matches_only("$5$rounds=1000$saltsalt$SWuINtOVoR351hh31PztrqdhAyf.Zk0yAGBtoTSWpf7", UMLAUTS);
+        assert_matches_only("$5$0123456789abcdef$PX3YLE5zr/sP/9ZVvgTCBM3Fki2Fw9JDaXBHrVMrrj2", UMLAUTS);
+        assert_matches_only("$5$$CLGZSctXDzltsSzuX0KLDSrRFT56bf20ioi5f8Johv8", UMLAUTS);
     }
 
     /// Vectors from `openssl passwd -6 -salt …` and glibc's `crypt(3)`.
     #[test]
     fn sha512_crypt_accepts_only_the_right_password() {
-        matches_only(
+        assert_matches_only(
             "$6$saltsalt$qFmFH.bQmmtXzyBY0s9v7Oicd2z4XSIecDzlB5KiA2/jctKu9YterLp8wwnSq.qc.eoxqOmSuNp2xS0ktL3nh/",
             "password",
         );
-        matches_only(
+        assert_matches_only(
             "$6$saltsalt$qkTgsCrWMTAS9gBGcf9W60sFfH.hU0oTCAOJjhbz5tSp/sU3/xXZK4OFwCtq8lIIdpJ6CatVdOTSHKp97TPkt/",
             "",
         );
-        matches_only(
+        assert_matches_only(
             "$6$saltsalt$yn/TfUr7jeCZCBNjprELMkLG6d/sZaOzU2NMDU.Bek1kXTYEO65IxWn3/mQ.z0oiOKMxFvZABOBCGerQ84LFv/",
             &"x".repeat(130),
         );
-        matches_only(
+        assert_matches_only(
             "$6$rounds=1000$s$yex4Y4IL0I0cAIky9gP/Gjkpxi5941Fr6J4ENQTB/yOnygcZRqPDQ0MsPsjBzJgiu2ofwtfevzu2WEpXeKzPq0",
             UMLAUTS,
         );
-        matches_only(
+        assert_matches_only(
             "$6$0123456789abcdef$gwrV2pD0Hn17lT.eV3hYWa61zbmNCUDpvpLdcTIzyoL/6ZmAd4XuS1kuXi9Ey1Yv7.bhJfn0PVFhXgFLYflbo.",
             UMLAUTS,
         );
@@ -303,14 +303,14 @@ mod tests {
 
     /// `openssl passwd -6 -salt saltsalt password`
     #[test]
-    fn passwords_are_hashed_as_openssl_does() {
+    fn hash_matches_openssl() {
         let expected = "$6$saltsalt$qFmFH.bQmmtXzyBY0s9v7Oicd2z4XSIecDzlB5KiA2/jctKu9YterLp8wwnSq.qc.eoxqOmSuNp2xS0ktL3nh/";
         assert_eq!(hash_password("password", "saltsalt").as_deref(), Ok(expected));
         assert!(hash_password("pass\0word", "saltsalt").is_err() && hash_password("x", "a$b").is_err());
     }
 
     #[test]
-    fn hashes_that_cannot_be_checked_say_why() {
+    fn unusable_hashes_report_the_reason() {
         use UnusableHash::{Malformed, Shadowed, UnsupportedScheme};
         let checksum = "I2o9Z7NcvQAKp7wyCTlia0";
         for (stored, reason) in [
@@ -343,7 +343,7 @@ mod tests {
 
     /// The last row is a valid glibc hash, so only the limit can reject it.
     #[test]
-    fn more_rounds_than_the_limit_are_refused_without_hashing() {
+    fn excessive_rounds_are_rejected_without_hashing() {
         for stored in [
             "$sha1$4294967295$jtNX3nZ2$hBNaIXkt4wBI2o5rsi8KejSjNqIq",
             "$sha1$99999999999999999999$jtNX3nZ2$hBNaIXkt4wBI2o5rsi8KejSjNqIq",
@@ -357,7 +357,7 @@ mod tests {
     /// Vectors from passlib 1.7.4 and bcrypt 4.0; the first MySQL one is also in its manual. The WordPress ones are
     /// from `openssl dgst -sha384 -hmac wp-sha384 -binary | base64 -w0` and glibc's `crypt(3)`.
     #[test]
-    fn hashes_of_databases_accept_only_the_right_password() {
+    fn database_hashes_accept_only_the_right_password() {
         for (password, stored) in [
             ("password", "{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g="),
             ("password", "{SSHA}Ixeqctr6CgfwWvR7qi44j5Xc9vMxMjM0NTY3OA=="),
@@ -402,7 +402,7 @@ mod tests {
 
     /// Unsupported schemes and corrupt hashes never match.
     #[test]
-    fn hashes_of_databases_that_cannot_be_checked_say_why() {
+    fn unusable_database_hashes_report_the_reason() {
         use UnusableHash::{Malformed, TooManyRounds, UnsupportedScheme};
         for (stored, reason) in [
             ("password", UnsupportedScheme),
@@ -441,7 +441,7 @@ mod tests {
     }
 
     #[test]
-    fn passwords_crypt_cannot_take_do_not_match() {
+    fn overlong_or_nul_passwords_do_not_match() {
         check("abJnggxhB/yWI", "password\0", PasswordVerdict::Mismatch);
         check("abBUNZY4cR2mg", &"a".repeat(PASSWORD_BYTES_MAX), PasswordVerdict::Match);
         check("abBUNZY4cR2mg", &"a".repeat(PASSWORD_BYTES_MAX + 1), PasswordVerdict::Mismatch);

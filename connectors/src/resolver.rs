@@ -6,7 +6,7 @@
 
 mod cause;
 mod definition;
-mod in_turn;
+mod hedge;
 mod ldap;
 mod managed;
 mod passwd;
@@ -74,7 +74,7 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
     fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> Answer<'a, Option<Arc<UserEntry>>>;
 
     /// Like [`Self::find_by_uid`], but may omit attributes that only policies use.
-    fn show_by_uid<'a>(&'a self, uid: &'a UserId) -> Answer<'a, Option<Arc<UserEntry>>> {
+    fn find_for_listing<'a>(&'a self, uid: &'a UserId) -> Answer<'a, Option<Arc<UserEntry>>> {
         self.find_by_uid(uid)
     }
 
@@ -87,7 +87,7 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
 
     /// Returns a value that changes with the user's password: its hash or the time of the last change. Empty if
     /// neither is available.
-    fn password_mark<'a>(&'a self, uid: &'a UserId) -> Answer<'a, SecretText>;
+    fn password_version<'a>(&'a self, uid: &'a UserId) -> Answer<'a, SecretText>;
 
     /// Returns the users that match all terms, in the resolver's order. An empty list of terms matches all users.
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> Answer<'a, Vec<Arc<UserEntry>>>;

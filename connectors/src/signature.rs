@@ -56,7 +56,7 @@ mod tests {
     da275c10892a";
 
     #[test]
-    fn a_signature_is_good_for_its_message_and_key() {
+    fn verifies_signature_against_message_and_key() {
         let signature: Vec<u8> = (0..SIGNATURE.len())
             .step_by(2)
             .map(|at| u8::from_str_radix(&SIGNATURE[at..at + 2], 16).unwrap())

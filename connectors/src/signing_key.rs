@@ -12,13 +12,13 @@ const BITS: usize = 2048;
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum KeyError {
     #[error("failed to generate an RSA key")]
-    Made(#[from] rsa::Error),
+    Generate(#[from] rsa::Error),
     #[error("failed to encode the new RSA key")]
-    Written(#[from] rsa::pkcs8::Error),
+    Encode(#[from] rsa::pkcs8::Error),
 }
 
 /// Generates an RSA key as Base64-encoded PKCS#8. May take a few seconds.
-pub(crate) fn make() -> Result<SecretText, KeyError> {
+pub(crate) fn generate() -> Result<SecretText, KeyError> {
     let key = PrivateKey::new(&mut SysRng, BITS)?;
     Ok(SecretText::new(BASE64.encode(key.to_pkcs8_der()?.as_bytes())))
 }
@@ -31,11 +31,11 @@ mod tests {
 
     #[test]
     fn a_new_key_signs() {
-        let made = make().unwrap();
+        let made = generate().unwrap();
         let key = SigningKey::read(&BASE64.decode(made.expose().as_bytes()).unwrap()).unwrap();
         assert_eq!(key.sign("text"), key.sign("text"));
         assert_ne!(key.sign("text"), key.sign("texts"));
         // The PKCS#1 public key is not a valid phone key.
-        assert!(!PhoneKey::stored(&key.public()).is_usable());
+        assert!(!PhoneKey::new(&key.public()).is_usable());
     }
 }

@@ -23,7 +23,7 @@ pub(crate) enum Trust<'a> {
     /// Only these CA certificates (PEM).
     Only(&'a str),
     /// Any certificate: the connection is encrypted, but the peer is not authenticated.
-    Anybody,
+    Any,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -38,24 +38,27 @@ pub(crate) enum TrustError {
 
 /// Builds a client configuration with the given trust anchors.
 pub(crate) fn client_config(trust: Trust<'_>) -> Result<ClientConfig, TrustError> {
-    client_config_as(trust, None)
+    client_config_with_identity(trust, None)
 }
 
 /// Like [`client_config`], with a client certificate: PEM with the chain and its private key.
-pub(crate) fn client_config_as(trust: Trust<'_>, identity: Option<&str>) -> Result<ClientConfig, TrustError> {
+pub(crate) fn client_config_with_identity(
+    trust: Trust<'_>,
+    identity: Option<&str>,
+) -> Result<ClientConfig, TrustError> {
     let provider = Arc::new(ring::default_provider());
     let builder =
         ClientConfig::builder_with_provider(Arc::clone(&provider)).with_safe_default_protocol_versions()?;
     let roots = match trust {
         Trust::System => system_roots(),
         Trust::Public => with_public(system_roots()),
-        Trust::Only(pem) => own_roots(pem)?,
-        Trust::Anybody => {
-            let trusting = Arc::new(TrustsEverybody(provider));
-            return shown(builder.dangerous().with_custom_certificate_verifier(trusting), identity);
+        Trust::Only(pem) => custom_roots(pem)?,
+        Trust::Any => {
+            let trusting = Arc::new(NoVerification(provider));
+            return with_identity(builder.dangerous().with_custom_certificate_verifier(trusting), identity);
         }
     };
-    shown(builder.with_root_certificates(roots), identity)
+    with_identity(builder.with_root_certificates(roots), identity)
 }
 
 /// Like [`client_config`], but the certificate must be for this address, whatever server name a library passes.
@@ -65,17 +68,19 @@ pub(crate) fn client_config_for(trust: Trust<'_>, address: IpAddr) -> Result<Cli
     let roots = match trust {
         Trust::System => system_roots(),
         Trust::Public => with_public(system_roots()),
-        Trust::Only(pem) => own_roots(pem)?,
-        Trust::Anybody => return Ok(config),
+        Trust::Only(pem) => custom_roots(pem)?,
+        Trust::Any => return Ok(config),
     };
     let verifier =
         WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::new(ring::default_provider()));
     let verifier = verifier.build().map_err(|_| TrustError::Pem)?;
-    config.dangerous().set_certificate_verifier(Arc::new(OfAddress { address: address.into(), verifier }));
+    config
+        .dangerous()
+        .set_certificate_verifier(Arc::new(IpAddressVerifier { address: address.into(), verifier }));
     Ok(config)
 }
 
-fn shown(
+fn with_identity(
     builder: ConfigBuilder<ClientConfig, WantsClientCert>,
     identity: Option<&str>,
 ) -> Result<ClientConfig, TrustError> {
@@ -98,7 +103,7 @@ fn with_public(mut roots: RootCertStore) -> RootCertStore {
     roots
 }
 
-fn own_roots(pem: &str) -> Result<RootCertStore, TrustError> {
+fn custom_roots(pem: &str) -> Result<RootCertStore, TrustError> {
     let mut roots = RootCertStore::empty();
     for certificate in CertificateDer::pem_slice_iter(pem.as_bytes()) {
         roots.add(certificate.map_err(|_| TrustError::Pem)?)?;
@@ -107,7 +112,7 @@ fn own_roots(pem: &str) -> Result<RootCertStore, TrustError> {
 }
 
 /// Describes the TLS error, if any, that rustls has wrapped in an I/O error.
-pub(crate) fn problem_of(error: &io::Error) -> Option<String> {
+pub(crate) fn describe_tls_error(error: &io::Error) -> Option<String> {
     let inner = error.get_ref()?.downcast_ref::<rustls::Error>()?;
     if let rustls::Error::InvalidCertificate(problem) = inner {
         return Some(format!("the server certificate is not accepted: {problem}"));
@@ -117,9 +122,9 @@ pub(crate) fn problem_of(error: &io::Error) -> Option<String> {
 
 /// Accepts every certificate. Used when an administrator has disabled verification.
 #[derive(Debug)]
-struct TrustsEverybody(Arc<CryptoProvider>);
+struct NoVerification(Arc<CryptoProvider>);
 
-impl ServerCertVerifier for TrustsEverybody {
+impl ServerCertVerifier for NoVerification {
     fn verify_server_cert(
         &self,
         _: &CertificateDer<'_>,
@@ -156,12 +161,12 @@ impl ServerCertVerifier for TrustsEverybody {
 
 /// Verifies certificates against a fixed IP address.
 #[derive(Debug)]
-struct OfAddress {
+struct IpAddressVerifier {
     address: ServerName<'static>,
     verifier: Arc<WebPkiServerVerifier>,
 }
 
-impl ServerCertVerifier for OfAddress {
+impl ServerCertVerifier for IpAddressVerifier {
     fn verify_server_cert(
         &self,
         certificate: &CertificateDer<'_>,
@@ -202,9 +207,9 @@ mod tests {
 
     /// `SSL_CERT_FILE` may contain only the site's own CA.
     #[test]
-    fn public_authorities_stand_beside_own_ones() {
+    fn public_roots_are_added_to_custom_roots() {
         let own = rcgen::generate_simple_self_signed(vec!["otp.example".to_owned()]).unwrap();
-        let roots = with_public(own_roots(&own.cert.pem()).unwrap());
+        let roots = with_public(custom_roots(&own.cert.pem()).unwrap());
         assert_eq!(roots.len(), 1 + webpki_roots::TLS_SERVER_ROOTS.len());
     }
 }

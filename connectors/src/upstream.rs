@@ -22,11 +22,11 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(1200);
 /// Runs `query` in its own task and returns its result if it finishes in time.
 ///
 /// The task runs to completion even after a timeout or a client disconnect, so that the server's health is recorded.
-async fn answer_of<T: Send + 'static>(
-    asking: impl Future<Output = T> + Send + 'static,
-    patience: Duration,
+async fn spawn_with_timeout<T: Send + 'static>(
+    query: impl Future<Output = T> + Send + 'static,
+    max_wait: Duration,
 ) -> Option<T> {
-    timeout(patience, tokio::spawn(asking.in_current_span())).await.ok()?.ok()
+    timeout(max_wait, tokio::spawn(query.in_current_span())).await.ok()?.ok()
 }
 
 /// Builds an HTTP client that never follows redirects, so that an OTP goes only to the intended server.
@@ -39,14 +39,14 @@ fn client(trust: Trust<'_>) -> Result<ClientBuilder, TrustError> {
 }
 
 /// Returns the host and port of a URL, for messages. The rest of the URL may be secret.
-fn place_of(url: &str) -> String {
+fn host_and_port(url: &str) -> String {
     let url = Url::parse(url).ok();
-    let place = url.as_ref().and_then(|url| Some((url.host_str()?, url.port_or_known_default()?)));
-    place.map_or_else(String::new, |(host, port)| format!("{host}:{port}"))
+    let address = url.as_ref().and_then(|url| Some((url.host_str()?, url.port_or_known_default()?)));
+    address.map_or_else(String::new, |(host, port)| format!("{host}:{port}"))
 }
 
 /// Returns the innermost error message. The outer errors only say that the connection failed.
-fn last_cause(error: &dyn std::error::Error) -> String {
+fn root_cause(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();
     while let Some(cause) = source {

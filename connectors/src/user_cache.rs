@@ -16,17 +16,17 @@ const USERS_MAX: usize = 100_000;
 /// Memory limit. An LDAP user can have thousands of groups, and one entry per spelling of the login.
 const BYTES_MAX: usize = 128 * 1024 * 1024;
 /// Approximate overhead per entry and per string, in bytes.
-const ANSWER_BYTES: usize = 400;
-const TEXT_BYTES: usize = 40;
+const ENTRY_OVERHEAD: usize = 400;
+const STRING_OVERHEAD: usize = 40;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum AskedFor {
+pub(crate) enum LookupKey {
     Login(Box<str>),
     Id(Box<str>),
 }
 
 #[derive(Debug)]
-struct Remembered {
+struct CacheEntry {
     definition: Arc<ResolverV1>,
     attributes: Arc<[Box<str>]>,
     user: Arc<UserEntry>,
@@ -36,24 +36,24 @@ struct Remembered {
 
 #[derive(Debug, Default)]
 struct Users {
-    known: HashMap<(ResolverSpec, AskedFor), Remembered>,
+    entries: HashMap<(ResolverSpec, LookupKey), CacheEntry>,
     bytes: usize,
 }
 
 impl Users {
-    fn remove(&mut self, key: &(ResolverSpec, AskedFor)) {
-        if let Some(known) = self.known.remove(key) {
-            self.bytes = self.bytes.saturating_sub(known.bytes);
+    fn remove(&mut self, key: &(ResolverSpec, LookupKey)) {
+        if let Some(entry) = self.entries.remove(key) {
+            self.bytes = self.bytes.saturating_sub(entry.bytes);
         }
     }
 
-    fn insert(&mut self, key: (ResolverSpec, AskedFor), answer: Remembered) {
+    fn insert(&mut self, key: (ResolverSpec, LookupKey), answer: CacheEntry) {
         self.remove(&key);
-        if self.known.len() >= USERS_MAX || self.bytes.saturating_add(answer.bytes) > BYTES_MAX {
+        if self.entries.len() >= USERS_MAX || self.bytes.saturating_add(answer.bytes) > BYTES_MAX {
             *self = Self::default();
         }
         self.bytes = self.bytes.saturating_add(answer.bytes);
-        self.known.insert(key, answer);
+        self.entries.insert(key, answer);
     }
 }
 
@@ -62,10 +62,10 @@ pub(crate) struct UserCache {
     users: Mutex<Users>,
 }
 
-fn bytes_of(user: &UserEntry) -> usize {
+fn estimated_size(user: &UserEntry) -> usize {
     let one = user.attributes.iter().flat_map(|(name, value)| [name, value]);
-    let several = user.several.iter().flat_map(|(name, values)| values.iter().chain([name]));
-    one.chain(several).map(|text| text.len() + TEXT_BYTES).sum::<usize>() + ANSWER_BYTES
+    let several = user.multi_valued.iter().flat_map(|(name, values)| values.iter().chain([name]));
+    one.chain(several).map(|text| text.len() + STRING_OVERHEAD).sum::<usize>() + ENTRY_OVERHEAD
 }
 
 impl UserCache {
@@ -73,7 +73,7 @@ impl UserCache {
     pub(crate) fn get(
         &self,
         resolver: &ResolverRef,
-        asked: &AskedFor,
+        lookup: &LookupKey,
         now: Instant,
     ) -> Option<Arc<UserEntry>> {
         let mut users = self.users.lock().unwrap_or_else(PoisonError::into_inner);
@@ -82,18 +82,18 @@ impl UserCache {
             *users = Users::default();
             return None;
         };
-        let known = users.known.get(&(resolver.spec.clone(), asked.clone()))?;
+        let entry = users.entries.get(&(resolver.spec.clone(), lookup.clone()))?;
         let same =
-            Arc::ptr_eq(&known.definition, &resolver.definition) || known.definition == resolver.definition;
-        let young = now.saturating_duration_since(known.at) < Duration::from_secs(max_age);
-        (same && young && known.attributes == resolver.attributes).then(|| known.user.clone())
+            Arc::ptr_eq(&entry.definition, &resolver.definition) || entry.definition == resolver.definition;
+        let is_fresh = now.saturating_duration_since(entry.at) < Duration::from_secs(max_age);
+        (same && is_fresh && entry.attributes == resolver.attributes).then(|| entry.user.clone())
     }
 
     /// Caches a lookup result, or evicts the entry if the user was not found.
     pub(crate) fn put(
         &self,
         resolver: &ResolverRef,
-        asked: AskedFor,
+        lookup: LookupKey,
         user: Option<&Arc<UserEntry>>,
         now: Instant,
     ) {
@@ -101,14 +101,14 @@ impl UserCache {
             return;
         }
         let mut users = self.users.lock().unwrap_or_else(PoisonError::into_inner);
-        let key = (resolver.spec.clone(), asked);
+        let key = (resolver.spec.clone(), lookup);
         let Some(user) = user else {
             users.remove(&key);
             return;
         };
         let (definition, attributes) = (resolver.definition.clone(), resolver.attributes.clone());
-        let bytes = bytes_of(user);
-        users.insert(key, Remembered { definition, attributes, user: user.clone(), at: now, bytes });
+        let bytes = estimated_size(user);
+        users.insert(key, CacheEntry { definition, attributes, user: user.clone(), at: now, bytes });
     }
 }
 
@@ -131,49 +131,50 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_is_remembered_until_it_is_old_changed_or_gone() {
-        let (cache, begin) = (UserCache::default(), Instant::now());
+    fn entries_expire_and_are_invalidated() {
+        let (cache, start) = (UserCache::default(), Instant::now());
         let user = Arc::new(UserEntry::new("1".into(), "a".into(), BTreeMap::new()));
-        let asked = AskedFor::Login("a".into());
+        let lookup = LookupKey::Login("a".into());
         let on = resolver(Some(60), false);
-        let after = |seconds| begin + Duration::from_secs(seconds);
-        cache.put(&on, asked.clone(), Some(&user), begin);
-        assert_eq!(cache.get(&on, &asked, after(59)), Some(user.clone()));
-        assert_eq!(cache.get(&on, &asked, after(60)), None);
+        let after = |seconds| start + Duration::from_secs(seconds);
+        cache.put(&on, lookup.clone(), Some(&user), start);
+        assert_eq!(cache.get(&on, &lookup, after(59)), Some(user.clone()));
+        assert_eq!(cache.get(&on, &lookup, after(60)), None);
         // Logins bypass the cache.
-        assert_eq!(cache.get(&resolver(Some(0), false), &asked, begin), None);
-        assert_eq!(cache.get(&resolver(Some(60), true), &asked, begin), None);
-        assert_eq!(cache.get(&on, &AskedFor::Id("a".into()), begin), None);
+        assert_eq!(cache.get(&resolver(Some(0), false), &lookup, start), None);
+        assert_eq!(cache.get(&resolver(Some(60), true), &lookup, start), None);
+        assert_eq!(cache.get(&on, &LookupKey::Id("a".into()), start), None);
         // The user was deleted from the resolver.
-        cache.put(&on, asked.clone(), None, begin);
-        assert_eq!(cache.get(&on, &asked, begin), None);
+        cache.put(&on, lookup.clone(), None, start);
+        assert_eq!(cache.get(&on, &lookup, start), None);
         // Switching it off and on again.
-        cache.put(&on, asked.clone(), Some(&user), begin);
-        assert_eq!(cache.get(&resolver(None, false), &asked, begin), None);
-        assert_eq!(cache.get(&on, &asked, begin), None);
+        cache.put(&on, lookup.clone(), Some(&user), start);
+        assert_eq!(cache.get(&resolver(None, false), &lookup, start), None);
+        assert_eq!(cache.get(&on, &lookup, start), None);
     }
 
     #[test]
-    fn memory_is_bounded_also_for_users_with_many_groups() {
+    fn memory_is_bounded_for_users_with_many_groups() {
         let (cache, now) = (UserCache::default(), Instant::now());
         let on = resolver(Some(60), false);
         let groups = vec!["g".repeat(100); 5000];
         let several = BTreeMap::from([("memberOf".to_owned(), groups)]);
-        let user = UserEntry { several, ..UserEntry::new("1".into(), "a".into(), BTreeMap::new()) };
+        let user =
+            UserEntry { multi_valued: several, ..UserEntry::new("1".into(), "a".into(), BTreeMap::new()) };
         let user = Arc::new(user);
-        let asked = |number: usize| AskedFor::Login(number.to_string().into());
+        let lookup = |number: usize| LookupKey::Login(number.to_string().into());
         for number in 0..1000 {
             // A replaced entry counts once.
             for _ in 0..2 {
-                cache.put(&on, asked(number), Some(&user), now);
+                cache.put(&on, lookup(number), Some(&user), now);
             }
-            assert!(cache.get(&on, &asked(number), now).is_some());
+            assert!(cache.get(&on, &lookup(number), now).is_some());
             let users = cache.users.lock().unwrap();
-            assert!(users.known.len() * 500_000 <= BYTES_MAX);
-            assert_eq!(users.bytes, users.known.len() * bytes_of(&user));
+            assert!(users.entries.len() * 500_000 <= BYTES_MAX);
+            assert_eq!(users.bytes, users.entries.len() * estimated_size(&user));
         }
-        cache.put(&on, asked(999), None, now);
+        cache.put(&on, lookup(999), None, now);
         let users = cache.users.lock().unwrap();
-        assert_eq!(users.bytes, users.known.len() * bytes_of(&user));
+        assert_eq!(users.bytes, users.entries.len() * estimated_size(&user));
     }
 }

@@ -69,7 +69,7 @@ impl AuditRowV1 {
 
     /// Truncates overlong fields and appends `…`. Clients control their length.
     #[must_use]
-    pub(crate) fn bounded(mut self) -> Self {
+    pub(crate) fn truncated(mut self) -> Self {
         let limits = [
             (&mut self.action, NAME_MAX),
             (&mut self.serial, TOKENS_MAX),
@@ -82,10 +82,10 @@ impl AuditRowV1 {
             (&mut self.server, NAME_MAX),
             (&mut self.client, NAME_MAX),
         ];
-        for (text, most) in limits {
+        for (text, max_chars) in limits {
             // A string never has more characters than bytes.
-            if text.len() > most && text.chars().count() > most {
-                *text = text.chars().take(most - 1).chain(['\u{2026}']).collect::<String>().into();
+            if text.len() > max_chars && text.chars().count() > max_chars {
+                *text = text.chars().take(max_chars - 1).chain(['\u{2026}']).collect::<String>().into();
             }
         }
         self
@@ -109,19 +109,19 @@ pub struct ReportRowV1 {
 
 /// Metric labels for a login. Both come from fixed sets; nothing is copied from the audit row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Login {
+pub struct LoginLabels {
     /// The type of the tokens involved; `none` without a token, `several` for different types.
     pub token_type: &'static str,
     /// `accepted`, `rejected` or `challenged`.
     pub result: &'static str,
 }
 
-impl Login {
+impl LoginLabels {
     const ACCEPTED: &'static str = "accepted";
     const REJECTED: &'static str = "rejected";
 
     /// Returns the label combinations that are expected in every cluster.
-    pub fn frequent() -> impl Iterator<Item = Self> {
+    pub fn common() -> impl Iterator<Item = Self> {
         let types = TokenType::ALL.iter().map(|known| known.name()).chain([Self::no_type()]);
         types
             .flat_map(|token_type| [Self::ACCEPTED, Self::REJECTED].map(|result| Self { token_type, result }))
@@ -133,7 +133,7 @@ impl Login {
 
     /// Derives the labels from a transaction's audit row. Returns `None` if the request is not a login.
     #[must_use]
-    pub fn of(history: &[HistoryRow]) -> Option<Self> {
+    pub fn from_history(history: &[HistoryRow]) -> Option<Self> {
         let HistoryRow::Audit(row) = history.first()? else { return None };
         // Pairing, challenge initialization and offline refills are not logins.
         let is_other =
@@ -188,20 +188,20 @@ mod tests {
             action_detail: detail.into(),
             ..AuditRowV1::default()
         };
-        Login::of(&[HistoryRow::Audit(row)]).map(|login| (login.token_type, login.result))
+        LoginLabels::from_history(&[HistoryRow::Audit(row)]).map(|login| (login.token_type, login.result))
     }
 
     #[test]
-    fn over_long_texts_are_cut() {
+    fn truncates_overlong_fields() {
         let name = |length| SmolStr::from("\u{fc}".repeat(length));
         let row = |length| AuditRowV1 { user: name(length), serial: name(length), ..AuditRowV1::default() };
-        assert_eq!(row(255).bounded(), row(255));
-        let cut = row(256).bounded();
+        assert_eq!(row(255).truncated(), row(255));
+        let cut = row(256).truncated();
         assert_eq!((cut.user, cut.serial), (format!("{}\u{2026}", name(254)).into(), name(256)));
     }
 
     #[test]
-    fn logins_are_told_by_type_and_result() {
+    fn logins_are_labeled_by_type_and_result() {
         assert_eq!(login("validate/check", "HMAC", true, ""), Some(("hmac", "accepted")));
         assert_eq!(login("validate/check", "TOTP TOTP", true, ""), Some(("totp", "accepted")));
         assert_eq!(login("validate/check_s", "totp", false, "wrong otp value"), Some(("totp", "rejected")));
@@ -210,6 +210,6 @@ mod tests {
         assert_eq!(login("validate/check", "HMAC TOTP", true, ""), Some(("several", "accepted")));
         assert_eq!(login("validate/check", "alice", true, ""), Some(("several", "accepted")));
         assert_eq!(login("admin/init", "hmac", true, ""), None);
-        assert_eq!(Login::of(&[]), None);
+        assert_eq!(LoginLabels::from_history(&[]), None);
     }
 }

@@ -18,11 +18,11 @@ const RESOURCES_MAX: usize = 4096;
 /// Resources whose last attempt failed.
 #[derive(Clone, Debug, Default)]
 pub struct Backoff {
-    troubled: BTreeMap<Box<str>, Trouble>,
+    failures: BTreeMap<Box<str>, FailureState>,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Trouble {
+struct FailureState {
     blocked_until: UnixMillis,
     repetitions: u32,
 }
@@ -31,40 +31,40 @@ impl Backoff {
     /// Returns the end of the backoff period, or `None` if the resource may be tried.
     #[must_use]
     pub fn blocked_until(&self, resource: &str, now: UnixMillis) -> Option<UnixMillis> {
-        self.troubled.get(resource).map(|trouble| trouble.blocked_until).filter(|until| now < *until)
+        self.failures.get(resource).map(|failure| failure.blocked_until).filter(|until| now < *until)
     }
 
     /// Returns the number of resources that are currently blocked.
     #[must_use]
     pub fn count(&self, now: UnixMillis) -> usize {
-        self.troubled.values().filter(|trouble| now < trouble.blocked_until).count()
+        self.failures.values().filter(|failure| now < failure.blocked_until).count()
     }
 
     /// Returns true if the last attempt failed, however long ago.
     #[must_use]
     pub fn has_failed(&self, resource: &str) -> bool {
-        self.troubled.contains_key(resource)
+        self.failures.contains_key(resource)
     }
 
     /// Records a failure and returns the end of the backoff period. Concurrent attempts count only once, so that a busy
     /// node does not mistake one failure for a series.
-    pub fn failed(&mut self, resource: &str, now: UnixMillis) -> UnixMillis {
-        let repetitions = match self.troubled.get(resource) {
-            Some(trouble) if now < trouble.blocked_until => return trouble.blocked_until,
-            Some(trouble) => REPETITIONS_MAX.min(trouble.repetitions + 1),
+    pub fn record_failure(&mut self, resource: &str, now: UnixMillis) -> UnixMillis {
+        let repetitions = match self.failures.get(resource) {
+            Some(failure) if now < failure.blocked_until => return failure.blocked_until,
+            Some(failure) => REPETITIONS_MAX.min(failure.repetitions + 1),
             None => 0,
         };
-        if self.troubled.len() >= RESOURCES_MAX {
-            self.troubled.retain(|_, trouble| now < trouble.blocked_until);
+        if self.failures.len() >= RESOURCES_MAX {
+            self.failures.retain(|_, failure| now < failure.blocked_until);
         }
         let blocked_until = now.plus_seconds(DELAY_SECONDS + (DELAY_SECONDS << repetitions));
-        self.troubled.insert(resource.into(), Trouble { blocked_until, repetitions });
+        self.failures.insert(resource.into(), FailureState { blocked_until, repetitions });
         blocked_until
     }
 
     /// Clears the resource's earlier failures.
-    pub fn reached(&mut self, resource: &str) {
-        self.troubled.remove(resource);
+    pub fn record_success(&mut self, resource: &str) {
+        self.failures.remove(resource);
     }
 }
 
@@ -81,13 +81,17 @@ mod tests {
         let mut now = 1000;
         for seconds in [60, 90, 150, 270, 510, 990, 1950, 3870, 7710, 7710, 7710] {
             assert_eq!(backoff.blocked_until("a", AT(now)), None);
-            assert_eq!(backoff.failed("a", AT(now)), AT(now + seconds));
-            assert_eq!(backoff.failed("a", AT(now + 1)), AT(now + seconds), "a concurrent failure counts once");
+            assert_eq!(backoff.record_failure("a", AT(now)), AT(now + seconds));
+            assert_eq!(
+                backoff.record_failure("a", AT(now + 1)),
+                AT(now + seconds),
+                "a concurrent failure counts once"
+            );
             assert_eq!(backoff.blocked_until("a", AT(now + seconds - 1)), Some(AT(now + seconds)));
             now += seconds;
         }
         assert!(backoff.has_failed("a") && !backoff.has_failed("b"));
-        backoff.reached("a");
-        assert_eq!(backoff.failed("a", AT(now)), AT(now + 60));
+        backoff.record_success("a");
+        assert_eq!(backoff.record_failure("a", AT(now)), AT(now + 60));
     }
 }

@@ -28,7 +28,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_spelling_of_the_same_bytes_is_read() {
+    fn decodes_all_variants() {
         let bytes = [0xfb, 0xff, 0xfe, 0x01];
         assert_eq!(encode(&bytes), "-__-AQ");
         for text in ["-__-AQ", "-__-AQ==", "+//+AQ==", " // AQ", "-__-AQ\r\n"] {

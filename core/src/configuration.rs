@@ -7,9 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::facts::ResolverRef;
-use crate::gateway::Gateway;
 use crate::message::Providers;
-use crate::policy::{Changes, PolicySet};
+use crate::policy::{PolicyChanges, PolicySet};
+use crate::radius_client::RadiusClientEntry;
 use crate::record::Channel;
 use crate::record::{IndexKey, Key, ProviderV1, RealmV1, Record, ResolverV1};
 use crate::settings::Settings;
@@ -30,7 +30,7 @@ pub struct Configuration {
     pub sources: BTreeMap<ResolverSpec, ResolverRef>,
     pub providers: BTreeMap<(Channel, ProviderName), Arc<ProviderV1>>,
     /// The RADIUS clients, by name.
-    pub gateways: Vec<Gateway>,
+    pub radius_clients: Vec<RadiusClientEntry>,
     pub policies: PolicySet,
     /// The time zone for policy time conditions.
     pub zone: Zone,
@@ -63,18 +63,18 @@ impl Configuration {
 
     /// Returns a copy with the policy changes applied.
     #[must_use]
-    pub fn supposing(&self, changes: &Changes) -> Self {
-        let mut supposed = Self { policies: self.policies.with(changes), ..self.clone() };
+    pub fn with_policy_changes(&self, changes: &PolicyChanges) -> Self {
+        let mut preview = Self { policies: self.policies.with_changes(changes), ..self.clone() };
         // Resolvers fetch only the attributes that policy conditions use.
-        let (now, then) = (self.policies.attributes(), supposed.policies.attributes());
+        let (now, then) = (self.policies.attributes(), preview.policies.attributes());
         let both: BTreeSet<&Box<str>> = now.iter().chain(then.iter()).collect();
         if both.len() > now.len() {
             let attributes: Arc<[Box<str>]> = both.into_iter().cloned().collect();
-            for source in supposed.sources.values_mut() {
+            for source in preview.sources.values_mut() {
                 source.attributes = Arc::clone(&attributes);
             }
         }
-        supposed
+        preview
     }
 
     #[must_use]
@@ -82,7 +82,7 @@ impl Configuration {
         let of_channel = self.providers.keys().filter(|(of, _)| *of == channel);
         Providers {
             names: of_channel.map(|(_, name)| name.clone()).collect(),
-            chosen: self.settings.text(channel.default_key()).map(ProviderName::from),
+            configured_default: self.settings.text(channel.default_key()).map(ProviderName::from),
         }
     }
 
@@ -102,7 +102,7 @@ impl Configuration {
                 self.providers.insert((*channel, name.clone()), provider);
             }
             (Key::Gateway(name), Record::Gateway(record)) => {
-                self.gateways.push(Gateway::new(name.clone(), record));
+                self.radius_clients.push(RadiusClientEntry::new(name.clone(), record));
             }
             (Key::Setting(name), Record::Setting(setting)) => self.settings.insert(name.clone(), setting),
             _ => {}

@@ -6,7 +6,7 @@ use crate::audit::reason::FailureReason;
 use crate::decision::{Defect, Effect, LoginSubject, Stop};
 use crate::facts::RemoteReply;
 use crate::facts::ResolverTest;
-use crate::facts::{Answer, Facts, FoundPage, LongList, ProviderTest, Question, Random};
+use crate::facts::{Answer, Facts, LongList, ProviderTest, Question, Random, SerialPage};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Record};
 use crate::resolver_failure::ResolverFailure;
@@ -24,7 +24,7 @@ pub trait Request: Send + Sync {
     const AUDITED: bool = true;
 
     /// Whether the request scans records without recording each read. Such requests need a read barrier first.
-    const LISTS: bool = false;
+    const NEEDS_READ_BARRIER: bool = false;
 
     /// Whether the request fetches long lists from resolvers and so needs a longer timeout.
     const SLOW: bool = false;
@@ -40,12 +40,12 @@ pub trait Request: Send + Sync {
 
     /// Requests with the same key run sequentially on a node to avoid conflicts. This is only an optimization. Returns
     /// `None` for requests that do not contend.
-    fn lane(&self) -> Option<String> {
+    fn queue_key(&self) -> Option<String> {
         None
     }
 
     /// Adjusts the reply after a message could not be delivered and its challenge was removed.
-    fn undelivered(reply: Self::Reply, challenge: &TransactionId) -> Self::Reply {
+    fn on_delivery_failure(reply: Self::Reply, challenge: &TransactionId) -> Self::Reply {
         let _ = challenge;
         reply
     }
@@ -70,19 +70,19 @@ pub struct Context<'a> {
     /// Side effects to run after the commit.
     pub effects: Vec<Effect>,
     /// See [`crate::decision::Decision::subjects`].
-    pub about: BTreeSet<LoginSubject>,
+    pub subjects: BTreeSet<LoginSubject>,
     /// The subject whose token or password was verified. Stays `None` if a policy waives authentication.
     pub verified: Option<LoginSubject>,
     /// Whether the decision is committed; see [`Self::skip_commit`].
     pub(crate) commits: bool,
     /// Set if a resolver did not respond. A user who appears to be unknown or to have no token may exist there.
-    pub store_is_silent: bool,
+    pub resolver_unavailable: bool,
     /// Overrides the client address that policies see, for simulating another user's login.
-    pub(crate) imagined_client: Option<String>,
+    pub(crate) simulated_client: Option<String>,
     /// The self-service session that makes the request. Its own token changes do not revoke it.
     pub(crate) session: Option<Key>,
     /// Questions to ask concurrently with the one that stopped the decision.
-    pub(crate) beside: Vec<Question>,
+    pub(crate) concurrent_questions: Vec<Question>,
 }
 
 impl Context<'_> {
@@ -91,14 +91,14 @@ impl Context<'_> {
     /// This applies only to authenticated administrators. A real or simulated login must check that the user still
     /// exists.
     #[must_use]
-    pub const fn may_remember(&self) -> bool {
-        self.facts.caller.administrator.is_some() && self.imagined_client.is_none()
+    pub const fn may_use_cache(&self) -> bool {
+        self.facts.caller.administrator.is_some() && self.simulated_client.is_none()
     }
 
     /// Records that a login uses this token, so that failed attempts count against its owner.
     pub fn note_login_with(&mut self, serial: &Serial) {
         let subject = self.subject_of(serial);
-        self.about.extend(subject);
+        self.subjects.extend(subject);
     }
 
     /// Records that a token was verified.
@@ -138,7 +138,7 @@ impl Context<'_> {
     }
 
     /// Like [`Self::ask`], but asks all unanswered questions concurrently.
-    pub fn ask_together(&mut self, questions: Vec<Question>) -> Result<(), Stop> {
+    pub fn ask_all(&mut self, questions: Vec<Question>) -> Result<(), Stop> {
         let mut open: Vec<Question> = Vec::with_capacity(questions.len());
         for question in questions {
             if !open.contains(&question) && self.facts.answers.iter().all(|(asked, _)| *asked != question) {
@@ -146,28 +146,29 @@ impl Context<'_> {
             }
         }
         let Some(last) = open.pop() else { return Ok(()) };
-        self.beside = open;
+        self.concurrent_questions = open;
         Err(Stop::Ask(last))
     }
 
     /// Returns true if this request holds a permit to build this kind of list.
     #[must_use]
-    pub(crate) fn has_turn(&self, wanted: LongList) -> bool {
-        let is_it = |question: &Question| matches!(question, Question::Turn { list, .. } if *list == wanted);
-        self.facts.answers.iter().any(|(asked, _)| is_it(asked))
+    pub(crate) fn has_permit(&self, kind: LongList) -> bool {
+        let is_permit =
+            |question: &Question| matches!(question, Question::ListPermit { list, .. } if *list == kind);
+        self.facts.answers.iter().any(|(asked, _)| is_permit(asked))
     }
 
     /// Waits for a permit to build a long list. A request that needs two permits must acquire the token permit first.
-    pub(crate) fn wait_turn(&self, list: LongList, page: Option<&Arc<FoundPage>>) -> Result<(), Stop> {
-        if self.has_turn(list) {
+    pub(crate) fn acquire_permit(&self, list: LongList, page: Option<&Arc<SerialPage>>) -> Result<(), Stop> {
+        if self.has_permit(list) {
             Ok(())
         } else {
-            Err(Stop::Ask(Question::Turn { list, page: page.cloned() }))
+            Err(Stop::Ask(Question::ListPermit { list, page: page.cloned() }))
         }
     }
 
     /// Asks a yes/no question. A failure to answer counts as "no" and is recorded in the audit row.
-    pub fn ask_verdict(&mut self, question: Question) -> Result<bool, Stop> {
+    pub fn ask_bool(&mut self, question: Question) -> Result<bool, Stop> {
         let owner = if let Question::CheckPassword { resolver, user_id, .. } = &question {
             Some(Owner { resolver: resolver.spec.clone(), user_id: user_id.clone() })
         } else {
@@ -187,12 +188,12 @@ impl Context<'_> {
 
     /// Checks whether an external resource is usable; the inner error says why not. `expected` describes the answer for
     /// [`Defect::Answer`].
-    pub fn ask_usable(&self, question: Question, asked: &'static str) -> Result<Result<(), String>, Stop> {
+    pub fn ask_usable(&self, question: Question, expected: &'static str) -> Result<Result<(), String>, Stop> {
         let answer = self.ask(question)?;
         if matches!(answer, Answer::Loaded) {
             return Ok(Ok(()));
         }
-        Ok(Err(answer.problem(asked)?.to_owned()))
+        Ok(Err(answer.error_message(expected)?.to_owned()))
     }
 
     /// Records why a login failed in the audit row's `action_detail`, after any notes from the user look-up.
@@ -215,11 +216,11 @@ impl Context<'_> {
 
 impl Answer {
     /// Returns the error message of a failed question, or a defect for any other kind of answer.
-    fn problem(&self, asked: &'static str) -> Result<&str, Defect> {
+    fn error_message(&self, expected: &'static str) -> Result<&str, Defect> {
         if let Self::ResolverFailed(failure) = self {
             return Ok(&failure.message);
         }
-        if let Self::Unavailable(problem) = self { Ok(problem) } else { Err(Defect::Answer(asked)) }
+        if let Self::Unavailable(problem) = self { Ok(problem) } else { Err(Defect::Answer(expected)) }
     }
 
     /// Returns the resolver's failure, if any. The node itself answers `Unavailable` on a timeout.
@@ -237,7 +238,7 @@ macro_rules! answers {
     ($($name:ident: $variant:ident($type:ty) = $asked:literal;)*) => {
         impl Answer {
             $(pub(crate) fn $name(&self) -> Result<Result<&$type, &str>, Defect> {
-                if let Self::$variant(value) = self { Ok(Ok(value)) } else { self.problem($asked).map(Err) }
+                if let Self::$variant(value) = self { Ok(Ok(value)) } else { self.error_message($asked).map(Err) }
             })*
         }
     };
@@ -250,7 +251,7 @@ answers! {
     hash: Hash(SecretText) = "a hash";
     signing_key: SigningKey(SecretText) = "a key";
     remote: Remote(RemoteReply) = "the reply of a server";
-    tested: Tested(ResolverTest) = "a resolver test result";
+    tested: ResolverTested(ResolverTest) = "a resolver test result";
     provider_tested: ProviderTested(ProviderTest) = "a provider test result";
 }
 
@@ -273,7 +274,7 @@ pub const PHONES_LEVEL: u32 = 4;
 pub const SESSIONS_LEVEL: u32 = 4;
 
 /// Minimum format level for RADIUS clients and idempotent logins.
-pub const GATEWAYS_LEVEL: u32 = 4;
+pub const RADIUS_CLIENTS_LEVEL: u32 = 4;
 
 /// Minimum format level for binding challenges to their login, limiting prompts and messages, per-pairing keys, and
 /// signing administrators out everywhere.

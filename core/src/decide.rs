@@ -25,8 +25,8 @@ pub mod usage;
 pub mod users;
 
 use crate::context::{Context, Request};
-use crate::decide::admins::accounts::described;
-use crate::decide::cluster::rotation;
+use crate::decide::admins::accounts::audit_name;
+use crate::decide::cluster::key_rotation;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -36,19 +36,19 @@ use crate::configuration::Configuration;
 use crate::decision::{Decision, Defect, Refusal, Step, Stop};
 use crate::facts::{Facts, Random};
 use crate::policy::catalogue::access::SystemRight;
-use crate::sizes;
+use crate::size_limits;
 use crate::state::StateRead;
 use crate::txn::Txn;
 use crate::view::View;
 
 /// The permission that a request type requires, and whether it is audited.
 #[derive(Clone, Copy, Debug)]
-pub struct Terms {
+pub struct RequestMeta {
     right: Option<SystemRight>,
     is_audited: bool,
 }
 
-impl Terms {
+impl RequestMeta {
     #[must_use]
     pub const fn of<R: Request>() -> Self {
         Self { right: R::RIGHT, is_audited: R::AUDITED }
@@ -56,17 +56,17 @@ impl Terms {
 }
 
 /// A type-erased request handler. It stores its reply instead of returning it.
-pub type Rules<'a> = dyn FnMut(&mut Context<'_>) -> Result<(), Stop> + Send + 'a;
+pub type RequestHandler<'a> = dyn FnMut(&mut Context<'_>) -> Result<(), Stop> + Send + 'a;
 
 /// Returns a handler that decides `request` and stores the reply of its latest run in `slot`.
-pub fn rules_of<R: Request>(
+pub fn handler_for<R: Request>(
     request: &R,
-    kept: &mut Option<R::Reply>,
+    slot: &mut Option<R::Reply>,
 ) -> impl FnMut(&mut Context<'_>) -> Result<(), Stop> + Send {
     |cx| {
         // Drop the previous reply first: it may be a long list.
-        *kept = None;
-        *kept = Some(request.decide(cx)?);
+        *slot = None;
+        *slot = Some(request.decide(cx)?);
         Ok(())
     }
 }
@@ -75,9 +75,9 @@ pub fn rules_of<R: Request>(
 ///
 /// # Errors
 /// Fails if the decision did not come from that handler.
-pub fn kept_reply<R>(decided: Result<(), Refusal>, kept: Option<R>) -> Result<Result<R, Refusal>, Defect> {
+pub fn take_reply<R>(decided: Result<(), Refusal>, slot: Option<R>) -> Result<Result<R, Refusal>, Defect> {
     match decided {
-        Ok(()) => kept.map(Ok).ok_or(Defect::NoReply),
+        Ok(()) => slot.map(Ok).ok_or(Defect::NoReply),
         Err(refusal) => Ok(Err(refusal)),
     }
 }
@@ -89,23 +89,26 @@ pub fn decide<R: Request>(
     facts: Facts<'_>,
     request: &R,
 ) -> Step<R::Reply> {
-    let mut kept = None;
-    let step = decide_by(state, configuration, facts, Terms::of::<R>(), &mut rules_of(request, &mut kept));
+    let mut slot = None;
+    let step =
+        decide_dyn(state, configuration, facts, RequestMeta::of::<R>(), &mut handler_for(request, &mut slot));
     match step {
         Step::Ask(questions) => Step::Ask(questions),
         Step::Defect(defect) => Step::Defect(defect),
-        Step::Done(Decision { reply, txn, commits, effects, about }) => kept_reply(reply, kept)
-            .map_or_else(Step::Defect, |reply| Step::Done(Decision { reply, txn, commits, effects, about })),
+        Step::Done(Decision { reply, txn, commits, effects, subjects: about }) => take_reply(reply, slot)
+            .map_or_else(Step::Defect, |reply| {
+                Step::Done(Decision { reply, txn, commits, effects, subjects: about })
+            }),
     }
 }
 
 /// Type-erased version of [`decide`].
-pub fn decide_by(
+pub fn decide_dyn(
     state: &dyn StateRead,
     configuration: Arc<Configuration>,
     facts: Facts<'_>,
-    terms: Terms,
-    rules: &mut Rules<'_>,
+    meta: RequestMeta,
+    handler: &mut RequestHandler<'_>,
 ) -> Step<()> {
     let mut cx = Context {
         view: View::new(state, configuration),
@@ -115,23 +118,23 @@ pub fn decide_by(
         rows: Vec::new(),
         history: Vec::new(),
         effects: Vec::new(),
-        about: BTreeSet::new(),
+        subjects: BTreeSet::new(),
         verified: None,
         commits: true,
-        store_is_silent: false,
-        imagined_client: None,
+        resolver_unavailable: false,
+        simulated_client: None,
         session: None,
-        beside: Vec::new(),
+        concurrent_questions: Vec::new(),
     };
-    let allowed = terms.right.map_or(Ok(()), |right| rights::require_system(&mut cx, right));
-    let decided = allowed.and_then(|()| rules(&mut cx));
+    let allowed = meta.right.map_or(Ok(()), |right| rights::require_system(&mut cx, right));
+    let decided = allowed.and_then(|()| handler(&mut cx));
     let decided = decided.and_then(|()| check_sizes(&cx));
-    let decided = decided.and_then(|()| tokens::revocation::follow_changes(&mut cx));
-    let reply = match decided.and_then(|()| reports::reporting::note_changes(&mut cx)) {
+    let decided = decided.and_then(|()| tokens::revocation::revoke_changed_tokens(&mut cx));
+    let reply = match decided.and_then(|()| reports::reporting::record_count_changes(&mut cx)) {
         Ok(()) => Ok(()),
         Err(Stop::Ask(question)) => {
-            cx.beside.push(question);
-            return Step::Ask(cx.beside);
+            cx.concurrent_questions.push(question);
+            return Step::Ask(cx.concurrent_questions);
         }
         Err(Stop::Defect(defect)) => return Step::Defect(defect),
         Err(Stop::Refuse(refusal)) => {
@@ -148,33 +151,39 @@ pub fn decide_by(
     if facts.caller.latin1 && facts.caller.administrator.is_none() {
         cx.note("the request was not UTF-8 and was read as Latin-1");
     }
-    Step::Done(finish(cx, reply, terms.is_audited))
+    Step::Done(finish(cx, reply, meta.is_audited))
 }
 
 /// Enforces size limits, except on the node's own requests, which have no client. Those only rewrite stored data, and
 /// rejecting one would block an upgrade or key rotation.
 fn check_sizes(cx: &Context<'_>) -> Result<(), Stop> {
-    if cx.facts.caller.client.is_empty() { Ok(()) } else { Ok(sizes::check_writes(&cx.view)?) }
+    if cx.facts.caller.client.is_empty() { Ok(()) } else { Ok(size_limits::check_writes(&cx.view)?) }
 }
 
 fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decision<()> {
     if !cx.commits && !cx.changes_state() {
         let txn = Txn { now: cx.facts.now, ..Txn::default() };
-        return Decision { reply, txn, commits: false, effects: cx.effects, about: cx.about };
+        return Decision { reply, txn, commits: false, effects: cx.effects, subjects: cx.subjects };
     }
-    let Context { mut view, facts, audit, rows, history, effects, about, .. } = cx;
+    let Context { mut view, facts, audit, rows, history, effects, subjects: about, .. } = cx;
     if view.writes_sealed() {
         // Conflict with a concurrent key rotation, so that no secret is ever encrypted with a retired key.
-        view.read(&rotation::key_check());
+        view.read(&key_rotation::key_check());
     }
     let rows = audited.then_some(audit).into_iter().chain(rows);
-    let rows = rows.map(|row| HistoryRow::Audit(complete(row, facts)));
+    let rows = rows.map(|row| HistoryRow::Audit(complete_audit_row(row, facts)));
     let history = rows.chain(history).collect();
     let (expects, writes) = view.finish();
-    Decision { reply, txn: Txn { now: facts.now, expects, writes, history }, commits: true, effects, about }
+    Decision {
+        reply,
+        txn: Txn { now: facts.now, expects, writes, history },
+        commits: true,
+        effects,
+        subjects: about,
+    }
 }
 
-fn complete(mut audit: AuditRowV1, facts: Facts<'_>) -> AuditRowV1 {
+fn complete_audit_row(mut audit: AuditRowV1, facts: Facts<'_>) -> AuditRowV1 {
     let caller = facts.caller;
     audit.at = facts.now;
     audit.action = caller.action.as_str().into();
@@ -182,7 +191,7 @@ fn complete(mut audit: AuditRowV1, facts: Facts<'_>) -> AuditRowV1 {
     audit.server = caller.server.as_str().into();
     audit.request_id = caller.request_id.as_str().into();
     if let Some(admin) = &caller.administrator {
-        audit.administrator = described(admin).into();
+        audit.administrator = audit_name(admin).into();
     }
-    audit.bounded()
+    audit.truncated()
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::facts::Question;
-use crate::message::Outgoing;
+use crate::message::OutgoingMessage;
 use crate::txn::Txn;
 use crate::user::{Owner, Serial, TransactionId};
 
@@ -30,7 +30,7 @@ pub struct Decision<R> {
     pub effects: Vec<Effect>,
     /// The users or tokens that a login targeted, if any were found. Failed attempts are counted against these, however
     /// the client spells the name.
-    pub about: BTreeSet<LoginSubject>,
+    pub subjects: BTreeSet<LoginSubject>,
 }
 
 /// The target of a login attempt.
@@ -46,7 +46,7 @@ pub enum LoginSubject {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
     /// Deliver a message. [`crate::decide::messages::outbox::Settle`] follows.
-    Deliver(Box<Outgoing>),
+    Deliver(Box<OutgoingMessage>),
     /// Wait for the outcome of this challenge's message, which an earlier attempt of the same request has already sent.
     Await(TransactionId),
 }
@@ -99,10 +99,7 @@ pub enum Refusal {
     #[error("Missing parameter: '{0}'")]
     MissingParameter(&'static str),
     #[error("parameter '{name}': {problem}")]
-    InvalidParameter {
-        name: String,
-        problem: String,
-    },
+    InvalidParameter { name: String, problem: String },
     #[error("no usable parameter given: expected one of {0}")]
     Usage(&'static str),
     #[error("either 'otpkey' or 'genkey' may be given, not both")]
@@ -120,11 +117,7 @@ pub enum Refusal {
     #[error("unknown token type '{0}'")]
     UnknownTokenType(String),
     #[error("token {serial} already exists with type {stored} and cannot be changed to {wanted}")]
-    TokenTypeMismatch {
-        serial: String,
-        stored: String,
-        wanted: String,
-    },
+    TokenTypeMismatch { serial: String, stored: String, wanted: String },
     /// The user given at enrollment or assignment does not exist.
     #[error("user {login} not found in realm {realm}")]
     UnknownOwner {
@@ -143,10 +136,7 @@ pub enum Refusal {
     #[error("Missing parameter: 'serial' or 'user'")]
     NoSelection,
     #[error("{operation} is not supported by tokens of type {token_type}")]
-    Unsupported {
-        operation: &'static str,
-        token_type: &'static str,
-    },
+    Unsupported { operation: &'static str, token_type: &'static str },
     /// The client's `Idempotency-Key` was used for another request.
     #[error("the Idempotency-Key was used for another request within the last {0} seconds")]
     KeyReused(u32),
@@ -178,7 +168,7 @@ pub enum Refusal {
     StaleFactor,
     /// The PIN that the user chose violates a policy.
     #[error("Error: {0}")]
-    UnfitPin(String),
+    InvalidPin(String),
     #[error("'{0}' is not a policy name: only letters, digits and '_' are allowed")]
     PolicyName(String),
 }

@@ -21,7 +21,7 @@ pub struct Administrator {
     /// The login as spelled in the resolver.
     pub login: String,
     /// The lowercase login, if the resolver is case-insensitive.
-    pub folded: Option<String>,
+    pub lowercase_login: Option<String>,
     pub realm: String,
     /// The resolver that checked the password.
     pub resolver: ResolverSpec,
@@ -34,7 +34,7 @@ pub struct AdminSession {
     /// The administrator's resolver and user ID.
     pub owner: Owner,
     /// When the administrator's password was checked.
-    pub began_at: UnixMillis,
+    pub started_at: UnixMillis,
 }
 
 /// The origin of a request and the node that handles it.
@@ -74,7 +74,7 @@ pub struct ProviderTest {
     /// Why the test failed, or `None` on success.
     pub problem: Option<String>,
     /// The server's response, with passwords masked. May be empty.
-    pub said: String,
+    pub response: String,
 }
 
 /// The result of `admin/testresolver`.
@@ -83,7 +83,7 @@ pub enum ResolverTest {
     /// The resolver works and has this many users.
     Rows(u64),
     /// The resolver works, but there is a problem with its users.
-    Partly {
+    RowsWithWarning {
         rows: u64,
         /// A warning for administrators.
         problem: String,
@@ -174,7 +174,7 @@ pub enum Question {
         otp: SecretText,
     },
     /// Forwards a login to another server.
-    AskServer {
+    ForwardLogin {
         /// The servers; the next one is asked only if the previous one cannot be reached.
         servers: Vec<RemoteServer>,
         login: ForwardedLogin,
@@ -185,10 +185,10 @@ pub enum Question {
         /// The ids, in order.
         user_ids: Vec<UserId>,
         /// The page of tokens that these users own, kept so that the search need not be repeated.
-        page: Option<Arc<FoundPage>>,
+        page: Option<Arc<SerialPage>>,
     },
     /// Fetches a value that changes whenever the user's password does.
-    PasswordMark {
+    PasswordFingerprint {
         resolver: ResolverRef,
         user_id: UserId,
     },
@@ -200,16 +200,16 @@ pub enum Question {
         signature: Vec<u8>,
     },
     /// Requests a permit to build a long list. The node answers once a permit is available.
-    Turn {
+    ListPermit {
         list: LongList,
         /// The page of tokens found so far, as in [`Self::UsersById`].
-        page: Option<Arc<FoundPage>>,
+        page: Option<Arc<SerialPage>>,
     },
 }
 
 /// A page of the token list that still lacks the owners' names.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FoundPage {
+pub struct SerialPage {
     pub serials: Vec<Serial>,
     /// The 1-based page number.
     pub number: u64,
@@ -230,7 +230,7 @@ pub enum RemoteServer {
     Http {
         /// The endpoint URL, without a query string.
         url: String,
-        verifies: bool,
+        verify_tls: bool,
     },
     Radius {
         /// Name or address; an IPv6 address without brackets.
@@ -241,7 +241,7 @@ pub enum RemoteServer {
         /// The name that Tessera sends to identify itself.
         nas_identifier: String,
         /// If false, a Message-Authenticator is only required once the server has sent one.
-        signs: bool,
+        require_message_authenticator: bool,
     },
 }
 
@@ -298,7 +298,7 @@ pub enum Answer {
     },
     /// Answers `ForwardLogin`.
     Remote(RemoteReply),
-    Tested(ResolverTest),
+    ResolverTested(ResolverTest),
     ProviderTested(ProviderTest),
     /// The external service did not respond or is misconfigured. The message is meant for administrators.
     Unavailable(String),
@@ -379,7 +379,7 @@ impl Random {
 pub(crate) const API_KEYS: &str = "useridresolver.ApiKeyResolver.IdResolver.api-keys";
 
 /// Returns true if the administrator authenticated with an API key.
-pub(crate) fn is_key(administrator: &Administrator) -> bool {
+pub(crate) fn is_api_key(administrator: &Administrator) -> bool {
     administrator.resolver.as_str() == API_KEYS
 }
 

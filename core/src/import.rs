@@ -4,16 +4,16 @@
 //! panic, and error messages never contain a seed.
 
 pub mod assignments;
+pub mod detect;
 pub mod device;
 pub mod dpw;
 pub mod etoken;
 pub mod format;
-pub mod guess;
+pub(crate) mod normalize;
 pub mod oath_csv;
 pub mod owners;
 pub mod pskc;
 pub mod safenet;
-pub(crate) mod spelling;
 pub(crate) mod table;
 mod xml;
 pub mod yubikey_csv;
@@ -34,28 +34,28 @@ const DESCRIPTION: &str = "imported";
 #[derive(Clone, Debug)]
 pub struct Row {
     /// The 1-based line where the token starts, or its element number.
-    pub place: usize,
+    pub line_number: usize,
     pub token: Device,
     /// The device's counter, if the file includes it.
     pub counter: Option<u64>,
     /// Set for Yubikeys that send a public ID.
-    pub identity: Option<Box<Identity>>,
+    pub identity: Option<Box<YubikeyIdentity>>,
 }
 
 /// A Yubikey's public ID. The short serial contains only its first bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Identity {
+pub struct YubikeyIdentity {
     /// The modhex prefix of each OTP.
     pub public_id: String,
     /// A serial with the full ID, used if the short serial is taken.
     pub serial: String,
-    pub sharing: Sharing,
+    pub collision: SerialCollision,
 }
 
 /// Whether other keys in the file have the same short serial.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Sharing {
-    Nobody,
+pub enum SerialCollision {
+    Unique,
     /// This is the first of several keys with the serial.
     First,
     /// An earlier key has the same serial.
@@ -71,38 +71,38 @@ impl Row {
 
 /// A row that contains no importable token.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Skipped {
-    pub place: usize,
+pub struct SkippedRow {
+    pub line_number: usize,
     pub reason: &'static str,
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Parsed {
+pub struct ParsedTokens {
     /// The tokens in file order.
     pub rows: Vec<Row>,
     /// Rows that were skipped because they are not tokens.
-    pub skipped: Vec<Skipped>,
+    pub skipped: Vec<SkippedRow>,
     /// Tokens that failed to parse. They do not affect the others.
     pub failed: Vec<ImportError>,
 }
 
 /// An error in a token file. It gives the line number but never a value that may be secret.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("line {place}: {problem}")]
+#[error("line {line_number}: {problem}")]
 pub struct ImportError {
-    pub place: usize,
+    pub line_number: usize,
     pub problem: String,
 }
 
 impl ImportError {
-    fn at(place: usize, problem: impl Into<String>) -> Self {
-        Self { place, problem: problem.into() }
+    fn at(line_number: usize, problem: impl Into<String>) -> Self {
+        Self { line_number, problem: problem.into() }
     }
 }
 
-impl Parsed {
+impl ParsedTokens {
     /// Preallocates one row per non-empty line, because growing the vector would double the memory use.
-    fn for_lines_of(text: &str) -> Self {
+    fn with_capacity_for(text: &str) -> Self {
         let filled = lines(text).map_while(Result::ok).filter(|(_, line)| !line.trim().is_empty());
         Self { rows: Vec::with_capacity(filled.take(TOKENS_MAX).count()), ..Self::default() }
     }
@@ -110,11 +110,14 @@ impl Parsed {
     fn add(&mut self, row: Row) -> Result<(), ImportError> {
         if row.token.seed.expose().trim().is_empty() {
             // With an empty seed, anyone could compute the OTPs.
-            self.skip(row.place, "no key");
+            self.skip(row.line_number, "no key");
             return Ok(());
         }
         if self.rows.len() >= TOKENS_MAX {
-            return Err(ImportError::at(row.place, format!("a file may contain at most {TOKENS_MAX} tokens")));
+            return Err(ImportError::at(
+                row.line_number,
+                format!("a file may contain at most {TOKENS_MAX} tokens"),
+            ));
         }
         self.rows.push(row);
         Ok(())
@@ -128,12 +131,12 @@ impl Parsed {
     }
 
     /// Returns a row's line number and cells, or records the error if the row is malformed.
-    fn cells<'t>(&mut self, (place, cells): table::Row<'t>) -> Option<(usize, Vec<Cow<'t, str>>)> {
-        cells.map_err(|problem| self.fail(problem)).ok().map(|cells| (place, cells))
+    fn cells<'t>(&mut self, (line_number, cells): table::Row<'t>) -> Option<(usize, Vec<Cow<'t, str>>)> {
+        cells.map_err(|problem| self.fail(problem)).ok().map(|cells| (line_number, cells))
     }
 
     /// Records a parsed token or its error.
-    fn take(&mut self, row: Result<Row, ImportError>) -> Result<(), ImportError> {
+    fn add_result(&mut self, row: Result<Row, ImportError>) -> Result<(), ImportError> {
         match row {
             Ok(row) => self.add(row),
             Err(error) => {
@@ -143,10 +146,10 @@ impl Parsed {
         }
     }
 
-    fn skip(&mut self, place: usize, reason: &'static str) {
+    fn skip(&mut self, line_number: usize, reason: &'static str) {
         // Limit memory use; the first entries are enough to diagnose the file.
         if self.skipped.len() < TOKENS_MAX {
-            self.skipped.push(Skipped { place, reason });
+            self.skipped.push(SkippedRow { line_number, reason });
         }
     }
 }
@@ -174,12 +177,13 @@ const fn hash_by_length(digits: usize) -> &'static str {
 
 /// Formats each row, including its seed, for comparison in tests.
 #[cfg(test)]
-fn shown(parsed: &Parsed) -> Vec<String> {
+fn summarize(parsed: &ParsedTokens) -> Vec<String> {
     parsed
         .rows
         .iter()
-        .map(|Row { place, token, counter, .. }| {
-            let mut line = format!("{place} {} {} {}", token.token_type, token.serial, token.seed.expose());
+        .map(|Row { line_number, token, counter, .. }| {
+            let mut line =
+                format!("{line_number} {} {} {}", token.token_type, token.serial, token.seed.expose());
             let mut add = |name: &str, value: Option<String>| {
                 if let Some(value) = value.filter(|value| !value.is_empty()) {
                     line.push_str(&format!(" {name}={value}"));
@@ -205,7 +209,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn long_lines_are_refused_by_number() {
+    fn rejects_overlong_line_with_its_number() {
         let text = format!("a\n{}\n", "x".repeat(LINE_MAX + 1));
         let problem = lines(&text).find_map(Result::err).unwrap();
         assert_eq!(problem.to_string(), "line 2: longer than 16384 bytes");

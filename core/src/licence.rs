@@ -36,12 +36,12 @@ pub struct Licence {
 pub enum LicenceError {
     /// A BEGIN or END line is missing.
     #[error("the line '{0}' is missing")]
-    Frame(&'static str),
+    MissingMarker(&'static str),
     /// A line without `=`.
     #[error("line {0} has no '='")]
     Entry(usize),
     #[error("expected at least 10 entries, found {0}")]
-    Few(usize),
+    TooFewEntries(usize),
     #[error("the signature is not valid base64")]
     Signature,
 }
@@ -67,7 +67,7 @@ impl Licence {
             signed.push('\n');
         }
         if entries.len() < ENTRIES_MIN {
-            return Err(LicenceError::Few(entries.len()));
+            return Err(LicenceError::TooFewEntries(entries.len()));
         }
         let encoded: String = between(text, BEGIN_SIGNATURE, END_SIGNATURE)?.split_whitespace().collect();
         let signature = BASE64.decode(encoded.as_bytes()).map_err(|_| LicenceError::Signature)?;
@@ -89,7 +89,7 @@ impl Licence {
     }
 
     /// Returns the unparsed expiry date.
-    fn end(&self) -> Option<&str> {
+    fn expiry(&self) -> Option<&str> {
         ["expire", "subscription", "date"].into_iter().find_map(|key| self.get(key))
     }
 
@@ -97,14 +97,14 @@ impl Licence {
     /// expiry counts from `installed`.
     #[must_use]
     pub fn last_day(&self, installed: UnixMillis) -> Option<UnixMillis> {
-        let day = self.end().and_then(|text| last_day(text, installed)).flatten()?;
+        let day = self.expiry().and_then(|text| last_day(text, installed)).flatten()?;
         day.checked_mul(DAY).map(UnixMillis::from_seconds)
     }
 
     /// Returns why the subscription is invalid, if it is. A relative expiry counts from `installed`.
     #[must_use]
     pub fn problem(&self, state: &dyn StateRead, now: UnixMillis, installed: UnixMillis) -> Option<String> {
-        match self.end().map(|text| last_day(text, installed)) {
+        match self.expiry().map(|text| last_day(text, installed)) {
             Some(None) => return Some("the subscription has an invalid expiry date".to_owned()),
             Some(Some(Some(last))) if now.seconds() / DAY > last => {
                 return Some("the subscription has expired".to_owned());
@@ -123,8 +123,8 @@ impl Licence {
 }
 
 fn between<'a>(text: &'a str, begin: &'static str, end: &'static str) -> Result<&'a str, LicenceError> {
-    let (_, rest) = text.split_once(begin).ok_or(LicenceError::Frame(begin))?;
-    rest.split_once(end).map(|(inner, _)| inner).ok_or(LicenceError::Frame(end))
+    let (_, rest) = text.split_once(begin).ok_or(LicenceError::MissingMarker(begin))?;
+    rest.split_once(end).map(|(inner, _)| inner).ok_or(LicenceError::MissingMarker(end))
 }
 
 /// Parses an expiry date into days since 1970. Returns `Some(None)` for `never`.
@@ -203,15 +203,15 @@ pub(crate) mod tests {
         assert!(
             licence.signed.starts_with("comment=a\nissuer=b\n") && licence.signed.ends_with("expire=never\n")
         );
-        assert_eq!(Licence::parse("x"), Err(LicenceError::Frame(BEGIN)));
+        assert_eq!(Licence::parse("x"), Err(LicenceError::MissingMarker(BEGIN)));
         assert_eq!(Licence::parse(&file("nonsense")), Err(LicenceError::Entry(10)));
-        assert_eq!(Licence::parse(&file("")), Err(LicenceError::Few(9)));
-        let damaged = file("expire=never").replace("AAEC", "***");
-        assert_eq!(Licence::parse(&damaged), Err(LicenceError::Signature));
+        assert_eq!(Licence::parse(&file("")), Err(LicenceError::TooFewEntries(9)));
+        let corrupt = file("expire=never").replace("AAEC", "***");
+        assert_eq!(Licence::parse(&corrupt), Err(LicenceError::Signature));
     }
 
     #[test]
-    fn the_last_day_is_read_in_every_form() {
+    fn parses_all_expiry_formats() {
         let state = TestState::new();
         // 2026-11-21.
         let (now, installed) = (state.now, UnixMillis(state.now.0 - 5 * DAY * 1000));

@@ -20,14 +20,14 @@ use crate::user::{ProviderName, TransactionId};
 pub struct Providers {
     pub names: BTreeSet<ProviderName>,
     /// The configured default, which may have been deleted since.
-    pub chosen: Option<ProviderName>,
+    pub configured_default: Option<ProviderName>,
 }
 
 impl Providers {
     /// Returns the provider to use if no policy names one. Falls back to the first by name, so that all nodes agree.
     #[must_use]
     pub fn default_provider(&self) -> Option<&ProviderName> {
-        let chosen = self.chosen.as_ref().filter(|name| self.names.contains(*name));
+        let chosen = self.configured_default.as_ref().filter(|name| self.names.contains(*name));
         chosen.or_else(|| self.names.first())
     }
 }
@@ -40,7 +40,7 @@ pub struct ProviderRef {
 
 /// A message that is ready for delivery.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Outgoing {
+pub struct OutgoingMessage {
     /// The challenge's ID, or a separate ID for messages without a challenge.
     pub id: TransactionId,
     pub channel: Channel,

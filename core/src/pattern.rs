@@ -20,6 +20,6 @@ pub fn matches_pattern(pattern: &str, text: &str) -> bool {
 
 /// Like [`matches_pattern`], but case-insensitive.
 #[must_use]
-pub fn matches_folded(pattern: &str, text: &str) -> bool {
+pub fn matches_ignore_case(pattern: &str, text: &str) -> bool {
     matches_pattern(&pattern.to_lowercase(), &text.to_lowercase())
 }

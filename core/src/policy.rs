@@ -9,15 +9,15 @@
 
 pub mod catalogue;
 pub mod condition;
-pub mod exchange;
+#[cfg(test)]
+mod fixtures;
 pub mod form;
 pub mod forward;
+pub mod import_export;
 pub mod items;
 mod passwords;
 pub mod query;
 pub mod radius;
-#[cfg(test)]
-mod sample;
 mod scope;
 mod set;
 pub mod validate;
@@ -25,7 +25,7 @@ pub mod value;
 
 pub use query::{Directory, Identity, Subject};
 pub use scope::Scope;
-pub use set::{Changes, Fault, Fields, Policy, PolicySet};
+pub use set::{ColumnError, Policy, PolicyChanges, PolicyFields, PolicySet};
 
 /// The pseudo-realm of tokens without a realm. In policies, only `*` matches it.
 pub const NO_REALM: &str = "/:no realm:/";

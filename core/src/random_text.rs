@@ -22,7 +22,7 @@ pub fn alphabet(contents: &str) -> String {
 }
 
 /// Generates a random string of up to [`LENGTH_MAX`] characters. It need not contain every character class.
-pub fn make(random: &mut Random, length: u32, alphabet: &str) -> SecretText {
+pub fn generate(random: &mut Random, length: u32, alphabet: &str) -> SecretText {
     let letters: Vec<char> = alphabet.chars().collect();
     let count = u32::try_from(letters.len()).unwrap_or(u32::MAX);
     let mut text = String::with_capacity(4 * usize::try_from(length.min(LENGTH_MAX)).unwrap_or_default());
@@ -48,14 +48,14 @@ mod tests {
     }
 
     #[test]
-    fn every_letter_occurs_and_no_other() {
+    fn uses_exactly_the_alphabet() {
         let mut random = Random::new(&[3; 32]);
-        let text = make(&mut random, 200, DIGITS);
+        let text = generate(&mut random, 200, DIGITS);
         assert_eq!(text.expose().len(), 200);
         assert!(DIGITS.chars().all(|digit| text.expose().contains(digit)));
         assert!(text.expose().chars().all(|c| DIGITS.contains(c)));
-        assert_ne!(make(&mut random, 200, DIGITS), text);
-        assert_eq!(make(&mut random, 10_000, DIGITS).expose().len(), 255);
-        assert_eq!(make(&mut random, 5, "").expose(), "");
+        assert_ne!(generate(&mut random, 200, DIGITS), text);
+        assert_eq!(generate(&mut random, 10_000, DIGITS).expose().len(), 255);
+        assert_eq!(generate(&mut random, 5, "").expose(), "");
     }
 }

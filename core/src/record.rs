@@ -8,13 +8,13 @@ mod api_key;
 mod challenge;
 mod cluster;
 mod configuration;
-mod gateway;
 mod guard;
 mod head;
 mod message;
 mod node;
 pub mod order;
 mod policy;
+mod radius_client;
 mod session;
 mod token;
 
@@ -23,8 +23,8 @@ use std::sync::Arc;
 
 use crate::time::UnixMillis;
 use crate::user::{
-    AdminLogin, GatewayName, Owner, PolicyName, ProviderName, RealmName, ResolverName, Serial, SettingKey,
-    TransactionId,
+    AdminLogin, Owner, PolicyName, ProviderName, RadiusClientName, RealmName, ResolverName, Serial,
+    SettingKey, TransactionId,
 };
 
 pub use api_key::ApiKeyV1;
@@ -34,13 +34,13 @@ pub use cluster::{HistoryAnchorV1, ReportFloorsV1, UpgradesV1};
 pub use configuration::{
     AdminV1, ClusterSecretV1, Parameter, RealmV1, ResolverKind, ResolverV1, SettingV1, SettingValue,
 };
-pub use gateway::{CachedLoginV1, GatewayCredential, GatewayV1};
 pub use guard::{ChallengeOriginV1, EntryPoint, QuotaV1, SignedOutV1};
-pub use head::{HeldText, Names, OwnerHead, TokenHead, TokenRecord, UsageRecord};
+pub use head::{NameList, OwnerHead, RawStr, TokenHead, TokenRecord, UsageRecord};
 pub use message::{Channel, MessageV1, ProviderV1};
 pub use node::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
 pub use policy::PolicyV1;
-pub use session::{SessionV1, Stage};
+pub use radius_client::{CachedLoginV1, RadiusClientV1, RadiusCredential};
+pub use session::{SessionStage, SessionV1};
 pub use token::{AutoResync, CREDENTIAL_ID, InfoValue, PAIRING, Pin, TokenInfo, TokenType, TokenV1, UsageV1};
 
 /// A record's key. Keys are ordered, so that listings and snapshots are identical on all nodes.
@@ -84,7 +84,7 @@ pub enum Key {
     /// A user's session or link, by a hash of its secret. Format level 4.
     Session(Arc<str>),
     /// A RADIUS client. Format level 4.
-    Gateway(GatewayName),
+    Gateway(RadiusClientName),
     /// A login that may be repeated, by a keyed hash of client and credential. Format level 4.
     CachedLogin(Arc<str>),
     /// The login that opened a transaction, by its root id. Format level 5.
@@ -119,7 +119,7 @@ pub enum Record {
     ApiKey(Arc<ApiKeyV1>),
     Upgrades(Arc<UpgradesV1>),
     Session(Arc<SessionV1>),
-    Gateway(Arc<GatewayV1>),
+    Gateway(Arc<RadiusClientV1>),
     CachedLogin(Arc<CachedLoginV1>),
     ChallengeOrigin(Arc<ChallengeOriginV1>),
     Quota(Arc<QuotaV1>),
@@ -155,7 +155,7 @@ pub enum IndexKey {
 impl IndexKey {
     /// Returns true if the revision also changes when a member is modified.
     #[must_use]
-    pub const fn follows_content(&self) -> bool {
+    pub const fn tracks_content(&self) -> bool {
         matches!(self, Self::Configuration)
     }
 }

@@ -45,7 +45,7 @@ impl From<&str> for SecretText {
 
 impl PartialEq for SecretText {
     fn eq(&self, other: &Self) -> bool {
-        equal(self.0.as_bytes(), other.0.as_bytes())
+        constant_time_eq(self.0.as_bytes(), other.0.as_bytes())
     }
 }
 
@@ -74,7 +74,7 @@ pub(crate) mod in_clear {
 
 /// Compares two byte strings in a time that depends only on their lengths.
 #[must_use]
-pub fn equal(a: &[u8], b: &[u8]) -> bool {
+pub fn constant_time_eq(a: &[u8], b: &[u8]) -> bool {
     a.ct_eq(b).into()
 }
 
@@ -123,7 +123,7 @@ impl Purpose {
         }
     }
 
-    fn bind(self, identity: &str) -> Vec<u8> {
+    fn associated_data(self, identity: &str) -> Vec<u8> {
         let label = self.label();
         let mut bound = Vec::with_capacity(label.len() + 1 + identity.len());
         bound.extend_from_slice(label.as_bytes());
@@ -199,7 +199,7 @@ pub enum SealError {
     UnknownKey(KeyId),
     /// The ciphertext is corrupt, or its associated data does not match.
     #[error("secret is corrupt or was not encrypted with cluster key {}", .0.0)]
-    Damaged(KeyId),
+    Corrupt(KeyId),
 }
 
 struct ClusterKey {
@@ -367,13 +367,13 @@ impl Keyring {
         plaintext: &[u8],
         nonce: [u8; 12],
     ) -> Result<Sealed, SealError> {
-        let aad = purpose.bind(identity);
-        let held = self.key(key)?;
-        let ciphertext = held
+        let aad = purpose.associated_data(identity);
+        let cluster_key = self.key(key)?;
+        let ciphertext = cluster_key
             .seal
             .encrypt(&Nonce::from(nonce), Payload { msg: plaintext, aad: &aad })
-            .map_err(|_| SealError::Damaged(key))?;
-        held.sealed.fetch_add(1, Ordering::Relaxed);
+            .map_err(|_| SealError::Corrupt(key))?;
+        cluster_key.sealed.fetch_add(1, Ordering::Relaxed);
         Ok(Sealed { key, nonce, ciphertext: ciphertext.into_boxed_slice() })
     }
 
@@ -384,12 +384,12 @@ impl Keyring {
         identity: &str,
         sealed: &Sealed,
     ) -> Result<Zeroizing<Vec<u8>>, SealError> {
-        let aad = purpose.bind(identity);
+        let aad = purpose.associated_data(identity);
         let key = self.key(sealed.key)?;
         let opened = key
             .seal
             .decrypt(&Nonce::from(sealed.nonce), Payload { msg: &sealed.ciphertext, aad: &aad })
-            .map_err(|_| SealError::Damaged(sealed.key))?;
+            .map_err(|_| SealError::Corrupt(sealed.key))?;
         key.opened.fetch_add(1, Ordering::Relaxed);
         Ok(Zeroizing::new(opened))
     }
@@ -402,7 +402,7 @@ impl Keyring {
 
     /// Verifies a PIN in constant time.
     pub fn verify_pin(&self, hash: &PinHash, pin: &str) -> Result<bool, SealError> {
-        Ok(equal(&self.pin_mac(hash.key, pin, &hash.salt)?, &hash.mac))
+        Ok(constant_time_eq(&self.pin_mac(hash.key, pin, &hash.salt)?, &hash.mac))
     }
 
     /// Returns a keyed hash of `text` that is the same on all nodes and reveals nothing without the cluster key.
@@ -429,19 +429,19 @@ mod tests {
     }
 
     #[test]
-    fn sealed_secret_opens_only_for_its_purpose_and_place() {
+    fn decryption_requires_matching_purpose_and_identity() {
         let sealed = ring().seal(Purpose::Seed, "A1", b"seed", [1; 12]).unwrap();
         assert_eq!(ring().open(Purpose::Seed, "A1", &sealed).unwrap().as_slice(), b"seed");
-        assert_eq!(ring().open(Purpose::Seed, "A2", &sealed), Err(SealError::Damaged(KeyId(1))));
-        assert_eq!(ring().open(Purpose::UserPin, "A1", &sealed), Err(SealError::Damaged(KeyId(1))));
+        assert_eq!(ring().open(Purpose::Seed, "A2", &sealed), Err(SealError::Corrupt(KeyId(1))));
+        assert_eq!(ring().open(Purpose::UserPin, "A1", &sealed), Err(SealError::Corrupt(KeyId(1))));
         let other = Keyring::new(KeyId(1), &[8; 32]);
-        assert_eq!(other.open(Purpose::Seed, "A1", &sealed), Err(SealError::Damaged(KeyId(1))));
+        assert_eq!(other.open(Purpose::Seed, "A1", &sealed), Err(SealError::Corrupt(KeyId(1))));
         let renamed = Keyring::new(KeyId(2), &[7; 32]);
         assert_eq!(renamed.open(Purpose::Seed, "A1", &sealed), Err(SealError::UnknownKey(KeyId(1))));
     }
 
     #[test]
-    fn old_secrets_open_after_a_rotation() {
+    fn old_secrets_decrypt_after_rotation() {
         let sealed = ring().seal(Purpose::Seed, "A1", b"seed", [1; 12]).unwrap();
         let mut rotated = ring();
         rotated.add(KeyId(2), &[9; 32]);
@@ -465,7 +465,7 @@ mod tests {
     }
 
     #[test]
-    fn pin_verifies_only_itself() {
+    fn only_correct_pin_verifies() {
         let hash = ring().hash_pin("1234", [3; 16]).unwrap();
         assert!(ring().verify_pin(&hash, "1234").unwrap());
         for wrong in ["", "123", "12345", "1235"] {
@@ -495,7 +495,7 @@ mod tests {
     }
 
     #[test]
-    fn the_text_form_of_a_sealed_secret_is_read_back_and_nothing_else_is() {
+    fn text_form_round_trips_and_rejects_garbage() {
         let sealed = Sealed { key: KeyId(3), nonce: [9; 12], ciphertext: vec![0xc0, 0xff, 0xee].into() };
         assert_eq!(sealed.to_text(), "3:090909090909090909090909:c0ffee");
         assert_eq!(Sealed::from_text(&sealed.to_text()), Some(sealed));

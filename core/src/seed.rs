@@ -24,9 +24,9 @@ pub enum SeedError {
 }
 
 /// Removes spaces and hyphens, and checks that only hex digits remain. An odd number of digits is allowed.
-pub fn clean_hex(typed: &SecretText) -> Result<SecretText, SeedError> {
-    let kept = typed.expose().chars().filter(|c| !matches!(c, ' ' | '-'));
-    let mut digits = String::with_capacity(typed.expose().len().min(HEX_DIGITS_MAX));
+pub fn clean_hex(input: &SecretText) -> Result<SecretText, SeedError> {
+    let kept = input.expose().chars().filter(|c| !matches!(c, ' ' | '-'));
+    let mut digits = String::with_capacity(input.expose().len().min(HEX_DIGITS_MAX));
     for digit in kept {
         if !digit.is_ascii_hexdigit() {
             return Err(SeedError::NotHex);
@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn blanks_and_hyphens_are_removed() {
+    fn strips_spaces_and_hyphens() {
         let clean = |text: &str| clean_hex(&SecretText::from(text)).map(|seed| seed.expose().to_owned());
         assert_eq!(clean("31 32-33\u{20}3A").as_deref(), Ok("3132333A"));
         assert_eq!(clean("abc").as_deref(), Ok("abc"), "an odd length is only rejected when decoding");
@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_need_pairs_of_digits() {
+    fn decoding_requires_even_length() {
         assert_eq!(key_bytes(b"3aFf").unwrap().as_slice(), [0x3a, 0xff]);
         assert_eq!(key_bytes(b"3aF"), Err(SeedError::OddLength));
         assert_eq!(key_bytes(b""), Err(SeedError::Empty));
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn generated_seeds_have_the_length_asked_for() {
+    fn generated_seed_has_requested_length() {
         let seed = generate(&mut Random::new(&[1; 32]), 32);
         assert_eq!(key_bytes(seed.expose().as_bytes()).unwrap().len(), 32);
     }

@@ -11,9 +11,9 @@ use crate::view::View;
 pub const LENGTH_MAX: usize = 40;
 
 /// Minimum combined length of the sequence number and the random digits.
-const BEHIND_PREFIX: usize = 8;
+const SUFFIX_LEN: usize = 8;
 /// The suffix length for phone tokens. If pairings share a key, the serial is their only secret.
-const BEHIND_PREFIX_OF_PHONES: usize = 24;
+const PHONE_SUFFIX_LEN: usize = 24;
 
 /// Number of random suffixes to try before incrementing the sequence number.
 const TRIES_PER_NUMBER: u64 = 16;
@@ -46,7 +46,7 @@ pub fn generate(
     let mut number = u64::try_from(tokens).unwrap_or(u64::MAX).saturating_add(1);
     let has_phone = matches!(token_type, TokenType::Qr | TokenType::Push);
     let room = LENGTH_MAX.saturating_sub(prefix.chars().count());
-    let length = if has_phone { BEHIND_PREFIX_OF_PHONES.min(room).max(BEHIND_PREFIX) } else { BEHIND_PREFIX };
+    let length = if has_phone { PHONE_SUFFIX_LEN.min(room).max(SUFFIX_LEN) } else { SUFFIX_LEN };
     let mut tries = 0_u64;
     loop {
         let serial = parse(&candidate(prefix, number, length, random))?;
@@ -116,13 +116,13 @@ impl Request for NextSerial {
 }
 
 /// Returns `requested` if it is free, otherwise the first free serial with a number appended.
-pub fn propose(view: &mut View<'_>, wanted: &str) -> SerialProposal {
-    let mut new_serial = Serial::from(wanted);
+pub fn propose(view: &mut View<'_>, requested: &str) -> SerialProposal {
+    let mut new_serial = Serial::from(requested);
     let unique = is_free(view, &new_serial);
     let mut number = 0_u64;
     while !is_free(view, &new_serial) {
         number += 1;
-        new_serial = Serial::from(format!("{wanted}_{number:02}"));
+        new_serial = Serial::from(format!("{requested}_{number:02}"));
     }
     SerialProposal { unique, new_serial }
 }
@@ -164,11 +164,11 @@ mod tests {
     }
 
     #[test]
-    fn number_uses_up_the_room_of_the_random_digits() {
+    fn long_sequence_number_displaces_random_digits() {
         let mut random = Random::new(&[1; 32]);
-        assert_eq!(candidate("P", 123_456, BEHIND_PREFIX, &mut random).len(), 9);
-        assert_eq!(candidate("P", 12_345_678, BEHIND_PREFIX, &mut random), "P12345678");
-        assert_eq!(candidate("P", 123_456_789, BEHIND_PREFIX, &mut random), "P123456789");
+        assert_eq!(candidate("P", 123_456, SUFFIX_LEN, &mut random).len(), 9);
+        assert_eq!(candidate("P", 12_345_678, SUFFIX_LEN, &mut random), "P12345678");
+        assert_eq!(candidate("P", 123_456_789, SUFFIX_LEN, &mut random), "P123456789");
     }
 
     /// When all sixteen last digits are taken, only a higher number is free.
@@ -182,7 +182,7 @@ mod tests {
         let mut view = View::new(&state, configuration);
         let mut random = Random::new(&[1; 32]);
         for _ in 0..64 {
-            let serial = parse(&candidate("P", 1_000_000, BEHIND_PREFIX, &mut random)).unwrap();
+            let serial = parse(&candidate("P", 1_000_000, SUFFIX_LEN, &mut random)).unwrap();
             assert!(!is_free(&mut view, &serial), "{serial}");
         }
         let serial = generate(&mut view, &mut random, TokenType::Hmac, Some("P1000000")).unwrap();

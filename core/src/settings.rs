@@ -2,15 +2,15 @@
 
 mod duration;
 pub mod security;
-mod validity;
+mod validate;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub use self::duration::parse_duration;
-pub use self::validity::check;
-use self::validity::is_date_format;
+pub use self::validate::check;
+use self::validate::is_date_format;
 use crate::record::{SettingV1, SettingValue};
 use crate::secret::{Keyring, Purpose, SealError, SecretText};
 use crate::user::{RealmName, SettingKey};
@@ -80,7 +80,7 @@ pub fn is_always_secret(key: &str) -> bool {
 #[must_use]
 pub fn stored_value<'a>(key: &str, value: &'a str) -> Cow<'a, str> {
     match stored_key(key) {
-        "policy_time_zone" => zone::written(value).into(),
+        "policy_time_zone" => zone::normalize(value).into(),
         _ => value.into(),
     }
 }
@@ -89,12 +89,12 @@ impl Settings {
     /// Adds or replaces an entry.
     pub fn insert(&mut self, key: SettingKey, entry: Arc<SettingV1>) {
         let is_default_realm = key.as_str() == DEFAULT_REALM;
-        let place = self.place(key.as_str()).map_or_else(|free| free..free, |taken| taken..taken + 1);
-        self.by_length.splice(place, [(key.clone(), entry.clone())]);
+        let position = self.position(key.as_str()).map_or_else(|free| free..free, |taken| taken..taken + 1);
+        self.by_length.splice(position, [(key.clone(), entry.clone())]);
         self.entries.insert(key, entry);
         if is_default_realm {
             self.default_realm =
-                self.text(DEFAULT_REALM).filter(|name| !name.trim().is_empty()).map(RealmName::folded);
+                self.text(DEFAULT_REALM).filter(|name| !name.trim().is_empty()).map(RealmName::normalized);
         }
     }
 
@@ -105,10 +105,10 @@ impl Settings {
     /// Looks up an entry, with or without the `linotp.` prefix.
     #[must_use]
     pub fn entry(&self, key: &str) -> Option<&Arc<SettingV1>> {
-        self.by_length.get(self.place(stored_key(key)).ok()?).map(|(_, entry)| entry)
+        self.by_length.get(self.position(stored_key(key)).ok()?).map(|(_, entry)| entry)
     }
 
-    fn place(&self, key: &str) -> Result<usize, usize> {
+    fn position(&self, key: &str) -> Result<usize, usize> {
         self.by_length
             .binary_search_by(|(known, _)| (known.as_str().len(), known.as_str()).cmp(&(key.len(), key)))
     }
@@ -123,7 +123,7 @@ impl Settings {
     }
 
     /// Returns a value, decrypting it if necessary.
-    pub fn opened(&self, key: &str, keyring: &Keyring) -> Result<Option<SecretText>, SealError> {
+    pub fn decrypted(&self, key: &str, keyring: &Keyring) -> Result<Option<SecretText>, SealError> {
         let Some(entry) = self.entry(key) else { return Ok(None) };
         match &entry.value {
             SettingValue::Plain(text) => Ok(Some(SecretText::from(&**text))),
@@ -142,7 +142,7 @@ impl Settings {
 
     /// Returns a boolean setting. `true`, `1`, `yes` and `on` are true, ignoring case.
     #[must_use]
-    pub fn switch(&self, key: &str, fallback: bool) -> bool {
+    pub fn flag(&self, key: &str, fallback: bool) -> bool {
         self.text(key).map_or(fallback, |text| {
             let text = text.trim();
             ["true", "1", "yes", "on"].iter().any(|word| text.eq_ignore_ascii_case(word))
@@ -172,7 +172,7 @@ impl Settings {
     /// `DefaultLockEnds`: the default duration of a token's first lock in seconds, or `None` to stay locked until a
     /// reset.
     #[must_use]
-    pub fn lock_ends(&self) -> Option<u64> {
+    pub fn lock_duration(&self) -> Option<u64> {
         Some(self.seconds(LOCK_ENDS, 0)).filter(|seconds| *seconds > 0)
     }
 
@@ -216,13 +216,13 @@ impl Settings {
     /// `PrependPin`: the PIN precedes the OTP.
     #[must_use]
     pub fn prepends_pin(&self) -> bool {
-        self.switch("PrependPin", true)
+        self.flag("PrependPin", true)
     }
 
     /// `AutoResync`: two consecutive values beyond the window resynchronise a token.
     #[must_use]
     pub fn resyncs_automatically(&self) -> bool {
-        self.switch("AutoResync", false)
+        self.flag("AutoResync", false)
     }
 
     /// `AutoResyncTimeout`: seconds between the two values, HOTP only.
@@ -312,20 +312,20 @@ impl Settings {
     }
 
     fn cache_seconds(&self, cache: &str) -> Option<u64> {
-        let enabled = self.switch(&format!("{cache}.enabled"), false);
+        let enabled = self.flag(&format!("{cache}.enabled"), false);
         enabled.then(|| self.seconds(&format!("{cache}.expiration"), 129_600))
     }
 
     /// `client.X_FORWARDED_FOR`: trust the header of a forwarding proxy.
     #[must_use]
     pub fn trusts_x_forwarded_for(&self) -> bool {
-        self.switch("client.X_FORWARDED_FOR", false)
+        self.flag("client.X_FORWARDED_FOR", false)
     }
 
     /// `client.FORWARDED`: trust the header of a forwarding proxy (RFC 7239).
     #[must_use]
     pub fn trusts_forwarded(&self) -> bool {
-        self.switch("client.FORWARDED", false)
+        self.flag("client.FORWARDED", false)
     }
 
     /// `policy_time_zone`: the zone of the time columns of policies, in POSIX notation; UTC if not set.
@@ -337,7 +337,7 @@ impl Settings {
     /// `policy_action_validation`: actions of policies are checked when they are written.
     #[must_use]
     pub fn validates_policy_actions(&self) -> bool {
-        self.switch("policy_action_validation", false)
+        self.flag("policy_action_validation", false)
     }
 
     /// `audit.retention_days` and `audit.retention_rows`: audit log retention. Unlimited by default.
@@ -351,7 +351,7 @@ impl Settings {
     /// LinOTP: PINs and OTPs are sent there.
     #[must_use]
     pub fn verifies_remote_servers(&self) -> bool {
-        self.switch("remote.verify_ssl_certificate", true)
+        self.flag("remote.verify_ssl_certificate", true)
     }
 
     /// `site_name`: the issuer that apps show for a token unless a policy names one.
@@ -374,8 +374,8 @@ impl Settings {
 
     /// `linotpGetotp.active`: whether administrators can fetch future OTPs.
     #[must_use]
-    pub fn tells_otps(&self) -> bool {
-        self.switch("linotpGetotp.active", false)
+    pub fn allows_otp_retrieval(&self) -> bool {
+        self.flag("linotpGetotp.active", false)
     }
 
     /// `selfservice.auth_expiry`: how many seconds a user's session lasts.
@@ -386,7 +386,7 @@ impl Settings {
 
     /// `selfservice.url`: the cluster's public base URL, without the portal path.
     #[must_use]
-    pub fn selfservice_site(&self) -> Option<&str> {
+    pub fn selfservice_base_url(&self) -> Option<&str> {
         let url = self.text("selfservice.url")?.trim().trim_end_matches('/');
         Some(url.strip_suffix("/selfservice").unwrap_or(url)).filter(|url| !url.is_empty())
     }
@@ -406,7 +406,7 @@ fn parse_retention(text: &str) -> Option<u64> {
 
 /// Parses a boolean request parameter.
 #[must_use]
-pub fn parse_word(text: &str) -> Option<bool> {
+pub fn parse_bool(text: &str) -> Option<bool> {
     match text.trim().to_ascii_lowercase().as_str() {
         "1" | "yes" | "true" => Some(true),
         "0" | "no" | "false" => Some(false),
@@ -419,7 +419,7 @@ pub(crate) fn parse_switch(text: &str) -> Option<bool> {
     match text.trim().to_ascii_lowercase().as_str() {
         "on" => Some(true),
         "off" => Some(false),
-        other => parse_word(other),
+        other => parse_bool(other),
     }
 }
 
@@ -446,7 +446,7 @@ mod tests {
     }
 
     #[test]
-    fn the_audit_trail_is_kept_unless_a_limit_is_set() {
+    fn audit_retention_is_unlimited_by_default() {
         assert_eq!(settings(&[]).audit_retention(), AuditRetention { days: None, rows: None });
         let both = settings(&[("linotp.audit.retention_days", " 90 "), ("audit.retention_rows", "1000000")]);
         assert_eq!(both.audit_retention(), AuditRetention { days: Some(90), rows: Some(1_000_000) });
@@ -493,7 +493,7 @@ mod tests {
     }
 
     #[test]
-    fn challenge_validity_of_a_type_is_found_in_three_spellings_and_the_last_wins() {
+    fn challenge_validity_uses_last_matching_key() {
         let stored =
             settings(&[("DefaultChallengeValidityTime", "60"), ("EmailChallengeValidityTime", "600")]);
         assert_eq!(stored.challenge_validity_seconds("Email"), 600);
@@ -503,7 +503,7 @@ mod tests {
     }
 
     #[test]
-    fn literal_comparisons_do_not_accept_other_words() {
+    fn literal_flags_accept_only_true() {
         for (value, on) in [("True", true), ("TRUE", true), ("1", false), ("yes", false), ("", false)] {
             assert_eq!(settings(&[("splitAtSign", value)]).split_at_sign(), on, "{value}");
         }

@@ -14,17 +14,17 @@ const BREAKS_UNQUOTED: &[char] = &[',', ';', '\t', '\n', '\r'];
 /// Control characters other than tabs and line breaks become spaces, to prevent terminal escape injection. Numbers,
 /// including phone numbers, are unchanged. The caller must quote values that contain a comma.
 #[must_use]
-pub fn harmless(text: &str) -> String {
-    guarded(text, BREAKS)
+pub fn escape_formulas(text: &str) -> String {
+    escape(text, BREAKS)
 }
 
 /// Like [`escape_formulas`], for values that are unquoted or use quoting that spreadsheets do not recognize.
 #[must_use]
-pub fn harmless_unquoted(text: &str) -> String {
-    guarded(text, BREAKS_UNQUOTED)
+pub fn escape_formulas_unquoted(text: &str) -> String {
+    escape(text, BREAKS_UNQUOTED)
 }
 
-fn guarded(text: &str, breaks: &[char]) -> String {
+fn escape(text: &str, breaks: &[char]) -> String {
     let text = text.replace(|c: char| c.is_control() && !BREAKS.contains(&c), " ");
     let mut out = String::with_capacity(text.len());
     if text.starts_with(['\t', '\r']) {
@@ -54,7 +54,7 @@ mod tests {
 
     /// The prefixes come from <https://owasp.org/www-community/attacks/CSV_Injection>.
     #[test]
-    fn no_cell_begins_like_a_formula() {
+    fn escapes_formula_prefixes() {
         for (text, expected) in [
             ("=cmd|'/C calc'!A0", "'=cmd|'/C calc'!A0"),
             ("+1+cmd|'/C calc'!A0", "'+1+cmd|'/C calc'!A0"),
@@ -69,19 +69,22 @@ mod tests {
             ("x;\"=1+1\";y", "x;'\"=1+1\";y"),
             ("-", "'-"),
         ] {
-            assert_eq!(harmless(text), expected, "{text:?}");
-            assert_eq!(harmless_unquoted(text), expected, "{text:?}");
+            assert_eq!(escape_formulas(text), expected, "{text:?}");
+            assert_eq!(escape_formulas_unquoted(text), expected, "{text:?}");
         }
     }
 
     #[test]
-    fn a_comma_begins_a_cell_where_no_quotation_marks_are_heeded() {
+    fn comma_starts_cell_only_if_unquoted() {
         for (text, expected) in [
             ("x,=1", "x,'=1"),
             ("x, \"=1\",y", "x,' \"=1\",y"),
             ("x,-1,+49 (170) 12-34", "x,-1,+49 (170) 12-34"),
         ] {
-            assert_eq!((harmless(text).as_str(), harmless_unquoted(text).as_str()), (text, expected));
+            assert_eq!(
+                (escape_formulas(text).as_str(), escape_formulas_unquoted(text).as_str()),
+                (text, expected)
+            );
         }
     }
 
@@ -90,16 +93,22 @@ mod tests {
         for (text, expected) in
             [("a\u{1b}[2Jb", "a [2Jb"), ("\u{9b}1m\0\u{7f}", " 1m  "), ("\u{8}=1", "' =1")]
         {
-            assert_eq!((harmless(text).as_str(), harmless_unquoted(text).as_str()), (expected, expected));
+            assert_eq!(
+                (escape_formulas(text).as_str(), escape_formulas_unquoted(text).as_str()),
+                (expected, expected)
+            );
         }
     }
 
     #[test]
-    fn everything_else_stays_as_it_is() {
+    fn leaves_safe_values_unchanged() {
         let texts =
             ["", "alice", "a=b", "alice@example.com", "-1", "+1.5", "+49 (170) 12-34", "tokennum = 3", "'=1"];
         for text in texts {
-            assert_eq!((harmless(text).as_str(), harmless_unquoted(text).as_str()), (text, text));
+            assert_eq!(
+                (escape_formulas(text).as_str(), escape_formulas_unquoted(text).as_str()),
+                (text, text)
+            );
         }
     }
 }

@@ -10,10 +10,10 @@ use tessera_core::audit::{AuditRowV1, ReportRowV1};
 use tessera_core::configuration::Configuration;
 use tessera_core::context::{GUARDS_LEVEL, Request};
 use tessera_core::decide::decide;
-use tessera_core::decide::messages::outbox::{Claim, Settle, unclaimed};
+use tessera_core::decide::messages::outbox::{ClaimMessage, FinishDelivery, unclaimed};
 use tessera_core::decision::{Decision, Effect, Refusal, Step};
 use tessera_core::facts::{Answer, Caller, Facts, LongList, ProviderTest, Question, ResolverTest};
-use tessera_core::message::Outgoing;
+use tessera_core::message::OutgoingMessage;
 use tessera_core::record::{
     IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1, SettingV1, SettingValue, TokenHead, TokenV1,
     UsageV1,
@@ -35,8 +35,8 @@ pub(crate) struct DirectoryUser {
 
 impl DirectoryUser {
     /// Mimics LDAP, which matches any value of the login attribute and may ignore case.
-    fn answers_to(&self, login: &str) -> bool {
-        let UserEntry { login: own, several, ignores_case, .. } = &*self.entry;
+    fn matches_login(&self, login: &str) -> bool {
+        let UserEntry { login: own, multi_valued: several, ignores_case, .. } = &*self.entry;
         let others = several.get("username").into_iter().flatten();
         others.chain([own]).any(|name| {
             name == login || (*ignores_case && name.to_lowercase() == login.trim_end().to_lowercase())
@@ -70,13 +70,13 @@ pub(crate) struct TestState {
     /// All questions asked, in order; each once per request.
     pub(crate) asked: Vec<Question>,
     /// All list permits that were requested.
-    pub(crate) turns: Vec<LongList>,
+    pub(crate) permits: Vec<LongList>,
     /// Peak number of concurrent questions.
-    pub(crate) asked_at_once: usize,
+    pub(crate) max_concurrent_questions: usize,
     /// All messages that were delivered.
-    pub(crate) messages: Vec<Outgoing>,
+    pub(crate) messages: Vec<OutgoingMessage>,
     /// Providers that fail every delivery.
-    pub(crate) silent: BTreeSet<&'static str>,
+    pub(crate) failing_providers: BTreeSet<&'static str>,
 }
 
 impl Default for TestState {
@@ -156,10 +156,10 @@ impl TestState {
             answers: Vec::new(),
             unavailable: BTreeSet::new(),
             asked: Vec::new(),
-            turns: Vec::new(),
-            asked_at_once: 0,
+            permits: Vec::new(),
+            max_concurrent_questions: 0,
             messages: Vec::new(),
-            silent: BTreeSet::new(),
+            failing_providers: BTreeSet::new(),
         }
     }
 
@@ -301,35 +301,36 @@ impl TestState {
             "a decision on the newest state should not conflict: {outcome:?}"
         );
         for effect in effects {
-            let (id, stands) = match effect {
+            let (id, delivered) = match effect {
                 Effect::Deliver(message) => (message.id.clone(), self.deliver(*message)),
                 Effect::Await(id) => {
-                    let stands = self.record(&Key::Challenge(id.clone())).is_some();
-                    (id, stands)
+                    let delivered = self.record(&Key::Challenge(id.clone())).is_some();
+                    (id, delivered)
                 }
             };
-            if !stands {
-                reply = reply.map(|reply| R::undelivered(reply, &id));
+            if !delivered {
+                reply = reply.map(|reply| R::on_delivery_failure(reply, &id));
             }
         }
         reply
     }
 
     /// Hands a message to its first available provider, as a node does.
-    fn deliver(&mut self, message: Outgoing) -> bool {
-        let sent = message.providers.iter().any(|provider| !self.silent.contains(provider.name.as_str()));
+    fn deliver(&mut self, message: OutgoingMessage) -> bool {
+        let sent =
+            message.providers.iter().any(|provider| !self.failing_providers.contains(provider.name.as_str()));
         let id = message.id.clone();
         if sent {
             self.messages.push(message);
         }
-        self.run(&Settle { id, sent }).unwrap();
+        self.run(&FinishDelivery { id, sent }).unwrap();
         sent
     }
 
     /// Delivers unclaimed outbox messages, as the leader would.
     pub(crate) fn deliver_later(&mut self) {
         for id in unclaimed(self, self.now) {
-            if let Some(message) = self.run(&Claim { id }).unwrap() {
+            if let Some(message) = self.run(&ClaimMessage { id }).unwrap() {
                 self.deliver(*message);
             }
         }
@@ -358,12 +359,12 @@ impl TestState {
                 }
                 Step::Defect(defect) => panic!("defect: {defect}"),
                 Step::Ask(questions) => {
-                    self.asked_at_once = self.asked_at_once.max(questions.len());
+                    self.max_concurrent_questions = self.max_concurrent_questions.max(questions.len());
                     for question in questions {
                         let is_new = answers.iter().all(|(asked, _)| *asked != question);
                         assert!(is_new, "asked twice: {question:?}");
-                        if let Question::Turn { list, .. } = &question {
-                            self.turns.push(*list);
+                        if let Question::ListPermit { list, .. } = &question {
+                            self.permits.push(*list);
                         } else {
                             self.asked.push(question.clone());
                         }
@@ -387,7 +388,7 @@ impl TestState {
             Question::UserByLogin { resolver, .. }
             | Question::UserById { resolver, .. }
             | Question::CheckPassword { resolver, .. }
-            | Question::PasswordMark { resolver, .. }
+            | Question::PasswordFingerprint { resolver, .. }
             | Question::SearchUsers { resolver, .. }
             | Question::UsersById { resolver, .. }
             | Question::LoadResolver { resolver }
@@ -398,7 +399,7 @@ impl TestState {
                 Answer::ResolverFailed(ResolverFailure::new(FailureCause::ConnectionRefused, message))
             }
             Question::UserByLogin { resolver, login } => Answer::User(
-                user_where(&resolver.spec, &|user| user.answers_to(login)).map(|u| u.entry.clone()),
+                user_where(&resolver.spec, &|user| user.matches_login(login)).map(|u| u.entry.clone()),
             ),
             Question::UserById { resolver, user_id } => Answer::User(
                 user_where(&resolver.spec, &|user| user.entry.user_id == *user_id).map(|u| u.entry.clone()),
@@ -407,7 +408,7 @@ impl TestState {
                 user_where(&resolver.spec, &|user| user.entry.user_id == *user_id)
                     .is_some_and(|user| user.password == password.expose()),
             ),
-            Question::PasswordMark { resolver, user_id } => {
+            Question::PasswordFingerprint { resolver, user_id } => {
                 let user = user_where(&resolver.spec, &|user| user.entry.user_id == *user_id);
                 Answer::Hash(SecretText::new(
                     user.map_or(String::new(), |user| format!("of {}", user.password)),
@@ -421,14 +422,14 @@ impl TestState {
                     .collect(),
             ),
             Question::UsersById { resolver, user_ids, .. } => {
-                let wanted = self.directory.iter().filter(|user| user.resolver == resolver.spec);
-                let wanted = wanted.filter(|user| user_ids.contains(&user.entry.user_id));
-                Answer::Users(wanted.map(|user| user.entry.clone()).collect())
+                let matching = self.directory.iter().filter(|user| user.resolver == resolver.spec);
+                let matching = matching.filter(|user| user_ids.contains(&user.entry.user_id));
+                Answer::Users(matching.map(|user| user.entry.clone()).collect())
             }
-            Question::LoadResolver { .. } | Question::Turn { .. } => Answer::Loaded,
+            Question::LoadResolver { .. } | Question::ListPermit { .. } => Answer::Loaded,
             Question::TestResolver { resolver } => {
                 let users = self.directory.iter().filter(|user| user.resolver == resolver.spec).count();
-                Answer::Tested(ResolverTest::Rows(users.try_into().expect("few users")))
+                Answer::ResolverTested(ResolverTest::Rows(users.try_into().expect("few users")))
             }
             Question::VerifyPasswordHash { hash, password } => {
                 Answer::Verdict(hash.expose() == format!("hash of {}", password.expose()))
@@ -436,13 +437,15 @@ impl TestState {
             Question::HashPassword { password } => {
                 Answer::Hash(SecretText::new(format!("hash of {}", password.expose())))
             }
-            Question::ValidateYubico { .. } | Question::AskServer { .. } => {
+            Question::ValidateYubico { .. } | Question::ForwardLogin { .. } => {
                 Answer::Unavailable("no server answers".to_owned())
             }
-            Question::TestProvider { provider, .. } if self.silent.contains(provider.name.as_str()) => {
+            Question::TestProvider { provider, .. }
+                if self.failing_providers.contains(provider.name.as_str()) =>
+            {
                 Answer::Unavailable("no answer in time".to_owned())
             }
-            Question::TestProvider { .. } => Answer::ProviderTested(taken()),
+            Question::TestProvider { .. } => Answer::ProviderTested(successful_provider_test()),
             Question::VerifySignature { .. } => Answer::Verdict(false),
             Question::MakeSigningKey => Answer::SigningKey(SIGNING_KEY.into()),
         }
@@ -490,7 +493,7 @@ impl TestState {
                 self.indexes.remove(index);
             }
         }
-        for index in entered.iter().filter(|index| !left.contains(*index) || index.follows_content()) {
+        for index in entered.iter().filter(|index| !left.contains(*index) || index.tracks_content()) {
             let (at, members) = self.indexes.entry(index.clone()).or_default();
             members.insert(key.clone());
             *at = revision;
@@ -513,8 +516,8 @@ impl TestState {
     }
 }
 
-fn taken() -> ProviderTest {
-    ProviderTest { problem: None, said: "250 taken".to_owned() }
+fn successful_provider_test() -> ProviderTest {
+    ProviderTest { problem: None, response: "250 taken".to_owned() }
 }
 
 /// An insecure key, for tests only.

@@ -4,7 +4,7 @@ use encoding_rs::Encoding;
 use zeroize::Zeroizing;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NotText {
+pub enum EncodingError {
     #[error(
         "line {0} is not valid UTF-8; save the file as UTF-8 or specify its encoding, for example \
          encoding=windows-1252 (--encoding windows-1252) for Windows ANSI"
@@ -12,7 +12,7 @@ pub enum NotText {
     NotUtf8(usize),
     /// The content does not match the declared encoding.
     #[error("the file is not valid {0}")]
-    NotAsSaid(&'static str),
+    Mismatch(&'static str),
     #[error(
         "unknown encoding '{0}'; supported encodings include utf-8, utf-16, windows-1252, iso-8859-15 and macintosh"
     )]
@@ -23,29 +23,29 @@ pub enum NotText {
 ///
 /// `label` is a WHATWG encoding label, or empty if unspecified. Other encodings are never guessed, because any file
 /// would decode as Windows-1252, possibly with the wrong characters.
-pub fn decoded(file: Vec<u8>, named: &str) -> Result<String, NotText> {
-    if let Some(text) = in_unicode(&file) {
-        return text.ok_or(NotText::NotAsSaid("UTF-16"));
+pub fn decode_text(file: Vec<u8>, label: &str) -> Result<String, EncodingError> {
+    if let Some(text) = decode_utf16(&file) {
+        return text.ok_or(EncodingError::Mismatch("UTF-16"));
     }
     // Try UTF-8 regardless of the label. Other encodings are rarely valid UTF-8 by chance.
     let file = match String::from_utf8(file) {
         Ok(text) => return Ok(text),
         Err(problem) => Zeroizing::new(problem.into_bytes()),
     };
-    let named = if named.trim().is_empty() { declared(&file) } else { Some(named.trim()) };
-    let Some(named) = named.filter(|named| !named.eq_ignore_ascii_case("utf-8")) else {
+    let label = if label.trim().is_empty() { declared(&file) } else { Some(label.trim()) };
+    let Some(label) = label.filter(|label| !label.eq_ignore_ascii_case("utf-8")) else {
         let valid = std::str::from_utf8(&file).map_or_else(|problem| problem.valid_up_to(), str::len);
         let before = file.get(..valid).unwrap_or_default();
-        return Err(NotText::NotUtf8(1 + before.iter().filter(|byte| **byte == b'\n').count()));
+        return Err(EncodingError::NotUtf8(1 + before.iter().filter(|byte| **byte == b'\n').count()));
     };
-    let encoding = Encoding::for_label(named.as_bytes())
-        .ok_or_else(|| NotText::Unknown(named.chars().take(40).collect()))?;
+    let encoding = Encoding::for_label(label.as_bytes())
+        .ok_or_else(|| EncodingError::Unknown(label.chars().take(40).collect()))?;
     let text = encoding.decode_without_bom_handling_and_without_replacement(&file);
-    text.map(std::borrow::Cow::into_owned).ok_or(NotText::NotAsSaid(encoding.name()))
+    text.map(std::borrow::Cow::into_owned).ok_or(EncodingError::Mismatch(encoding.name()))
 }
 
 /// Returns `None` if the file is not UTF-16, and `Some(None)` if it is malformed UTF-16.
-fn in_unicode(file: &[u8]) -> Option<Option<String>> {
+fn decode_utf16(file: &[u8]) -> Option<Option<String>> {
     let units = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
         let (pairs, rest) = bytes.as_chunks::<2>();
         let units: Zeroizing<Vec<u16>> = Zeroizing::new(pairs.iter().map(|pair| unit(*pair)).collect());
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn unicode_is_read_however_it_was_saved() {
+    fn detects_utf8_and_utf16() {
         let marked = format!("\u{feff}{TEXT}");
         let utf16 = |text: &str, bytes: fn(u16) -> [u8; 2]| -> Vec<u8> {
             text.encode_utf16().flat_map(bytes).collect()
@@ -95,42 +95,42 @@ mod tests {
             utf16(&marked, u16::to_le_bytes),
             utf16(&marked, u16::to_be_bytes),
         ] {
-            assert_eq!(decoded(file.clone(), "").as_deref(), Ok(TEXT));
+            assert_eq!(decode_text(file.clone(), "").as_deref(), Ok(TEXT));
             assert_eq!(
-                decoded(file, "windows-1252").as_deref(),
+                decode_text(file, "windows-1252").as_deref(),
                 Ok(TEXT),
                 "the detected encoding takes precedence"
             );
         }
-        assert_eq!(decoded(marked.clone().into_bytes(), ""), Ok(marked));
-        assert_eq!(decoded(Vec::new(), ""), Ok(String::new()));
-        assert_eq!(decoded(vec![0xff, 0xfe, b'a'], ""), Err(NotText::NotAsSaid("UTF-16")));
+        assert_eq!(decode_text(marked.clone().into_bytes(), ""), Ok(marked));
+        assert_eq!(decode_text(Vec::new(), ""), Ok(String::new()));
+        assert_eq!(decode_text(vec![0xff, 0xfe, b'a'], ""), Err(EncodingError::Mismatch("UTF-16")));
     }
 
     /// `ü` is 0xfc in Windows-1252 and 0x9f in Mac Roman, according to the Unicode Consortium's tables.
     #[test]
-    fn other_encodings_are_read_if_they_are_named() {
+    fn legacy_encodings_require_label() {
         let ansi = b"A1,M\xfcller\n".to_vec();
-        assert_eq!(decoded(b"A1\nA2,M\xfcller\n".to_vec(), ""), Err(NotText::NotUtf8(2)));
+        assert_eq!(decode_text(b"A1\nA2,M\xfcller\n".to_vec(), ""), Err(EncodingError::NotUtf8(2)));
         for name in ["windows-1252", "ISO-8859-1", " latin1 "] {
-            assert_eq!(decoded(ansi.clone(), name).as_deref(), Ok("A1,Müller\n"), "{name}");
+            assert_eq!(decode_text(ansi.clone(), name).as_deref(), Ok("A1,Müller\n"), "{name}");
         }
-        assert_eq!(decoded(b"M\x9fller".to_vec(), "macintosh").as_deref(), Ok("Müller"));
-        assert_eq!(decoded(ansi.clone(), "utf-8"), Err(NotText::NotUtf8(1)));
-        assert_eq!(decoded(ansi, "klingon"), Err(NotText::Unknown("klingon".to_owned())));
-        assert_eq!(decoded(b"\xff\xff".to_vec(), "shift_jis"), Err(NotText::NotAsSaid("Shift_JIS")));
+        assert_eq!(decode_text(b"M\x9fller".to_vec(), "macintosh").as_deref(), Ok("Müller"));
+        assert_eq!(decode_text(ansi.clone(), "utf-8"), Err(EncodingError::NotUtf8(1)));
+        assert_eq!(decode_text(ansi, "klingon"), Err(EncodingError::Unknown("klingon".to_owned())));
+        assert_eq!(decode_text(b"\xff\xff".to_vec(), "shift_jis"), Err(EncodingError::Mismatch("Shift_JIS")));
     }
 
     #[test]
-    fn xml_says_its_encoding_itself() {
+    fn uses_xml_encoding_declaration() {
         for (declaration, encoding) in [
             ("version=\"1.0\" encoding=\"ISO-8859-15\"?", encoding_rs::ISO_8859_15),
             ("version='1.0' encoding = 'windows-1252' ?", encoding_rs::WINDOWS_1252),
         ] {
             let text = format!("<?xml {declaration}>\n<a>Größe</a>");
-            assert_eq!(decoded(bytes_of(&text, encoding), ""), Ok(text));
+            assert_eq!(decode_text(bytes_of(&text, encoding), ""), Ok(text));
         }
         let undeclared = bytes_of("<?xml version=\"1.0\"?>\n<a>Größe</a>", encoding_rs::WINDOWS_1252);
-        assert_eq!(decoded(undeclared, ""), Err(NotText::NotUtf8(2)));
+        assert_eq!(decode_text(undeclared, ""), Err(EncodingError::NotUtf8(2)));
     }
 }

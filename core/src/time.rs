@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn every_day_of_eight_centuries_is_its_own() {
+    fn every_day_round_trips_for_eight_centuries() {
         for day in 0..292_194 {
             let instant = UnixMillis::from_seconds(day * 86_400);
             assert_eq!(DateTime::of(instant).instant(), Some(instant), "day {day}");

@@ -32,20 +32,21 @@ mod yubikey;
 
 use crate::decide::messages::outbox::Trigger;
 pub use exchange::{
-    Answered, Answering, Attempt, Decline, Draft, Foretold, Heard, Learned, Memory, Modes, OtpPair, Posed,
-    Proof, Rest, Spent, TokenFault, UriNames, Verification,
+    AnsweredChallenge, Attempt, Cooldown, DeclineReason, InfoUpdate, LoginModes, NewChallenge, OtpPair,
+    PhoneStatus, Proof, ResponseMode, RestoreWindow, ResyncUpdate, TokenDraft, TokenError, UpcomingOtps,
+    UriNames, Verification,
 };
-pub(crate) use ocra2::{SHARED_SECRET, shared_secret_place};
+pub(crate) use ocra2::{SHARED_SECRET, shared_secret_context};
 pub use profile::Profile;
-pub use push::push_wish;
+pub use push::parse_push_prompt;
 pub use remote::with_sealed_server;
-pub(crate) use remote::{claim, is_accepted, mask as mask_server};
+pub(crate) use remote::{autoassignment_query, is_accepted, mask as mask_server};
 pub use yubico::verdict as yubico_verdict;
 
 use std::collections::BTreeMap;
 
 use self::init::Init;
-use crate::algo::phone::Paired;
+use crate::algo::phone::PairingResponse;
 use crate::context::Context;
 use crate::decide::authentication::AuthContext;
 use crate::decide::pin::Split;
@@ -55,8 +56,8 @@ use crate::policy::value::OtpPinMode;
 use crate::record::{ChallengeV1, InfoValue, TokenInfo, TokenType, TokenV1, UsageV1};
 use crate::secret::{Keyring, Purpose, SealError, SecretText};
 use crate::settings::Settings;
-use crate::typed::without_blanks;
 use crate::user::Serial;
+use crate::user_input::strip_whitespace;
 
 /// Type-specific token behavior. The default methods suit most types.
 pub trait TokenRules: Sync {
@@ -64,10 +65,10 @@ pub trait TokenRules: Sync {
     fn profile(&self) -> &'static Profile;
 
     /// Initializes the type-specific parts of a token, such as seed, digits and info.
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop>;
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop>;
 
     /// Returns true if the request is the second step of an enrollment. The token then keeps its owner, realms and PIN.
-    fn completes(&self, request: &Init) -> bool {
+    fn completes_enrollment(&self, request: &Init) -> bool {
         let _ = request;
         false
     }
@@ -86,7 +87,7 @@ pub trait TokenRules: Sync {
         prepend_pin: bool,
         submitted: &'p str,
     ) -> Split<'p> {
-        if self.profile().skips_blanks {
+        if self.profile().ignores_whitespace {
             Split::by_groups(submitted, mode, token.digits, prepend_pin)
         } else {
             Split::by_mode(submitted, mode, token.digits, prepend_pin)
@@ -100,10 +101,10 @@ pub trait TokenRules: Sync {
     }
 
     /// Checks an OTP. Read-only.
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault>;
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError>;
 
     /// Returns true if the OTP is the most recently accepted one. Types that cannot tell return false.
-    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
+    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
         let _ = attempt;
         Ok(false)
     }
@@ -115,13 +116,20 @@ pub trait TokenRules: Sync {
         if let Some(shift) = proof.time_shift {
             usage.time_shift = shift;
         }
-        remember(usage, proof.memory);
-        usage.info.extend(proof.learned.into_iter().map(|Learned { key, value }| (key.into(), value)));
+        apply_resync_update(usage, proof.resync);
+        usage
+            .info
+            .extend(proof.info_updates.into_iter().map(|InfoUpdate { key, value }| (key.into(), value)));
     }
 
     /// Invalidates the OTPs that may have been used since the backup that is being restored. Time-based types
     /// invalidate all OTPs up to now.
-    fn give_up(&self, token: &TokenV1, usage: &mut UsageV1, spent: Spent<'_>) -> Result<(), TokenFault> {
+    fn invalidate_after_restore(
+        &self,
+        token: &TokenV1,
+        usage: &mut UsageV1,
+        spent: RestoreWindow<'_>,
+    ) -> Result<(), TokenError> {
         let _ = token;
         usage.next_counter = usage.next_counter.saturating_add(spent.counters);
         usage.auto_resync = None;
@@ -129,27 +137,27 @@ pub trait TokenRules: Sync {
     }
 
     /// Searches for two consecutive OTPs and returns the proof for the second. Read-only; ignores `attempt.otp`.
-    fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenFault> {
+    fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenError> {
         let _ = (attempt, pair);
         Ok(None)
     }
 
     /// Searches the last `seconds` for the OTP and returns its time step and the step length. Returns `None` for types
     /// that are not time-based.
-    fn shown_before(&self, attempt: &Attempt<'_>, seconds: u64) -> Result<Option<(u64, u64)>, TokenFault> {
+    fn find_past_step(&self, attempt: &Attempt<'_>, seconds: u64) -> Result<Option<(u64, u64)>, TokenError> {
         let _ = (attempt, seconds);
         Ok(None)
     }
 
     /// Computes the next `count` OTPs, starting with the current one. Read-only; ignores `attempt.otp`. Fails for types
     /// without a [`Profile::listing_limit`].
-    fn foretell(&self, attempt: &Attempt<'_>, count: u32) -> Result<Foretold, TokenFault> {
+    fn upcoming_otps(&self, attempt: &Attempt<'_>, count: u32) -> Result<UpcomingOtps, TokenError> {
         let _ = (attempt, count);
-        Err(TokenFault::Unusable("this token type cannot list future OTPs"))
+        Err(TokenError::Unusable("this token type cannot list future OTPs"))
     }
 
     /// Returns the external query that must be answered before the OTP can be verified.
-    fn question(&self, attempt: &Attempt<'_>) -> Result<Option<Question>, TokenFault> {
+    fn question(&self, attempt: &Attempt<'_>) -> Result<Option<Question>, TokenError> {
         let _ = attempt;
         Ok(None)
     }
@@ -161,7 +169,7 @@ pub trait TokenRules: Sync {
     }
 
     /// Returns the token paired with a phone. Fails if it is already paired or the type does not support pairing.
-    fn pair(&self, cx: &mut Context<'_>, token: &TokenV1, paired: &Paired) -> Result<TokenV1, Stop> {
+    fn pair(&self, cx: &mut Context<'_>, token: &TokenV1, paired: &PairingResponse) -> Result<TokenV1, Stop> {
         let _ = (cx, token, paired);
         Err(Refusal::Unsupported { operation: "pair", token_type: self.profile().name }.into())
     }
@@ -173,9 +181,14 @@ pub trait TokenRules: Sync {
     }
 
     /// Returns the confirmation status of a phone challenge, given the client's input.
-    fn hear(&self, keyring: &Keyring, earlier: &ChallengeV1, submitted: &str) -> Result<Heard, TokenFault> {
-        let _ = (keyring, earlier, submitted);
-        Ok(Heard::Nothing)
+    fn poll_phone(
+        &self,
+        keyring: &Keyring,
+        challenge: &ChallengeV1,
+        submitted: &str,
+    ) -> Result<PhoneStatus, TokenError> {
+        let _ = (keyring, challenge, submitted);
+        Ok(PhoneStatus::Pending)
     }
 
     /// Returns a warning to show the owner after a successful login.
@@ -191,7 +204,7 @@ pub trait TokenRules: Sync {
     }
 
     /// Returns LinOTP's name for the pairing state, or `None` once pairing is complete.
-    fn unfinished<'t>(&self, info: &'t TokenInfo) -> Option<&'t str> {
+    fn pending_state<'t>(&self, info: &'t TokenInfo) -> Option<&'t str> {
         (!self.is_connected(info)).then_some("unpaired")
     }
 
@@ -202,19 +215,19 @@ pub trait TokenRules: Sync {
     }
 
     /// Returns the data that a client needs to verify this token offline, if the type supports that.
-    fn offline(&self, token: &TokenV1, usage: &UsageV1) -> Option<serde_json::Value> {
+    fn offline_data(&self, token: &TokenV1, usage: &UsageV1) -> Option<serde_json::Value> {
         let _ = (token, usage);
         None
     }
 
     /// Returns the minimum interval between challenges, for types that send a message with each one.
-    fn rest(&self, settings: &Settings) -> Option<Rest> {
+    fn cooldown(&self, settings: &Settings) -> Option<Cooldown> {
         let _ = settings;
         None
     }
 
     /// Called after a successful login with this token.
-    fn follow_up(
+    fn after_login(
         &self,
         cx: &mut Context<'_>,
         used: (&Serial, &TokenV1),
@@ -232,32 +245,32 @@ pub trait TokenRules: Sync {
     }
 
     /// Returns the data of a client-supplied challenge, which is answered in the same request and never stored.
-    fn posed_by_client(&self, token: &TokenV1, options: &BTreeMap<String, String>) -> Option<String> {
+    fn client_challenge(&self, token: &TokenV1, options: &BTreeMap<String, String>) -> Option<String> {
         let _ = (token, options);
         None
     }
 
     /// Returns the configured prompt or the type's default.
-    fn prompt_in(&self, settings: &Settings) -> String {
+    fn challenge_prompt(&self, settings: &Settings) -> String {
         let key = format!("{}_CHALLENGE_PROMPT", self.profile().stored_name.to_uppercase());
         settings.text(&key).unwrap_or(self.profile().prompt).to_owned()
     }
 
     /// Creates a challenge for this token.
-    fn pose(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<Posed, Stop> {
-        let message = self.prompt_in(&cx.view.configuration().settings);
+    fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
+        let message = self.challenge_prompt(&cx.view.configuration().settings);
         let data = serde_json::json!({ "serial": trigger.serial.as_str() }).to_string();
-        Ok(Posed { message, data, attributes: Vec::new() })
+        Ok(NewChallenge { message, data, attributes: Vec::new() })
     }
 
     /// Returns the updated definition if a successful login changes it.
-    fn accepted(&self, token: &TokenV1) -> Option<TokenV1> {
+    fn on_success(&self, token: &TokenV1) -> Option<TokenV1> {
         let _ = token;
         None
     }
 
     /// Returns the updated definition if a wrong answer changes it. `wrong_answers` is the maximum over all challenges.
-    fn refused(&self, token: &TokenV1, settings: &Settings, wrong_answers: u32) -> Option<TokenV1> {
+    fn on_wrong_answer(&self, token: &TokenV1, settings: &Settings, wrong_answers: u32) -> Option<TokenV1> {
         let _ = (token, settings, wrong_answers);
         None
     }
@@ -291,23 +304,23 @@ pub trait TokenRules: Sync {
 impl dyn TokenRules {
     /// Normalizes user input. OTPs in an [`Attempt`] or [`OtpPair`] must have this form.
     #[must_use]
-    pub fn read_otp(&self, typed: &str) -> SecretText {
-        if self.profile().skips_blanks { without_blanks(typed) } else { SecretText::from(typed) }
+    pub fn normalize_otp(&self, input: &str) -> SecretText {
+        if self.profile().ignores_whitespace { strip_whitespace(input) } else { SecretText::from(input) }
     }
 }
 
 /// A corrupt token causes a refusal. A missing cluster key is the node's problem, so the node must not answer at all.
-impl From<TokenFault> for Stop {
-    fn from(fault: TokenFault) -> Self {
+impl From<TokenError> for Stop {
+    fn from(fault: TokenError) -> Self {
         match fault {
-            TokenFault::Seal(error @ SealError::UnknownKey(_)) => error.into(),
-            TokenFault::Seal(SealError::Damaged(_))
-            | TokenFault::NoSeed
-            | TokenFault::Seed(_)
-            | TokenFault::Digits(_)
-            | TokenFault::Length(_)
-            | TokenFault::Info(_)
-            | TokenFault::Unusable(_) => Refusal::Other(fault.to_string()).into(),
+            TokenError::Seal(error @ SealError::UnknownKey(_)) => error.into(),
+            TokenError::Seal(SealError::Corrupt(_))
+            | TokenError::NoSeed
+            | TokenError::Seed(_)
+            | TokenError::Digits(_)
+            | TokenError::Length(_)
+            | TokenError::Info(_)
+            | TokenError::Unusable(_) => Refusal::Other(fault.to_string()).into(),
         }
     }
 }
@@ -316,11 +329,11 @@ impl From<TokenFault> for Stop {
 const OTP_PROMPT: &str = "Please enter your otp value: ";
 
 /// Updates the automatic resync state.
-pub fn remember(usage: &mut UsageV1, memory: Memory) {
-    match memory {
-        Memory::Keep => {}
-        Memory::Remember(seen) => usage.auto_resync = Some(seen),
-        Memory::Forget => usage.auto_resync = None,
+pub fn apply_resync_update(usage: &mut UsageV1, update: ResyncUpdate) {
+    match update {
+        ResyncUpdate::Keep => {}
+        ResyncUpdate::Remember(seen) => usage.auto_resync = Some(seen),
+        ResyncUpdate::Forget => usage.auto_resync = None,
     }
 }
 
@@ -329,8 +342,8 @@ pub fn seed_text(
     keyring: &Keyring,
     serial: &Serial,
     token: &TokenV1,
-) -> Result<zeroize::Zeroizing<Vec<u8>>, TokenFault> {
-    let sealed = token.seed.as_ref().ok_or(TokenFault::NoSeed)?;
+) -> Result<zeroize::Zeroizing<Vec<u8>>, TokenError> {
+    let sealed = token.seed.as_ref().ok_or(TokenError::NoSeed)?;
     Ok(keyring.open(Purpose::Seed, serial.as_str(), sealed)?)
 }
 
@@ -339,7 +352,7 @@ pub fn device_pin(
     keyring: &Keyring,
     serial: &Serial,
     token: &TokenV1,
-) -> Result<zeroize::Zeroizing<Vec<u8>>, TokenFault> {
+) -> Result<zeroize::Zeroizing<Vec<u8>>, TokenError> {
     match &token.user_pin {
         Some(sealed) => Ok(keyring.open(Purpose::UserPin, serial.as_str(), sealed)?),
         None => Ok(zeroize::Zeroizing::new(Vec::new())),
@@ -414,9 +427,9 @@ mod tests {
 
     /// Detects a file without a registry line, and vice versa.
     #[test]
-    fn every_file_of_the_folder_is_a_registered_type() {
-        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/src/token");
-        let files: BTreeSet<String> = std::fs::read_dir(folder)
+    fn every_type_module_is_registered() {
+        let directory = concat!(env!("CARGO_MANIFEST_DIR"), "/src/token");
+        let files: BTreeSet<String> = std::fs::read_dir(directory)
             .unwrap()
             .map(|entry| entry.unwrap().file_name().into_string().unwrap())
             .filter(|name| {
@@ -438,7 +451,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_those_clients_know() {
+    fn names_match_linotp() {
         let row = |known: TokenType| {
             (
                 known.rules().profile().name,
@@ -447,26 +460,26 @@ mod tests {
                 known.rules().profile().modes,
             )
         };
-        assert_eq!(row(TokenType::Hmac), ("hmac", "HMAC", "OATH", Modes::Both));
-        assert_eq!(row(TokenType::Totp), ("totp", "TOTP", "TOTP", Modes::Both));
-        assert_eq!(row(TokenType::Pw), ("pw", "pw", "KIPW", Modes::Both));
-        assert_eq!(row(TokenType::Spass), ("spass", "spass", "LSSP", Modes::Authenticate));
-        assert_eq!(row(TokenType::Motp), ("motp", "mOTP", "LSMO", Modes::Both));
-        assert_eq!(row(TokenType::Dpw), ("dpw", "DPW", "DOTP", Modes::Both));
-        assert_eq!(row(TokenType::Yubikey), ("yubikey", "yubikey", "UBAM", Modes::Both));
-        assert_eq!(row(TokenType::Ocra2), ("ocra2", "ocra2", "LSO2", Modes::Challenge));
-        assert_eq!(row(TokenType::Forward), ("forward", "forward", "LSFW", Modes::Both));
-        assert_eq!(row(TokenType::Yubico), ("yubico", "yubico", "UBCM", Modes::Both));
-        assert_eq!(row(TokenType::Sms), ("sms", "sms", "LSSM", Modes::Challenge));
-        assert_eq!(row(TokenType::Email), ("email", "email", "LSEM", Modes::Challenge));
-        assert_eq!(row(TokenType::Voice), ("voice", "voice", "KIVO", Modes::Challenge));
-        assert_eq!(row(TokenType::Remote), ("remote", "remote", "LSRE", Modes::Both));
-        assert_eq!(row(TokenType::Radius), ("radius", "radius", "LSRA", Modes::Both));
-        assert_eq!(row(TokenType::Fido2), ("fido2", "fido2", "FIDO2", Modes::Challenge));
-        assert_eq!(row(TokenType::U2f), ("u2f", "u2f", "U2F", Modes::Challenge));
-        assert_eq!(row(TokenType::Qr), ("qr", "qr", "LSQR", Modes::Challenge));
-        assert_eq!(row(TokenType::Push), ("push", "push", "KIPT", Modes::Challenge));
-        assert_eq!(row(TokenType::Tan), ("tan", "tan", "KITN", Modes::Both));
+        assert_eq!(row(TokenType::Hmac), ("hmac", "HMAC", "OATH", LoginModes::Both));
+        assert_eq!(row(TokenType::Totp), ("totp", "TOTP", "TOTP", LoginModes::Both));
+        assert_eq!(row(TokenType::Pw), ("pw", "pw", "KIPW", LoginModes::Both));
+        assert_eq!(row(TokenType::Spass), ("spass", "spass", "LSSP", LoginModes::Authenticate));
+        assert_eq!(row(TokenType::Motp), ("motp", "mOTP", "LSMO", LoginModes::Both));
+        assert_eq!(row(TokenType::Dpw), ("dpw", "DPW", "DOTP", LoginModes::Both));
+        assert_eq!(row(TokenType::Yubikey), ("yubikey", "yubikey", "UBAM", LoginModes::Both));
+        assert_eq!(row(TokenType::Ocra2), ("ocra2", "ocra2", "LSO2", LoginModes::Challenge));
+        assert_eq!(row(TokenType::Forward), ("forward", "forward", "LSFW", LoginModes::Both));
+        assert_eq!(row(TokenType::Yubico), ("yubico", "yubico", "UBCM", LoginModes::Both));
+        assert_eq!(row(TokenType::Sms), ("sms", "sms", "LSSM", LoginModes::Challenge));
+        assert_eq!(row(TokenType::Email), ("email", "email", "LSEM", LoginModes::Challenge));
+        assert_eq!(row(TokenType::Voice), ("voice", "voice", "KIVO", LoginModes::Challenge));
+        assert_eq!(row(TokenType::Remote), ("remote", "remote", "LSRE", LoginModes::Both));
+        assert_eq!(row(TokenType::Radius), ("radius", "radius", "LSRA", LoginModes::Both));
+        assert_eq!(row(TokenType::Fido2), ("fido2", "fido2", "FIDO2", LoginModes::Challenge));
+        assert_eq!(row(TokenType::U2f), ("u2f", "u2f", "U2F", LoginModes::Challenge));
+        assert_eq!(row(TokenType::Qr), ("qr", "qr", "LSQR", LoginModes::Challenge));
+        assert_eq!(row(TokenType::Push), ("push", "push", "KIPT", LoginModes::Challenge));
+        assert_eq!(row(TokenType::Tan), ("tan", "tan", "KITN", LoginModes::Both));
     }
 
     #[test]
@@ -480,7 +493,7 @@ mod tests {
     }
 
     #[test]
-    fn counter_does_not_go_back_and_does_not_overflow() {
+    fn counter_never_decreases_or_overflows() {
         let rules = TokenType::Hmac.rules();
         let mut usage = UsageV1 { next_counter: 7, ..UsageV1::default() };
         rules.advance(&mut usage, Proof::at(3));

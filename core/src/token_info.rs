@@ -5,7 +5,7 @@ use crate::record::{InfoValue, TokenInfo};
 /// A token info value has the wrong type or format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("token information '{key}' is not {expected}")]
-pub struct InfoFault {
+pub struct InvalidTokenInfo {
     pub key: &'static str,
     pub expected: &'static str,
 }
@@ -20,7 +20,7 @@ pub fn text<'a>(info: &'a TokenInfo, key: &str) -> Option<&'a str> {
 }
 
 /// Returns an integer value, or `None` if it is missing or empty. Also accepts fractional numbers and numeric strings.
-pub fn integer(info: &TokenInfo, key: &'static str) -> Result<Option<i64>, InfoFault> {
+pub fn integer(info: &TokenInfo, key: &'static str) -> Result<Option<i64>, InvalidTokenInfo> {
     let number = match info.get(key) {
         None => return Ok(None),
         Some(InfoValue::Integer(number)) => Some(*number),
@@ -28,7 +28,7 @@ pub fn integer(info: &TokenInfo, key: &'static str) -> Result<Option<i64>, InfoF
         Some(InfoValue::Json(text)) if &**text == "null" => return Ok(None),
         Some(InfoValue::Text(text) | InfoValue::Json(text)) => parse_integer(text.trim()),
     };
-    number.map(Some).ok_or(InfoFault { key, expected: "a number" })
+    number.map(Some).ok_or(InvalidTokenInfo { key, expected: "a number" })
 }
 
 /// Parses `30`, `-30` or `30.0`, discarding any fraction.
@@ -42,7 +42,7 @@ fn parse_integer(text: &str) -> Option<i64> {
 }
 
 /// Returns an upper limit. Missing, empty, zero and negative values mean no limit.
-pub fn limit(info: &TokenInfo, key: &'static str) -> Result<Option<u64>, InfoFault> {
+pub fn limit(info: &TokenInfo, key: &'static str) -> Result<Option<u64>, InvalidTokenInfo> {
     Ok(integer(info, key)?.and_then(|number| u64::try_from(number).ok()).filter(|number| *number > 0))
 }
 
@@ -56,7 +56,7 @@ mod tests {
 
     #[test]
     fn numbers_are_read_leniently() {
-        let fault = InfoFault { key: "k", expected: "a number" };
+        let fault = InvalidTokenInfo { key: "k", expected: "a number" };
         for (value, expected) in [
             (InfoValue::Integer(30), Ok(Some(30))),
             (InfoValue::Text("30".into()), Ok(Some(30))),
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_and_zero_are_no_limit() {
+    fn empty_or_zero_means_no_limit() {
         for (value, expected) in [
             (InfoValue::Integer(0), None),
             (InfoValue::Integer(-1), None),

@@ -3,23 +3,23 @@
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 /// The mask displayed instead of a secret.
-pub const STARS: &str = "********";
+pub const SECRET_MASK: &str = "********";
 
 /// A URL split around its password.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Parts<'a> {
+pub struct UrlParts<'a> {
     /// Scheme and user.
     pub before: &'a str,
     /// The password, still percent-encoded. `None` if there is only a user name.
     pub password: Option<&'a str>,
     /// The `@`, and everything after it.
-    pub behind: &'a str,
+    pub after: &'a str,
 }
 
-impl<'a> Parts<'a> {
+impl<'a> UrlParts<'a> {
     /// Splits a URL. Returns `None` if it has no user name.
     #[must_use]
-    pub fn of(url: &'a str) -> Option<Self> {
+    pub fn parse(url: &'a str) -> Option<Self> {
         let begin = url.find("://")? + 3;
         let rest = url.get(begin..)?;
         let end = rest.find(['/', '?', '#']).unwrap_or(rest.len());
@@ -32,32 +32,32 @@ impl<'a> Parts<'a> {
         let at = authority.rfind('@').or_else(|| is_cut()?.rfind('@'))?;
         let (login, behind) = rest.split_at_checked(at)?;
         let (user, password) = login.split_once(':').map_or((login, None), |(user, word)| (user, Some(word)));
-        Some(Self { before: url.get(..begin + user.len())?, password, behind })
+        Some(Self { before: url.get(..begin + user.len())?, password, after: behind })
     }
 
     /// Returns the percent-decoded password.
     #[must_use]
-    pub fn clear_password(&self) -> Option<String> {
+    pub fn decoded_password(&self) -> Option<String> {
         self.password.map(|text| percent_decode_str(text).decode_utf8_lossy().into_owned())
     }
 
     #[must_use]
     pub fn without_password(&self) -> String {
-        format!("{}{}", self.before, self.behind)
+        format!("{}{}", self.before, self.after)
     }
 
     /// Returns the URL with the given password, which this method percent-encodes.
     #[must_use]
     pub fn with_password(&self, clear: &str) -> String {
-        format!("{}:{}{}", self.before, utf8_percent_encode(clear, NON_ALPHANUMERIC), self.behind)
+        format!("{}:{}{}", self.before, utf8_percent_encode(clear, NON_ALPHANUMERIC), self.after)
     }
 }
 
 /// Masks a URL's password. Returns `None` if it has none.
 #[must_use]
 pub fn masked(url: &str) -> Option<String> {
-    let parts = Parts::of(url)?;
-    parts.password.map(|_| format!("{}:{STARS}{}", parts.before, parts.behind))
+    let parts = UrlParts::parse(url)?;
+    parts.password.map(|_| format!("{}:{SECRET_MASK}{}", parts.before, parts.after))
 }
 
 /// Masks every password in a list of URLs. Returns `None` if there are none.
@@ -66,9 +66,9 @@ pub fn all_masked(urls: &str) -> Option<String> {
     let mut found = false;
     let mut text = String::with_capacity(urls.len());
     for piece in urls.split_inclusive([' ', ',']) {
-        let shown = masked(piece);
-        found |= shown.is_some();
-        text.push_str(shown.as_deref().unwrap_or(piece));
+        let redacted = masked(piece);
+        found |= redacted.is_some();
+        text.push_str(redacted.as_deref().unwrap_or(piece));
     }
     found.then_some(text)
 }
@@ -78,8 +78,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn passwords_are_found_where_a_url_has_them() {
-        for (url, password, shown) in [
+    fn finds_and_masks_passwords() {
+        for (url, password, redacted) in [
             (
                 "https://me:geheim@h.example/x?a=b@c",
                 Some("geheim"),
@@ -96,21 +96,25 @@ mod tests {
             ("me:geheim@h", None, None),
             ("", None, None),
         ] {
-            assert_eq!(Parts::of(url).and_then(|parts| parts.clear_password()).as_deref(), password, "{url}");
-            assert_eq!(masked(url).as_deref(), shown, "{url}");
+            assert_eq!(
+                UrlParts::parse(url).and_then(|parts| parts.decoded_password()).as_deref(),
+                password,
+                "{url}"
+            );
+            assert_eq!(masked(url).as_deref(), redacted, "{url}");
         }
         let all = "http://a:x@b, http://c http://d:y@e/";
-        let shown = "http://a:********@b, http://c http://d:********@e/";
-        assert_eq!(all_masked(all).as_deref(), Some(shown));
+        let redacted = "http://a:********@b, http://c http://d:********@e/";
+        assert_eq!(all_masked(all).as_deref(), Some(redacted));
         assert_eq!(all_masked("http://a, http://b"), None);
     }
 
     #[test]
-    fn a_password_comes_back_as_it_was() {
+    fn password_round_trips() {
         for password in ["geheim", "a@b:/ ?#%&,\"", "ü", ""] {
-            let url = Parts::of("https://me@h/x").unwrap().with_password(password);
-            let parts = Parts::of(&url).unwrap();
-            assert_eq!(parts.clear_password().as_deref(), Some(password), "{url}");
+            let url = UrlParts::parse("https://me@h/x").unwrap().with_password(password);
+            let parts = UrlParts::parse(&url).unwrap();
+            assert_eq!(parts.decoded_password().as_deref(), Some(password), "{url}");
             assert_eq!(parts.without_password(), "https://me@h/x");
         }
     }

@@ -66,7 +66,7 @@ names! {
     /// Name of a message provider: letters, digits, `_` and `-`.
     ProviderName;
     /// Name of a RADIUS client: letters, digits, `_`, `-` and `.`.
-    GatewayName;
+    RadiusClientName;
 }
 
 impl Borrow<str> for SettingKey {
@@ -88,7 +88,7 @@ impl RealmName {
 
     /// Trims and lowercases a realm name for comparison. Unlike [`Self::parse`], this does not validate it.
     #[must_use]
-    pub fn folded(text: &str) -> Self {
+    pub fn normalized(text: &str) -> Self {
         let text = text.trim();
         let is_folded = text.bytes().all(|byte| byte.is_ascii() && !byte.is_ascii_uppercase());
         Self(if is_folded { text.into() } else { text.to_lowercase().into() })
@@ -137,7 +137,7 @@ pub struct UserEntry {
     pub attributes: BTreeMap<String, String>,
     /// All values of multi-valued attributes, in a stable order; `attributes` holds one of each. Also holds unmapped
     /// attributes that a policy needs.
-    pub several: BTreeMap<String, Vec<String>>,
+    pub multi_valued: BTreeMap<String, Vec<String>>,
     /// Whether the resolver ignores the case of logins.
     pub ignores_case: bool,
     /// Whether the directory allows the user to log in.
@@ -149,7 +149,7 @@ impl UserEntry {
     #[must_use]
     pub fn values(&self, attribute: &str) -> Option<&[String]> {
         let one = || self.attributes.get(attribute).map(std::slice::from_ref);
-        self.several.get(attribute).map(Vec::as_slice).or_else(one)
+        self.multi_valued.get(attribute).map(Vec::as_slice).or_else(one)
     }
 }
 
@@ -161,7 +161,7 @@ impl UserEntry {
             user_id,
             login,
             attributes,
-            several: BTreeMap::new(),
+            multi_valued: BTreeMap::new(),
             ignores_case: false,
             account: AccountStatus::ENABLED,
         }

@@ -3,11 +3,11 @@
 //! Everything that a decision reads through a [`View`], including absent records, automatically becomes a precondition
 //! of its transaction.
 
-mod few;
+mod small_map;
 
 use std::sync::Arc;
 
-use self::few::Few;
+use self::small_map::SmallMap;
 use crate::configuration::Configuration;
 use crate::record::{IndexKey, Key, Record, TokenV1, UsageV1};
 use crate::state::{Slot, StateRead};
@@ -31,8 +31,8 @@ pub struct View<'a> {
     /// The configuration revision, once read. Tracked separately because a login reads it dozens of times.
     configuration_read: Option<Revision>,
     /// All other reads with their revisions. Also serves as a record cache.
-    reads: Few<Dependency, (Revision, Option<Slot>)>,
-    writes: Few<Key, Option<Record>>,
+    reads: SmallMap<Dependency, (Revision, Option<Slot>)>,
+    writes: SmallMap<Key, Option<Record>>,
 }
 
 impl std::fmt::Debug for View<'_> {
@@ -45,7 +45,13 @@ impl<'a> View<'a> {
     /// Creates a view of a pinned state. `configuration` must have been loaded from the same state.
     #[must_use]
     pub fn new(state: &'a dyn StateRead, configuration: Arc<Configuration>) -> Self {
-        Self { state, configuration, configuration_read: None, reads: Few::new(), writes: Few::new() }
+        Self {
+            state,
+            configuration,
+            configuration_read: None,
+            reads: SmallMap::new(),
+            writes: SmallMap::new(),
+        }
     }
 
     /// Returns the compiled configuration and makes it a precondition.
@@ -55,7 +61,7 @@ impl<'a> View<'a> {
     }
 
     /// Replaces the configuration, to preview the effect of a change.
-    pub(crate) fn suppose(&mut self, configuration: Arc<Configuration>) {
+    pub(crate) fn override_configuration(&mut self, configuration: Arc<Configuration>) {
         self.configuration = configuration;
     }
 
@@ -171,7 +177,7 @@ impl<'a> View<'a> {
 
     /// Discards the pending writes but keeps the preconditions.
     pub(crate) fn discard_writes(&mut self) {
-        self.writes = Few::new();
+        self.writes = SmallMap::new();
     }
 
     /// Returns the preconditions and the writes.

@@ -25,47 +25,47 @@ impl Zone {
         if text.eq_ignore_ascii_case("utc") {
             return Some(Self::default());
         }
-        TimeZone::posix(&usual_digits(text)).ok().map(Self)
+        TimeZone::posix(&normalize_digits(text)).ok().map(Self)
     }
 
     /// Converts a timestamp to local wall-clock time.
     #[must_use]
-    pub fn moment(&self, instant: UnixMillis) -> Moment {
+    pub fn wall_time(&self, instant: UnixMillis) -> WallTime {
         let seconds = i64::try_from(instant.seconds()).unwrap_or(i64::MAX);
-        let shown = self.0.to_datetime(Timestamp::from_second(seconds).unwrap_or(Timestamp::MAX));
+        let local = self.0.to_datetime(Timestamp::from_second(seconds).unwrap_or(Timestamp::MAX));
         let number = |part: i8| u64::try_from(part).unwrap_or_default();
-        Moment {
-            minute: number(shown.minute()),
-            hour: number(shown.hour()),
-            day: number(shown.day()),
-            month: number(shown.month()),
-            weekday: number(shown.weekday().to_sunday_zero_offset()),
-            year: u64::try_from(shown.year()).unwrap_or_default(),
+        WallTime {
+            minute: number(local.minute()),
+            hour: number(local.hour()),
+            day: number(local.day()),
+            month: number(local.month()),
+            weekday: number(local.weekday().to_sunday_zero_offset()),
+            year: u64::try_from(local.year()).unwrap_or_default(),
         }
     }
 }
 
 /// Reformats numbers for `jiff`: `CET-01:0` becomes `CET-1:00`. Earlier versions accepted and stored both forms.
-fn usual_digits(text: &str) -> String {
-    let mut written = String::with_capacity(text.len());
+fn normalize_digits(text: &str) -> String {
+    let mut output = String::with_capacity(text.len());
     let mut rest = text;
     while let Some(at) = rest.find(|c: char| c.is_ascii_digit() || c == '<') {
         let (before, from) = rest.split_at(at);
-        written.push_str(before);
+        output.push_str(before);
         let end = if from.starts_with('<') {
             from.find('>').map_or(from.len(), |end| end + 1)
         } else {
             from.find(|c: char| !c.is_ascii_digit()).unwrap_or(from.len())
         };
-        let (part, behind) = from.split_at(end);
+        let (part, after) = from.split_at(end);
         match part.parse::<u16>() {
-            Ok(number) if written.ends_with(':') => written.push_str(&format!("{number:02}")),
-            Ok(number) if part.len() <= 3 => written.push_str(&number.to_string()),
-            Ok(_) | Err(_) => written.push_str(part),
+            Ok(number) if output.ends_with(':') => output.push_str(&format!("{number:02}")),
+            Ok(number) if part.len() <= 3 => output.push_str(&number.to_string()),
+            Ok(_) | Err(_) => output.push_str(part),
         }
-        rest = behind;
+        rest = after;
     }
-    written + rest
+    output + rest
 }
 
 /// Converts user input to the stored form.
@@ -73,11 +73,11 @@ fn usual_digits(text: &str) -> String {
 /// Users write `UTC+1` or `GMT+05:30` for zones east of Greenwich, but POSIX reads them as west. They are stored
 /// unambiguously as `<+01>-1` and `<+0530>-5:30`. Other values are unchanged.
 #[must_use]
-pub fn written(text: &str) -> String {
-    people_mean(text.trim()).unwrap_or_else(|| text.to_owned())
+pub fn normalize(text: &str) -> String {
+    utc_offset_to_posix(text.trim()).unwrap_or_else(|| text.to_owned())
 }
 
-fn people_mean(text: &str) -> Option<String> {
+fn utc_offset_to_posix(text: &str) -> Option<String> {
     let (name, offset) = text.split_at_checked(3)?;
     if !["utc", "gmt"].iter().any(|known| name.eq_ignore_ascii_case(known)) {
         return None;
@@ -87,9 +87,9 @@ fn people_mean(text: &str) -> Option<String> {
     let offset = offset.strip_prefix(['+', '-'])?;
     let (hours, minutes) = offset.split_once(':').unwrap_or((offset, "0"));
     let minutes = minutes.strip_suffix(":00").unwrap_or(minutes);
-    let number = |text: &str, most: u8| {
+    let number = |text: &str, max: u8| {
         let is_number = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-        text.parse::<u8>().ok().filter(|number| is_number && *number <= most)
+        text.parse::<u8>().ok().filter(|number| is_number && *number <= max)
     };
     Some(match (number(hours, 14)?, number(minutes, 59)?) {
         (0, 0) => "UTC0".to_owned(),
@@ -100,7 +100,7 @@ fn people_mean(text: &str) -> Option<String> {
 
 /// A wall-clock time with minute precision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Moment {
+pub struct WallTime {
     /// 0 to 59.
     pub minute: u64,
     /// 0 to 23.
@@ -114,7 +114,7 @@ pub struct Moment {
     pub year: u64,
 }
 
-impl Moment {
+impl WallTime {
     /// Converts a timestamp to wall-clock time in UTC.
     #[must_use]
     pub fn of(instant: UnixMillis) -> Self {
@@ -131,7 +131,7 @@ mod tests {
 
     /// Expected values from `TZ=<zone> date -d @<seconds> '+%M %H %d %m %w %Y'`.
     #[test]
-    fn the_clock_on_the_wall_is_that_of_date() {
+    fn wall_time_matches_gnu_date() {
         for (zone, seconds, expected) in [
             ("CET-1CEST,M3.5.0,M10.5.0/3", 1774745999, [59, 1, 29, 3, 0, 2026]),
             ("CET-1CEST,M3.5.0,M10.5.0/3", 1774746000, [0, 3, 29, 3, 0, 2026]),
@@ -167,14 +167,14 @@ mod tests {
             let [minute, hour, day, month, weekday, year] = expected;
             let moment = Zone::parse(zone)
                 .unwrap_or_else(|| panic!("{zone}"))
-                .moment(UnixMillis::from_seconds(seconds));
-            assert_eq!(moment, Moment { minute, hour, day, month, weekday, year }, "{zone} {seconds}");
+                .wall_time(UnixMillis::from_seconds(seconds));
+            assert_eq!(moment, WallTime { minute, hour, day, month, weekday, year }, "{zone} {seconds}");
         }
     }
 
     /// ISO 8601: an offset with a plus sign is ahead of UTC. At 20:30 UTC it is 21:30 one hour east.
     #[test]
-    fn offsets_from_utc_are_meant_as_people_write_them() {
+    fn utc_offsets_use_iso_sign_convention() {
         for (text, stored, hour, minute) in [
             ("UTC+1", "<+01>-1", 21, 30),
             ("GMT+1", "<+01>-1", 21, 30),
@@ -194,18 +194,18 @@ mod tests {
             ("CET-001:0CEST,M003.05.00,M10.5.0/03:0", "CET-001:0CEST,M003.05.00,M10.5.0/03:0", 21, 30),
             ("GMT0BST,M3.5.0/1,M10.5.0", "GMT0BST,M3.5.0/1,M10.5.0", 20, 30),
         ] {
-            assert_eq!(written(text), stored);
-            let moment = Zone::parse(stored).unwrap().moment(UnixMillis::from_seconds(1_795_293_000));
+            assert_eq!(normalize(text), stored);
+            let moment = Zone::parse(stored).unwrap().wall_time(UnixMillis::from_seconds(1_795_293_000));
             assert_eq!((moment.hour, moment.minute), (hour, minute), "{text}");
         }
         for text in ["UTC+25", "UTC+x", "UTC+", "UTC+-1", "ä", "GMT+1:75"] {
-            assert_eq!(written(text), text);
-            assert_eq!(Zone::parse(&written(text)), None, "{text}");
+            assert_eq!(normalize(text), text);
+            assert_eq!(Zone::parse(&normalize(text)), None, "{text}");
         }
     }
 
     #[test]
-    fn what_is_no_zone_is_refused() {
+    fn rejects_invalid_zones() {
         for text in [
             "",
             "CET",

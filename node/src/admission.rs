@@ -8,11 +8,11 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use tessera_core::decide::cluster::bootstrap::Bootstrap;
-use tessera_core::decide::cluster::membership::{FoundCluster, Register, Registered, nodes};
+use tessera_core::decide::cluster::membership::{InitNodeRegistry, RegisterNode, RegistrationStatus, nodes};
 use tessera_core::facts::Caller;
 use tessera_core::record::{NodeEntry, NodesV1};
 use tessera_core::secret::SecretText;
-use tessera_raft::cluster::{JoinAnswer, JoinDecision, JoinRequest};
+use tessera_raft::cluster::{JoinDecision, JoinRequest, JoinResponse};
 use tokio::time::{Instant, sleep};
 
 use crate::config::NodeConfig;
@@ -20,27 +20,27 @@ use crate::keys::{self, KeyCheck};
 use crate::node::{Fatal, Node};
 use crate::start_request::{self, StartRequest};
 
-const ASK_AGAIN: Duration = Duration::from_millis(150);
+const JOIN_RETRY_INTERVAL: Duration = Duration::from_millis(150);
 /// How long a bootstrapping node waits for unreachable peers, which may still be starting.
-const FOUNDING_PATIENCE: Duration = Duration::from_secs(3);
+const BOOTSTRAP_PEER_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long a node without peers listens for a cluster that considers it a member. A leader contacts every member at
 /// least once a second.
-const LISTENING: Duration = Duration::from_millis(1500);
+const LISTEN_PERIOD: Duration = Duration::from_millis(1500);
 /// Retry delay while the cluster has no leader yet.
 const RETRY: Duration = Duration::from_millis(50);
-const PLACE_INTERVAL: Duration = Duration::from_millis(500);
+const MEMBERSHIP_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// After this long without a leader, a node asks its peers whether it is still a member.
-const LEADERLESS: Duration = Duration::from_secs(3);
+const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The start instructions for a node with an empty data directory.
-struct Intent {
+struct JoinOptions {
     /// Create the cluster if there is none.
-    found: bool,
+    bootstrap: bool,
     peers: BTreeSet<String>,
     token: Option<SecretText>,
 }
 
-impl Intent {
+impl JoinOptions {
     fn read(config: &NodeConfig) -> Result<Self, String> {
         let request = StartRequest::read(&config.node.data_dir).map_err(|error| error.to_string())?;
         let members = config.members.iter().map(|member| &member.cluster);
@@ -63,82 +63,85 @@ impl Intent {
             );
         }
         peers.remove(&config.cluster.advertise);
-        Ok(Self { found, peers, token })
+        Ok(Self { bootstrap: found, peers, token })
     }
 }
 
 /// The result of asking all peers once.
-enum Round {
+enum JoinOutcome {
     Admitted,
     Refused(String),
     /// All peers replied that they belong to no cluster.
     NoCluster,
     /// Some peers are unreachable, and the rest belong to no cluster.
-    Silence,
+    Unreachable,
     /// A cluster exists but cannot commit at the moment.
     Wait,
 }
 
 /// Joins or creates the cluster. Returns on success or on a fatal error.
-pub(crate) async fn enter(node: Node) {
-    if let Err(error) = node.store().complete_founding().await {
+pub(crate) async fn join_or_bootstrap(node: Node) {
+    if let Err(error) = node.store().resume_cluster_creation().await {
         return node.fail(Fatal::NotAdmitted(error.to_string()));
     }
     // Clear any rejection left by an earlier start.
-    let _ = start_request::note_refusal(&node.config().node.data_dir, None);
-    let begin = Instant::now();
-    let mut said = String::new();
+    let _ = start_request::record_refusal(&node.config().node.data_dir, None);
+    let start = Instant::now();
+    let mut last_logged = String::new();
     while !node.store().is_admitted() {
-        let intent = match Intent::read(node.config()) {
+        let intent = match JoinOptions::read(node.config()) {
             Ok(intent) => intent,
             Err(problem) => return node.fail(Fatal::NotAdmitted(problem)),
         };
-        let round = ask(&node, &intent).await;
-        let found = intent.found && may_found(&node, &intent, &round, begin);
+        let round = request_join(&node, &intent).await;
+        let should_bootstrap = intent.bootstrap && may_bootstrap(&node, &intent, &round, start);
         match round {
-            Round::Refused(reason) => return refuse(&node, reason),
+            JoinOutcome::Refused(reason) => return stop_rejected(&node, reason),
             // A node that is being admitted is also contacted by the cluster, but it has peers configured.
-            Round::NoCluster | Round::Silence
-                if (intent.found || intent.peers.is_empty()) && node.store().is_claimed_by_others() =>
+            JoinOutcome::NoCluster | JoinOutcome::Unreachable
+                if (intent.bootstrap || intent.peers.is_empty())
+                    && node.store().is_claimed_by_other_cluster() =>
             {
-                return refuse(&node, emptied(node.config().node.id));
+                return stop_rejected(&node, wiped_node_message(node.config().node.id));
             }
-            _ if found => {
+            _ if should_bootstrap => {
                 tracing::info!(node.id = node.config().node.id, "creating a new cluster");
-                if let Err(error) = node.store().found().await {
+                if let Err(error) = node.store().create_cluster().await {
                     return node.fail(Fatal::NotAdmitted(error.to_string()));
                 }
             }
-            Round::Admitted => tracing::info!(node.id = node.config().node.id, "admitted to the cluster"),
-            Round::NoCluster | Round::Silence | Round::Wait => {
-                let text = waiting(&intent, &round);
-                if text != said {
+            JoinOutcome::Admitted => {
+                tracing::info!(node.id = node.config().node.id, "admitted to the cluster")
+            }
+            JoinOutcome::NoCluster | JoinOutcome::Unreachable | JoinOutcome::Wait => {
+                let text = waiting_message(&intent, &round);
+                if text != last_logged {
                     tracing::info!("{text}");
-                    said = text;
+                    last_logged = text;
                 }
-                sleep(ASK_AGAIN).await;
+                sleep(JOIN_RETRY_INTERVAL).await;
             }
         }
     }
     if let Err(error) = StartRequest::remove(&node.config().node.data_dir) {
         tracing::warn!(error = %error, "failed to remove the completed start request");
     }
-    complete_first_start(&node).await;
+    complete_bootstrap(&node).await;
 }
 
 /// Returns true if no cluster exists, as far as this node can tell.
-fn may_found(node: &Node, intent: &Intent, round: &Round, begin: Instant) -> bool {
+fn may_bootstrap(node: &Node, intent: &JoinOptions, round: &JoinOutcome, start: Instant) -> bool {
     // No other node can know the address of a node that listens on an ephemeral port.
     let unknown = node.config().cluster.listen.port() == 0;
     match round {
-        Round::NoCluster if !intent.peers.is_empty() => true,
-        Round::NoCluster => unknown || begin.elapsed() >= LISTENING,
-        Round::Silence => begin.elapsed() >= FOUNDING_PATIENCE,
-        Round::Admitted | Round::Refused(_) | Round::Wait => false,
+        JoinOutcome::NoCluster if !intent.peers.is_empty() => true,
+        JoinOutcome::NoCluster => unknown || start.elapsed() >= LISTEN_PERIOD,
+        JoinOutcome::Unreachable => start.elapsed() >= BOOTSTRAP_PEER_TIMEOUT,
+        JoinOutcome::Admitted | JoinOutcome::Refused(_) | JoinOutcome::Wait => false,
     }
 }
 
-fn emptied(id: u64) -> String {
+fn wiped_node_message(id: u64) -> String {
     format!(
         "node {id} has an empty data directory, but other nodes consider it a member of their cluster; it will not \
          create a second cluster and must not rejoin under its old id: run `tessera cluster replace {id}` on the \
@@ -147,8 +150,8 @@ fn emptied(id: u64) -> String {
 }
 
 /// Stops the node, and saves the reason in the data directory for `tessera cluster join`.
-fn refuse(node: &Node, reason: String) {
-    if let Err(error) = start_request::note_refusal(&node.config().node.data_dir, Some(&reason)) {
+fn stop_rejected(node: &Node, reason: String) {
+    if let Err(error) = start_request::record_refusal(&node.config().node.data_dir, Some(&reason)) {
         tracing::debug!(error = %error, "failed to save the rejection reason");
     }
     let fatal = Fatal::NotAdmitted(reason);
@@ -156,38 +159,41 @@ fn refuse(node: &Node, reason: String) {
     node.fail(fatal);
 }
 
-fn waiting(intent: &Intent, round: &Round) -> String {
+fn waiting_message(intent: &JoinOptions, round: &JoinOutcome) -> String {
     if intent.peers.is_empty() {
         return "waiting for `tessera cluster init` or `tessera cluster join`: no other node is configured"
             .to_owned();
     }
     let peers: Vec<&str> = intent.peers.iter().map(String::as_str).collect();
     match round {
-        Round::Wait => "the cluster cannot admit this node yet; waiting".to_owned(),
-        Round::Admitted | Round::Refused(_) | Round::NoCluster | Round::Silence => {
+        JoinOutcome::Wait => "the cluster cannot admit this node yet; waiting".to_owned(),
+        JoinOutcome::Admitted
+        | JoinOutcome::Refused(_)
+        | JoinOutcome::NoCluster
+        | JoinOutcome::Unreachable => {
             format!("no cluster found yet at {}; waiting", peers.join(", "))
         }
     }
 }
 
 /// Sends a join request to each peer until one gives a definite answer.
-async fn ask(node: &Node, intent: &Intent) -> Round {
-    let mut round = Round::NoCluster;
+async fn request_join(node: &Node, intent: &JoinOptions) -> JoinOutcome {
+    let mut round = JoinOutcome::NoCluster;
     for peer in &intent.peers {
-        match node.store().ask_to_join(peer, intent.token.clone()).await {
-            JoinAnswer::Admitted(genesis) => {
+        match node.store().request_join(peer, intent.token.clone()).await {
+            JoinResponse::Admitted(genesis) => {
                 return match node.store().admit(genesis).await {
-                    Ok(()) => Round::Admitted,
-                    Err(error) => Round::Refused(error.to_string()),
+                    Ok(()) => JoinOutcome::Admitted,
+                    Err(error) => JoinOutcome::Refused(error.to_string()),
                 };
             }
-            JoinAnswer::Refused(text) => return Round::Refused(text),
-            JoinAnswer::TryAgain => round = Round::Wait,
-            JoinAnswer::NoCluster => {}
-            JoinAnswer::Unreachable(reason) => {
+            JoinResponse::Refused(text) => return JoinOutcome::Refused(text),
+            JoinResponse::TryAgain => round = JoinOutcome::Wait,
+            JoinResponse::NoCluster => {}
+            JoinResponse::Unreachable(reason) => {
                 tracing::debug!(peer, reason, "peer is unreachable");
-                if matches!(round, Round::NoCluster) {
-                    round = Round::Silence;
+                if matches!(round, JoinOutcome::NoCluster) {
+                    round = JoinOutcome::Unreachable;
                 }
             }
         }
@@ -195,25 +201,25 @@ async fn ask(node: &Node, intent: &Intent) -> Round {
     round
 }
 
-fn own_registration(node: &Node) -> Register {
-    let place = node.store().place();
-    Register {
+fn own_registration(node: &Node) -> RegisterNode {
+    let address = node.store().advertised();
+    RegisterNode {
         node: node.config().node.id,
         incarnation: node.store().incarnation(),
         token: None,
-        raft_addr: place.raft_addr.clone(),
-        api_url: place.api_url.clone(),
+        raft_addr: address.raft_addr.clone(),
+        api_url: address.api_url.clone(),
     }
 }
 
 /// Writes the cluster's initial state unless it exists. Runs on the founding node and retries until it succeeds.
-async fn complete_first_start(node: &Node) {
+async fn complete_bootstrap(node: &Node) {
     if !node.store().is_founder() {
         return;
     }
     let own = node.config().node.id;
     let others = node.config().members.iter().map(|member| member.id).filter(|id| *id != own);
-    let found = FoundCluster { founder: own_registration(node), expected: others.collect() };
+    let found = InitNodeRegistry { bootstrap_node: own_registration(node), expected: others.collect() };
     let caller = Caller { action: "bootstrap".to_owned(), ..Caller::default() };
     // Write the node list first, so that the other nodes can start joining.
     while nodes(&*node.store().view()) == <_>::default() {
@@ -223,7 +229,7 @@ async fn complete_first_start(node: &Node) {
         }
     }
     while keys::check(&*node.store().view(), &node.keyring()) == KeyCheck::Unknown {
-        let level = node.store().raisable_level().await;
+        let level = node.store().available_format_upgrade().await;
         let site_name = Some(site_name(&own_registration(node).api_url));
         let request = Bootstrap { admin: node.config().admin.first.clone(), level, site_name };
         match node.run(request, caller.clone()).await {
@@ -252,7 +258,7 @@ fn site_name(url: &str) -> String {
 }
 
 /// Handles join requests from other nodes.
-pub(crate) async fn answer_joins(node: Node) {
+pub(crate) async fn serve_joins(node: Node) {
     let Some(mut requests) = node.store().take_join_requests() else { return };
     while let Some(request) = requests.recv().await {
         let node = node.clone();
@@ -261,7 +267,7 @@ pub(crate) async fn answer_joins(node: Node) {
             if let JoinDecision::Refused(reason) = &decision {
                 tracing::warn!(node.id = request.node, reason, "rejected a join request");
             }
-            request.answer(decision);
+            request.respond(decision);
         });
     }
 }
@@ -280,7 +286,7 @@ async fn decide(node: &Node, request: &JoinRequest) -> JoinDecision {
     {
         return JoinDecision::Admitted;
     }
-    let register = Register {
+    let register = RegisterNode {
         node: request.node,
         incarnation: request.incarnation,
         token: request.token.clone(),
@@ -293,53 +299,53 @@ async fn decide(node: &Node, request: &JoinRequest) -> JoinDecision {
         ..Caller::default()
     };
     match node.run(register, caller).await {
-        Ok(Ok(Registered::Member)) => JoinDecision::Admitted,
+        Ok(Ok(RegistrationStatus::Member)) => JoinDecision::Admitted,
         Ok(Err(refusal)) => JoinDecision::Refused(refusal.to_string()),
-        Ok(Ok(Registered::NotYet)) | Err(_) => JoinDecision::TryAgain,
+        Ok(Ok(RegistrationStatus::NotYet)) | Err(_) => JoinDecision::TryAgain,
     }
 }
 
 /// Marks the data directory as removed once this node is no longer a voter. Until then, the cluster may need its data
 /// to complete the removal.
-pub(crate) fn note_removal(node: &Node) {
+pub(crate) fn record_removal(node: &Node) {
     let (own, store) = (node.config().node.id, node.store());
     let is_retired = matches!(nodes(&*store.view()).nodes.get(&own), Some(NodeEntry::Retired(_)));
     if is_retired
         && !store.status().voters.contains(&own)
-        && let Err(error) = start_request::note_removal(&node.config().node.data_dir)
+        && let Err(error) = start_request::record_removal(&node.config().node.data_dir)
     {
         tracing::warn!(%error, "failed to mark the data directory as removed");
     }
 }
 
 /// Stops the node if it has been removed, and notifies the cluster if its address has changed.
-pub(crate) async fn watch_place(node: Node) {
+pub(crate) async fn watch_membership(node: Node) {
     let own = node.config().node.id;
-    let mut led = Instant::now();
+    let mut leader_seen_at = Instant::now();
     loop {
-        sleep(PLACE_INTERVAL).await;
+        sleep(MEMBERSHIP_CHECK_INTERVAL).await;
         let store = node.store();
         if !store.is_admitted() {
             continue;
         }
         let status = store.status();
-        if store.is_founder() && status.members.len() == 1 && store.is_claimed_by_others() {
-            return refuse(&node, emptied(own));
+        if store.is_founder() && status.members.len() == 1 && store.is_claimed_by_other_cluster() {
+            return stop_rejected(&node, wiped_node_message(own));
         }
         if status.leader.is_some() && status.quorum {
-            led = Instant::now();
+            leader_seen_at = Instant::now();
         }
-        let leaderless = led.elapsed() >= LEADERLESS;
+        let leaderless = leader_seen_at.elapsed() >= LEADERLESS_TIMEOUT;
         match nodes(&*store.view()).nodes.get(&own) {
             Some(NodeEntry::Retired(_)) if leaderless || !status.voters.contains(&own) => {
                 tracing::info!("{}", Fatal::Removed);
-                note_removal(&node);
+                record_removal(&node);
                 return node.fail(Fatal::Removed);
             }
             Some(NodeEntry::Member(member))
                 if !leaderless
-                    && (*member.raft_addr != *store.place().raft_addr
-                        || *member.api_url != *store.place().api_url) =>
+                    && (*member.raft_addr != *store.advertised().raft_addr
+                        || *member.api_url != *store.advertised().api_url) =>
             {
                 let caller = Caller { action: "cluster/join".to_owned(), ..Caller::default() };
                 if let Ok(Err(refusal)) = node.run(own_registration(&node), caller).await {
@@ -349,26 +355,26 @@ pub(crate) async fn watch_place(node: Node) {
             _ => {}
         }
         if leaderless {
-            if let Some(refused) = still_member(&node).await {
+            if let Some(refused) = check_membership(&node).await {
                 tracing::error!("{refused}");
                 return node.fail(refused);
             }
-            led = Instant::now();
+            leader_seen_at = Instant::now();
         }
     }
 }
 
 /// Asks the peers whether this node is still a member. Returns an error if it is not.
-async fn still_member(node: &Node) -> Option<Fatal> {
+async fn check_membership(node: &Node) -> Option<Fatal> {
     let own = node.config().node.id;
     let configured = node.config().cluster.join.iter().cloned();
     let known = node.store().status().members.into_iter().filter(|(id, _)| *id != own);
     let peers: BTreeSet<String> = known.map(|(_, member)| member.raft_addr).chain(configured).collect();
     for peer in peers {
-        match node.store().ask_to_join(&peer, None).await {
-            JoinAnswer::Refused(text) => return Some(Fatal::NotAdmitted(text)),
-            JoinAnswer::Admitted(_) => return None,
-            JoinAnswer::NoCluster | JoinAnswer::TryAgain | JoinAnswer::Unreachable(_) => {}
+        match node.store().request_join(&peer, None).await {
+            JoinResponse::Refused(text) => return Some(Fatal::NotAdmitted(text)),
+            JoinResponse::Admitted(_) => return None,
+            JoinResponse::NoCluster | JoinResponse::TryAgain | JoinResponse::Unreachable(_) => {}
         }
     }
     None
@@ -379,7 +385,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_new_cluster_has_the_name_of_its_domain() {
+    fn new_cluster_is_named_after_its_domain() {
         for (url, name) in [
             ("https://otp1.example.com:7480", "example.com"),
             ("https://otp.vpn.example.org/x", "vpn.example.org"),

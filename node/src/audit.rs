@@ -18,13 +18,13 @@ use tessera_raft::cluster::{HistoryError, HistoryHead};
 use tessera_raft::history::{ChainedRow, HistoryReader};
 use tokio::task::spawn_blocking;
 
-pub use self::export::{ExportCheck, ExportFault};
-use self::proof::Proof;
-pub use self::proof::{AuditCheck, SealFault};
+pub use self::export::{ExportVerifier, ExportVerifyError};
+use self::proof::RowVerifier;
+pub use self::proof::{AuditCheck, AuditSignatureError};
 use self::seal::PublicKey;
+use crate::list_permits::ListPermits;
 use crate::node::Node;
 use crate::run::RunError;
-use crate::turns::Turns;
 pub use tessera_raft::history::SearchResult;
 
 /// This many row numbers take about a megabyte. Holding more for a long time requires a permit.
@@ -43,7 +43,7 @@ pub enum SearchError {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TrailRow {
+pub struct AuditLogRow {
     /// Increasing but not contiguous, because reports and signatures are rows in the same chain.
     pub number: u64,
     pub row: AuditRowV1,
@@ -53,7 +53,7 @@ pub struct TrailRow {
 
 /// This node's history up to a fixed row.
 #[derive(Clone, Debug)]
-pub struct Trail {
+pub struct AuditLogReader {
     node: Node,
     history: HistoryReader,
     head: HistoryHead,
@@ -65,21 +65,21 @@ impl Node {
     ///
     /// # Errors
     /// [`RunError::Unavailable`] if the cluster is unavailable or this node is still fetching missing rows.
-    pub async fn trail(&self) -> Result<Trail, RunError> {
+    pub async fn audit_log(&self) -> Result<AuditLogReader, RunError> {
         let head = self.store().barrier().await?.history();
-        self.store().settle_history().await.map_err(|_| RunError::Unavailable)?;
+        self.store().wait_for_history().await.map_err(|_| RunError::Unavailable)?;
         let history = self.store().history();
-        if history.status().complete < head.number {
+        if history.status().contiguous < head.number {
             return Err(RunError::Unavailable);
         }
-        Ok(Trail { node: self.clone(), history, head, key: self.audit_key() })
+        Ok(AuditLogReader { node: self.clone(), history, head, key: self.audit_key() })
     }
 
     /// Returns a reader for the rows that this node has. Works without a quorum.
     #[must_use]
-    pub fn known_trail(&self) -> Trail {
+    pub fn local_audit_log(&self) -> AuditLogReader {
         let (head, history) = (self.store().view().history(), self.store().history());
-        Trail { node: self.clone(), history, head, key: self.audit_key() }
+        AuditLogReader { node: self.clone(), history, head, key: self.audit_key() }
     }
 
     /// Returns the time of the last backup, or `None` if the local audit log has none or cannot be searched.
@@ -94,13 +94,13 @@ impl Node {
             take: 1,
             ..Query::default()
         };
-        let trail = self.known_trail();
-        let found = trail.search(query).await.ok()?;
-        trail.rows(found.numbers).await.ok()?.first().map(|found| found.row.at)
+        let audit_log = self.local_audit_log();
+        let found = audit_log.search(query).await.ok()?;
+        audit_log.rows(found.numbers).await.ok()?.first().map(|found| found.row.at)
     }
 }
 
-impl Trail {
+impl AuditLogReader {
     /// Returns the newest row.
     #[must_use]
     pub const fn head(&self) -> HistoryHead {
@@ -111,41 +111,41 @@ impl Trail {
         &self,
         work: impl FnOnce(&Self) -> Result<T, HistoryError> + Send + 'static,
     ) -> Result<T, SearchError> {
-        let trail = self.clone();
-        let turn = self.node.search_turns().acquire_owned().await.map_err(|_| RunError::Unavailable)?;
+        let audit_log = self.clone();
+        let permit = self.node.search_permits().acquire_owned().await.map_err(|_| RunError::Unavailable)?;
         let read = spawn_blocking(move || {
-            let _turn = turn;
-            work(&trail)
+            let _permit = permit;
+            work(&audit_log)
         });
         Ok(read.await.map_err(|_| RunError::Unavailable)??)
     }
 
     /// Returns the numbers of the matching rows.
     pub async fn search(&self, query: Query) -> Result<SearchResult, SearchError> {
-        self.read(move |trail| trail.history.search(&query, trail.head.number)).await
+        self.read(move |audit_log| audit_log.history.search(&query, audit_log.head.number)).await
     }
 
     /// Returns audit rows by number, in the given order. Omits rows that have been pruned in the meantime.
-    pub async fn rows(&self, numbers: Vec<u64>) -> Result<Vec<TrailRow>, SearchError> {
-        self.read(move |trail| trail.read_rows(&numbers)).await
+    pub async fn rows(&self, numbers: Vec<u64>) -> Result<Vec<AuditLogRow>, SearchError> {
+        self.read(move |audit_log| audit_log.read_rows(&numbers)).await
     }
 
-    fn read_rows(&self, numbers: &[u64]) -> Result<Vec<TrailRow>, HistoryError> {
+    fn read_rows(&self, numbers: &[u64]) -> Result<Vec<AuditLogRow>, HistoryError> {
         let mut ascending = numbers.to_vec();
         ascending.sort_unstable();
-        let mut proof = Proof::new(&self.history, self.head, self.key.as_ref());
+        let mut proof = RowVerifier::new(&self.history, self.head, self.key.as_ref());
         let mut rows = BTreeMap::new();
         for number in ascending {
             let Some((row, proven)) = proof.row(number)? else { continue };
             rows.insert(
                 number,
                 match row.read() {
-                    Ok(HistoryRow::Audit(row)) => TrailRow { number, row, proven },
+                    Ok(HistoryRow::Audit(row)) => AuditLogRow { number, row, proven },
                     Ok(HistoryRow::Report(_) | HistoryRow::Seal(_)) => continue,
                     Err(_) => {
                         let row =
                             AuditRowV1 { info: "this row cannot be read".into(), ..AuditRowV1::default() };
-                        TrailRow { number, row, proven: false }
+                        AuditLogRow { number, row, proven: false }
                     }
                 },
             );
@@ -154,13 +154,13 @@ impl Trail {
     }
 
     /// Returns up to `limit` rows of any kind with their hashes, starting at `from`.
-    pub async fn chained(
+    pub async fn rows_with_hashes(
         &self,
         from: u64,
         limit: usize,
     ) -> Result<Vec<(HistoryHead, HistoryRow)>, SearchError> {
-        self.read(move |trail| {
-            let rows = trail.history.range(from, trail.head.number, limit)?;
+        self.read(move |audit_log| {
+            let rows = audit_log.history.range(from, audit_log.head.number, limit)?;
             let read =
                 |row: &ChainedRow| Ok((HistoryHead { number: row.number, hash: row.hash }, row.read()?));
             rows.iter().map(read).collect()
@@ -170,13 +170,13 @@ impl Trail {
 
     /// Returns the chain position just before a row, or before the oldest retained row.
     pub async fn before(&self, number: u64) -> Result<HistoryHead, SearchError> {
-        self.read(move |trail| {
-            let anchor = trail.history.anchor();
-            let before = number.saturating_sub(1).min(trail.head.number);
+        self.read(move |audit_log| {
+            let anchor = audit_log.history.anchor();
+            let before = number.saturating_sub(1).min(audit_log.head.number);
             if before <= anchor.number {
                 return Ok(anchor);
             }
-            let hash = trail.history.hash(before)?.ok_or(HistoryError::Row(before))?;
+            let hash = audit_log.history.hash(before)?.ok_or(HistoryError::CorruptRow(before))?;
             Ok(HistoryHead { number: before, hash })
         })
         .await
@@ -187,25 +187,25 @@ impl Trail {
     ///
     /// # Errors
     /// [`RunError::Busy`] if no permit becomes available within a few seconds.
-    pub async fn list(&self, query: Query) -> Result<(SearchResult, Turns), SearchError> {
+    pub async fn list(&self, query: Query) -> Result<(SearchResult, ListPermits), SearchError> {
         let few = Query { take: query.take.min(NUMBERS_MAX), ..query.clone() };
         let found = self.search(few).await?;
         if query.take <= NUMBERS_MAX
             || u64::try_from(found.numbers.len()).is_ok_and(|count| count < NUMBERS_MAX)
         {
-            return Ok((found, Turns::default()));
+            return Ok((found, ListPermits::default()));
         }
         drop(found);
-        let turns = self.node.turn(LongList::History).await?;
-        Ok((self.search(query).await?, turns))
+        let permits = self.node.acquire_list_permit(LongList::History).await?;
+        Ok((self.search(query).await?, permits))
     }
 
     /// Returns report rows by number, in the given order. Omits rows that have been pruned in the meantime.
     pub async fn reports(&self, numbers: Vec<u64>) -> Result<Vec<(u64, ReportRowV1)>, SearchError> {
-        self.read(move |trail| {
+        self.read(move |audit_log| {
             let mut reports = Vec::new();
             for number in numbers {
-                if let Some(HistoryRow::Report(row)) = trail.history.row(number)? {
+                if let Some(HistoryRow::Report(row)) = audit_log.history.row(number)? {
                     reports.push((number, row));
                 }
             }

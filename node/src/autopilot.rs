@@ -3,41 +3,41 @@
 //! The record holds the desired state and survives leader changes, and `plan` derives the next step from it. A new
 //! leader therefore finishes what its predecessor started.
 
+mod health;
 mod plan;
-mod watch;
 mod zones;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use tessera_core::decide::cluster::membership::{Retire, enumerated, nodes};
+use tessera_core::decide::cluster::membership::{RetireNode, format_id_list, nodes};
 use tessera_core::facts::Caller;
 use tessera_core::record::{NodeEntry, NodesV1};
 use tessera_raft::cluster::{ClusterError, LocalStatus, NodeStatus, Role};
 use tokio::time::{Instant, sleep};
 
-pub use self::plan::Refused;
-use self::plan::{Rules, Sight, Step};
-use self::watch::Watch;
+use self::health::HealthTracker;
+pub use self::plan::ChangeRefused;
+use self::plan::{AutopilotSettings, ClusterView, Step};
 use crate::node::Node;
 
 /// Interval of the cheap comparison between actual and desired membership.
-const GLANCE: Duration = Duration::from_millis(100);
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// Interval for polling the members' status.
-const ROUND: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Defaults of the settings.
 const PROMOTE_AFTER_SECONDS: u64 = 2;
 const VOTERS_MIN: u32 = 3;
 
 /// Manages membership whenever this node is the leader.
 pub(crate) async fn run(node: Node) {
-    let mut watch = Watch::default();
-    let mut looked: Option<Instant> = None;
+    let mut watch = HealthTracker::default();
+    let mut last_poll: Option<Instant> = None;
     loop {
-        sleep(GLANCE).await;
+        sleep(CHECK_INTERVAL).await;
         let status = node.store().status();
         if status.role != Role::Leader || !status.quorum {
-            watch = Watch::default();
+            watch = HealthTracker::default();
             continue;
         }
         // A membership change is in progress. The health data remains valid.
@@ -45,43 +45,47 @@ pub(crate) async fn run(node: Node) {
             continue;
         }
         let record = nodes(&*node.store().view());
-        let due = looked.is_none_or(|at| at.elapsed() >= ROUND);
-        if *record == NodesV1::default() || !(due || is_unsettled(&record, &status)) {
+        let due = last_poll.is_none_or(|at| at.elapsed() >= POLL_INTERVAL);
+        if *record == NodesV1::default() || !(due || needs_reconciling(&record, &status)) {
             continue;
         }
-        looked = Some(Instant::now());
+        last_poll = Some(Instant::now());
         let answers = node.store().cluster_status().await;
-        watch.note(&answers, Instant::now(), |id| node.store().lag(id));
+        watch.record(&answers, Instant::now(), |id| node.store().lag(id));
         let zone = leader_zone(&node);
         let preferred = answers.iter().filter(|member| zone.is_some() && member.zone == zone);
-        let sight = sight(&status, &watch, preferred.map(|member| member.id).collect());
+        let sight = cluster_view(&status, &watch, preferred.map(|member| member.id).collect());
         if let Some(step) = plan::next(&record, &sight, &rules(&node)) {
             // A transfer pauses logins, so a failed one to the preferred zone must not be retried every second.
             if let Step::HandOver(target) = step {
                 watch.reset_health(target);
             }
             tracing::info!(?step, "changing cluster membership");
-            if let Err(error) = take(&node, step).await {
+            if let Err(error) = execute(&node, step).await {
                 tracing::warn!(error, "failed to change cluster membership, retrying");
-                sleep(ROUND).await;
+                sleep(POLL_INTERVAL).await;
             }
         }
     }
 }
 
 /// Returns true if Raft's membership differs from the record.
-fn is_unsettled(record: &NodesV1, status: &LocalStatus) -> bool {
-    let wanted: BTreeSet<u64> = record
+fn needs_reconciling(record: &NodesV1, status: &LocalStatus) -> bool {
+    let desired: BTreeSet<u64> = record
         .nodes
         .iter()
         .filter(|(_, entry)| matches!(entry, NodeEntry::Member(_)))
         .map(|(id, _)| *id)
         .collect();
-    !wanted.iter().eq(status.members.keys()) || !wanted.iter().eq(status.voters.iter())
+    !desired.iter().eq(status.members.keys()) || !desired.iter().eq(status.voters.iter())
 }
 
-fn sight(status: &LocalStatus, watch: &Watch, preferred_leaders: BTreeSet<u64>) -> Sight {
-    Sight {
+fn cluster_view(
+    status: &LocalStatus,
+    watch: &HealthTracker,
+    preferred_leaders: BTreeSet<u64>,
+) -> ClusterView {
+    ClusterView {
         leader: status.node_id,
         voters: status.voters.iter().copied().collect(),
         members: status.members.clone(),
@@ -96,12 +100,12 @@ fn leader_zone(node: &Node) -> Option<String> {
     (!zone.is_empty()).then(|| zone.to_owned())
 }
 
-fn rules(node: &Node) -> Rules {
+fn rules(node: &Node) -> AutopilotSettings {
     let configuration = node.configuration();
     let settings = &configuration.settings;
     let dead = settings.seconds("autopilot.remove_dead_after", 0);
     let voters_min = settings.number("autopilot.voters_min", VOTERS_MIN);
-    Rules {
+    AutopilotSettings {
         promote_after: Duration::from_secs(
             settings.seconds("autopilot.promote_after", PROMOTE_AFTER_SECONDS),
         ),
@@ -110,7 +114,7 @@ fn rules(node: &Node) -> Rules {
     }
 }
 
-async fn take(node: &Node, step: Step) -> Result<(), String> {
+async fn execute(node: &Node, step: Step) -> Result<(), String> {
     let store = node.store();
     let text = |error: ClusterError| error.to_string();
     match step {
@@ -122,7 +126,7 @@ async fn take(node: &Node, step: Step) -> Result<(), String> {
         Step::HandOver(id) => store.transfer_leadership(id).await.map_err(text),
         Step::Retire(id) => {
             let caller = Caller { action: "cluster/autopilot".to_owned(), ..Caller::default() };
-            match node.run(Retire { node: id }, caller).await {
+            match node.run(RetireNode { node: id }, caller).await {
                 Ok(Ok(_)) => Ok(()),
                 Ok(Err(refusal)) => Err(refusal.to_string()),
                 Err(error) => Err(error.to_string()),
@@ -132,7 +136,7 @@ async fn take(node: &Node, step: Step) -> Result<(), String> {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Condition {
+pub enum MembershipState {
     /// No change is pending.
     Settled,
     /// A learner that becomes a voter once it has caught up.
@@ -145,7 +149,7 @@ pub enum Condition {
 #[derive(Clone, Debug)]
 pub struct Members {
     /// Every member, and those that are about to become one.
-    pub nodes: Vec<(NodeStatus, Condition)>,
+    pub nodes: Vec<(NodeStatus, MembershipState)>,
     /// Initial members that have not joined yet.
     pub expected: Vec<u64>,
     /// Nodes that have a token but have not joined yet.
@@ -158,13 +162,13 @@ pub struct Members {
 
 impl Members {
     /// Like [`Node::may_remove`], but uses the statuses already collected.
-    pub fn may_remove(&self, node: u64) -> Result<(), Refused> {
-        let counts = |(status, condition): &&(NodeStatus, Condition)| {
-            status.voter && (status.id == node || !matches!(condition, Condition::Leaving(_)))
+    pub fn may_remove(&self, node: u64) -> Result<(), ChangeRefused> {
+        let counts = |(status, condition): &&(NodeStatus, MembershipState)| {
+            status.voter && (status.id == node || !matches!(condition, MembershipState::Leaving(_)))
         };
         let voters = self.nodes.iter().filter(counts).map(|(status, _)| status.id).collect();
         let live = self.nodes.iter().filter(|(status, _)| status.is_live()).map(|(status, _)| status.id);
-        plan::removal(&voters, &live.collect(), node)
+        plan::check_removal(&voters, &live.collect(), node)
     }
 }
 
@@ -173,19 +177,19 @@ impl Node {
     pub async fn members(&self) -> Members {
         let record = nodes(&*self.store().view());
         let answers = self.store().cluster_status().await;
-        let (voters, live) = votes(&answers);
-        let listed = |wanted: fn(&NodeEntry) -> bool| {
-            record.nodes.iter().filter(|(_, entry)| wanted(entry)).map(|(id, _)| *id).collect()
+        let (voters, live) = voters_and_live(&answers);
+        let listed = |requested: fn(&NodeEntry) -> bool| {
+            record.nodes.iter().filter(|(_, entry)| requested(entry)).map(|(id, _)| *id).collect()
         };
         Members {
             expected: listed(|entry| matches!(entry, NodeEntry::Expected)),
             invited: listed(|entry| matches!(entry, NodeEntry::Invited(_))),
-            tolerates: plan::tolerates(&voters, &live),
+            tolerates: plan::failure_tolerance(&voters, &live),
             zone_warnings: zones::warnings(&answers, leader_zone(self).as_deref()),
             nodes: answers
                 .into_iter()
                 .map(|status| {
-                    let condition = condition(&record, &voters, &live, &status);
+                    let condition = membership_state(&record, &voters, &live, &status);
                     (status, condition)
                 })
                 .collect(),
@@ -196,55 +200,61 @@ impl Node {
     ///
     /// # Errors
     /// The message tells the administrator what to do instead.
-    pub async fn may_remove(&self, node: u64) -> Result<(), Refused> {
+    pub async fn may_remove(&self, node: u64) -> Result<(), ChangeRefused> {
         let record = nodes(&*self.store().view());
         let answers = self.store().cluster_status().await;
-        let (mut voters, live) = votes(&answers);
+        let (mut voters, live) = voters_and_live(&answers);
         if !record.nodes.contains_key(&node) {
-            let known = enumerated(answers.iter().map(|status| status.id));
-            return Err(Refused(format!("there is no node {node} to remove: the members are {known}")));
+            let known = format_id_list(answers.iter().map(|status| status.id));
+            return Err(ChangeRefused(format!("there is no node {node} to remove: the members are {known}")));
         }
         // Nodes already being removed no longer count.
         voters.retain(|id| *id == node || matches!(record.nodes.get(id), Some(NodeEntry::Member(_))));
-        plan::removal(&voters, &live, node)
+        plan::check_removal(&voters, &live, node)
     }
 
     /// Checks that leadership can be transferred to the node.
-    pub async fn may_lead(&self, node: u64) -> Result<(), Refused> {
+    pub async fn may_lead(&self, node: u64) -> Result<(), ChangeRefused> {
         let answers = self.store().cluster_status().await;
-        let (voters, live) = votes(&answers);
+        let (voters, live) = voters_and_live(&answers);
         if !voters.contains(&node) {
-            let known = enumerated(voters.iter().copied());
-            return Err(Refused(format!("node {node} is not a voter and cannot become leader; voters: {known}")));
+            let known = format_id_list(voters.iter().copied());
+            return Err(ChangeRefused(format!(
+                "node {node} is not a voter and cannot become leader; voters: {known}"
+            )));
         }
         if !live.contains(&node) {
-            return Err(Refused(format!("node {node} is unreachable and cannot become leader: start it first")));
+            return Err(ChangeRefused(format!(
+                "node {node} is unreachable and cannot become leader: start it first"
+            )));
         }
         Ok(())
     }
 }
 
 /// Returns the voters, and the members that are reachable and able to write.
-fn votes(answers: &[NodeStatus]) -> (BTreeSet<u64>, BTreeSet<u64>) {
+fn voters_and_live(answers: &[NodeStatus]) -> (BTreeSet<u64>, BTreeSet<u64>) {
     let voters = answers.iter().filter(|status| status.voter).map(|status| status.id).collect();
     let live = answers.iter().filter(|status| status.is_live()).map(|status| status.id).collect();
     (voters, live)
 }
 
-fn condition(
+fn membership_state(
     record: &NodesV1,
     voters: &BTreeSet<u64>,
     live: &BTreeSet<u64>,
     status: &NodeStatus,
-) -> Condition {
+) -> MembershipState {
     match record.nodes.get(&status.id) {
-        Some(NodeEntry::Member(_)) if !status.voter => Condition::Joining,
-        Some(NodeEntry::Member(_)) => Condition::Settled,
+        Some(NodeEntry::Member(_)) if !status.voter => MembershipState::Joining,
+        Some(NodeEntry::Member(_)) => MembershipState::Settled,
         // The record is empty until the cluster is bootstrapped.
-        None if record.nodes.is_empty() => Condition::Settled,
-        _ => Condition::Leaving(plan::removal(voters, live, status.id).err().map(|refused| refused.0)),
+        None if record.nodes.is_empty() => MembershipState::Settled,
+        _ => MembershipState::Leaving(
+            plan::check_removal(voters, live, status.id).err().map(|refused| refused.0),
+        ),
     }
 }
 
 /// For each member, the time since which a condition has held.
-type Since = BTreeMap<u64, Instant>;
+type SinceByNode = BTreeMap<u64, Instant>;

@@ -7,12 +7,12 @@ use tessera_core::decide::system::maintenance::RaiseFormatLevel;
 use tessera_core::facts::Caller;
 use tessera_raft::cluster::Role;
 
+use crate::health::NodeHealth;
 use crate::node::{Fatal, Node};
-use crate::vitals::Vitals;
 
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(5);
 /// Records removed in one transaction.
-const EXPIRED_AT_ONCE: usize = 256;
+const EXPIRY_BATCH_SIZE: usize = 256;
 const LEVEL_INTERVAL: Duration = Duration::from_secs(10);
 const STORE_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -20,18 +20,18 @@ const STORE_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) async fn remove_expired(node: Node) {
     loop {
         tokio::time::sleep(EXPIRY_INTERVAL).await;
-        while node.store().status().role == Role::Leader && remove_some(&node).await {}
+        while node.store().status().role == Role::Leader && remove_batch(&node).await {}
     }
 }
 
 /// Removes one batch of expired records. Returns true if there may be more.
-async fn remove_some(node: &Node) -> bool {
+async fn remove_batch(node: &Node) -> bool {
     let store = node.store();
-    let keys = store.view().expired(store.now(), EXPIRED_AT_ONCE);
+    let keys = store.view().expired(store.now(), EXPIRY_BATCH_SIZE);
     if keys.is_empty() {
         return false;
     }
-    let full = keys.len() >= EXPIRED_AT_ONCE;
+    let full = keys.len() >= EXPIRY_BATCH_SIZE;
     let caller = Caller { action: "janitor".to_owned(), ..Caller::default() };
     match node.run(RemoveExpired { keys }, caller).await {
         Ok(Ok(removed)) => {
@@ -56,7 +56,7 @@ pub(crate) async fn raise_level(node: Node) {
         if node.store().status().role != Role::Leader {
             continue;
         }
-        let Some(level) = node.store().raisable_level().await else { continue };
+        let Some(level) = node.store().available_format_upgrade().await else { continue };
         let caller = Caller { action: "format-level".to_owned(), ..Caller::default() };
         match node.run(RaiseFormatLevel { level }, caller).await {
             Ok(Ok(())) => tracing::info!(level, "raised the format level, which all members now support"),
@@ -68,24 +68,24 @@ pub(crate) async fn raise_level(node: Node) {
 
 /// Publishes disk and clock metrics, logs warnings about them, and stops the node if replication has stopped for good.
 pub(crate) async fn watch_store(node: Node) {
-    let mut known = (false, false);
+    let mut previous_alarms = (false, false);
     loop {
         let store = node.store();
         if !store.is_running() {
             tracing::error!("{}", Fatal::ReplicationStopped);
             return node.fail(Fatal::ReplicationStopped);
         }
-        let vitals = Vitals::of(store);
-        node.metrics().show_clock_offset(vitals.clock_offset_ms);
-        node.metrics().show_time_ahead(store.time_ahead_ms());
-        if let Some(space) = vitals.disk {
-            node.metrics().show_disk(space);
+        let health = NodeHealth::measure(store);
+        node.metrics().set_clock_offset(health.clock_offset_ms);
+        node.metrics().set_time_ahead(store.time_ahead_ms());
+        if let Some(space) = health.disk {
+            node.metrics().set_disk_space(space);
         }
-        let alarms = vitals.alarms();
-        if alarms != known {
-            vitals.warnings().iter().for_each(|warning| tracing::warn!("{warning}"));
+        let alarms = health.alarms();
+        if alarms != previous_alarms {
+            health.warnings().iter().for_each(|warning| tracing::warn!("{warning}"));
         }
-        known = alarms;
+        previous_alarms = alarms;
         tokio::time::sleep(STORE_INTERVAL).await;
     }
 }

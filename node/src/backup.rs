@@ -24,11 +24,11 @@ use zeroize::Zeroizing;
 
 pub use container::{BackupKey, BackupSecret, ContainerError};
 pub(crate) use inspect::hex;
-pub use inspect::{Content, KeyReport, inspect};
+pub use inspect::{BackupContents, KeyReport, inspect};
 pub use key_file::BackupKeyError;
 pub use restore::{RestoreOptions, RestoreReport, restore};
 pub use sealing::seal;
-pub use source::{BackupStream, NoBackup};
+pub use source::{BackupStream, StartBackupError};
 
 use crate::file;
 use crate::keys::{ClusterKeys, KeyFileError, KeyLineProblem};
@@ -48,10 +48,7 @@ pub enum BackupError {
     },
     /// The encrypted container is invalid, or the secret is wrong.
     #[error("{}: {problem}", path.display())]
-    Container {
-        path: PathBuf,
-        problem: ContainerError,
-    },
+    Container { path: PathBuf, problem: ContainerError },
     /// The archive inside the container is invalid.
     #[error("{}", path.display())]
     Archive {
@@ -112,7 +109,7 @@ fn archive_error(path: &Path) -> impl Fn(ArchiveError) -> BackupError {
 #[derive(Debug)]
 pub struct BackupWriter {
     path: PathBuf,
-    draft: PathBuf,
+    temp_path: PathBuf,
     sealer: Sealer<BufWriter<File>>,
 }
 
@@ -132,20 +129,20 @@ impl BackupWriter {
         if path.exists() {
             return Err(io_error("write", path)(io::ErrorKind::AlreadyExists.into()));
         }
-        let mut draft = path.as_os_str().to_owned();
-        draft.push(".part");
-        let draft = PathBuf::from(draft);
-        let out = file::create_private(&draft).map_err(io_error("write", &draft))?;
-        let begun = Sealer::begin(BufWriter::new(out), secret).map_err(container_error(&draft));
-        let sealer = match begun {
+        let mut temp_path = path.as_os_str().to_owned();
+        temp_path.push(".part");
+        let temp_path = PathBuf::from(temp_path);
+        let out = file::create_private(&temp_path).map_err(io_error("write", &temp_path))?;
+        let result = Sealer::begin(BufWriter::new(out), secret).map_err(container_error(&temp_path));
+        let sealer = match result {
             Ok(sealer) => sealer,
             Err(error) => {
                 // Best effort: the original error matters more.
-                let _ = std::fs::remove_file(&draft);
+                let _ = std::fs::remove_file(&temp_path);
                 return Err(error);
             }
         };
-        let mut writer = Self { path: path.to_owned(), draft, sealer };
+        let mut writer = Self { path: path.to_owned(), temp_path, sealer };
         let length = u32::try_from(keys.len()).unwrap_or(u32::MAX);
         writer.push(&length.to_le_bytes())?;
         writer.push(keys.as_bytes())?;
@@ -154,12 +151,12 @@ impl BackupWriter {
 
     /// Appends a chunk of the archive.
     pub fn push(&mut self, bytes: &[u8]) -> Result<(), BackupError> {
-        self.sealer.write_all(bytes).map_err(io_error("write", &self.draft))
+        self.sealer.write_all(bytes).map_err(io_error("write", &self.temp_path))
     }
 
     /// Finishes the file, verifies it by reading it back from disk, and moves it to its final path.
-    pub fn finish(self, secret: &BackupSecret) -> Result<Content, BackupError> {
-        let Self { path, draft, sealer } = self;
+    pub fn finish(self, secret: &BackupSecret) -> Result<BackupContents, BackupError> {
+        let Self { path, temp_path: draft, sealer } = self;
         let finished = || {
             let out = sealer.finish().map_err(container_error(&draft))?;
             let file = out.into_inner().map_err(|error| io_error("write", &draft)(error.into_error()))?;
@@ -168,17 +165,17 @@ impl BackupWriter {
             if content.included_keys.is_some() {
                 content.require_keys()?;
             }
-            name(&draft, &path).map_err(io_error("write", &path))?;
+            persist(&draft, &path).map_err(io_error("write", &path))?;
             Ok(content)
         };
         let result = finished();
         // Best effort: always remove the temporary file.
         let _ = std::fs::remove_file(&draft);
         if result.is_ok()
-            && let Some(folder) = path.parent().filter(|folder| !folder.as_os_str().is_empty())
+            && let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty())
         {
-            let synced = File::open(folder).and_then(|folder| folder.sync_all());
-            synced.map_err(io_error("sync", folder))?;
+            let synced = File::open(dir).and_then(|dir| dir.sync_all());
+            synced.map_err(io_error("sync", dir))?;
         }
         result
     }
@@ -186,16 +183,16 @@ impl BackupWriter {
     /// Abandons the file.
     pub fn discard(self) {
         // If removal fails, the `.part` suffix still marks the file as incomplete.
-        let _ = std::fs::remove_file(&self.draft);
+        let _ = std::fs::remove_file(&self.temp_path);
     }
 }
 
 /// Gives the temporary file its final name, without overwriting an existing file.
-fn name(draft: &Path, path: &Path) -> io::Result<()> {
-    match std::fs::hard_link(draft, path) {
+fn persist(temp_path: &Path, path: &Path) -> io::Result<()> {
+    match std::fs::hard_link(temp_path, path) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists && !path.exists() => {
             // A file system without hard links.
-            std::fs::rename(draft, path)
+            std::fs::rename(temp_path, path)
         }
         named => named,
     }
@@ -204,12 +201,12 @@ fn name(draft: &Path, path: &Path) -> io::Result<()> {
 type FileOpener = Opener<BufReader<File>>;
 
 /// An opened backup file: the archive in it, and the cluster key file if it has one.
-struct Opened {
+struct OpenBackup {
     archive: ArchiveReader<BufReader<FileOpener>>,
     keys: Option<ClusterKeys>,
 }
 
-fn open(path: &Path, secret: &BackupSecret) -> Result<Opened, BackupError> {
+fn open(path: &Path, secret: &BackupSecret) -> Result<OpenBackup, BackupError> {
     let file = File::open(path).map_err(io_error("read", path))?;
     let opener = Opener::begin(BufReader::new(file), secret).map_err(container_error(path))?;
     let mut input = BufReader::with_capacity(64 * 1024, opener);
@@ -233,5 +230,5 @@ fn open(path: &Path, secret: &BackupSecret) -> Result<Opened, BackupError> {
         }
     };
     let archive = ArchiveReader::open(input).map_err(archive_error(path))?;
-    Ok(Opened { archive, keys })
+    Ok(OpenBackup { archive, keys })
 }

@@ -28,7 +28,7 @@ impl Certificates {
 }
 
 /// Reads an announcement. Older versions report no certificates.
-pub(crate) fn announced(text: &str) -> CertificateExpiry {
+pub(crate) fn parse_announcement(text: &str) -> CertificateExpiry {
     let word = text.split_whitespace().find_map(|word| word.strip_prefix("certificates="));
     let mut ends = word.unwrap_or_default().split('/');
     let mut next = || ends.next()?.parse().ok().map(UnixMillis::from_seconds);
@@ -40,12 +40,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn other_nodes_read_the_announcement() {
+    fn announcement_round_trips() {
         let at = |seconds| Some(UnixMillis::from_seconds(seconds));
         let plain = CertificateExpiry { ca: at(30), node: at(20), https: None };
         assert_eq!(Certificates::new(plain).announcement(), "certificates=30/20/");
-        assert_eq!(announced("keys=1:ab certificates=30/20/ clock=0"), plain);
-        assert_eq!(announced("certificates=30/20/10"), CertificateExpiry { https: at(10), ..plain });
-        assert_eq!(announced("keys=1:ab clock=0"), CertificateExpiry::default());
+        assert_eq!(parse_announcement("keys=1:ab certificates=30/20/ clock=0"), plain);
+        assert_eq!(parse_announcement("certificates=30/20/10"), CertificateExpiry { https: at(10), ..plain });
+        assert_eq!(parse_announcement("keys=1:ab clock=0"), CertificateExpiry::default());
     }
 }

@@ -16,7 +16,7 @@ use tessera_core::decide::admins::sign_out::SESSION_SECONDS_MAX;
 use tessera_core::secret::SecretText;
 
 pub use self::radius::RadiusSection;
-use self::reader::{BaseUrl, HostPort, Kind, Located, Reader, Value};
+use self::reader::{BaseUrl, HostPort, LocatedValue, Reader, Value, ValueType};
 pub use self::reader::{Origin, Problem, environment_name};
 use self::sections::PRIVATE_NETWORKS;
 pub use self::sections::{
@@ -30,59 +30,59 @@ use crate::tls::TlsFiles;
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
 /// All keys, with the type used to parse their environment variables.
-const KEYS: &[(&str, Kind)] = &[
-    ("node.id", Kind::Number),
-    ("node.id_file", Kind::Text),
-    ("node.name", Kind::Text),
-    ("node.zone", Kind::Text),
-    ("node.data_dir", Kind::Text),
-    ("node.mail_template_dir", Kind::Text),
-    ("cluster.id", Kind::Text),
-    ("cluster.listen", Kind::Text),
-    ("cluster.advertise", Kind::Text),
-    ("cluster.bootstrap", Kind::Switch),
-    ("cluster.join", Kind::List),
-    ("cluster.join_token", Kind::Text),
-    ("cluster.join_token_file", Kind::Text),
-    ("cluster.key_file", Kind::Text),
-    ("cluster.ca_file", Kind::Text),
-    ("cluster.certificate_file", Kind::Text),
-    ("cluster.private_key_file", Kind::Text),
-    ("cluster.timing", Kind::Text),
-    ("cluster.commit_timeout_ms", Kind::Number),
-    ("cluster.snapshot_transactions", Kind::Number),
-    ("cluster.snapshot_log_mib", Kind::Number),
-    ("cluster.threads", Kind::Number),
-    ("cluster.checkpoint_seconds", Kind::Number),
-    ("http.listen", Kind::Text),
-    ("http.url", Kind::Text),
-    ("http.plain", Kind::Switch),
-    ("http.certificate_file", Kind::Text),
-    ("http.private_key_file", Kind::Text),
-    ("http.trusted_proxies", Kind::List),
-    ("http.proxy_protocol", Kind::Switch),
-    ("http.threads", Kind::Number),
-    ("http.drain_seconds", Kind::Number),
-    ("http.disabled_controllers", Kind::List),
-    ("http.compatibility", Kind::List),
-    ("http.selfservice_dir", Kind::Text),
-    ("http.metrics_clients", Kind::List),
-    ("radius.listen", Kind::Text),
-    ("radius.tls_listen", Kind::Text),
-    ("radius.client_ca_file", Kind::Text),
-    ("session.lifetime_seconds", Kind::Number),
-    ("session.max_lifetime_seconds", Kind::Number),
-    ("session.refresh_seconds", Kind::Number),
-    ("session.cookie_secure", Kind::Switch),
-    ("limits.client_refusals", Kind::Number),
-    ("limits.user_refusals", Kind::Number),
-    ("limits.trusted_clients", Kind::List),
-    ("admin.user", Kind::Text),
-    ("admin.password", Kind::Text),
-    ("admin.password_file", Kind::Text),
-    ("log.level", Kind::Text),
-    ("log.format", Kind::Text),
-    ("members", Kind::Toml),
+const KEYS: &[(&str, ValueType)] = &[
+    ("node.id", ValueType::Number),
+    ("node.id_file", ValueType::Text),
+    ("node.name", ValueType::Text),
+    ("node.zone", ValueType::Text),
+    ("node.data_dir", ValueType::Text),
+    ("node.mail_template_dir", ValueType::Text),
+    ("cluster.id", ValueType::Text),
+    ("cluster.listen", ValueType::Text),
+    ("cluster.advertise", ValueType::Text),
+    ("cluster.bootstrap", ValueType::Bool),
+    ("cluster.join", ValueType::List),
+    ("cluster.join_token", ValueType::Text),
+    ("cluster.join_token_file", ValueType::Text),
+    ("cluster.key_file", ValueType::Text),
+    ("cluster.ca_file", ValueType::Text),
+    ("cluster.certificate_file", ValueType::Text),
+    ("cluster.private_key_file", ValueType::Text),
+    ("cluster.timing", ValueType::Text),
+    ("cluster.commit_timeout_ms", ValueType::Number),
+    ("cluster.snapshot_transactions", ValueType::Number),
+    ("cluster.snapshot_log_mib", ValueType::Number),
+    ("cluster.threads", ValueType::Number),
+    ("cluster.checkpoint_seconds", ValueType::Number),
+    ("http.listen", ValueType::Text),
+    ("http.url", ValueType::Text),
+    ("http.plain", ValueType::Bool),
+    ("http.certificate_file", ValueType::Text),
+    ("http.private_key_file", ValueType::Text),
+    ("http.trusted_proxies", ValueType::List),
+    ("http.proxy_protocol", ValueType::Bool),
+    ("http.threads", ValueType::Number),
+    ("http.drain_seconds", ValueType::Number),
+    ("http.disabled_controllers", ValueType::List),
+    ("http.compatibility", ValueType::List),
+    ("http.selfservice_dir", ValueType::Text),
+    ("http.metrics_clients", ValueType::List),
+    ("radius.listen", ValueType::Text),
+    ("radius.tls_listen", ValueType::Text),
+    ("radius.client_ca_file", ValueType::Text),
+    ("session.lifetime_seconds", ValueType::Number),
+    ("session.max_lifetime_seconds", ValueType::Number),
+    ("session.refresh_seconds", ValueType::Number),
+    ("session.cookie_secure", ValueType::Bool),
+    ("limits.client_refusals", ValueType::Number),
+    ("limits.user_refusals", ValueType::Number),
+    ("limits.trusted_clients", ValueType::List),
+    ("admin.user", ValueType::Text),
+    ("admin.password", ValueType::Text),
+    ("admin.password_file", ValueType::Text),
+    ("log.level", ValueType::Text),
+    ("log.format", ValueType::Text),
+    ("members", ValueType::Toml),
 ];
 
 /// The parts of the web interface that can be switched off.
@@ -158,18 +158,18 @@ impl NodeConfig {
                 problem: "not UTF-8 text".to_owned(),
             }],
         })?;
-        let folder = path.parent().unwrap_or(Path::new("."));
-        Self::parse(text, folder, environment)
+        let dir = path.parent().unwrap_or(Path::new("."));
+        Self::parse(text, dir, environment)
             .map_err(|problems| ConfigError::Problems { path: path.to_owned(), problems })
     }
 
     /// Parses a configuration. Relative paths are resolved against `dir`.
     pub fn parse(
         text: &str,
-        folder: &Path,
+        dir: &Path,
         environment: impl IntoIterator<Item = (String, String)>,
     ) -> Result<Self, Vec<Problem>> {
-        let mut reader = Reader::new(text, folder);
+        let mut reader = Reader::new(text, dir);
         if !reader.problems.is_empty() {
             return Err(reader.finish());
         }
@@ -281,7 +281,7 @@ fn read_cluster(reader: &mut Reader<'_>) -> ClusterSection {
     let advertise = reader.require::<HostPort>("cluster.advertise").map(|address| address.0);
     let mut cluster = ClusterSection {
         id: id.to_ascii_lowercase(),
-        listen: reader.take("cluster.listen").unwrap_or_else(|| everywhere(7580)),
+        listen: reader.take("cluster.listen").unwrap_or_else(|| wildcard_address(7580)),
         advertise: advertise.unwrap_or_default(),
         bootstrap: false,
         join: Vec::new(),
@@ -345,16 +345,17 @@ fn is_uuid(text: &str) -> bool {
 }
 
 /// Returns the dual-stack wildcard address `[::]`, or `0.0.0.0` if IPv6 is unavailable or `bindv6only` is set.
-fn everywhere(port: u16) -> SocketAddr {
+fn wildcard_address(port: u16) -> SocketAddr {
     let has_ipv6 = TcpListener::bind((Ipv6Addr::UNSPECIFIED, 0)).is_ok();
-    let apart = std::fs::read_to_string("/proc/sys/net/ipv6/bindv6only").is_ok_and(|text| text.trim() == "1");
+    let v6_only =
+        std::fs::read_to_string("/proc/sys/net/ipv6/bindv6only").is_ok_and(|text| text.trim() == "1");
     let address =
-        if has_ipv6 && !apart { Ipv6Addr::UNSPECIFIED.into() } else { IpAddr::from(Ipv4Addr::UNSPECIFIED) };
+        if has_ipv6 && !v6_only { Ipv6Addr::UNSPECIFIED.into() } else { IpAddr::from(Ipv4Addr::UNSPECIFIED) };
     SocketAddr::new(address, port)
 }
 
 fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
-    let listen: SocketAddr = reader.take("http.listen").unwrap_or_else(|| everywhere(7480));
+    let listen: SocketAddr = reader.take("http.listen").unwrap_or_else(|| wildcard_address(7480));
     let mut plain = false;
     reader.set("http.plain", &mut plain);
     let certificate = reader.take_path("http.certificate_file");
@@ -418,11 +419,11 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
 }
 
 fn read_compatibility(reader: &mut Reader<'_>) -> Vec<String> {
-    let wanted: Vec<String> = reader.take("http.compatibility").unwrap_or_default();
-    if !wanted.iter().all(|name| matches!(name.as_str(), "getsession" | "privacyidea")) {
+    let requested: Vec<String> = reader.take("http.compatibility").unwrap_or_default();
+    if !requested.iter().all(|name| matches!(name.as_str(), "getsession" | "privacyidea")) {
         reader.reject("http.compatibility", "expected a list with any of getsession, privacyidea");
     }
-    wanted
+    requested
 }
 
 fn read_metrics_clients(reader: &mut Reader<'_>) -> Vec<String> {
@@ -537,7 +538,7 @@ fn read_members(reader: &mut Reader<'_>) -> Vec<MemberConfig> {
     members
 }
 
-fn read_member(reader: &mut Reader<'_>, position: usize, item: Located) -> Option<MemberConfig> {
+fn read_member(reader: &mut Reader<'_>, position: usize, item: LocatedValue) -> Option<MemberConfig> {
     let Value::Table(mut keys) = item.value else {
         reader.report(
             item.origin,
@@ -562,7 +563,7 @@ fn member_key<T: reader::FromValue>(
     position: usize,
     key: &str,
     section: &Origin,
-    entry: Option<Located>,
+    entry: Option<LocatedValue>,
 ) -> Option<T> {
     let path = format!("members[{position}].{key}");
     let Some(entry) = entry else {

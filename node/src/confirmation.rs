@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep};
 use crate::node::Node;
 use crate::run::RunError;
 
-const POLL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 impl Node {
     /// Waits until the challenge is answered or `limit` has elapsed. Returns true if it was confirmed.
@@ -18,19 +18,19 @@ impl Node {
         let (key, deadline) = (Key::Challenge(id.clone()), Instant::now() + limit);
         // A follower learns of the commit before it applies the transaction, so the challenge may not be here yet.
         let mut state = self.store().barrier().await?;
-        let mut is_over = false;
+        let mut timed_out = false;
         loop {
             let Some(Record::Challenge(challenge)) = state.record(&key).map(|slot| slot.record) else {
                 return Ok(false);
             };
-            if is_over || !challenge.open {
+            if timed_out || !challenge.open {
                 return Ok(challenge.confirmed == Some(true));
             }
             drop(state);
-            sleep(POLL).await;
-            is_over = Instant::now() >= deadline;
+            sleep(POLL_INTERVAL).await;
+            timed_out = Instant::now() >= deadline;
             // Finish with a barrier, so that a partitioned node does not mistake its stale state for a missing answer.
-            state = if is_over { self.store().barrier().await? } else { self.store().view() };
+            state = if timed_out { self.store().barrier().await? } else { self.store().view() };
         }
     }
 }

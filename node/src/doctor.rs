@@ -30,13 +30,13 @@ impl Node {
 
     async fn cluster_facts(&self) -> Result<ClusterFacts, RunError> {
         // The audit row of a very recent backup may not be written yet.
-        self.store().settle_history().await.map_err(|_| RunError::Unavailable)?;
+        self.store().wait_for_history().await.map_err(|_| RunError::Unavailable)?;
         let (members, last_backup) = tokio::join!(self.members(), self.last_backup());
         let nodes = members.nodes.into_iter().map(|(status, _)| NodeFacts {
             id: status.id,
             is_voter: status.voter,
             is_reachable: status.is_live(),
-            certificates: certificates::announced(&status.announcement),
+            certificates: certificates::parse_announcement(&status.announcement),
             url: status.api_url,
         });
         Ok(ClusterFacts {

@@ -5,10 +5,10 @@ use std::cell::RefCell;
 use zeroize::Zeroize as _;
 
 /// Number of decisions supplied by one system call.
-const DECISIONS: usize = 16;
+const POOL_SIZE: usize = 16;
 
 thread_local! {
-    static DRAWN: RefCell<Vec<[u8; 32]>> = const { RefCell::new(Vec::new()) };
+    static POOL: RefCell<Vec<[u8; 32]>> = const { RefCell::new(Vec::new()) };
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -26,10 +26,10 @@ pub fn bytes<const N: usize>() -> Result<[u8; N], NoEntropy> {
 ///
 /// New token seeds also come from this pool, so a memory dump reveals the seeds of the next few decisions. Such a dump
 /// also contains the cluster key, which decrypts all seeds anyway.
-pub(crate) fn of_decision() -> Result<[u8; 32], NoEntropy> {
-    DRAWN.with_borrow_mut(|drawn| {
+pub(crate) fn for_decision() -> Result<[u8; 32], NoEntropy> {
+    POOL.with_borrow_mut(|drawn| {
         if drawn.is_empty() {
-            let mut fresh = vec![[0; 32]; DECISIONS];
+            let mut fresh = vec![[0; 32]; POOL_SIZE];
             getrandom::fill(fresh.as_flattened_mut()).map_err(|_| NoEntropy)?;
             *drawn = fresh;
         }
@@ -51,8 +51,8 @@ mod tests {
     }
 
     #[test]
-    fn no_two_decisions_get_the_same_bytes_and_none_gets_wiped_ones() {
+    fn decision_bytes_are_unique_and_nonzero() {
         let mut seen = std::collections::BTreeSet::from([[0; 32]]);
-        assert!((0..=3 * DECISIONS).all(|_| seen.insert(of_decision().unwrap())));
+        assert!((0..=3 * POOL_SIZE).all(|_| seen.insert(for_decision().unwrap())));
     }
 }

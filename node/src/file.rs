@@ -10,12 +10,12 @@ use zeroize::Zeroizing;
 /// Mode of a secret file: only its owner may read and write it.
 const SECRET_MODE: u32 = 0o600;
 /// The access bits of group and others.
-const FOREIGN_ACCESS: u32 = 0o077;
+const GROUP_OTHER_ACCESS: u32 = 0o077;
 /// The access bits of others alone.
 const OTHERS_ACCESS: u32 = 0o007;
 /// Forbidden permission bits for a root-owned file that a non-root server reads. Kubernetes exposes secrets to a
 /// container only through group permissions.
-const FOREIGN_ACCESS_OF_ROOTS: u32 = 0o037;
+const FORBIDDEN_IF_ROOT_OWNED: u32 = 0o037;
 
 /// Creates an owner-only directory unless it exists. It must be private because the audit log is stored in plaintext.
 pub fn create_private_dir(path: &Path) -> io::Result<()> {
@@ -27,15 +27,15 @@ pub fn create_private_dir(path: &Path) -> io::Result<()> {
 ///
 /// # Errors
 /// Fails if the directory is accessible to others and owned by another user.
-pub fn close_dir(path: &Path) -> io::Result<Option<u32>> {
+pub fn restrict_dir(path: &Path) -> io::Result<Option<u32>> {
     let metadata = std::fs::metadata(path)?;
     let mode = metadata.mode() & 0o7777;
     let is_own = metadata.uid() == rustix::process::geteuid().as_raw();
     // A container volume is owned by root and shared with the server through its group.
-    if mode & if is_own { FOREIGN_ACCESS } else { OTHERS_ACCESS } == 0 {
+    if mode & if is_own { GROUP_OTHER_ACCESS } else { OTHERS_ACCESS } == 0 {
         return Ok(None);
     }
-    std::fs::set_permissions(path, Permissions::from_mode(mode & !FOREIGN_ACCESS))?;
+    std::fs::set_permissions(path, Permissions::from_mode(mode & !GROUP_OTHER_ACCESS))?;
     Ok(Some(mode))
 }
 
@@ -52,10 +52,7 @@ pub enum FileError {
     },
     /// Group or others may access the file.
     #[error("{path} has mode {mode:o}, but only its owner may access it: chmod 600 {path}")]
-    Exposed {
-        path: PathBuf,
-        mode: u32,
-    },
+    Exposed { path: PathBuf, mode: u32 },
     #[error("{path} is longer than {limit} bytes")]
     TooLong {
         path: PathBuf,
@@ -99,7 +96,7 @@ pub fn read_secret(path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileEr
 
 /// Returns the access bits that a secret file must not have.
 const fn forbidden(owner: u32, reader: u32) -> u32 {
-    if owner == 0 && reader != 0 { FOREIGN_ACCESS_OF_ROOTS } else { FOREIGN_ACCESS }
+    if owner == 0 && reader != 0 { FORBIDDEN_IF_ROOT_OWNED } else { GROUP_OTHER_ACCESS }
 }
 
 fn read_open(file: File, path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileError> {
@@ -136,14 +133,14 @@ pub fn create_secret(path: &Path, content: &[u8]) -> Result<(), FileError> {
 pub fn replace_secret(path: &Path, content: &[u8]) -> Result<(), FileError> {
     let mut name = path.as_os_str().to_owned();
     name.push(".new");
-    let draft = PathBuf::from(name);
-    match std::fs::remove_file(&draft) {
+    let temp_path = PathBuf::from(name);
+    match std::fs::remove_file(&temp_path) {
         Ok(()) => {}
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-        Err(error) => return Err(failed("write", &draft)(error)),
+        Err(error) => return Err(failed("write", &temp_path)(error)),
     }
-    create_secret(&draft, content)?;
-    std::fs::rename(&draft, path).map_err(failed("write", path))
+    create_secret(&temp_path, content)?;
+    std::fs::rename(&temp_path, path).map_err(failed("write", path))
 }
 
 #[cfg(test)]
@@ -151,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_file_of_root_may_be_read_by_the_group_of_the_server() {
+    fn group_read_is_allowed_only_for_root_owned_files() {
         for (owner, reader, mode, allowed) in [
             (1000, 1000, 0o600, true),
             (1000, 1000, 0o640, false),
@@ -166,20 +163,20 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_that_others_may_enter_is_closed() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path();
+    fn permissive_directory_is_restricted() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path();
         for (before, changed) in [(0o755, Some(0o755)), (0o750, Some(0o750)), (0o700, None)] {
             std::fs::set_permissions(path, Permissions::from_mode(before)).unwrap();
-            assert_eq!(close_dir(path).unwrap(), changed);
+            assert_eq!(restrict_dir(path).unwrap(), changed);
             assert_eq!(std::fs::metadata(path).unwrap().mode() & 0o777, 0o700);
         }
     }
 
     #[test]
     fn a_replaced_file_stays_private_and_a_long_one_is_refused() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("session");
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("session");
         replace_secret(&path, b"one").unwrap();
         replace_secret(&path, b"two").unwrap();
         assert_eq!(std::fs::metadata(&path).unwrap().mode() & 0o777, 0o600);

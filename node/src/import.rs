@@ -6,14 +6,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_core::decide::tokens::import::{BatchReport, Coming, Fate, ImportBatch, RowReport, Rows};
+use tessera_core::decide::tokens::import::{
+    AddedTokens, BatchReport, ImportBatch, ImportOutcome, RowReport, Rows,
+};
 use tessera_core::decision::Refusal;
 use tessera_core::facts::{Caller, Random};
 use tessera_core::import::format::{Format, Options, read};
-use tessera_core::import::{ImportError, Parsed, Row};
+use tessera_core::import::{ImportError, ParsedTokens, Row};
 use tessera_core::secret::SecretText;
 use tessera_core::user::RealmName;
-use tessera_raft::apart::apart;
+use tessera_raft::blocking::run_blocking;
 use tokio::task::yield_now;
 use tokio::time::Instant;
 
@@ -25,8 +27,8 @@ const BATCH: usize = 200;
 /// Batch size for files with token owners, all of whom must be resolved within one request timeout.
 const BATCH_WITH_OWNERS: usize = 50;
 /// How long a batch is retried. A leader change takes about a second.
-const PATIENCE: Duration = Duration::from_secs(45);
-const PAUSE: Duration = Duration::from_millis(200);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(45);
+const RETRY_DELAY: Duration = Duration::from_millis(200);
 
 /// An uploaded token file.
 #[derive(Debug)]
@@ -48,7 +50,7 @@ pub struct ImportJob {
 }
 
 impl ImportJob {
-    fn batch(&self) -> usize {
+    fn batch_size(&self) -> usize {
         let has_owner = |row: &Row| row.token.holder.as_ref().is_some_and(|holder| holder.user.is_some());
         if self.rows.iter().any(has_owner) { BATCH_WITH_OWNERS } else { BATCH }
     }
@@ -61,20 +63,20 @@ impl ImportJob {
 }
 
 /// Yields tokens in batches and frees their memory as it goes, to make room for the stored tokens.
-struct Leaving {
+struct DrainBatches {
     /// In reverse order.
     rows: Vec<Row>,
     batch: usize,
 }
 
-impl Leaving {
+impl DrainBatches {
     fn new(mut rows: Vec<Row>, batch: usize) -> Self {
         rows.reverse();
         Self { rows, batch }
     }
 }
 
-impl Iterator for Leaving {
+impl Iterator for DrainBatches {
     type Item = Rows;
 
     fn next(&mut self) -> Option<Rows> {
@@ -89,7 +91,7 @@ impl Iterator for Leaving {
 
 /// An import ended early. Batches that were already reported are committed.
 #[derive(Debug, thiserror::Error)]
-pub enum ImportStopped {
+pub enum ImportJobError {
     /// The import as a whole is refused.
     #[error("{0}")]
     Refused(Refusal),
@@ -99,14 +101,14 @@ pub enum ImportStopped {
 }
 
 /// Receives the report of each batch.
-pub type Report<'a> = &'a mut (dyn FnMut(Vec<RowReport>) + Send);
+pub type BatchCallback<'a> = &'a mut (dyn FnMut(Vec<RowReport>) + Send);
 
 impl Node {
     /// Parses a token file on a blocking thread, because files are large and PSKC key derivation is slow.
-    pub async fn read_tokens(&self, file: TokenFile) -> Result<Parsed, ImportError> {
-        let failed = |problem: &str| ImportError { place: 1, problem: problem.to_owned() };
+    pub async fn read_tokens(&self, file: TokenFile) -> Result<ParsedTokens, ImportError> {
+        let failed = |problem: &str| ImportError { line_number: 1, problem: problem.to_owned() };
         // Seed from the file's content, so that generated serials are the same if the file is imported again.
-        let entropy = apart(|| self.keyring().fingerprint(file.text.expose().as_bytes()));
+        let entropy = run_blocking(|| self.keyring().fingerprint(file.text.expose().as_bytes()));
         let entropy = entropy.map_err(|_| failed("this node has no active cluster key"))?;
         let reading = tokio::task::spawn_blocking(move || {
             let mut random = Random::new(&entropy);
@@ -116,13 +118,13 @@ impl Node {
     }
 
     /// Reports what an import would do, without changing anything.
-    pub async fn try_import(
+    pub async fn dry_run_import(
         &self,
         job: &ImportJob,
         caller: &Caller,
-        report: Report<'_>,
-    ) -> Result<(), ImportStopped> {
-        let batches = job.rows.chunks(job.batch()).map(Rows::from);
+        report: BatchCallback<'_>,
+    ) -> Result<(), ImportJobError> {
+        let batches = job.rows.chunks(job.batch_size()).map(Rows::from);
         self.import_batches(job.request(true), batches, caller, report).await
     }
 
@@ -134,10 +136,10 @@ impl Node {
         &self,
         job: ImportJob,
         caller: &Caller,
-        report: Report<'_>,
-    ) -> Result<(), ImportStopped> {
-        let (request, size) = (job.request(false), job.batch());
-        self.import_batches(request, Leaving::new(job.rows, size), caller, report).await
+        report: BatchCallback<'_>,
+    ) -> Result<(), ImportJobError> {
+        let (request, size) = (job.request(false), job.batch_size());
+        self.import_batches(request, DrainBatches::new(job.rows, size), caller, report).await
     }
 
     /// Returns the error for the first token that cannot be enrolled, if any.
@@ -145,16 +147,16 @@ impl Node {
         &self,
         job: &ImportJob,
         caller: &Caller,
-    ) -> Result<Option<ImportError>, ImportStopped> {
+    ) -> Result<Option<ImportError>, ImportJobError> {
         let mut first = None;
-        let mut look = |reports: Vec<RowReport>| {
-            for RowReport { place, fate, .. } in reports {
-                if let Fate::Failed(problem) = fate {
-                    first.get_or_insert(ImportError { place, problem });
+        let mut on_batch = |reports: Vec<RowReport>| {
+            for RowReport { line: place, outcome: fate, .. } in reports {
+                if let ImportOutcome::Failed(problem) = fate {
+                    first.get_or_insert(ImportError { line_number: place, problem });
                 }
             }
         };
-        self.try_import(job, caller, &mut look).await?;
+        self.dry_run_import(job, caller, &mut on_batch).await?;
         Ok(first)
     }
 
@@ -163,17 +165,17 @@ impl Node {
         request: ImportBatch,
         batches: impl Iterator<Item = Rows> + Send,
         caller: &Caller,
-        report: Report<'_>,
-    ) -> Result<(), ImportStopped> {
-        let mut before = Arc::new(Coming::default());
+        report: BatchCallback<'_>,
+    ) -> Result<(), ImportJobError> {
+        let mut before = Arc::new(AddedTokens::default());
         for rows in batches {
             if self.readiness() == Err(NotReady::Stopping) {
                 return Err(RunError::Unavailable.into());
             }
             let batch = ImportBatch { rows, before: Arc::clone(&before), ..request.clone() };
-            let done = self.persist(batch, caller).await?;
+            let done = self.run_batch_with_retry(batch, caller).await?;
             if request.dry_run {
-                Arc::make_mut(&mut before).extend(done.coming);
+                Arc::make_mut(&mut before).extend(done.added);
             }
             report(done.rows);
             // A batch that commits nothing may never yield, and the node may have only one request thread.
@@ -183,19 +185,23 @@ impl Node {
     }
 
     /// Runs a batch, retrying until the cluster has committed it.
-    async fn persist(&self, request: ImportBatch, caller: &Caller) -> Result<BatchReport, ImportStopped> {
-        let deadline = Instant::now() + PATIENCE;
+    async fn run_batch_with_retry(
+        &self,
+        request: ImportBatch,
+        caller: &Caller,
+    ) -> Result<BatchReport, ImportJobError> {
+        let deadline = Instant::now() + RETRY_TIMEOUT;
         loop {
             let problem = match self.run(request.clone(), caller.clone()).await {
-                Ok(outcome) => return outcome.map_err(ImportStopped::Refused),
+                Ok(outcome) => return outcome.map_err(ImportJobError::Refused),
                 Err(problem @ RunError::Defect(_)) => return Err(problem.into()),
                 Err(problem) => problem,
             };
-            if Instant::now() + PAUSE >= deadline || self.readiness() == Err(NotReady::Stopping) {
+            if Instant::now() + RETRY_DELAY >= deadline || self.readiness() == Err(NotReady::Stopping) {
                 return Err(problem.into());
             }
             tracing::debug!(error = %problem, "retrying import batch");
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(RETRY_DELAY).await;
         }
     }
 }
@@ -207,17 +213,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tokens_leave_in_their_order_and_with_their_memory() {
-        let row = |place| Row { place, token: Device::default(), counter: None, identity: None };
-        let mut leaving = Leaving::new((1..=1000).map(row).collect(), 300);
+    fn batches_keep_order_and_release_memory() {
+        let row = |place| Row { line_number: place, token: Device::default(), counter: None, identity: None };
+        let mut batches = DrainBatches::new((1..=1000).map(row).collect(), 300);
         let mut places = Vec::new();
         for size in [300, 300, 300, 100] {
-            let batch = leaving.next().unwrap();
+            let batch = batches.next().unwrap();
             assert_eq!(batch.len(), size);
-            places.extend(batch.iter().map(|row| row.place));
-            assert!(leaving.rows.capacity() <= 1000 - places.len() + 125);
+            places.extend(batch.iter().map(|row| row.line_number));
+            assert!(batches.rows.capacity() <= 1000 - places.len() + 125);
         }
-        assert!(leaving.next().is_none());
+        assert!(batches.next().is_none());
         assert_eq!(places, (1..=1000).collect::<Vec<_>>());
     }
 }

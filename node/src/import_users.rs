@@ -3,8 +3,8 @@
 use tessera_connectors::password::{check_database_password, has_scheme, hash_password, is_hash};
 use tessera_core::decide::users::resolver::stored_users;
 use tessera_core::facts::Random;
-use tessera_core::managed::{ManagedUser, STORED_BYTES_MAX, TooMany, stored_form};
-use tessera_core::random_text::{alphabet, make};
+use tessera_core::managed_users::{ManagedUser, STORED_BYTES_MAX, TooManyUsers, serialize_users};
+use tessera_core::random_text::{alphabet, generate};
 use tessera_core::user::ResolverName;
 
 use crate::entropy;
@@ -25,13 +25,13 @@ pub enum HashError {
 }
 
 /// Placeholder for a new password's hash in a dry run. Never stored.
-const ANOTHER: &str = "another";
+const DRY_RUN_HASH: &str = "another";
 /// Length of a sha512-crypt hash with a salt of [`SALT_LENGTH`].
 const HASH_BYTES: usize = 106;
 
 /// The passwords in a user file cannot be imported.
 #[derive(Debug, thiserror::Error)]
-pub enum PasswordForm {
+pub enum PasswordFormatError {
     /// The password would be stored in plaintext, and the user could not log in.
     #[error(
         "the password of {0} is not a supported hash; if the file has plaintext passwords, set \
@@ -43,35 +43,40 @@ pub enum PasswordForm {
     Hashed(String),
     /// Checked before hashing, which would take minutes for this many users.
     #[error(transparent)]
-    TooMany(#[from] TooMany),
+    TooMany(#[from] TooManyUsers),
 }
 
 /// Checks that the passwords are all hashes or all plaintext, and that the hashed user list fits the size limit.
-pub fn check_passwords(users: &[ManagedUser], is_plain: bool) -> Result<(), PasswordForm> {
-    for ManagedUser { username, password, .. } in users.iter().filter(|user| !is_none(&user.password)) {
+pub fn check_passwords(users: &[ManagedUser], is_plain: bool) -> Result<(), PasswordFormatError> {
+    for ManagedUser { username, password, .. } in users.iter().filter(|user| !is_placeholder(&user.password))
+    {
         // A leading `!` marks a locked account.
         let text = password.trim_start_matches('!');
         if is_plain && has_scheme(text) {
-            return Err(PasswordForm::Hashed(username.clone()));
+            return Err(PasswordFormatError::Hashed(username.clone()));
         }
         if !is_plain && !is_hash(text) {
-            return Err(PasswordForm::Plain(username.clone()));
+            return Err(PasswordFormatError::Plain(username.clone()));
         }
     }
-    let without = stored_form(users)?.len();
-    let is_hashed = |user: &&ManagedUser| is_plain && !is_none(&user.password);
+    let current_size = serialize_users(users)?.len();
+    let is_hashed = |user: &&ManagedUser| is_plain && !is_placeholder(&user.password);
     let more: usize =
         users.iter().filter(is_hashed).map(|user| HASH_BYTES.saturating_sub(user.password.len())).sum();
-    if without + more > STORED_BYTES_MAX { Err(TooMany(without + more).into()) } else { Ok(()) }
+    if current_size + more > STORED_BYTES_MAX {
+        Err(TooManyUsers(current_size + more).into())
+    } else {
+        Ok(())
+    }
 }
 
 #[must_use]
 pub fn has_password(user: &ManagedUser) -> bool {
-    !is_none(&user.password)
+    !is_placeholder(&user.password)
 }
 
 /// Returns true for the placeholders that mean "no password" or "stored elsewhere".
-fn is_none(password: &str) -> bool {
+fn is_placeholder(password: &str) -> bool {
     matches!(password.trim_start_matches('!'), "" | "x" | "*" | "*LK*" | "*NP*" | "NP" | "LK")
 }
 
@@ -103,7 +108,7 @@ fn hashed(
     random: &mut Random,
     dry_run: bool,
 ) -> Result<ManagedUser, HashError> {
-    if is_none(&user.password) {
+    if is_placeholder(&user.password) {
         // Otherwise anyone could log in with the placeholder.
         user.password.clear();
         return Ok(user);
@@ -116,9 +121,9 @@ fn hashed(
     let hash = match same {
         Some(known) => known.password.clone(),
         // A dry run only needs to show that the password changes.
-        None if dry_run => ANOTHER.to_owned(),
+        None if dry_run => DRY_RUN_HASH.to_owned(),
         None => {
-            let salt = make(random, SALT_LENGTH, &alphabet("cCn"));
+            let salt = generate(random, SALT_LENGTH, &alphabet("cCn"));
             hash_password(&user.password, salt.expose())
                 .map_err(|_| HashError::Password(user.username.clone()))?
         }
@@ -140,13 +145,13 @@ mod tests {
             ..ManagedUser::default()
         };
         let users: Vec<ManagedUser> = (0..15_000).map(user).collect();
-        assert!(stored_form(&users).is_ok());
-        assert!(matches!(check_passwords(&users, true), Err(PasswordForm::TooMany(_))));
+        assert!(serialize_users(&users).is_ok());
+        assert!(matches!(check_passwords(&users, true), Err(PasswordFormatError::TooMany(_))));
         assert!(check_passwords(&users[..10_000], true).is_ok());
     }
 
     #[test]
-    fn hashes_are_as_long_as_expected() {
+    fn hash_length_matches_constant() {
         assert_eq!(hash_password("geheim", &"a".repeat(16)).unwrap().len(), HASH_BYTES);
     }
 }

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use arc_swap::ArcSwap;
-use tessera_core::decide::cluster::rotation;
+use tessera_core::decide::cluster::key_rotation;
 use tessera_core::secret::{KeyId, Keyring};
 use tessera_core::state::StateRead;
 use tessera_core::txn::Revision;
@@ -24,11 +24,11 @@ pub(crate) struct NodeKeys {
     /// Incremented whenever `held` changes.
     generation: AtomicU64,
     /// The most recently built keyring.
-    ready: ArcSwap<Ready>,
+    cached: ArcSwap<CachedKeyring>,
 }
 
 #[derive(Debug)]
-struct Ready {
+struct CachedKeyring {
     generation: u64,
     /// Revision of the key check record; 0 until the cluster is bootstrapped.
     revision: Revision,
@@ -36,11 +36,11 @@ struct Ready {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Reloaded {
+pub(crate) struct KeyFileChanges {
     /// Keys that are new in the file.
     pub(crate) added: Vec<KeyId>,
     /// Keys no longer in the file but still held.
-    pub(crate) gone: Vec<KeyId>,
+    pub(crate) removed: Vec<KeyId>,
     /// Whether a key's value in the file has changed. Such changes are ignored.
     pub(crate) differs: bool,
 }
@@ -48,8 +48,8 @@ pub(crate) struct Reloaded {
 impl NodeKeys {
     pub(crate) fn new(keys: ClusterKeys) -> Self {
         let ring = Arc::new(keys.keyring());
-        let ready = Ready { generation: 0, revision: Revision(0), ring };
-        Self { held: Mutex::new(keys), generation: AtomicU64::new(0), ready: ArcSwap::from_pointee(ready) }
+        let ready = CachedKeyring { generation: 0, revision: Revision(0), ring };
+        Self { held: Mutex::new(keys), generation: AtomicU64::new(0), cached: ArcSwap::from_pointee(ready) }
     }
 
     fn held(&self) -> MutexGuard<'_, ClusterKeys> {
@@ -58,28 +58,28 @@ impl NodeKeys {
 
     /// Returns the keyring for a state. If a key is missing, which [`crate::keys::check`] detects, only operations
     /// that need that key fail.
-    pub(crate) fn of(&self, state: &dyn StateRead) -> Arc<Keyring> {
-        let revision = rotation::key_revision(state);
-        let ready = self.ready.load();
+    pub(crate) fn keyring_for(&self, state: &dyn StateRead) -> Arc<Keyring> {
+        let revision = key_rotation::key_revision(state);
+        let ready = self.cached.load();
         let generation = self.generation.load(Ordering::Acquire);
         if ready.revision == revision && ready.generation == generation {
             return ready.ring.clone();
         }
         // If the keys change concurrently, the ring is newer than its generation and is simply rebuilt.
         let mut ring = self.held().keyring();
-        if let Err(error) = rotation::prepare(state, &mut ring) {
+        if let Err(error) = key_rotation::sync_keyring(state, &mut ring) {
             tracing::error!(error = %error, "this node's keys do not match the cluster");
         }
         let ring = Arc::new(ring);
         // A request on an older state must not evict the newer keyring.
         if revision >= ready.revision {
-            self.ready.store(Arc::new(Ready { generation, revision, ring: ring.clone() }));
+            self.cached.store(Arc::new(CachedKeyring { generation, revision, ring: ring.clone() }));
         }
         ring
     }
 
     /// Reloads the key file. On error, the keys are unchanged.
-    pub(crate) fn reload(&self, path: &Path) -> Result<Reloaded, KeyFileError> {
+    pub(crate) fn reload(&self, path: &Path) -> Result<KeyFileChanges, KeyFileError> {
         let file = ClusterKeys::load(path)?;
         let mut held = self.held();
         let before: BTreeSet<KeyId> = held.ids().collect();
@@ -87,7 +87,7 @@ impl NodeKeys {
         let differs = !held.merge(&file);
         let added: Vec<KeyId> = in_file.difference(&before).copied().collect();
         self.generation.fetch_add(u64::from(!added.is_empty()), Ordering::Release);
-        Ok(Reloaded { added, gone: before.difference(&in_file).copied().collect(), differs })
+        Ok(KeyFileChanges { added, removed: before.difference(&in_file).copied().collect(), differs })
     }
 
     /// Forgets keys that are no longer needed.
@@ -110,7 +110,7 @@ impl NodeKeys {
 }
 
 /// Parses key IDs and hex check values from an announcement. Empty for versions that do not announce keys.
-pub(crate) fn announced(text: &str) -> Vec<(KeyId, String)> {
+pub(crate) fn parse_announcement(text: &str) -> Vec<(KeyId, String)> {
     let keys = text.split_whitespace().find_map(|word| word.strip_prefix("keys="));
     let key = |text: &str| {
         let (id, check) = text.split_once(':')?;
@@ -124,38 +124,41 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_announcement_is_understood_by_other_nodes() {
+    fn announcement_round_trips() {
         let mut keys = ClusterKeys::generate().unwrap();
         keys.add().unwrap();
         let ring = keys.keyring();
         let expected: Vec<(KeyId, String)> =
             ring.check_values().map(|(id, check)| (id, hex(&check))).collect();
-        assert_eq!(announced(&NodeKeys::new(keys).announcement()), expected);
-        assert_eq!(announced(""), []);
-        assert_eq!(announced("keys="), []);
-        assert_eq!(announced("level=3 keys=1:ab,x,2:cd"), [(KeyId(1), "ab".into()), (KeyId(2), "cd".into())]);
+        assert_eq!(parse_announcement(&NodeKeys::new(keys).announcement()), expected);
+        assert_eq!(parse_announcement(""), []);
+        assert_eq!(parse_announcement("keys="), []);
+        assert_eq!(
+            parse_announcement("level=3 keys=1:ab,x,2:cd"),
+            [(KeyId(1), "ab".into()), (KeyId(2), "cd".into())]
+        );
     }
 
     #[test]
-    fn a_key_that_is_gone_from_the_file_stays_until_it_is_forgotten() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("cluster.key");
+    fn key_removed_from_file_stays_until_forgotten() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("cluster.key");
         let mut file = ClusterKeys::generate().unwrap();
         file.create(&path).unwrap();
         let keys = NodeKeys::new(ClusterKeys::load(&path).unwrap());
-        assert_eq!(keys.reload(&path).unwrap(), Reloaded::default());
+        assert_eq!(keys.reload(&path).unwrap(), KeyFileChanges::default());
         file.add().unwrap();
         file.replace(&path).unwrap();
         assert_eq!(keys.reload(&path).unwrap().added, [KeyId(2)]);
         file.remove(KeyId(1)).unwrap();
         file.replace(&path).unwrap();
-        assert_eq!(keys.reload(&path).unwrap().gone, [KeyId(1)]);
-        assert_eq!(announced(&keys.announcement()).len(), 2);
+        assert_eq!(keys.reload(&path).unwrap().removed, [KeyId(1)]);
+        assert_eq!(parse_announcement(&keys.announcement()).len(), 2);
         keys.forget(&[KeyId(1)]);
-        assert_eq!(announced(&keys.announcement()).len(), 1);
-        assert_eq!(keys.reload(&path).unwrap(), Reloaded::default());
+        assert_eq!(parse_announcement(&keys.announcement()).len(), 1);
+        assert_eq!(keys.reload(&path).unwrap(), KeyFileChanges::default());
         std::fs::write(&path, "nonsense").unwrap();
         assert!(keys.reload(&path).is_err());
-        assert_eq!(announced(&keys.announcement()).len(), 1);
+        assert_eq!(parse_announcement(&keys.announcement()).len(), 1);
     }
 }

@@ -19,7 +19,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use tessera_core::record::{Key, Record};
-use tessera_core::secret::{KeyId, Keyring, Purpose, equal};
+use tessera_core::secret::{KeyId, Keyring, Purpose, constant_time_eq};
 use tessera_core::state::StateRead;
 use zeroize::Zeroizing;
 
@@ -50,14 +50,14 @@ pub enum KeyLineProblem {
     #[error("the first line must be 'tessera-cluster-key 1'")]
     Version,
     #[error("expected a line starting with 'active' or 'key'")]
-    Word,
+    UnknownKeyword,
     #[error("the key id must be a positive number")]
     Id,
     #[error("the key must be 64 hexadecimal digits")]
     Key,
     /// A second key with the same id, or a second `active` line.
     #[error("duplicate entry")]
-    Twice,
+    Duplicate,
     /// There is no `active` line, or no key with its id.
     #[error("there is no usable 'active' line")]
     NoActive,
@@ -77,9 +77,7 @@ pub enum KeyFileError {
     },
     /// There is no `active` line, or the file does not hold the key it names.
     #[error("key file {path}: no usable 'active' line")]
-    NoActiveKey {
-        path: PathBuf,
-    },
+    NoActiveKey { path: PathBuf },
     #[error(transparent)]
     NoEntropy(#[from] NoEntropy),
 }
@@ -137,7 +135,7 @@ impl ClusterKeys {
         let mut same = true;
         for (id, key) in &other.keys {
             let known = self.keys.entry(*id).or_insert_with(|| key.clone());
-            same &= equal(known.as_slice(), key.as_slice());
+            same &= constant_time_eq(known.as_slice(), key.as_slice());
         }
         same
     }
@@ -196,7 +194,7 @@ impl ClusterKeys {
         match word {
             "active" => {
                 if self.active != KeyId(0) {
-                    return Err(KeyLineProblem::Twice);
+                    return Err(KeyLineProblem::Duplicate);
                 }
                 self.active = id(&mut words)?;
             }
@@ -204,10 +202,10 @@ impl ClusterKeys {
                 let id = id(&mut words)?;
                 let key = words.next().and_then(from_hex).ok_or(KeyLineProblem::Key)?;
                 if self.keys.insert(id, key).is_some() {
-                    return Err(KeyLineProblem::Twice);
+                    return Err(KeyLineProblem::Duplicate);
                 }
             }
-            _ => return Err(KeyLineProblem::Word),
+            _ => return Err(KeyLineProblem::UnknownKeyword),
         }
         if words.next().is_some() { Err(KeyLineProblem::Key) } else { Ok(()) }
     }
@@ -228,7 +226,9 @@ impl ClusterKeys {
         text.push_str(
             "# Tessera cluster key file: the same on every node. Anyone with this file and a data directory\n",
         );
-        text.push_str("# can read every seed; without it, the seeds are lost. Keep a copy in a safe place.\n");
+        text.push_str(
+            "# can read every seed; without it, the seeds are lost. Keep a copy in a safe place.\n",
+        );
         text.push_str(FIRST_LINE);
         // Writing to a string does not fail.
         let _ = writeln!(text, "\nactive {}", self.active.0);
@@ -296,17 +296,17 @@ mod tests {
     const HEX_2: &str = "FFEEDDCCBBAA99887766554433221100ffeeddccbbaa99887766554433221100";
 
     fn write(text: &str, mode: u32) -> (tempfile::TempDir, PathBuf) {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("cluster.key");
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("cluster.key");
         std::fs::write(&path, text).unwrap();
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(mode)).unwrap();
-        (folder, path)
+        (dir, path)
     }
 
     #[test]
-    fn written_keys_are_read_again_and_seal_alike() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("cluster.key");
+    fn key_file_round_trips() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("cluster.key");
         let mut keys = ClusterKeys::generate().unwrap();
         assert_eq!(keys.add().unwrap(), KeyId(2));
         keys.create(&path).unwrap();
@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_of_a_new_file_are_added_and_a_changed_key_is_noticed() {
+    fn merge_adds_new_keys_and_detects_changed_ones() {
         let mut keys = ClusterKeys::generate().unwrap();
         let before = keys.keyring().check_value(KeyId(1));
         let mut file = ClusterKeys { keys: keys.keys.clone(), active: KeyId(1) };
@@ -347,9 +347,9 @@ mod tests {
     }
 
     #[test]
-    fn the_format_is_the_documented_one() {
+    fn parses_the_documented_format() {
         let text = format!("# note\n\ntessera-cluster-key 1\nactive 2\nkey 1 {HEX_1}\nkey 2 {HEX_2}\n");
-        let (_folder, path) = write(&text, 0o400);
+        let (_dir, path) = write(&text, 0o400);
         let keys = ClusterKeys::load(&path).unwrap();
         let expected: [u8; 32] = std::array::from_fn(|index| u8::try_from(index).unwrap());
         let same = Keyring::new(KeyId(1), &expected);
@@ -360,7 +360,7 @@ mod tests {
     #[test]
     fn a_file_others_can_access_is_refused() {
         for mode in [0o640, 0o604, 0o660, 0o644] {
-            let (_folder, path) = write(&format!("tessera-cluster-key 1\nactive 1\nkey 1 {HEX_1}\n"), mode);
+            let (_dir, path) = write(&format!("tessera-cluster-key 1\nactive 1\nkey 1 {HEX_1}\n"), mode);
             let error = ClusterKeys::load(&path).unwrap_err();
             assert!(error.to_string().contains("chmod 600"), "{mode:o}: {error}");
         }
@@ -378,21 +378,21 @@ mod tests {
             (format!("tessera-cluster-key 1\nactive 1\nkey 1 {HEX_1} x\n"), 3, KeyLineProblem::Key),
             (format!("tessera-cluster-key 1\nactive 1\nkey 0 {HEX_1}\n"), 3, KeyLineProblem::Id),
             (format!("tessera-cluster-key 1\nactive one\nkey 1 {HEX_1}\n"), 2, KeyLineProblem::Id),
-            (format!("tessera-cluster-key 1\nactive 1\nkee 1 {HEX_1}\n"), 3, KeyLineProblem::Word),
+            (format!("tessera-cluster-key 1\nactive 1\nkee 1 {HEX_1}\n"), 3, KeyLineProblem::UnknownKeyword),
             (
                 format!("tessera-cluster-key 1\nactive 1\nkey 1 {HEX_1}\nkey 1 {HEX_2}\n"),
                 4,
-                KeyLineProblem::Twice,
+                KeyLineProblem::Duplicate,
             ),
         ];
         for (text, expected_line, expected) in cases {
-            let (_folder, path) = write(&text, 0o600);
+            let (_dir, path) = write(&text, 0o600);
             let error = ClusterKeys::load(&path).unwrap_err();
             assert!(!format!("{error} {error:?}").contains("000102"), "{error:?}");
             let KeyFileError::Line { line, problem, .. } = error else { panic!("{error}") };
             assert_eq!((line, problem), (expected_line, expected));
         }
-        let (_folder, path) = write(&format!("tessera-cluster-key 1\nactive 3\nkey 1 {HEX_1}\n"), 0o600);
+        let (_dir, path) = write(&format!("tessera-cluster-key 1\nactive 3\nkey 1 {HEX_1}\n"), 0o600);
         assert!(matches!(ClusterKeys::load(&path), Err(KeyFileError::NoActiveKey { .. })));
         assert!(is_missing(&ClusterKeys::load(Path::new("/nonexistent/cluster.key")).unwrap_err()));
     }

@@ -15,6 +15,7 @@ pub mod backup;
 mod certificates;
 pub mod config;
 mod confirmation;
+mod discovery;
 mod doctor;
 pub mod entropy;
 pub mod file;
@@ -22,39 +23,38 @@ mod import;
 mod import_users;
 mod keyring;
 pub mod keys;
-mod lane;
 mod metrics;
 mod node;
 mod outbox;
 mod retention;
 mod rotation;
 mod run;
-mod scout;
 pub mod start_request;
+mod user_queue;
 /// Store types that the front ends need.
 pub mod store {
     pub use tessera_raft::cluster::{Distribution, HistoryHead, LocalStatus, NodeStatus, Role, StoreMetrics};
 }
+mod health;
+mod list_permits;
 pub mod telemetry;
 #[doc(hidden)]
 pub mod testing;
 pub mod tls;
-mod turns;
 mod upgrade;
-mod vitals;
 
-pub use autopilot::{Condition, Members, Refused};
+pub use autopilot::{ChangeRefused, Members, MembershipState};
 pub use certificates::Certificates;
 pub use config::NodeConfig;
-pub use import::{ImportJob, ImportStopped, Report, TokenFile};
-pub use import_users::{HashError, PasswordForm, check_passwords, has_password};
+pub use discovery::Discovery;
+pub use health::{HealthWarning, health_warnings, warnings};
+pub use import::{BatchCallback, ImportJob, ImportJobError, TokenFile};
+pub use import_users::{HashError, PasswordFormatError, check_passwords, has_password};
+pub use list_permits::{ListPermits, PinnedList};
 pub use metrics::NodeMetrics;
 pub use node::{Fatal, Node, NotReady, StartError};
 pub use retention::RetentionError;
 pub use rotation::KeyStatus;
 pub use run::{RunDefect, RunError};
-pub use scout::Scout;
-pub use tessera_raft::apart::apart;
-pub use tessera_raft::job::keep_at;
-pub use turns::{Pinned, Turns};
-pub use vitals::{Trouble, troubles, warnings};
+pub use tessera_raft::blocking::run_blocking;
+pub use tessera_raft::job::supervise;

@@ -5,25 +5,26 @@ use std::time::Duration;
 use prometheus::{
     Gauge, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, Opts, Registry,
 };
-use tessera_core::audit::Login;
+use tessera_core::audit::LoginLabels;
 use tessera_core::facts::{Answer, Question};
 use tessera_raft::cluster::DiskSpace;
 
 /// Latency histogram buckets, in seconds.
-const SECONDS: [f64; 12] = [0.000_5, 0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.25, 1.0, 2.5, 5.0];
+const LATENCY_BUCKETS: [f64; 12] =
+    [0.000_5, 0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.25, 1.0, 2.5, 5.0];
 
 /// The Prometheus metrics of one node.
 #[derive(Clone, Debug)]
 pub struct NodeMetrics {
     registry: Registry,
-    pub(crate) decided: IntCounterVec,
+    pub(crate) requests: IntCounterVec,
     pub(crate) conflicts: IntCounter,
     otp_results: IntCounterVec,
     questions: IntCounterVec,
     question_seconds: HistogramVec,
     /// Pre-resolved series that every login updates, to avoid label lookups.
-    usual: Usual,
-    pub(crate) seconds: Histogram,
+    hot: HotSeries,
+    pub(crate) request_seconds: Histogram,
     pub(crate) expired: IntCounter,
     clock_offset: Gauge,
     time_ahead: Gauge,
@@ -33,7 +34,7 @@ pub struct NodeMetrics {
 }
 
 #[derive(Clone, Debug)]
-struct Usual {
+struct HotSeries {
     committed: IntCounter,
     users_answered: IntCounter,
     user_seconds: Histogram,
@@ -49,8 +50,7 @@ impl NodeMetrics {
         let counter = |name: &str, help: &str| IntCounter::new(name, help);
         let counters =
             |name: &str, help: &str, labels: &[&str]| IntCounterVec::new(Opts::new(name, help), labels);
-        let decided =
-            counters("tessera_node_requests_total", "Requests handled, by result.", &["result"])?;
+        let decided = counters("tessera_node_requests_total", "Requests handled, by result.", &["result"])?;
         let questions = counters(
             "tessera_connector_questions_total",
             "Calls to resolvers, external servers and password hashing, by type and result.",
@@ -58,16 +58,16 @@ impl NodeMetrics {
         )?;
         let question_seconds = HistogramVec::new(
             HistogramOpts::new("tessera_connector_question_seconds", "Duration of connector calls.")
-                .buckets(SECONDS.to_vec()),
+                .buckets(LATENCY_BUCKETS.to_vec()),
             &["question"],
         )?;
         let metrics = Self {
-            usual: Usual {
+            hot: HotSeries {
                 committed: decided.with_label_values(&["committed"]),
                 users_answered: questions.with_label_values(&["user_by_login", "answered"]),
                 user_seconds: question_seconds.with_label_values(&["user_by_login"]),
             },
-            decided,
+            requests: decided,
             conflicts: counter(
                 "tessera_node_conflicts_total",
                 "Decisions that conflicted with another transaction and were retried.",
@@ -79,9 +79,9 @@ impl NodeMetrics {
             )?,
             questions,
             question_seconds,
-            seconds: Histogram::with_opts(
+            request_seconds: Histogram::with_opts(
                 HistogramOpts::new("tessera_node_request_seconds", "Time from the request to its commit.")
-                    .buckets(SECONDS.to_vec()),
+                    .buckets(LATENCY_BUCKETS.to_vec()),
             )?,
             expired: counter("tessera_node_expired_records_total", "Expired records removed by this node.")?,
             clock_offset: Gauge::new(
@@ -92,10 +92,7 @@ impl NodeMetrics {
                 "tessera_cluster_time_ahead_seconds",
                 "How far the stored time is ahead of cluster time; time-based tokens fail for this long.",
             )?,
-            disk_free: IntGauge::new(
-                "tessera_node_disk_free_bytes",
-                "Free space on this node's data disk.",
-            )?,
+            disk_free: IntGauge::new("tessera_node_disk_free_bytes", "Free space on this node's data disk.")?,
             disk_size: IntGauge::new("tessera_node_disk_bytes", "Size of this node's data disk.")?,
             certificate_days: IntGauge::new(
                 "tessera_node_certificate_days",
@@ -104,17 +101,17 @@ impl NodeMetrics {
             registry,
         };
         metrics.register()?;
-        metrics.prepare();
+        metrics.init_series();
         Ok(metrics)
     }
 
     fn register(&self) -> Result<(), prometheus::Error> {
-        self.registry.register(Box::new(self.decided.clone()))?;
+        self.registry.register(Box::new(self.requests.clone()))?;
         self.registry.register(Box::new(self.conflicts.clone()))?;
         self.registry.register(Box::new(self.otp_results.clone()))?;
         self.registry.register(Box::new(self.questions.clone()))?;
         self.registry.register(Box::new(self.question_seconds.clone()))?;
-        self.registry.register(Box::new(self.seconds.clone()))?;
+        self.registry.register(Box::new(self.request_seconds.clone()))?;
         self.registry.register(Box::new(self.expired.clone()))?;
         self.registry.register(Box::new(self.clock_offset.clone()))?;
         self.registry.register(Box::new(self.time_ahead.clone()))?;
@@ -124,11 +121,11 @@ impl NodeMetrics {
     }
 
     /// Initializes common label combinations to 0, so that rates are correct from the start.
-    fn prepare(&self) {
-        for login in Login::frequent() {
+    fn init_series(&self) {
+        for login in LoginLabels::common() {
             let _ = self.otp_results.with_label_values(&[login.token_type, login.result]);
         }
-        let _ = self.decided.with_label_values(&["refused"]);
+        let _ = self.requests.with_label_values(&["refused"]);
         let _ = self.questions.with_label_values(&["verify_password_hash", "answered"]);
         let _ = self.question_seconds.with_label_values(&["verify_password_hash"]);
     }
@@ -136,13 +133,13 @@ impl NodeMetrics {
     /// Counts a request as committed, or under the given result label.
     pub(crate) fn count_request(&self, result: Result<(), &str>) {
         match result {
-            Ok(()) => self.usual.committed.inc(),
-            Err(label) => self.decided.with_label_values(&[label]).inc(),
+            Ok(()) => self.hot.committed.inc(),
+            Err(label) => self.requests.with_label_values(&[label]).inc(),
         }
     }
 
     /// Counts a login that was committed.
-    pub(crate) fn count_login(&self, login: Option<Login>) {
+    pub(crate) fn count_login(&self, login: Option<LoginLabels>) {
         if let Some(login) = login {
             self.otp_results.with_label_values(&[login.token_type, login.result]).inc();
         }
@@ -151,8 +148,8 @@ impl NodeMetrics {
     /// Counts a connector call. `answer` is `None` if the request ran out of time.
     pub(crate) fn count_question(&self, question: &Question, answer: Option<&Answer>, took: Duration) {
         if let (Question::UserByLogin { .. }, Some(Answer::User(_))) = (question, answer) {
-            self.usual.users_answered.inc();
-            return self.usual.user_seconds.observe(took.as_secs_f64());
+            self.hot.users_answered.inc();
+            return self.hot.user_seconds.observe(took.as_secs_f64());
         }
         let kind = kind_of(question);
         let result = match answer {
@@ -167,7 +164,7 @@ impl NodeMetrics {
                 | Answer::SigningKey(_)
                 | Answer::Yubico { .. }
                 | Answer::Remote(_)
-                | Answer::Tested(_)
+                | Answer::ResolverTested(_)
                 | Answer::ProviderTested(_),
             ) => "answered",
         };
@@ -175,16 +172,16 @@ impl NodeMetrics {
         self.question_seconds.with_label_values(&[kind]).observe(took.as_secs_f64());
     }
 
-    pub(crate) fn show_time_ahead(&self, ahead_ms: u64) {
+    pub(crate) fn set_time_ahead(&self, ahead_ms: u64) {
         self.time_ahead.set(Duration::from_millis(ahead_ms).as_secs_f64());
     }
 
-    pub(crate) fn show_disk(&self, space: DiskSpace) {
+    pub(crate) fn set_disk_space(&self, space: DiskSpace) {
         self.disk_free.set(i64::try_from(space.free).unwrap_or(i64::MAX));
         self.disk_size.set(i64::try_from(space.total).unwrap_or(i64::MAX));
     }
 
-    pub(crate) fn show_clock_offset(&self, offset_ms: i64) {
+    pub(crate) fn set_clock_offset(&self, offset_ms: i64) {
         let offset = Duration::from_millis(offset_ms.unsigned_abs()).as_secs_f64();
         self.clock_offset.set(offset.copysign(if offset_ms < 0 { -1.0 } else { 1.0 }));
     }
@@ -208,11 +205,11 @@ const fn kind_of(question: &Question) -> &'static str {
         Question::VerifyPasswordHash { .. } => "verify_password_hash",
         Question::HashPassword { .. } => "hash_password",
         Question::ValidateYubico { .. } => "validate_yubico",
-        Question::AskServer { .. } => "ask_server",
+        Question::ForwardLogin { .. } => "ask_server",
         Question::UsersById { .. } => "users_by_id",
         Question::VerifySignature { .. } => "verify_signature",
-        Question::PasswordMark { .. } => "password_mark",
-        Question::Turn { .. } => "turn",
+        Question::PasswordFingerprint { .. } => "password_mark",
+        Question::ListPermit { .. } => "turn",
         Question::MakeSigningKey => "key",
     }
 }
@@ -232,11 +229,11 @@ mod tests {
     }
 
     #[test]
-    fn the_clock_offset_is_shown_in_seconds() {
+    fn clock_offset_is_in_seconds() {
         let metrics = NodeMetrics::new().unwrap();
-        for (offset, shown) in [(1500, "1.5"), (-250, "-0.25"), (0, "0")] {
-            metrics.show_clock_offset(offset);
-            assert_eq!(metrics.clock_offset.get().to_string(), shown);
+        for (offset, visible) in [(1500, "1.5"), (-250, "-0.25"), (0, "0")] {
+            metrics.set_clock_offset(offset);
+            assert_eq!(metrics.clock_offset.get().to_string(), visible);
         }
     }
 }

@@ -9,39 +9,39 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use arc_swap::ArcSwap;
 use futures::future::BoxFuture;
-use tessera_connectors::{Connectors, Outlook};
+use tessera_connectors::{ConnectorStatus, Connectors};
 use tessera_core::configuration::Configuration;
 use tessera_core::context::Request;
 use tessera_core::decide::admins::permissions::{AdminView, OwnRights};
-use tessera_core::decide::cluster::membership::Retire;
+use tessera_core::decide::cluster::membership::RetireNode;
 use tessera_core::decide::rights::Permission;
 use tessera_core::decision::{LoginSubject, Refusal};
 use tessera_core::facts::{Caller, LongList};
-use tessera_core::message::Outgoing;
+use tessera_core::message::OutgoingMessage;
 use tessera_core::secret::Keyring;
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Outcome, Revision, Txn};
 use tessera_raft::cluster::{CommitError, State, Store};
 use tessera_raft::config::{NodeTls as StoreTls, SnapshotPolicy, StoreConfig, Timing};
-use tessera_raft::job::keep_at;
+use tessera_raft::job::supervise;
 use tessera_raft::level::FORMAT_LEVEL;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 pub use self::error::{Fatal, NotReady, StartError};
-use crate::admission::note_removal;
+use crate::admission::record_removal;
 use crate::certificates::Certificates;
 use crate::config::{NodeConfig, TimingProfile};
+use crate::health::NodeHealth;
 use crate::keyring::NodeKeys;
 use crate::keys::{self, ClusterKeys, KeyCheck};
-use crate::lane::Lanes;
+use crate::list_permits::{ListLimiter, ListPermits, PinnedList};
 use crate::metrics::NodeMetrics;
 use crate::retention::RetentionError;
-use crate::run::{ANSWER_TIMEOUT, Answered, Replica, RunDefect, RunError, Runner};
+use crate::run::{ANSWER_TIMEOUT, Replica, RunDefect, RunError, RunOutput, Runner};
 use crate::tls::{self, NodeTls};
-use crate::turns::{LongLists, Pinned, Turns};
-use crate::vitals::Vitals;
+use crate::user_queue::UserQueues;
 use crate::{admission, audit, autopilot, background, file, outbox, retention, rotation, telemetry, upgrade};
 
 /// Limit on concurrent audit log searches, which compete with logins for CPU.
@@ -62,9 +62,9 @@ struct Inner {
     leaving: watch::Sender<bool>,
     tasks: Mutex<JoinSet<()>>,
     /// One backup at a time.
-    backup_turns: Arc<Semaphore>,
+    backup_permits: Arc<Semaphore>,
     /// Limits concurrent audit log searches.
-    search_turns: Arc<Semaphore>,
+    search_permits: Arc<Semaphore>,
 }
 
 impl fmt::Debug for Node {
@@ -85,20 +85,20 @@ impl Node {
         let node_keys = NodeKeys::new(ClusterKeys::load(&config.cluster.key_file)?);
         let tls = tls::load(&config.cluster.tls, &config.cluster.id, config.node.id)?;
         let metrics = NodeMetrics::new()?;
-        note_expiry(&tls, &metrics);
+        report_certificate_expiry(&tls, &metrics);
         // If this fails, opening the store reports the error.
         let _ = file::create_private_dir(&config.node.data_dir);
-        close_data_dir(&config.node.data_dir);
+        restrict_data_dir(&config.node.data_dir);
         let store = Store::open(store_config(&config, &tls)).await.map_err(StartError::Open)?;
-        if keys::check(&*store.view(), &node_keys.of(&*store.view())) == KeyCheck::Mismatch {
+        if keys::check(&*store.view(), &node_keys.keyring_for(&*store.view())) == KeyCheck::Mismatch {
             store.shutdown().await;
             return Err(StartError::WrongKeys(Fatal::WrongKeys));
         }
         let node = Self::assemble(store, config, node_keys, metrics, &tls);
         // Not restartable, because the queue can be taken only once. It merely spawns a task per request.
-        node.spawn(admission::answer_joins(node.clone()));
-        node.start_job("admission", admission::enter);
-        node.start_job("membership check", admission::watch_place);
+        node.spawn(admission::serve_joins(node.clone()));
+        node.start_job("admission", admission::join_or_bootstrap);
+        node.start_job("membership check", admission::watch_membership);
         node.start_job("members", autopilot::run);
         node.start_job("key check", rotation::watch_keys);
         node.start_job("key file", rotation::watch_key_file);
@@ -107,10 +107,10 @@ impl Node {
         node.start_job("record expiry", background::remove_expired);
         node.start_job("disk and clock", background::watch_store);
         node.start_job("format level", background::raise_level);
-        node.start_job("audit log retention", retention::keep_to_limits);
-        node.start_job("audit log signing", audit::seal::keep_sealed);
+        node.start_job("audit log retention", retention::enforce);
+        node.start_job("audit log signing", audit::seal::sign_periodically);
         node.start_job("upgrade", upgrade::upgrade);
-        node.start_job("log levels", telemetry::follow);
+        node.start_job("log levels", telemetry::watch_log_levels);
         Ok(node)
     }
 
@@ -124,15 +124,15 @@ impl Node {
         let node = &config.node;
         let runner = Runner {
             store,
-            outside: Connectors::new(node.data_dir.clone())
+            connectors: Connectors::new(node.data_dir.clone())
                 .with_mail_templates(node.mail_template_dir.clone()),
             keys,
             metrics,
             name: config.node.name.clone(),
-            patience: config.cluster.commit_timeout,
-            answer_patience: ANSWER_TIMEOUT,
-            lanes: Lanes::default(),
-            long_lists: LongLists::default(),
+            request_timeout: config.cluster.commit_timeout,
+            answer_timeout: ANSWER_TIMEOUT,
+            user_queues: UserQueues::default(),
+            list_limiter: ListLimiter::default(),
             configuration: ArcSwap::default(),
         };
         let inner = Inner {
@@ -143,15 +143,15 @@ impl Node {
             stopping: watch::Sender::new(false),
             leaving: watch::Sender::new(false),
             tasks: Mutex::default(),
-            backup_turns: Arc::new(Semaphore::new(1)),
-            search_turns: Arc::new(Semaphore::new(SEARCHES_MAX)),
+            backup_permits: Arc::new(Semaphore::new(1)),
+            search_permits: Arc::new(Semaphore::new(SEARCHES_MAX)),
         };
         Self { inner: Arc::new(inner) }
     }
 
     fn start_job<Job: Future<Output = ()> + Send + 'static>(&self, name: &'static str, job: fn(Self) -> Job) {
         let node = self.clone();
-        self.spawn(keep_at(name, move || job(node.clone())));
+        self.spawn(supervise(name, move || job(node.clone())));
     }
 
     fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
@@ -175,7 +175,7 @@ impl Node {
         request: R,
         caller: Caller,
     ) -> Result<Result<R::Reply, Refusal>, RunError> {
-        self.usable()?.run(&request, caller).await
+        self.checked_runner()?.run(&request, caller).await
     }
 
     /// Like [`Self::run`], but also returns the users and tokens that a login was attempted for.
@@ -184,7 +184,10 @@ impl Node {
         request: &R,
         caller: &Caller,
     ) -> Result<(Result<R::Reply, Refusal>, BTreeSet<LoginSubject>), RunError> {
-        self.usable()?.run_whole(request, caller).await.map(|answered| (answered.reply, answered.about))
+        self.checked_runner()?
+            .run_with_state(request, caller)
+            .await
+            .map(|answered| (answered.reply, answered.subjects))
     }
 
     /// Like [`Self::run`], for lists whose remaining items are produced later.
@@ -195,16 +198,17 @@ impl Node {
         &self,
         request: R,
         caller: Caller,
-    ) -> Result<(Result<R::Reply, Refusal>, Pinned), RunError> {
-        let Answered { reply, state, turns, .. } = self.usable()?.run_whole(&request, &caller).await?;
-        Ok((reply, Pinned::new(self.clone(), caller, state, turns)))
+    ) -> Result<(Result<R::Reply, Refusal>, PinnedList), RunError> {
+        let RunOutput { reply, state, permits: turns, .. } =
+            self.checked_runner()?.run_with_state(&request, &caller).await?;
+        Ok((reply, PinnedList::new(self.clone(), caller, state, turns)))
     }
 
     /// Waits for a permit to build a long list.
-    pub(crate) async fn turn(&self, list: LongList) -> Result<Turns, RunError> {
-        let mut turns = Turns::default();
-        self.inner.runner.long_lists.take(list, &mut turns).await?;
-        Ok(turns)
+    pub(crate) async fn acquire_list_permit(&self, list: LongList) -> Result<ListPermits, RunError> {
+        let mut permits = ListPermits::default();
+        self.inner.runner.list_limiter.acquire(list, &mut permits).await?;
+        Ok(permits)
     }
 
     pub(crate) async fn reply_on<R: Request>(
@@ -213,10 +217,10 @@ impl Node {
         request: &R,
         caller: &Caller,
     ) -> Result<Result<R::Reply, Refusal>, RunError> {
-        self.usable()?.reply_on(state, request, caller).await
+        self.checked_runner()?.reply_on(state, request, caller).await
     }
 
-    fn usable(&self) -> Result<&Runner<Store, Connectors>, RunError> {
+    fn checked_runner(&self) -> Result<&Runner<Store, Connectors>, RunError> {
         if self.fatal().is_some() { Err(RunError::Unavailable) } else { Ok(&self.inner.runner) }
     }
 
@@ -244,7 +248,7 @@ impl Node {
     }
 
     /// Delivers a message and removes it from the outbox. Returns true if a provider accepted it.
-    pub(crate) async fn deliver(&self, message: &Outgoing) -> bool {
+    pub(crate) async fn deliver(&self, message: &OutgoingMessage) -> bool {
         self.inner.runner.deliver(message).await
     }
 
@@ -261,7 +265,7 @@ impl Node {
     /// Returns the keyring for this node's latest state.
     #[must_use]
     pub fn keyring(&self) -> Arc<Keyring> {
-        self.inner.runner.keys.of(&*self.store().view())
+        self.inner.runner.keys.keyring_for(&*self.store().view())
     }
 
     pub(crate) fn keys(&self) -> &NodeKeys {
@@ -273,12 +277,12 @@ impl Node {
         &self.inner.certificates
     }
 
-    pub(crate) fn backup_turns(&self) -> Arc<Semaphore> {
-        self.inner.backup_turns.clone()
+    pub(crate) fn backup_permits(&self) -> Arc<Semaphore> {
+        self.inner.backup_permits.clone()
     }
 
-    pub(crate) fn search_turns(&self) -> Arc<Semaphore> {
-        self.inner.search_turns.clone()
+    pub(crate) fn search_permits(&self) -> Arc<Semaphore> {
+        self.inner.search_permits.clone()
     }
 
     #[must_use]
@@ -300,8 +304,8 @@ impl Node {
 
     /// Returns the last known status of external servers and files, without contacting them.
     #[must_use]
-    pub fn outlook(&self) -> Outlook {
-        self.inner.runner.outside.outlook()
+    pub fn connector_status(&self) -> ConnectorStatus {
+        self.inner.runner.connectors.status()
     }
 
     #[must_use]
@@ -335,25 +339,25 @@ impl Node {
             return Err(NotReady::NoLeader);
         }
         if !status.voters.contains(&status.node_id) {
-            return Err(NotReady::NoVote);
+            return Err(NotReady::NotVoter);
         }
         if status.behind {
             return Err(NotReady::Behind);
         }
-        if !status.knows_time {
+        if !status.clock_synced {
             return Err(NotReady::NoTime);
         }
         match keys::check(&*self.store().view(), &self.keyring()) {
             KeyCheck::Match => Ok(()),
             KeyCheck::Mismatch => Err(Fatal::WrongKeys.into()),
-            KeyCheck::Unknown => Err(NotReady::FirstStart),
+            KeyCheck::Unknown => Err(NotReady::Bootstrapping),
         }
     }
 
     /// Returns disk and clock warnings, which do not affect readiness.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
-        Vitals::of(self.store()).warnings()
+        NodeHealth::measure(self.store()).warnings()
     }
 
     /// Waits for a fatal error that requires the node to stop.
@@ -398,7 +402,7 @@ impl Node {
             let own = node.config().node.id;
             // Check again, because another node may have left or failed while draining.
             let refused = match node.may_remove(own).await {
-                Ok(()) => match node.run(Retire { node: own }, caller).await {
+                Ok(()) => match node.run(RetireNode { node: own }, caller).await {
                     Ok(Ok(_)) => return,
                     Ok(Err(refusal)) => refusal.to_string(),
                     Err(error) => error.to_string(),
@@ -411,21 +415,21 @@ impl Node {
     }
 
     /// Waits until the node is leaving the cluster.
-    pub async fn departure(&self) {
+    pub async fn wait_until_leaving(&self) {
         // The sender lives as long as the node.
         let _ = self.inner.leaving.subscribe().wait_for(|leaving| *leaving).await;
     }
 
     /// Transfers leadership if this node is the leader. A failure is logged, and [`Node::shutdown`] tries again.
-    pub async fn hand_over(&self) {
-        self.store().hand_over().await;
+    pub async fn transfer_leadership(&self) {
+        self.store().step_down().await;
     }
 
     /// Stops the node: transfers leadership, then flushes and closes the store. Stop the front ends first.
     pub async fn shutdown(&self) {
         self.announce_shutdown();
         // An operator may stop a removed node before it has noticed the removal.
-        note_removal(self);
+        record_removal(self);
         let mut tasks = std::mem::take(&mut *self.inner.tasks.lock().unwrap_or_else(PoisonError::into_inner));
         tasks.shutdown().await;
         self.store().shutdown().await;
@@ -433,22 +437,22 @@ impl Node {
 }
 
 /// Makes the data directory private, because it holds the audit log in plaintext.
-fn close_data_dir(folder: &Path) {
-    let folder_name = folder.display();
-    match file::close_dir(folder) {
+fn restrict_data_dir(folder: &Path) {
+    let dir_name = folder.display();
+    match file::restrict_dir(folder) {
         Ok(None) => {}
         Ok(Some(mode)) => {
-            tracing::warn!(folder = %folder_name, mode = format!("{mode:o}"), "the data directory was accessible to other users; restricted its permissions");
+            tracing::warn!(folder = %dir_name, mode = format!("{mode:o}"), "the data directory was accessible to other users; restricted its permissions");
         }
         Err(error) => {
-            tracing::warn!(folder = %folder_name, %error, "the data directory is accessible to other users and could not be restricted: run chmod 700 on it");
+            tracing::warn!(folder = %dir_name, %error, "the data directory is accessible to other users and could not be restricted: run chmod 700 on it");
         }
     }
 }
 
-fn note_expiry(tls: &NodeTls, metrics: &NodeMetrics) {
+fn report_certificate_expiry(tls: &NodeTls, metrics: &NodeMetrics) {
     metrics.certificate_days.set(tls.days_left);
-    if tls.ends_soon() {
+    if tls.expires_soon() {
         tracing::warn!(
             certificate.days = tls.days_left,
             "the node's certificate expires soon: create a new one with `tessera cert node`"
@@ -463,7 +467,7 @@ pub(crate) fn store_config(config: &NodeConfig, tls: &NodeTls) -> StoreConfig {
         key_pem: tls.private_key_pem.to_vec(),
     };
     let cluster = &config.cluster;
-    let (folder, id) = (config.node.data_dir.clone(), cluster.id.clone());
+    let (dir, id) = (config.node.data_dir.clone(), cluster.id.clone());
     StoreConfig {
         advertise: cluster.advertise.clone(),
         api_url: config.http.url.clone(),
@@ -481,7 +485,7 @@ pub(crate) fn store_config(config: &NodeConfig, tls: &NodeTls) -> StoreConfig {
             transactions: cluster.snapshot_transactions,
             ..SnapshotPolicy::default()
         },
-        ..StoreConfig::new(folder, id, config.node.id, cluster.listen, tls)
+        ..StoreConfig::new(dir, id, config.node.id, cluster.listen, tls)
     }
 }
 
@@ -511,11 +515,11 @@ impl Replica for Store {
     }
 
     async fn commit(&self, txn: Txn, deadline: Instant) -> Result<Outcome, RunError> {
-        self.commit_by(txn, deadline).await.map_err(RunError::from)
+        self.commit_with_deadline(txn, deadline).await.map_err(RunError::from)
     }
 
-    async fn knows_time(&self) {
-        Self::knows_time(self).await;
+    async fn wait_for_time(&self) {
+        Self::wait_for_clock_sync(self).await;
     }
 
     fn now(&self) -> UnixMillis {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tessera_core::decide::messages::outbox::{Claim, unclaimed};
+use tessera_core::decide::messages::outbox::{ClaimMessage, unclaimed};
 use tessera_core::facts::Caller;
 use tessera_core::user::TransactionId;
 use tessera_raft::cluster::Role;
@@ -10,29 +10,29 @@ use tokio::task::JoinSet;
 
 use crate::node::Node;
 
-const INTERVAL: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Deliveries run concurrently, so that one unresponsive provider does not block the others.
-const AT_ONCE: usize = 32;
+const MAX_CONCURRENT_DELIVERIES: usize = 32;
 
 /// Works through the outbox for as long as the node runs.
 pub(crate) async fn deliver(node: Node) {
-    let mut under_way: JoinSet<()> = JoinSet::new();
+    let mut in_flight: JoinSet<()> = JoinSet::new();
     loop {
-        tokio::time::sleep(INTERVAL).await;
-        while under_way.try_join_next().is_some() {}
+        tokio::time::sleep(POLL_INTERVAL).await;
+        while in_flight.try_join_next().is_some() {}
         if node.store().status().role != Role::Leader {
             continue;
         }
-        let free = AT_ONCE.saturating_sub(under_way.len());
+        let free = MAX_CONCURRENT_DELIVERIES.saturating_sub(in_flight.len());
         for id in unclaimed(&*node.store().view(), node.store().now()).into_iter().take(free) {
-            under_way.spawn(take_over(node.clone(), id));
+            in_flight.spawn(claim_and_deliver(node.clone(), id));
         }
     }
 }
 
-async fn take_over(node: Node, id: TransactionId) {
+async fn claim_and_deliver(node: Node, id: TransactionId) {
     let caller = Caller { action: "outbox".to_owned(), ..Caller::default() };
-    match node.run(Claim { id }, caller).await {
+    match node.run(ClaimMessage { id }, caller).await {
         Ok(Ok(Some(message))) => {
             node.deliver(&message).await;
         }

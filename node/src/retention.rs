@@ -17,22 +17,22 @@ use tessera_core::record::{Key, Record};
 use tessera_core::settings::AuditRetention;
 use tessera_core::state::StateRead as _;
 use tessera_core::time::UnixMillis;
-use tessera_raft::cluster::{DiskSpace, HistoryError, HistoryFault, HistoryHead, Role};
+use tessera_raft::cluster::{ChainError, DiskSpace, HistoryError, HistoryHead, Role};
 use tessera_raft::history::HistoryReader;
 
 use crate::node::Node;
 use crate::run::RunError;
 
-const INTERVAL: Duration = Duration::from_secs(60);
+const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// Minimum time between age-based removals, since each removal adds an audit row itself.
-const PAUSE_MS: u64 = 3_600_000;
+const AGE_TRIM_INTERVAL_MS: u64 = 3_600_000;
 /// Rows removed by one transaction.
-const ROWS_AT_ONCE: u64 = 1_000_000;
+const TRIM_BATCH_ROWS: u64 = 1_000_000;
 const DAY_MS: u64 = 86_400_000;
 /// Rows kept however full the disk is, about 300 MB. At this size, the audit log is not what fills the disk.
-const ROOM_MIN: u64 = 1_000_000;
+const RETAINED_ROWS_MIN: u64 = 1_000_000;
 /// Rows read at once.
-const READ_AT_ONCE: usize = 1000;
+const READ_BATCH_ROWS: usize = 1000;
 
 #[derive(Debug, thiserror::Error)]
 pub enum RetentionError {
@@ -40,7 +40,7 @@ pub enum RetentionError {
     History(#[from] HistoryError),
     /// The rows to be removed failed verification, so they are kept as evidence.
     #[error("not trimming the audit log because it is corrupt: {0}")]
-    Fault(HistoryFault),
+    Corrupt(ChainError),
     #[error(transparent)]
     Run(#[from] RunError),
     #[error("the request was refused: {0}")]
@@ -50,15 +50,17 @@ pub enum RetentionError {
 }
 
 /// Keeps the audit log within its limits while this node is the leader.
-pub(crate) async fn keep_to_limits(node: Node) {
-    let mut room = None;
+pub(crate) async fn enforce(node: Node) {
+    let mut limit = None;
     loop {
-        tokio::time::sleep(INTERVAL).await;
+        tokio::time::sleep(CHECK_INTERVAL).await;
         let leads = node.store().status().role == Role::Leader;
-        room = if leads { room_for_rows(&node, room) } else { None };
-        match trim(&node, room).await {
+        limit = if leads { low_disk_row_limit(&node, limit) } else { None };
+        match trim(&node, limit).await {
             Ok(_) => {}
-            Err(error @ RetentionError::Fault(_)) => tracing::error!(error = %error, "the audit log cannot be trimmed and will keep growing"),
+            Err(error @ RetentionError::Corrupt(_)) => {
+                tracing::error!(error = %error, "the audit log cannot be trimmed and will keep growing")
+            }
             Err(error) => tracing::warn!(error = %error, "failed to trim the audit log"),
         }
     }
@@ -68,11 +70,11 @@ pub(crate) async fn keep_to_limits(node: Node) {
 ///
 /// The log then stops growing: it keeps as many rows as there were when the disk became almost full, and at least a
 /// million. sled reuses the space of removed rows for new ones.
-fn room_for_rows(node: &Node, before: Option<u64>) -> Option<u64> {
+fn low_disk_row_limit(node: &Node, before: Option<u64>) -> Option<u64> {
     let space = node.store().disk_space().filter(DiskSpace::is_low)?;
     let state = node.store().view();
     let rows = state.history().number.saturating_sub(state.history_anchor().number);
-    let room = before.unwrap_or_else(|| room(space, rows));
+    let room = before.unwrap_or_else(|| row_limit(space, rows));
     if before.is_none() {
         tracing::warn!(
             free_bytes = space.free,
@@ -83,16 +85,16 @@ fn room_for_rows(node: &Node, before: Option<u64>) -> Option<u64> {
     Some(room)
 }
 
-fn room(space: DiskSpace, rows: u64) -> u64 {
+fn row_limit(space: DiskSpace, rows: u64) -> u64 {
     // Up to a tenth more may accumulate before rows are removed.
     let rows = if space.free < space.total / 20 { rows - rows / 10 } else { rows };
-    rows.max(ROOM_MIN)
+    rows.max(RETAINED_ROWS_MIN)
 }
 
 /// Removes the rows that exceed the configured limits or `max_rows`. Returns the number removed.
-pub(crate) async fn trim(node: &Node, room: Option<u64>) -> Result<u64, RetentionError> {
+pub(crate) async fn trim(node: &Node, max_rows: Option<u64>) -> Result<u64, RetentionError> {
     let AuditRetention { days, rows } = node.configuration().settings.audit_retention();
-    let retention = AuditRetention { days, rows: rows.into_iter().chain(room).min() };
+    let retention = AuditRetention { days, rows: rows.into_iter().chain(max_rows).min() };
     if retention == AuditRetention::default() || node.store().status().role != Role::Leader {
         return Ok(0);
     }
@@ -103,8 +105,9 @@ pub(crate) async fn trim(node: &Node, room: Option<u64>) -> Result<u64, Retentio
     };
     node.store().flush_history().await?;
     let (head, now, history) = (state.history().number, node.store().now(), node.store().history());
-    let look = move || last_to_remove(&history, Limits { retention, removed, head, now });
-    let Some(last) = tokio::task::spawn_blocking(look).await.map_err(|_| RetentionError::Stopping)?? else {
+    let find_last = move || last_to_remove(&history, Limits { retention, removed, head, now });
+    let Some(last) = tokio::task::spawn_blocking(find_last).await.map_err(|_| RetentionError::Stopping)??
+    else {
         return Ok(0);
     };
     let caller = Caller { action: "audit/retention".to_owned(), ..Caller::default() };
@@ -112,11 +115,7 @@ pub(crate) async fn trim(node: &Node, room: Option<u64>) -> Result<u64, Retentio
     match node.run(request, caller).await?.map_err(RetentionError::Refused)? {
         true => {
             let count = last.number.saturating_sub(removed.map_or(0, |(number, _)| number));
-            tracing::info!(
-                rows = count,
-                last = last.number,
-                "trimmed the audit log to its retention limits"
-            );
+            tracing::info!(rows = count, last = last.number, "trimmed the audit log to its retention limits");
             Ok(count)
         }
         false => Ok(0),
@@ -142,32 +141,32 @@ impl Limits {
     /// Returns the last row beyond the row limit. A tenth more may accumulate, so that not every new row removes an old
     /// one.
     fn by_count(&self) -> Option<u64> {
-        let kept = self.retention.rows?;
-        let last = self.head.saturating_sub(kept);
-        (last.saturating_sub(self.anchor()) >= (kept / 10).max(2)).then_some(last)
+        let saved = self.retention.rows?;
+        let last = self.head.saturating_sub(saved);
+        (last.saturating_sub(self.anchor()) >= (saved / 10).max(2)).then_some(last)
     }
 
     /// Returns the age cutoff, or `None` if no age-based removal is due.
-    fn oldest(&self) -> Option<UnixMillis> {
+    fn age_cutoff(&self) -> Option<UnixMillis> {
         let age = self.retention.days?.saturating_mul(DAY_MS);
-        let rested = self.removed.is_none_or(|(_, at)| self.now.0.abs_diff(at.0) >= PAUSE_MS);
-        rested.then(|| UnixMillis(self.now.0.saturating_sub(age)))
+        let is_due = self.removed.is_none_or(|(_, at)| self.now.0.abs_diff(at.0) >= AGE_TRIM_INTERVAL_MS);
+        is_due.then(|| UnixMillis(self.now.0.saturating_sub(age)))
     }
 }
 
 /// Returns the last row to remove, with its hash from the recomputed chain.
 fn last_to_remove(history: &HistoryReader, limits: Limits) -> Result<Option<HistoryHead>, RetentionError> {
-    let by_age = match limits.oldest() {
+    let by_age = match limits.age_cutoff() {
         Some(oldest) => last_before(history, limits.anchor(), limits.head, oldest, limits.now)?,
         None => None,
     };
     let Some(last) = by_age.max(limits.by_count()).filter(|last| *last > limits.anchor()) else {
         return Ok(None);
     };
-    let last = last.min(limits.anchor().saturating_add(ROWS_AT_ONCE));
+    let last = last.min(limits.anchor().saturating_add(TRIM_BATCH_ROWS));
     let verified = history.verify(limits.anchor().saturating_add(1), last, usize::MAX)?;
     match verified.fault {
-        Some(fault) => Err(RetentionError::Fault(fault)),
+        Some(fault) => Err(RetentionError::Corrupt(fault)),
         None => Ok(Some(verified.last)),
     }
 }
@@ -181,11 +180,11 @@ fn last_before(
     now: UnixMillis,
 ) -> Result<Option<u64>, RetentionError> {
     let (mut last, mut old) = (anchor, anchor);
-    while last < head.min(anchor.saturating_add(ROWS_AT_ONCE)) {
+    while last < head.min(anchor.saturating_add(TRIM_BATCH_ROWS)) {
         let next = last.saturating_add(1);
-        let rows = history.range(next, head, READ_AT_ONCE)?;
+        let rows = history.range(next, head, READ_BATCH_ROWS)?;
         if rows.first().is_none_or(|row| row.number != next) {
-            return Err(RetentionError::Fault(HistoryFault::Missing(next)));
+            return Err(RetentionError::Corrupt(ChainError::Missing(next)));
         }
         for row in rows {
             let at = match row.read()? {
@@ -220,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tenth_more_than_the_limit_may_gather() {
+    fn row_limit_allows_ten_percent_slack() {
         assert_eq!(limits(None, None, None).by_count(), None);
         assert_eq!(limits(None, Some(900), None).by_count(), Some(100));
         assert_eq!(limits(None, Some(900), Some((11, 0))).by_count(), None);
@@ -231,21 +230,25 @@ mod tests {
     }
 
     #[test]
-    fn the_trail_stops_growing_while_there_is_room_for_a_tenth_more() {
-        assert_eq!(room(DiskSpace { free: 9, total: 100 }, 5_000_000), 5_000_000);
-        assert_eq!(room(DiskSpace { free: 4, total: 100 }, 5_000_000), 4_500_000);
-        assert_eq!(room(DiskSpace { free: 4, total: 100 }, 15), 1_000_000, "a small audit log should not be trimmed");
+    fn low_disk_limit_leaves_room_for_slack() {
+        assert_eq!(row_limit(DiskSpace { free: 9, total: 100 }, 5_000_000), 5_000_000);
+        assert_eq!(row_limit(DiskSpace { free: 4, total: 100 }, 5_000_000), 4_500_000);
+        assert_eq!(
+            row_limit(DiskSpace { free: 4, total: 100 }, 15),
+            1_000_000,
+            "a small audit log should not be trimmed"
+        );
     }
 
     #[test]
     fn old_rows_are_removed_once_an_hour_at_most() {
-        assert_eq!(limits(Some(3), None, None).oldest(), Some(UnixMillis(7 * DAY_MS)));
-        assert_eq!(limits(None, Some(3), None).oldest(), None);
-        let moment = 10 * DAY_MS - PAUSE_MS;
-        assert_eq!(limits(Some(3), None, Some((5, moment + 1))).oldest(), None);
-        assert_eq!(limits(Some(3), None, Some((5, moment))).oldest(), Some(UnixMillis(7 * DAY_MS)));
+        assert_eq!(limits(Some(3), None, None).age_cutoff(), Some(UnixMillis(7 * DAY_MS)));
+        assert_eq!(limits(None, Some(3), None).age_cutoff(), None);
+        let timestamp = 10 * DAY_MS - AGE_TRIM_INTERVAL_MS;
+        assert_eq!(limits(Some(3), None, Some((5, timestamp + 1))).age_cutoff(), None);
+        assert_eq!(limits(Some(3), None, Some((5, timestamp))).age_cutoff(), Some(UnixMillis(7 * DAY_MS)));
         assert_eq!(
-            limits(Some(99), None, None).oldest(),
+            limits(Some(99), None, None).age_cutoff(),
             Some(UnixMillis(0)),
             "the cutoff should saturate at the epoch"
         );

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_core::decide::cluster::rotation::{KeyUse, Reseal, current_key, stale};
+use tessera_core::decide::cluster::key_rotation::{ClusterKeyUsage, Reseal, current_key, stale_records};
 use tessera_core::facts::Caller;
 use tessera_core::record::Key;
 use tessera_core::secret::KeyId;
@@ -13,15 +13,15 @@ use tessera_raft::cluster::{Role, State};
 use tokio::task::spawn_blocking;
 
 use crate::backup::hex;
-use crate::keyring::announced;
+use crate::health::NodeHealth;
+use crate::keyring::parse_announcement;
 use crate::keys::{self, KeyCheck};
 use crate::node::{Fatal, Node};
-use crate::vitals::Vitals;
 
 /// How often the key file is read again.
 const KEY_FILE_INTERVAL: Duration = Duration::from_secs(2);
 /// Number of reloads between checks of whether keys removed from the file are still needed.
-const COUNT_ROUNDS: u32 = 15;
+const RECHECK_ROUNDS: u32 = 15;
 /// How often the replicated key check is compared with the keys.
 const KEY_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// How often the leader checks for secrets to re-encrypt.
@@ -31,7 +31,7 @@ const RESEAL_RETRY: Duration = Duration::from_secs(30);
 /// Records in one transaction, some tens of kilobytes.
 const BATCH: usize = 64;
 /// Limit on records collected per scan of the state.
-const LOOK: usize = 4096;
+const SCAN_LIMIT: usize = 4096;
 
 /// The keys of a cluster, as one node sees them.
 #[derive(Clone, Debug)]
@@ -39,7 +39,7 @@ pub struct KeyStatus {
     /// The key that encrypts new secrets; `None` until the cluster is bootstrapped.
     pub current: Option<KeyId>,
     /// Number of secrets and PIN hashes per key.
-    pub found: KeyUse,
+    pub usage: ClusterKeyUsage,
     /// The keys and check values that each member announces; `None` for unreachable members.
     pub nodes: BTreeMap<u64, Option<Vec<(KeyId, String)>>>,
 }
@@ -48,7 +48,7 @@ impl KeyStatus {
     /// Returns the number of secrets that are not encrypted with the current key.
     #[must_use]
     pub fn stale(&self) -> u64 {
-        self.found.sealed.iter().filter(|(id, _)| Some(**id) != self.current).map(|(_, count)| count).sum()
+        self.usage.sealed.iter().filter(|(id, _)| Some(**id) != self.current).map(|(_, count)| count).sum()
     }
 }
 
@@ -56,13 +56,14 @@ impl Node {
     /// Reports how each key is used and which nodes have it. Scans all records.
     pub async fn key_status(&self) -> KeyStatus {
         let state = self.store().view();
-        let counted = spawn_blocking(move || (current_key(&*state).map(|(id, _)| id), KeyUse::of(&*state)));
+        let counted =
+            spawn_blocking(move || (current_key(&*state).map(|(id, _)| id), ClusterKeyUsage::of(&*state)));
         let (nodes, counted) = (self.store().cluster_status().await, counted.await);
         let (current, found) = counted.unwrap_or_default();
         let held = |node: tessera_raft::cluster::NodeStatus| {
-            (node.id, node.reachable.then(|| announced(&node.announcement)))
+            (node.id, node.reachable.then(|| parse_announcement(&node.announcement)))
         };
-        KeyStatus { current, found, nodes: nodes.into_iter().map(held).collect() }
+        KeyStatus { current, usage: found, nodes: nodes.into_iter().map(held).collect() }
     }
 
     /// Returns this node's highest key ID.
@@ -73,28 +74,28 @@ impl Node {
     }
 
     /// Checks that every member has the same key for `id` as this node. The error lists those that do not.
-    pub async fn everyone_holds(&self, id: KeyId) -> Result<(), String> {
+    pub async fn check_key_on_all_nodes(&self, id: KeyId) -> Result<(), String> {
         let Some(own) = self.keyring().check_value(id).map(|check| hex(&check)) else {
             return Err(format!(
                 "this node does not hold key {}: add it to the key file of every node first",
                 id.0
             ));
         };
-        let (mut without, mut other, mut silent) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut missing, mut different, mut unreachable) = (Vec::new(), Vec::new(), Vec::new());
         for node in self.store().cluster_status().await {
-            let held = announced(&node.announcement);
+            let held = parse_announcement(&node.announcement);
             match held.iter().find(|(held, _)| *held == id) {
-                _ if !node.reachable => silent.push(node.id),
-                None => without.push(node.id),
-                Some((_, check)) if *check != own => other.push(node.id),
+                _ if !node.reachable => unreachable.push(node.id),
+                None => missing.push(node.id),
+                Some((_, check)) if *check != own => different.push(node.id),
                 Some(_) => {}
             }
         }
         let mut problems = Vec::new();
         for (nodes, problem) in [
-            (without, "it is missing on"),
-            (other, "a different key has this id on"),
-            (silent, "there is no response from"),
+            (missing, "it is missing on"),
+            (different, "a different key has this id on"),
+            (unreachable, "there is no response from"),
         ] {
             if !nodes.is_empty() {
                 problems.push(format!("{problem} {}", list(&nodes)));
@@ -150,7 +151,8 @@ pub(crate) async fn watch_keys(node: Node) {
 async fn missing_keys(node: &Node) -> Option<Vec<KeyId>> {
     let state = node.store().barrier().await.ok()?;
     let ring = node.keyring();
-    let needed = spawn_blocking(move || KeyUse::of(&*state).needed().collect::<Vec<_>>()).await.ok()?;
+    let needed =
+        spawn_blocking(move || ClusterKeyUsage::of(&*state).needed().collect::<Vec<_>>()).await.ok()?;
     Some(needed.into_iter().filter(|id| ring.check_value(*id).is_none()).collect())
 }
 
@@ -161,9 +163,9 @@ pub(crate) async fn watch_key_file(node: Node) {
     let mut missed: Vec<KeyId> = Vec::new();
     let mut rounds = 0_u32;
     loop {
-        let vitals = Vitals::of(node.store()).announcement();
+        let health = NodeHealth::measure(node.store()).announcement();
         let certificates = node.certificates().announcement();
-        node.store().announce(format!("{} {vitals} {certificates}", node.keys().announcement()));
+        node.store().announce(format!("{} {health} {certificates}", node.keys().announcement()));
         tokio::time::sleep(KEY_FILE_INTERVAL).await;
         let reading = (node.clone(), path.clone());
         let read = spawn_blocking(move || reading.0.keys().reload(&reading.1)).await;
@@ -173,11 +175,10 @@ pub(crate) async fn watch_key_file(node: Node) {
                     tracing::info!(keys = ?read.added, "the key file has new keys");
                 }
                 rounds = rounds.wrapping_add(1);
-                if read.gone != missed || (!missed.is_empty() && rounds.is_multiple_of(COUNT_ROUNDS)) {
-                    missed = drop_unneeded(&node, read.gone).await;
+                if read.removed != missed || (!missed.is_empty() && rounds.is_multiple_of(RECHECK_ROUNDS)) {
+                    missed = drop_unneeded(&node, read.removed).await;
                 }
-                let text =
-                    "ignoring a key in the key file that differs from the loaded key with the same id";
+                let text = "ignoring a key in the key file that differs from the loaded key with the same id";
                 if read.differs { text.to_owned() } else { String::new() }
             }
             Ok(Err(error)) => error.to_string(),
@@ -195,7 +196,7 @@ async fn drop_unneeded(node: &Node, gone: Vec<KeyId>) -> Vec<KeyId> {
     // Without a barrier, a committed record that still needs the key could be missed.
     let Ok(state) = node.store().barrier().await else { return Vec::new() };
     let needed = spawn_blocking(move || {
-        let mut needed: Vec<KeyId> = KeyUse::of(&*state).needed().collect();
+        let mut needed: Vec<KeyId> = ClusterKeyUsage::of(&*state).needed().collect();
         needed.extend(current_key(&*state).map(|(id, _)| id));
         needed
     });
@@ -227,10 +228,13 @@ pub(crate) async fn reseal(node: Node) {
         if clean == Some(revision) {
             continue;
         }
-        match pass(&node, current).await {
+        match reseal_pass(&node, current).await {
             Some(0) => clean = Some(revision),
             Some(left) => {
-                tracing::warn!(secrets = left, "failed to re-encrypt some secrets that use an old cluster key");
+                tracing::warn!(
+                    secrets = left,
+                    "failed to re-encrypt some secrets that use an old cluster key"
+                );
                 tokio::time::sleep(RESEAL_RETRY).await;
             }
             // Leadership was lost or the cluster is unavailable. Retry in the next round.
@@ -240,17 +244,17 @@ pub(crate) async fn reseal(node: Node) {
 }
 
 /// Makes one pass over all records. Returns the number of unreadable secrets, or `None` if interrupted.
-async fn pass(node: &Node, current: KeyId) -> Option<u64> {
+async fn reseal_pass(node: &Node, current: KeyId) -> Option<u64> {
     let (mut after, mut done, mut unreadable): (Option<Key>, u64, u64) = (None, 0, 0);
     loop {
         let state = node.store().view();
-        let found = find(state, after.clone(), current).await?;
+        let found = find_stale(state, after.clone(), current).await?;
         let Some(last) = found.last().cloned() else { break };
         for batch in found.chunks(BATCH) {
             if node.store().status().role != Role::Leader {
                 return None;
             }
-            let began = tokio::time::Instant::now();
+            let started = tokio::time::Instant::now();
             let caller = Caller { action: "reseal".to_owned(), ..Caller::default() };
             match node.run(Reseal { keys: batch.to_vec() }, caller).await {
                 Ok(Ok(batch)) => {
@@ -267,16 +271,20 @@ async fn pass(node: &Node, current: KeyId) -> Option<u64> {
                 }
             }
             // Throttle to leave at least half of the time for logins.
-            tokio::time::sleep(began.elapsed()).await;
+            tokio::time::sleep(started.elapsed()).await;
         }
         after = Some(last);
     }
     if done > 0 {
-        tracing::info!(secrets = done, key = current.0, "finished re-encrypting secrets with the current cluster key");
+        tracing::info!(
+            secrets = done,
+            key = current.0,
+            "finished re-encrypting secrets with the current cluster key"
+        );
     }
     Some(unreadable)
 }
 
-async fn find(state: Arc<State>, after: Option<Key>, current: KeyId) -> Option<Vec<Key>> {
-    spawn_blocking(move || stale(&*state, after.as_ref(), current, LOOK)).await.ok()
+async fn find_stale(state: Arc<State>, after: Option<Key>, current: KeyId) -> Option<Vec<Key>> {
+    spawn_blocking(move || stale_records(&*state, after.as_ref(), current, SCAN_LIMIT)).await.ok()
 }

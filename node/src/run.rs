@@ -16,31 +16,31 @@ use arc_swap::ArcSwap;
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
-use tessera_core::audit::Login;
+use tessera_core::audit::LoginLabels;
 use tessera_core::configuration::Configuration;
 use tessera_core::context::Request;
-use tessera_core::decide::messages::outbox::Settle;
-use tessera_core::decide::{decide_by, kept_reply, rules_of};
+use tessera_core::decide::messages::outbox::FinishDelivery;
+use tessera_core::decide::{decide_dyn, handler_for, take_reply};
 use tessera_core::decision::{Decision, Defect, Effect, LoginSubject, Refusal, Step};
 use tessera_core::facts::{Answer, Caller, Facts, Question};
-use tessera_core::message::Outgoing;
+use tessera_core::message::OutgoingMessage;
 use tessera_core::record::{IndexKey, Key};
 use tessera_core::secret::Keyring;
 use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Outcome, Revision, Txn};
 use tessera_core::user::TransactionId;
-use tessera_raft::apart::apart;
+use tessera_raft::blocking::run_blocking;
 use tokio::time::{Instant, error::Elapsed, sleep, timeout_at};
 use tracing::Span;
 
 use self::job::Job;
 use crate::entropy::{self, NoEntropy};
 use crate::keyring::NodeKeys;
-use crate::lane::Lanes;
+use crate::list_permits::{ListLimiter, ListPermits};
 use crate::metrics::NodeMetrics;
 use crate::telemetry::request_span;
-use crate::turns::{LongLists, Turns};
+use crate::user_queue::UserQueues;
 
 /// Limit on attempts when commits keep conflicting.
 const ATTEMPTS_MAX: usize = 10;
@@ -48,11 +48,11 @@ const ATTEMPTS_MAX: usize = 10;
 pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
 /// Time reserved for the commit, capped at a tenth of the request timeout. Answers that arrive later are ignored, and
 /// the decision is made and committed without them.
-const COMMIT_TIME: Duration = Duration::from_millis(500);
+const COMMIT_RESERVE: Duration = Duration::from_millis(500);
 /// With fewer pending questions than this, the decision is retried as soon as a decisive answer arrives.
-const FEW: usize = 32;
+const EAGER_RETRY_LIMIT: usize = 32;
 /// Timeout for a request that fetches long lists from resolvers, and for each of its questions.
-const SLOW_PATIENCE: Duration = Duration::from_secs(60);
+const SLOW_TIMEOUT: Duration = Duration::from_secs(60);
 /// A commit may exceed the request's deadline by this much, so that a late commit can still succeed.
 const COMMIT_GRACE: Duration = Duration::from_millis(250);
 /// Polling interval while a request waits for a message to leave the outbox.
@@ -129,24 +129,24 @@ pub(crate) trait Replica: Sync {
     /// Commits a transaction. Returns by the deadline, even if the outcome is unknown.
     fn commit(&self, txn: Txn, deadline: Instant) -> impl Future<Output = Result<Outcome, RunError>> + Send;
     /// Waits until the cluster's time is known.
-    fn knows_time(&self) -> impl Future<Output = ()> + Send;
+    fn wait_for_time(&self) -> impl Future<Output = ()> + Send;
     /// Cluster time.
     fn now(&self) -> UnixMillis;
 }
 
 /// The request loop's interface to the connectors.
-pub(crate) trait Outside: Sync {
+pub(crate) trait ExternalServices: Sync {
     fn answer(&self, question: &Question, keyring: &Keyring) -> impl Future<Output = Answer> + Send;
 
     /// Delivers a message. Returns true if a provider accepted it.
-    fn deliver(&self, message: &Outgoing, keyring: &Keyring) -> impl Future<Output = bool> + Send;
+    fn deliver(&self, message: &OutgoingMessage, keyring: &Keyring) -> impl Future<Output = bool> + Send;
 }
 
-impl Outside for tessera_connectors::Connectors {
+impl ExternalServices for tessera_connectors::Connectors {
     async fn answer(&self, question: &Question, keyring: &Keyring) -> Answer {
         // These questions run in their own tasks, which need the request's span.
-        let is_apart = matches!(question, Question::AskServer { .. } | Question::ValidateYubico { .. });
-        let span = is_apart.then(request_span);
+        let spawns_task = matches!(question, Question::ForwardLogin { .. } | Question::ValidateYubico { .. });
+        let span = spawns_task.then(request_span);
         let mut answer = pin!(Self::answer(self, question, keyring));
         poll_fn(|cx| {
             let _entered = span.as_ref().map(Span::enter);
@@ -155,7 +155,7 @@ impl Outside for tessera_connectors::Connectors {
         .await
     }
 
-    async fn deliver(&self, message: &Outgoing, keyring: &Keyring) -> bool {
+    async fn deliver(&self, message: &OutgoingMessage, keyring: &Keyring) -> bool {
         match Self::deliver(self, message, keyring).await {
             Ok(()) => true,
             Err(error) => {
@@ -168,131 +168,132 @@ impl Outside for tessera_connectors::Connectors {
 }
 
 /// A committed decision whose effects have not run yet.
-struct Committed<S> {
+struct CommittedDecision<S> {
     reply: Result<(), Refusal>,
     effects: Vec<Effect>,
-    about: BTreeSet<LoginSubject>,
+    subjects: BTreeSet<LoginSubject>,
     state: Arc<S>,
-    turns: Turns,
+    permits: ListPermits,
 }
 
 /// The reply to a request, and the state it is based on.
-pub(crate) struct Answered<R, S> {
+pub(crate) struct RunOutput<R, S> {
     pub(crate) reply: Result<R, Refusal>,
     /// The users and tokens that a login was attempted for.
-    pub(crate) about: BTreeSet<LoginSubject>,
+    pub(crate) subjects: BTreeSet<LoginSubject>,
     pub(crate) state: Arc<S>,
-    pub(crate) turns: Turns,
+    pub(crate) permits: ListPermits,
 }
 
 /// The state of a request that is kept across attempts.
 struct Progress {
     deadline: Instant,
-    commit_time: Duration,
+    commit_reserve: Duration,
     answers: Vec<(Question, Answer)>,
-    turns: Turns,
+    permits: ListPermits,
 }
 
 impl Progress {
-    fn new(patience: Duration) -> Self {
+    fn new(max_wait: Duration) -> Self {
         Self {
-            deadline: Instant::now() + patience,
-            commit_time: COMMIT_TIME.min(patience / 10),
+            deadline: Instant::now() + max_wait,
+            commit_reserve: COMMIT_RESERVE.min(max_wait / 10),
             answers: Vec::new(),
-            turns: Turns::default(),
+            permits: ListPermits::default(),
         }
     }
 
-    fn last_answer(&self) -> Instant {
-        self.deadline - self.commit_time
+    fn answer_deadline(&self) -> Instant {
+        self.deadline - self.commit_reserve
     }
 }
 
 /// Everything the loop needs besides the request.
 pub(crate) struct Runner<S, O> {
     pub(crate) store: S,
-    pub(crate) outside: O,
+    pub(crate) connectors: O,
     pub(crate) keys: NodeKeys,
     pub(crate) metrics: NodeMetrics,
     /// Name of this node in the audit log.
     pub(crate) name: String,
-    pub(crate) patience: Duration,
+    pub(crate) request_timeout: Duration,
     /// Always [`ANSWER_TIMEOUT`], except in tests.
-    pub(crate) answer_patience: Duration,
-    pub(crate) lanes: Lanes,
-    pub(crate) long_lists: LongLists,
+    pub(crate) answer_timeout: Duration,
+    pub(crate) user_queues: UserQueues,
+    pub(crate) list_limiter: ListLimiter,
     pub(crate) configuration: ArcSwap<Configuration>,
 }
 
-impl<S: Replica, O: Outside> Runner<S, O> {
+impl<S: Replica, O: ExternalServices> Runner<S, O> {
     /// Decides and commits a request.
     pub(crate) async fn run<R: Request>(
         &self,
         request: &R,
         caller: Caller,
     ) -> Result<Result<R::Reply, Refusal>, RunError> {
-        self.run_whole(request, &caller).await.map(|answered| answered.reply)
+        self.run_with_state(request, &caller).await.map(|answered| answered.reply)
     }
 
     /// Like [`Self::run`], but also returns what the reply is based on.
-    pub(crate) async fn run_whole<R: Request>(
+    pub(crate) async fn run_with_state<R: Request>(
         &self,
         request: &R,
         caller: &Caller,
-    ) -> Result<Answered<R::Reply, S::State>, RunError> {
-        let mut kept = None;
+    ) -> Result<RunOutput<R::Reply, S::State>, RunError> {
+        let mut saved = None;
         let (answered, undelivered) = {
-            let mut rules = rules_of(request, &mut kept);
-            let mut job = Job::of(request, &mut rules);
-            (self.on_heap(&mut job, caller).await?, job.undelivered)
+            let mut rules = handler_for(request, &mut saved);
+            let mut job = Job::new(request, &mut rules);
+            (self.run_boxed(&mut job, caller).await?, job.undelivered)
         };
-        let Answered { reply, about, state, turns } = answered;
-        let reply = kept_reply(reply, kept)?.map(|reply| undelivered.iter().fold(reply, R::undelivered));
-        Ok(Answered { reply, about, state, turns })
+        let RunOutput { reply, subjects: about, state, permits: turns } = answered;
+        let reply =
+            take_reply(reply, saved)?.map(|reply| undelivered.iter().fold(reply, R::on_delivery_failure));
+        Ok(RunOutput { reply, subjects: about, state, permits: turns })
     }
 
-    fn on_heap<'a>(
+    fn run_boxed<'a>(
         &'a self,
         job: &'a mut Job<'_>,
         caller: &'a Caller,
-    ) -> BoxFuture<'a, Result<Answered<(), S::State>, RunError>> {
+    ) -> BoxFuture<'a, Result<RunOutput<(), S::State>, RunError>> {
         Box::pin(self.run_job(job, caller))
     }
 
-    async fn run_job(&self, job: &mut Job<'_>, caller: &Caller) -> Result<Answered<(), S::State>, RunError> {
+    async fn run_job(&self, job: &mut Job<'_>, caller: &Caller) -> Result<RunOutput<(), S::State>, RunError> {
         let named = caller.server.is_empty().then(|| Caller { server: self.name.clone(), ..caller.clone() });
         let caller = named.as_ref().unwrap_or(caller);
-        let timer = self.metrics.seconds.start_timer();
-        let result = self.committed(job, caller).await;
+        let timer = self.metrics.request_seconds.start_timer();
+        let result = self.decide_and_commit(job, caller).await;
         timer.observe_duration();
         self.metrics.count_request(match &result {
-            Ok(Committed { reply: Ok(()), .. }) => Ok(()),
-            Ok(Committed { reply: Err(_), .. }) => Err("refused"),
+            Ok(CommittedDecision { reply: Ok(()), .. }) => Ok(()),
+            Ok(CommittedDecision { reply: Err(_), .. }) => Err("refused"),
             Err(error) => Err(error.label()),
         });
         if let Err(RunError::Defect(defect)) = &result {
             tracing::error!(request.action = %caller.action, error = %defect, "request could not be decided");
         }
-        let Committed { reply, effects, about, state, turns } = result?;
+        let CommittedDecision { reply, effects, subjects: about, state, permits: turns } = result?;
         for effect in effects {
-            let (id, stands) = match effect {
+            let (id, delivered) = match effect {
                 Effect::Deliver(message) => (message.id.clone(), Box::pin(self.deliver(&message)).await),
                 Effect::Await(id) => {
-                    let stands = self.was_delivered(&id).await;
-                    (id, stands)
+                    let delivered = self.was_delivered(&id).await;
+                    (id, delivered)
                 }
             };
-            if !stands {
+            if !delivered {
                 job.undelivered.push(id);
             }
         }
-        Ok(Answered { reply, about, state, turns })
+        Ok(RunOutput { reply, subjects: about, state, permits: turns })
     }
 
     /// Waits until a message has left the outbox, and returns whether its challenge still exists. Returns true on
     /// timeout, because the sending node or the leader will finish the delivery.
     async fn was_delivered(&self, id: &TransactionId) -> bool {
-        let deadline = Instant::now() + self.patience;
+        let deadline = Instant::now() + self.request_timeout;
         loop {
             let state = self.store.view();
             if state.record(&Key::Message(id.clone())).is_none() {
@@ -307,13 +308,14 @@ impl<S: Replica, O: Outside> Runner<S, O> {
 
     /// Delivers a message and removes it from the outbox. Returns true if a provider accepted it. If this node dies
     /// first, the message stays in the outbox and the leader delivers it.
-    pub(crate) async fn deliver(&self, message: &Outgoing) -> bool {
-        let keyring = self.keys.of(&*self.store.view());
-        let sent = self.outside.deliver(message, &keyring).await;
+    pub(crate) async fn deliver(&self, message: &OutgoingMessage) -> bool {
+        let keyring = self.keys.keyring_for(&*self.store.view());
+        let sent = self.connectors.deliver(message, &keyring).await;
         let caller = Caller { action: "outbox".to_owned(), server: self.name.clone(), ..Caller::default() };
-        let (request, mut kept) = (Settle { id: message.id.clone(), sent }, None);
-        if let Err(error) =
-            self.committed(&mut Job::of(&request, &mut rules_of(&request, &mut kept)), &caller).await
+        let (request, mut saved) = (FinishDelivery { id: message.id.clone(), sent }, None);
+        if let Err(error) = self
+            .decide_and_commit(&mut Job::new(&request, &mut handler_for(&request, &mut saved)), &caller)
+            .await
         {
             tracing::warn!(%error, "failed to remove a processed message from the outbox");
         }
@@ -321,37 +323,58 @@ impl<S: Replica, O: Outside> Runner<S, O> {
     }
 
     /// Decides and commits a request, without running its effects.
-    async fn committed(&self, job: &mut Job<'_>, caller: &Caller) -> Result<Committed<S::State>, RunError> {
-        let patience = if job.slow { self.patience.max(SLOW_PATIENCE) } else { self.patience };
-        let mut progress = Progress::new(patience);
+    async fn decide_and_commit(
+        &self,
+        job: &mut Job<'_>,
+        caller: &Caller,
+    ) -> Result<CommittedDecision<S::State>, RunError> {
+        let max_wait = if job.slow { self.request_timeout.max(SLOW_TIMEOUT) } else { self.request_timeout };
+        let mut progress = Progress::new(max_wait);
         let deadline = progress.deadline;
-        within(deadline, pin!(self.store.knows_time())).await.map_err(|_| RunError::Unavailable)?;
-        let _turn = match job.lane.take() {
-            Some(lane) => {
-                Some(within(deadline, pin!(self.lanes.enter(&lane))).await.map_err(|_| RunError::Busy)?)
-            }
+        lazy_timeout_at(deadline, pin!(self.store.wait_for_time()))
+            .await
+            .map_err(|_| RunError::Unavailable)?;
+        let _permit = match job.queue_key.take() {
+            Some(queue) => Some(
+                lazy_timeout_at(deadline, pin!(self.user_queues.enter(&queue)))
+                    .await
+                    .map_err(|_| RunError::Busy)?,
+            ),
             None => None,
         };
-        let mut state = if job.lists { Box::pin(self.newest(deadline)).await? } else { self.store.view() };
+        let mut state =
+            if job.lists { Box::pin(self.latest_state(deadline)).await? } else { self.store.view() };
         let mut is_newest = job.lists;
         for _ in 0..ATTEMPTS_MAX {
-            let Decision { reply, txn, commits, effects, about } =
+            let Decision { reply, txn, commits, effects, subjects: about } =
                 self.decide(job, caller, &*state, &mut progress).await?;
             let deadline = progress.deadline;
             if !commits && !is_newest {
                 // No commit will check the preconditions, or notice that the cluster has no quorum.
-                (state, is_newest) = (Box::pin(self.newest(deadline)).await?, true);
+                (state, is_newest) = (Box::pin(self.latest_state(deadline)).await?, true);
                 continue;
             }
             if !commits || (job.lists && txn.writes.is_empty() && txn.history.is_empty()) {
                 // The barrier has brought the state up to date; there is nothing to commit.
-                return Ok(Committed { reply, effects, about, state, turns: progress.turns });
+                return Ok(CommittedDecision {
+                    reply,
+                    effects,
+                    subjects: about,
+                    state,
+                    permits: progress.permits,
+                });
             }
-            let login = Login::of(&txn.history);
+            let login = LoginLabels::from_history(&txn.history);
             match self.store.commit(txn, deadline + COMMIT_GRACE).await?.settled() {
                 Outcome::Committed(_) => {
                     self.metrics.count_login(login);
-                    return Ok(Committed { reply, effects, about, state, turns: progress.turns });
+                    return Ok(CommittedDecision {
+                        reply,
+                        effects,
+                        subjects: about,
+                        state,
+                        permits: progress.permits,
+                    });
                 }
                 Outcome::Conflict(_, revision) => {
                     self.metrics.conflicts.inc();
@@ -383,10 +406,11 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         request: &R,
         caller: &Caller,
     ) -> Result<Result<R::Reply, Refusal>, RunError> {
-        let mut kept = None;
-        let reply =
-            self.reply_to(&mut Job::of(request, &mut rules_of(request, &mut kept)), state, caller).await?;
-        Ok(kept_reply(reply, kept)?)
+        let mut saved = None;
+        let reply = self
+            .reply_to(&mut Job::new(request, &mut handler_for(request, &mut saved)), state, caller)
+            .await?;
+        Ok(take_reply(reply, saved)?)
     }
 
     fn reply_to<'a>(
@@ -396,7 +420,7 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         caller: &'a Caller,
     ) -> BoxFuture<'a, Result<Result<(), Refusal>, RunError>> {
         Box::pin(async move {
-            Ok(self.decide(job, caller, state, &mut Progress::new(self.patience)).await?.reply)
+            Ok(self.decide(job, caller, state, &mut Progress::new(self.request_timeout)).await?.reply)
         })
     }
 
@@ -410,43 +434,43 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         progress: &mut Progress,
     ) -> Result<Decision<()>, RunError> {
         let configuration = self.configuration_of(state);
-        let keyring = self.keys.of(state);
-        let entropy = entropy::of_decision().map_err(|error| RunError::Defect(error.into()))?;
+        let keyring = self.keys.keyring_for(state);
+        let entropy = entropy::for_decision().map_err(|error| RunError::Defect(error.into()))?;
         let now = self.store.now().max(state.time());
-        let patience = if job.slow { self.answer_patience.max(SLOW_PATIENCE) } else { self.answer_patience };
-        let (mut under_way, mut open) = (None, Vec::new());
+        let max_wait = if job.slow { self.answer_timeout.max(SLOW_TIMEOUT) } else { self.answer_timeout };
+        let (mut in_flight, mut open) = (None, Vec::new());
         loop {
             let answers = &progress.answers;
             let facts = Facts { now, entropy: &entropy, keyring: &keyring, caller, answers };
-            let mut decide = || decide_by(state, configuration.clone(), facts, job.terms, job.rules);
-            let began = job.lists.then(Instant::now);
-            let step = if progress.turns.is_long() { apart(decide) } else { decide() };
+            let mut decide = || decide_dyn(state, configuration.clone(), facts, job.terms, job.rules);
+            let started = job.lists.then(Instant::now);
+            let step = if progress.permits.is_long() { run_blocking(decide) } else { decide() };
             // The timeout covers only waiting. Otherwise a list that is slow to compute would always be discarded.
-            progress.deadline += began.map_or(Duration::ZERO, |began| began.elapsed());
+            progress.deadline += started.map_or(Duration::ZERO, |started| started.elapsed());
             let questions = match step {
                 Step::Done(decision) => return Ok(decision),
                 Step::Defect(defect) => return Err(defect.into()),
                 Step::Ask(questions) => questions,
             };
-            if let [Question::Turn { list, .. }] = questions.as_slice() {
-                let asked = Instant::now();
-                self.long_lists.take(*list, &mut progress.turns).await?;
+            if let [Question::ListPermit { list, .. }] = questions.as_slice() {
+                let asked_at = Instant::now();
+                self.list_limiter.acquire(*list, &mut progress.permits).await?;
                 // Waiting for a permit does not count towards the deadline.
-                progress.deadline += asked.elapsed();
-                progress.answers.extend(questions.into_iter().map(|turn| (turn, Answer::Loaded)));
+                progress.deadline += asked_at.elapsed();
+                progress.answers.extend(questions.into_iter().map(|permit| (permit, Answer::Loaded)));
                 continue;
             }
-            let until = progress.last_answer();
+            let until = progress.answer_deadline();
             // Fast path: a typical login has a single question.
             if let [question] = questions.as_slice()
                 && open.is_empty()
                 && progress.answers.len() < job.questions_max
             {
-                let answer = self.ask(question, &keyring, patience, until).await;
+                let answer = self.ask(question, &keyring, max_wait, until).await;
                 progress.answers.extend(questions.into_iter().zip([answer]));
                 continue;
             }
-            let under_way = under_way.get_or_insert_with(FuturesUnordered::new);
+            let in_flight = in_flight.get_or_insert_with(FuturesUnordered::new);
             for question in questions {
                 if open.contains(&question) {
                     continue;
@@ -456,19 +480,19 @@ impl<S: Replica, O: Outside> Runner<S, O> {
                 }
                 open.push(question.clone());
                 let keyring = &keyring;
-                under_way.push(async move {
-                    let answer = self.ask(&question, keyring, patience, until).await;
+                in_flight.push(async move {
+                    let answer = self.ask(&question, keyring, max_wait, until).await;
                     (question, answer)
                 });
             }
-            let is_bulk = open.len() > FEW;
-            while let Some((question, answer)) = under_way.next().await {
+            let is_bulk = open.len() > EAGER_RETRY_LIMIT;
+            while let Some((question, answer)) = in_flight.next().await {
                 open.retain(|other| *other != question);
                 let may_decide =
                     may_decide(&question) && !(is_bulk && matches!(question, Question::UserByLogin { .. }));
                 progress.answers.push((question, answer));
                 // An import looks up many users, and would otherwise be decided again after every answer.
-                if may_decide && open.len() < FEW {
+                if may_decide && open.len() < EAGER_RETRY_LIMIT {
                     break;
                 }
             }
@@ -479,36 +503,36 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         &self,
         question: &Question,
         keyring: &Keyring,
-        patience: Duration,
+        max_wait: Duration,
         until: Instant,
     ) -> Answer {
-        let asked = Instant::now();
-        let limit = until.min(asked + patience);
-        let answer = within(limit, pin!(self.outside.answer(question, keyring))).await;
+        let asked_at = Instant::now();
+        let limit = until.min(asked_at + max_wait);
+        let answer = lazy_timeout_at(limit, pin!(self.connectors.answer(question, keyring))).await;
         let none = || {
-            let took = limit.saturating_duration_since(asked).as_millis();
+            let took = limit.saturating_duration_since(asked_at).as_millis();
             Answer::Unavailable(format!("no answer within {took} ms"))
         };
         let answer = if limit < until { Some(answer.unwrap_or_else(|_| none())) } else { answer.ok() };
-        self.metrics.count_question(question, answer.as_ref(), asked.elapsed());
+        self.metrics.count_question(question, answer.as_ref(), asked_at.elapsed());
         answer.unwrap_or_else(none)
     }
 
     /// Returns the compiled configuration for a state, recompiling it only if it has changed.
     pub(crate) fn configuration_of(&self, state: &S::State) -> Arc<Configuration> {
-        let known = self.configuration.load();
-        if known.revision == state.index_revision(&IndexKey::Configuration) {
-            return Arc::clone(&known);
+        let cached = self.configuration.load();
+        if cached.revision == state.index_revision(&IndexKey::Configuration) {
+            return Arc::clone(&cached);
         }
         let fresh = Arc::new(Configuration::load(state));
         // A request on an older state must not replace a newer configuration that others are about to use.
-        if fresh.revision > known.revision {
+        if fresh.revision > cached.revision {
             self.configuration.store(fresh.clone());
         }
         fresh
     }
 
-    async fn newest(&self, deadline: Instant) -> Result<Arc<S::State>, RunError> {
+    async fn latest_state(&self, deadline: Instant) -> Result<Arc<S::State>, RunError> {
         timeout_at(deadline, self.store.barrier()).await.map_err(|_| RunError::Unavailable)?
     }
 
@@ -516,7 +540,7 @@ impl<S: Replica, O: Outside> Runner<S, O> {
     /// wait for, so a barrier is used instead.
     async fn state_after(&self, revision: Revision, deadline: Instant) -> Result<Arc<S::State>, RunError> {
         if revision == Revision(0) {
-            return self.newest(deadline).await;
+            return self.latest_state(deadline).await;
         }
         timeout_at(deadline, self.store.wait_applied(revision, deadline))
             .await
@@ -529,16 +553,16 @@ impl<S: Replica, O: Outside> Runner<S, O> {
 const fn may_decide(question: &Question) -> bool {
     matches!(
         question,
-        Question::AskServer { .. }
+        Question::ForwardLogin { .. }
             | Question::ValidateYubico { .. }
             | Question::CheckPassword { .. }
             | Question::UserByLogin { .. }
-            | Question::PasswordMark { .. }
+            | Question::PasswordFingerprint { .. }
     )
 }
 
 /// Like [`timeout_at`], but avoids creating a timer if the future is ready immediately.
-async fn within<F: Future>(deadline: Instant, mut work: Pin<&mut F>) -> Result<F::Output, Elapsed> {
+async fn lazy_timeout_at<F: Future>(deadline: Instant, mut work: Pin<&mut F>) -> Result<F::Output, Elapsed> {
     match futures::poll!(work.as_mut()) {
         Poll::Ready(done) => Ok(done),
         Poll::Pending => timeout_at(deadline, work).await,

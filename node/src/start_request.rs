@@ -37,7 +37,7 @@ impl StartRequest {
     pub fn write(&self, data_dir: &Path) -> Result<(), FileError> {
         let failed = |source| FileError::Io { action: "write", path: data_dir.to_owned(), source };
         file::create_private_dir(data_dir).map_err(failed)?;
-        note_refusal(data_dir, None)?;
+        record_refusal(data_dir, None)?;
         let mut text = format!("{FIRST_LINE}\n");
         match self {
             Self::Init => text.push_str("init\n"),
@@ -106,7 +106,7 @@ pub fn refusal(data_dir: &Path) -> Option<String> {
 }
 
 /// Saves the reason for a refusal, or clears it.
-pub(crate) fn note_refusal(data_dir: &Path, reason: Option<&str>) -> Result<(), FileError> {
+pub(crate) fn record_refusal(data_dir: &Path, reason: Option<&str>) -> Result<(), FileError> {
     let path = refusal_path(data_dir);
     let Some(reason) = reason else {
         return match std::fs::remove_file(&path) {
@@ -127,7 +127,7 @@ pub fn was_removed(data_dir: &Path) -> bool {
 }
 
 /// Marks the node as removed, so that it can be replaced even when no other node is reachable.
-pub(crate) fn note_removal(data_dir: &Path) -> Result<(), FileError> {
+pub(crate) fn record_removal(data_dir: &Path) -> Result<(), FileError> {
     file::replace_secret(&removal_path(data_dir), b"removed from the cluster, for ever\n")
 }
 
@@ -144,9 +144,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_request_is_found_once_it_is_written_and_not_after_it_is_removed() {
-        let folder = tempfile::tempdir().unwrap();
-        let data = folder.path().join("data");
+    fn request_is_written_read_and_removed() {
+        let dir = tempfile::tempdir().unwrap();
+        let data = dir.path().join("data");
         let join = StartRequest::Join {
             peers: vec!["otp1:7580".into(), "[::1]:7580".into()],
             token: "4-abc".into(),
@@ -162,16 +162,16 @@ mod tests {
     }
 
     #[test]
-    fn anything_else_is_refused_without_repeating_it() {
-        let folder = tempfile::tempdir().unwrap();
+    fn invalid_file_is_rejected_without_leaking_content() {
+        let dir = tempfile::tempdir().unwrap();
         for text in [
             "",
             "tessera-start 2\ninit\n",
             "tessera-start 1\njoined Tr0mbone\n",
             "tessera-start 1\njoin t\npear x\n",
         ] {
-            file::replace_secret(&path(folder.path()), text.as_bytes()).unwrap();
-            let error = StartRequest::read(folder.path()).unwrap_err();
+            file::replace_secret(&path(dir.path()), text.as_bytes()).unwrap();
+            let error = StartRequest::read(dir.path()).unwrap_err();
             assert!(!format!("{error:?}").contains("Tr0mbone"));
         }
     }

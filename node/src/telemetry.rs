@@ -12,7 +12,7 @@ use tracing_subscriber::EnvFilter;
 use tracing_subscriber::util::TryInitError;
 
 use self::request::WithRequest;
-pub use self::request::{Served, request_span};
+pub use self::request::{RequestLogContext, request_span};
 use crate::config::{LogFormat, LogSection};
 use crate::node::Node;
 
@@ -27,7 +27,7 @@ pub enum TelemetryError {
     #[error("invalid log level")]
     Level(#[from] tracing_subscriber::filter::ParseError),
     #[error("logging is already initialized")]
-    Twice(#[from] TryInitError),
+    AlreadyInitialized(#[from] TryInitError),
 }
 
 /// Returns true if `text` is a level, or a list of levels and `target=level` directives.
@@ -45,26 +45,26 @@ pub fn start(log: &LogSection) -> Result<(), TelemetryError> {
     use tracing_subscriber::util::SubscriberInitExt as _;
 
     let filter = EnvFilter::try_new(&log.level)?;
-    let lines = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
+    let builder = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
     match log.format {
         LogFormat::Text => {
-            let lines = lines.map_event_format(WithRequest).with_filter_reloading();
-            let handle = lines.reload_handle();
-            lines.finish().try_init()?;
-            keep(move |filter| handle.reload(filter).is_ok());
+            let builder = builder.map_event_format(WithRequest).with_filter_reloading();
+            let handle = builder.reload_handle();
+            builder.finish().try_init()?;
+            set_reload_hook(move |filter| handle.reload(filter).is_ok());
         }
         LogFormat::Json => {
-            let lines = lines.json().flatten_event(true).with_span_list(false);
-            let lines = lines.map_event_format(WithRequest).with_filter_reloading();
-            let handle = lines.reload_handle();
-            lines.finish().try_init()?;
-            keep(move |filter| handle.reload(filter).is_ok());
+            let builder = builder.json().flatten_event(true).with_span_list(false);
+            let builder = builder.map_event_format(WithRequest).with_filter_reloading();
+            let handle = builder.reload_handle();
+            builder.finish().try_init()?;
+            set_reload_hook(move |filter| handle.reload(filter).is_ok());
         }
     }
     Ok(())
 }
 
-fn keep(reload: impl Fn(EnvFilter) -> bool + Send + Sync + 'static) {
+fn set_reload_hook(reload: impl Fn(EnvFilter) -> bool + Send + Sync + 'static) {
     // Logging is initialized only once per process.
     let _ = RELOAD.set(Box::new(move |filter| {
         if !reload(filter) {
@@ -74,18 +74,18 @@ fn keep(reload: impl Fn(EnvFilter) -> bool + Send + Sync + 'static) {
 }
 
 /// Applies the replicated log levels (`/maintenance/setLogLevel`) on top of the node's own.
-pub(crate) async fn follow(node: Node) {
+pub(crate) async fn watch_log_levels(node: Node) {
     let Some(reload) = RELOAD.get() else { return };
     let mut active = node.config().log.level.clone();
     loop {
         tokio::time::sleep(INTERVAL).await;
-        let wanted = levels(&node.config().log.level, &node.configuration().settings);
-        if wanted != active {
-            match EnvFilter::try_new(&wanted) {
+        let requested = levels(&node.config().log.level, &node.configuration().settings);
+        if requested != active {
+            match EnvFilter::try_new(&requested) {
                 Ok(filter) => reload(filter),
                 Err(error) => tracing::warn!(error = %error, "the replicated log levels are invalid"),
             }
-            active = wanted;
+            active = requested;
         }
     }
 }
@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn replicated_levels_come_behind_the_nodes_own() {
+    fn replicated_levels_override_local_ones() {
         let mut settings = Settings::default();
         for (key, value) in [("log_level", "warn"), ("log_level.tessera_raft", "debug"), ("log_levels", "x")]
         {
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn levels_are_told_from_other_words() {
+    fn validates_log_levels() {
         for good in ["info", "WARN", "off", "info,tessera_raft=debug", "warn, openraft=error"] {
             assert!(is_level(good), "{good}");
         }

@@ -16,18 +16,18 @@ pub const PASSWORD: &str = "geheim";
 
 /// Writes keys and certificates to a fresh directory, and returns the configuration of a single-node cluster that
 /// listens on free ports and bootstraps itself.
-pub fn single(folder: &Path) -> Result<NodeConfig, Box<dyn Error>> {
-    let path = |name: &str| folder.join(name);
+pub fn single(dir: &Path) -> Result<NodeConfig, Box<dyn Error>> {
+    let path = |name: &str| dir.join(name);
     ClusterKeys::generate()?.create(&path("cluster.key"))?;
     let ca = tls::new_ca(CLUSTER_ID)?;
     ca.create(&path("ca.pem"), &path("ca-key.pem"))?;
     let node = tls::new_node(&ca, CLUSTER_ID, 1, &["127.0.0.1".to_owned()])?;
     node.create(&path("node.pem"), &path("node-key.pem"))?;
-    configuration(folder)
+    configuration(dir)
 }
 
 /// Returns the configuration for restarting a node that was set up by [`single`].
-pub fn configuration(folder: &Path) -> Result<NodeConfig, Box<dyn Error>> {
+pub fn configuration(dir: &Path) -> Result<NodeConfig, Box<dyn Error>> {
     let text = format!(
         "[node]\nid = 1\nname = \"node-1\"\ndata_dir = \"data\"\n[cluster]\nid = \"{CLUSTER_ID}\"\n\
          listen = \"127.0.0.1:0\"\nadvertise = \"127.0.0.1:7580\"\nbootstrap = true\nkey_file = \"cluster.key\"\n\
@@ -37,5 +37,5 @@ pub fn configuration(folder: &Path) -> Result<NodeConfig, Box<dyn Error>> {
     );
     let admin = [("admin.user", ADMIN), ("admin.password", PASSWORD)];
     let environment = admin.map(|(key, value)| (environment_name(key), value.to_owned()));
-    NodeConfig::parse(&text, folder, environment).map_err(|problems| format!("{problems:?}").into())
+    NodeConfig::parse(&text, dir, environment).map_err(|problems| format!("{problems:?}").into())
 }

@@ -88,30 +88,25 @@ pub enum TlsError {
         source: rustls::Error,
     },
     #[error("{path} contains no usable CA certificate")]
-    BadCa {
-        path: PathBuf,
-    },
+    BadCa { path: PathBuf },
     /// The certificate belongs to another node or cluster.
     #[error("the certificate {certificate} is not for {expected}: create one with `tessera cert node`")]
-    OtherNode {
-        certificate: PathBuf,
-        expected: String,
-    },
+    WrongNode { certificate: PathBuf, expected: String },
 }
 
 /// A certificate and its private key, both PEM text.
-pub struct Issued {
+pub struct IssuedCertificate {
     pub certificate_pem: String,
     pub private_key_pem: Zeroizing<String>,
 }
 
-impl std::fmt::Debug for Issued {
+impl std::fmt::Debug for IssuedCertificate {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("IssuedCertificate")
     }
 }
 
-impl Issued {
+impl IssuedCertificate {
     /// Writes both files with mode 0600; existing files are never overwritten.
     pub fn create(&self, certificate: &Path, private_key: &Path) -> Result<(), file::FileError> {
         file::create_secret(private_key, self.private_key_pem.as_bytes())?;
@@ -130,18 +125,26 @@ fn params(validity: Duration, common_name: String) -> CertificateParams {
 }
 
 /// Creates the CA for a new cluster (ECDSA P-256).
-pub fn new_ca(cluster_id: &str) -> Result<Issued, IssueError> {
+pub fn new_ca(cluster_id: &str) -> Result<IssuedCertificate, IssueError> {
     let key = KeyPair::generate()?;
     let mut params = params(CA_VALIDITY, format!("Tessera cluster {cluster_id}"));
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
     let certificate = params.self_signed(&key)?;
-    Ok(Issued { certificate_pem: certificate.pem(), private_key_pem: Zeroizing::new(key.serialize_pem()) })
+    Ok(IssuedCertificate {
+        certificate_pem: certificate.pem(),
+        private_key_pem: Zeroizing::new(key.serialize_pem()),
+    })
 }
 
 /// Issues a node's certificate (ECDSA P-256), valid as server and as client, for the given host names and addresses and
 /// the node's own name ([`node_name`]).
-pub fn new_node(ca: &Issued, cluster_id: &str, node_id: u64, hosts: &[String]) -> Result<Issued, IssueError> {
+pub fn new_node(
+    ca: &IssuedCertificate,
+    cluster_id: &str,
+    node_id: u64,
+    hosts: &[String],
+) -> Result<IssuedCertificate, IssueError> {
     let ca_key = ca_key(&ca.private_key_pem).map_err(IssueError::Ca)?;
     let issuer = Issuer::from_ca_cert_pem(&ca.certificate_pem, ca_key).map_err(IssueError::Ca)?;
     let name = node_name(cluster_id, node_id);
@@ -159,14 +162,17 @@ pub fn new_node(ca: &Issued, cluster_id: &str, node_id: u64, hosts: &[String]) -
     }
     let key = KeyPair::generate()?;
     let certificate = params.signed_by(&key, &issuer)?;
-    Ok(Issued { certificate_pem: certificate.pem(), private_key_pem: Zeroizing::new(key.serialize_pem()) })
+    Ok(IssuedCertificate {
+        certificate_pem: certificate.pem(),
+        private_key_pem: Zeroizing::new(key.serialize_pem()),
+    })
 }
 
 /// Parses the CA's private key: PKCS#8 (from `tessera cert ca`) or SEC 1 (from `openssl ecparam` and Helm).
 fn ca_key(pem: &str) -> Result<KeyPair, rcgen::Error> {
     match PrivateKeyDer::from_pem_slice(pem.as_bytes()) {
         Ok(PrivateKeyDer::Sec1(key)) => {
-            let wrapped = Zeroizing::new(pkcs8_of_p256(key.secret_sec1_der()));
+            let wrapped = Zeroizing::new(p256_to_pkcs8(key.secret_sec1_der()));
             KeyPair::try_from(wrapped.as_slice())
         }
         _ => KeyPair::from_pem(pem),
@@ -174,7 +180,7 @@ fn ca_key(pem: &str) -> Result<KeyPair, rcgen::Error> {
 }
 
 /// Wraps an RFC 5915 P-256 key in a `PrivateKeyInfo` (RFC 5208, section 5).
-fn pkcs8_of_p256(key: &[u8]) -> Vec<u8> {
+fn p256_to_pkcs8(key: &[u8]) -> Vec<u8> {
     /// Version 0; id-ecPublicKey with the curve prime256v1 (RFC 5480 section 2.1.1).
     const VERSION_AND_ALGORITHM: [u8; 24] = [
         0x02, 0x01, 0x00, 0x30, 0x13, 0x06, 0x07, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x02, 0x01, 0x06, 0x08, 0x2a,
@@ -234,7 +240,7 @@ impl std::fmt::Debug for NodeTls {
 
 impl NodeTls {
     #[must_use]
-    pub const fn ends_soon(&self) -> bool {
+    pub const fn expires_soon(&self) -> bool {
         self.days_left < EXPIRY_WARNING_DAYS
     }
 }
@@ -254,7 +260,7 @@ pub fn load(files: &TlsFiles, cluster_id: &str, node_id: u64) -> Result<NodeTls,
     check_chain(files, roots, &chain)?;
     let expected = node_name(cluster_id, node_id);
     if !names(node).contains(&expected) {
-        return Err(TlsError::OtherNode { certificate: files.certificate.clone(), expected });
+        return Err(TlsError::WrongNode { certificate: files.certificate.clone(), expected });
     }
     let days_left = days_left(node).min(days_left(&ca));
     let expiry = CertificateExpiry { ca: expires_at(&ca), node: expires_at(node), https: None };
@@ -313,7 +319,7 @@ pub fn load_server(certificate: &Path, private_key: &Path) -> Result<ServerTls, 
 }
 
 /// Loads the CAs that are trusted to issue client certificates.
-pub fn load_authorities(path: &Path) -> Result<RootCertStore, TlsError> {
+pub fn load_client_cas(path: &Path) -> Result<RootCertStore, TlsError> {
     roots(path, &file::read(path, PEM_BYTES_MAX)?)
 }
 
@@ -396,12 +402,13 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
 ";
 
     #[test]
-    fn a_ca_may_have_a_key_made_by_openssl() {
+    fn accepts_openssl_ca_key() {
         let key = ca_key(OPENSSL_KEY).unwrap();
         let mut params = params(CA_VALIDITY, "somebody else's CA".to_owned());
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let certificate_pem = params.self_signed(&key).unwrap().pem();
-        let ca = Issued { certificate_pem, private_key_pem: Zeroizing::new(OPENSSL_KEY.to_owned()) };
+        let ca =
+            IssuedCertificate { certificate_pem, private_key_pem: Zeroizing::new(OPENSSL_KEY.to_owned()) };
         let fixture = fixture(&ca, CLUSTER, 4);
         load(&fixture.files, CLUSTER, 4).unwrap();
         assert!(ca_key(&OPENSSL_KEY.replace("MHcC", "MHcD")).is_err());
@@ -409,8 +416,8 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
 
     #[test]
     fn a_certificate_covers_its_names_and_one_label_of_a_wildcard() {
-        let folder = tempfile::tempdir().unwrap();
-        let (certificate, key) = (folder.path().join("c.pem"), folder.path().join("k.pem"));
+        let dir = tempfile::tempdir().unwrap();
+        let (certificate, key) = (dir.path().join("c.pem"), dir.path().join("k.pem"));
         let hosts = ["otp.example.com".to_owned()];
         new_node(&new_ca(CLUSTER).unwrap(), CLUSTER, 1, &hosts).unwrap().create(&certificate, &key).unwrap();
         let mut material = load_server(&certificate, &key).unwrap();
@@ -425,15 +432,15 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
         files: TlsFiles,
     }
 
-    fn fixture(ca: &Issued, cluster: &str, node: u64) -> Fixture {
-        let folder = tempfile::tempdir().unwrap();
-        let path = |name: &str| folder.path().join(name);
+    fn fixture(ca: &IssuedCertificate, cluster: &str, node: u64) -> Fixture {
+        let dir = tempfile::tempdir().unwrap();
+        let path = |name: &str| dir.path().join(name);
         let files =
             TlsFiles { ca: path("ca.pem"), certificate: path("node.pem"), private_key: path("node-key.pem") };
         std::fs::write(&files.ca, &ca.certificate_pem).unwrap();
         let issued = new_node(ca, cluster, node, &["127.0.0.1".to_owned(), "otp1".to_owned()]).unwrap();
         issued.create(&files.certificate, &files.private_key).unwrap();
-        Fixture { _folder: folder, files }
+        Fixture { _folder: dir, files }
     }
 
     fn server(tls: &NodeTls) -> ServerConfig {
@@ -491,7 +498,7 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
         let two = load(&two.files, CLUSTER, 2).unwrap();
         assert_eq!(handshake(&one, &two, &node_name(CLUSTER, 2)), Ok(()));
         assert_eq!(handshake(&one, &two, "otp1"), Ok(()));
-        assert!(one.days_left > 800 && !one.ends_soon(), "{}", one.days_left);
+        assert!(one.days_left > 800 && !one.expires_soon(), "{}", one.days_left);
         // An address that now belongs to another node is noticed.
         let refused = handshake(&one, &two, &node_name(CLUSTER, 3)).unwrap_err();
         assert!(refused.starts_with("client: "), "{refused}");
@@ -511,11 +518,11 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
     }
 
     #[test]
-    fn files_that_do_not_belong_together_are_refused() {
+    fn rejects_mismatched_files() {
         let ca = new_ca(CLUSTER).unwrap();
         let (one, two) = (fixture(&ca, CLUSTER, 1), fixture(&ca, CLUSTER, 2));
-        assert!(matches!(load(&one.files, CLUSTER, 2), Err(TlsError::OtherNode { .. })));
-        assert!(matches!(load(&one.files, "other", 1), Err(TlsError::OtherNode { .. })));
+        assert!(matches!(load(&one.files, CLUSTER, 2), Err(TlsError::WrongNode { .. })));
+        assert!(matches!(load(&one.files, "other", 1), Err(TlsError::WrongNode { .. })));
         let crossed = TlsFiles { private_key: two.files.private_key, ..one.files.clone() };
         assert!(matches!(load(&crossed, CLUSTER, 1), Err(TlsError::KeyMismatch { .. })));
         let foreign = fixture(&new_ca(CLUSTER).unwrap(), CLUSTER, 1);
@@ -526,7 +533,7 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
     }
 
     #[test]
-    fn a_host_that_is_none_is_refused() {
+    fn rejects_invalid_host_names() {
         let ca = new_ca(CLUSTER).unwrap();
         for host in ["", "a b", "otp1/24", "ö.example"] {
             let result = new_node(&ca, CLUSTER, 1, &[host.to_owned()]);

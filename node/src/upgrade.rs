@@ -9,7 +9,8 @@ use tessera_core::configuration::Configuration;
 use tessera_core::context::UPGRADES_LEVEL;
 use tessera_core::decide::cluster::upgrade;
 use tessera_core::decide::cluster::upgrade::{
-    Complete, Evidence, PlaceTokens, Placed, RIGHTS, SealUrls, TOKEN_REALMS, TellRights, URL_PASSWORDS,
+    CompleteMigration, FixTokenRealms, RIGHTS, RealmEvidence, RealmFixCounts, ReportLostRights, SealUrls,
+    TOKEN_REALMS, URL_PASSWORDS,
 };
 use tessera_core::decide::rights::lost_by_upgrade;
 use tessera_core::facts::Caller;
@@ -21,7 +22,7 @@ use crate::node::Node;
 use crate::run::RunError;
 
 const INTERVAL: Duration = Duration::from_secs(1);
-const RETRY: Duration = Duration::from_secs(30);
+const RETRY_DELAY: Duration = Duration::from_secs(30);
 /// Tokens in one transaction.
 const BATCH: usize = 64;
 /// Audit rows read per batch.
@@ -29,7 +30,7 @@ const ROWS: usize = 1024;
 
 /// A migration failed and will be retried.
 #[derive(Debug, thiserror::Error)]
-enum Interrupted {
+enum MigrationError {
     #[error(transparent)]
     Run(#[from] RunError),
     #[error(transparent)]
@@ -39,12 +40,12 @@ enum Interrupted {
     #[error("the search for tokens in several realms failed: {0}")]
     Scan(#[from] JoinError),
     #[error("this node is no longer the leader")]
-    Leader,
+    NotLeader,
 }
 
 /// Runs pending migrations, and returns when none are left.
 pub(crate) async fn upgrade(node: Node) {
-    let mut told = false;
+    let mut warned = false;
     loop {
         tokio::time::sleep(INTERVAL).await;
         let state = node.store().view();
@@ -53,67 +54,67 @@ pub(crate) async fn upgrade(node: Node) {
             return;
         }
         // This node already enforces the new permissions, regardless of the other nodes' versions.
-        if !told && !done(RIGHTS) && node.readiness().is_ok() {
+        if !warned && !done(RIGHTS) && node.readiness().is_ok() {
             for sentence in lost_by_upgrade(&Configuration::load(&*state).policies) {
                 tracing::warn!("{sentence}");
             }
-            told = true;
+            warned = true;
         }
         if node.store().status().role != Role::Leader || state.format_level() < UPGRADES_LEVEL {
             continue;
         }
-        if let Err(error) = repair(&node).await {
+        if let Err(error) = migrate(&node).await {
             tracing::warn!(%error, "failed to migrate stored data, will retry");
-            tokio::time::sleep(RETRY).await;
+            tokio::time::sleep(RETRY_DELAY).await;
         }
     }
 }
 
-async fn repair(node: &Node) -> Result<(), Interrupted> {
-    node.run(TellRights, caller()).await??;
+async fn migrate(node: &Node) -> Result<(), MigrationError> {
+    node.run(ReportLostRights, caller()).await??;
     let is_due = |name| !upgrade::is_done(&*node.store().view(), name);
     if is_due(URL_PASSWORDS) {
         seal_urls(node).await?;
     }
     if is_due(TOKEN_REALMS) {
-        place_tokens(node).await?;
+        fix_token_realms(node).await?;
     }
     Ok(())
 }
 
-async fn seal_urls(node: &Node) -> Result<(), Interrupted> {
+async fn seal_urls(node: &Node) -> Result<(), MigrationError> {
     let state = node.store().barrier().await.map_err(RunError::from)?;
     let mut sealed = 0;
-    for keys in upgrade::with_urls(&*state).chunks(BATCH) {
+    for keys in upgrade::records_with_urls(&*state).chunks(BATCH) {
         sealed += node.run(SealUrls { keys: keys.to_vec() }, caller()).await??;
     }
-    node.run(Complete { name: URL_PASSWORDS }, caller()).await??;
+    node.run(CompleteMigration { name: URL_PASSWORDS }, caller()).await??;
     if sealed > 0 {
         tracing::info!(sealed, "encrypted the passwords in token and policy URLs");
     }
     Ok(())
 }
 
-async fn place_tokens(node: &Node) -> Result<(), Interrupted> {
+async fn fix_token_realms(node: &Node) -> Result<(), MigrationError> {
     let state = node.store().barrier().await.map_err(RunError::from)?;
     let found = spawn_blocking(move || upgrade::in_several_realms(&*state)).await?;
-    let mut placed = Placed::default();
+    let mut placed = RealmFixCounts::default();
     if !found.is_empty() {
-        let evidence = read_trail(node, Evidence::about(found)).await?;
+        let evidence = collect_evidence(node, RealmEvidence::for_tokens(found)).await?;
         for tokens in evidence.tokens().chunks(BATCH) {
             if node.store().status().role != Role::Leader {
-                return Err(Interrupted::Leader);
+                return Err(MigrationError::NotLeader);
             }
-            let batch = node.run(PlaceTokens { tokens: tokens.to_vec() }, caller()).await??;
+            let batch = node.run(FixTokenRealms { tokens: tokens.to_vec() }, caller()).await??;
             placed.moved += batch.moved;
-            placed.doubtful += batch.doubtful;
+            placed.ambiguous += batch.ambiguous;
         }
     }
-    node.run(Complete { name: TOKEN_REALMS }, caller()).await??;
-    if placed != Placed::default() {
+    node.run(CompleteMigration { name: TOKEN_REALMS }, caller()).await??;
+    if placed != RealmFixCounts::default() {
         tracing::warn!(
             moved = placed.moved,
-            doubtful = placed.doubtful,
+            doubtful = placed.ambiguous,
             "tokens were in realms they do not belong to; `tessera audit search --action upgrade` lists them"
         );
     }
@@ -125,24 +126,24 @@ fn caller() -> Caller {
 }
 
 /// Reads the audit rows that show which realm each token belongs to, oldest first.
-async fn read_trail(node: &Node, mut evidence: Evidence) -> Result<Evidence, Interrupted> {
-    let trail = node.trail().await?;
+async fn collect_evidence(node: &Node, mut evidence: RealmEvidence) -> Result<RealmEvidence, MigrationError> {
+    let audit_log = node.audit_log().await?;
     let condition = |column, texts: &[&str]| Condition {
         column,
         any_of: texts.iter().map(|text| Pattern::like(text)).collect(),
     };
     let mut numbers = Vec::new();
-    for telling in [
+    for filter in [
         condition(Column::Action, &upgrade::CALLS),
-        condition(Column::ActionDetail, &upgrade::GIVEN_BY_LOGIN),
+        condition(Column::ActionDetail, &upgrade::ASSIGNING_LOGIN_PATTERNS),
     ] {
-        let query = Query { conditions: vec![telling], ..Query::default() };
-        numbers.extend(trail.search(query).await?.numbers);
+        let query = Query { conditions: vec![filter], ..Query::default() };
+        numbers.extend(audit_log.search(query).await?.numbers);
     }
     numbers.sort_unstable();
-    for some in numbers.chunks(ROWS) {
-        for found in trail.rows(some.to_vec()).await? {
-            evidence.learn(&found.row);
+    for batch in numbers.chunks(ROWS) {
+        for found in audit_log.rows(batch.to_vec()).await? {
+            evidence.add_row(&found.row);
         }
     }
     Ok(evidence)

@@ -19,9 +19,9 @@ use tessera_core::time::UnixMillis;
 use tessera_core::txn::Revision;
 use thiserror::Error;
 
-use crate::codec::{self, CodecError, ENVELOPE_LEN, Kind};
+use crate::codec::{self, CodecError, ENVELOPE_LEN, EnvelopeKind};
 use crate::level::FORMAT_LEVEL;
-use crate::state::{Counters, Encoded, HistoryHead, State};
+use crate::state::{Counters, EncodedRecord, HistoryHead, State};
 use crate::status::VERSION;
 
 /// Target block size before compression.
@@ -74,7 +74,7 @@ struct Block {
     number: u64,
     records: u32,
     raw_bytes: u32,
-    stored: Bytes,
+    compressed: Bytes,
 }
 
 #[derive(PartialEq, Eq, Serialize, Deserialize)]
@@ -103,13 +103,11 @@ pub enum ArchiveError {
     },
     /// Blocks are missing, swapped or changed.
     #[error("the backup is corrupt: {0}")]
-    Damaged(&'static str),
+    Corrupt(&'static str),
     #[error(
         "the backup has format level {found}, but this version supports up to level {FORMAT_LEVEL}; upgrade Tessera"
     )]
-    Newer {
-        found: u32,
-    },
+    UnsupportedLevel { found: u32 },
     #[error("failed to encode or decode a backup record")]
     Record(#[source] CodecError),
 }
@@ -152,9 +150,9 @@ pub fn header(
 /// Writes `state` as an archive. The header must come from [`header`].
 pub fn write(state: &State, header: &ArchiveHeader, out: &mut dyn Write) -> Result<(), ArchiveError> {
     let mut writer = Writer { out, hasher: Sha256::new(), raw: Vec::new(), records: 0, blocks: 0, total: 0 };
-    writer.envelope(Kind::ArchiveHeader, "header", header)?;
+    writer.write_envelope(EnvelopeKind::ArchiveHeader, "header", header)?;
     for record in state.records() {
-        writer.record(record)?;
+        writer.write_record(record)?;
     }
     writer.finish()
 }
@@ -169,9 +167,9 @@ struct Writer<'a> {
 }
 
 impl Writer<'_> {
-    fn envelope<T: Serialize>(
+    fn write_envelope<T: Serialize>(
         &mut self,
-        kind: Kind,
+        kind: EnvelopeKind,
         part: &'static str,
         value: &T,
     ) -> Result<(), ArchiveError> {
@@ -180,12 +178,12 @@ impl Writer<'_> {
         self.out.write_all(&bytes).map_err(io_error("write"))
     }
 
-    fn record(&mut self, record: Encoded<'_>) -> Result<(), ArchiveError> {
+    fn write_record(&mut self, record: EncodedRecord<'_>) -> Result<(), ArchiveError> {
         let mut bytes = Vec::with_capacity(256);
         record.write(&mut bytes).map_err(ArchiveError::Record)?;
-        let length = u32::try_from(bytes.len()).map_err(|_| ArchiveError::Damaged("a record is too long"))?;
+        let length = u32::try_from(bytes.len()).map_err(|_| ArchiveError::Corrupt("a record is too long"))?;
         if self.records > 0 && self.raw.len() + 4 + bytes.len() > BLOCK_BYTES {
-            self.block()?;
+            self.flush_block()?;
         }
         self.raw.extend_from_slice(&length.to_le_bytes());
         self.raw.extend_from_slice(&bytes);
@@ -193,13 +191,13 @@ impl Writer<'_> {
         Ok(())
     }
 
-    fn block(&mut self) -> Result<(), ArchiveError> {
+    fn flush_block(&mut self) -> Result<(), ArchiveError> {
         let raw_bytes = u32::try_from(self.raw.len()).ok().filter(|length| *length <= RAW_BYTES_MAX);
-        let raw_bytes = raw_bytes.ok_or(ArchiveError::Damaged("a record is too long"))?;
+        let raw_bytes = raw_bytes.ok_or(ArchiveError::Corrupt("a record is too long"))?;
         let stored = zstd::bulk::compress(&self.raw, ZSTD_LEVEL).map_err(io_error("compress"))?;
         let block =
-            Block { number: self.blocks, records: self.records, raw_bytes, stored: Bytes::from(stored) };
-        self.envelope(Kind::ArchiveBlock, "block", &block)?;
+            Block { number: self.blocks, records: self.records, raw_bytes, compressed: Bytes::from(stored) };
+        self.write_envelope(EnvelopeKind::ArchiveBlock, "block", &block)?;
         self.total += u64::from(self.records);
         self.blocks += 1;
         self.records = 0;
@@ -209,11 +207,11 @@ impl Writer<'_> {
 
     fn finish(mut self) -> Result<(), ArchiveError> {
         if self.records > 0 {
-            self.block()?;
+            self.flush_block()?;
         }
         let digest = self.hasher.clone().finalize().into();
         let trailer = Trailer { blocks: self.blocks, records: self.total, digest };
-        self.envelope(Kind::ArchiveTrailer, "trailer", &trailer)?;
+        self.write_envelope(EnvelopeKind::ArchiveTrailer, "trailer", &trailer)?;
         self.out.flush().map_err(io_error("write"))
     }
 }
@@ -224,7 +222,7 @@ pub struct ArchiveReader<R> {
     header: ArchiveHeader,
     hasher: Sha256,
     raw: Vec<u8>,
-    at: usize,
+    offset: usize,
     blocks: u64,
     total: u64,
     ended: bool,
@@ -240,17 +238,17 @@ impl<R: Read> ArchiveReader<R> {
     /// Reads and validates the header.
     pub fn open(mut input: R) -> Result<Self, ArchiveError> {
         let mut hasher = Sha256::new();
-        let (kind, bytes) = envelope(&mut input)?;
-        if kind != Kind::ArchiveHeader as u8 {
-            return Err(ArchiveError::Damaged("missing header"));
+        let (kind, bytes) = read_envelope(&mut input)?;
+        if kind != EnvelopeKind::ArchiveHeader as u8 {
+            return Err(ArchiveError::Corrupt("missing header"));
         }
-        let header: ArchiveHeader = codec::decode(Kind::ArchiveHeader, &bytes)
+        let header: ArchiveHeader = codec::decode(EnvelopeKind::ArchiveHeader, &bytes)
             .map_err(|source| ArchiveError::Envelope { part: "header", source })?;
         if header.level > FORMAT_LEVEL {
-            return Err(ArchiveError::Newer { found: header.level });
+            return Err(ArchiveError::UnsupportedLevel { found: header.level });
         }
         hasher.update(&bytes);
-        Ok(Self { input, header, hasher, raw: Vec::new(), at: 0, blocks: 0, total: 0, ended: false })
+        Ok(Self { input, header, hasher, raw: Vec::new(), offset: 0, blocks: 0, total: 0, ended: false })
     }
 
     #[must_use]
@@ -260,54 +258,55 @@ impl<R: Read> ArchiveReader<R> {
 
     /// Returns the next record, or `None` at the end after verifying all checksums and counts.
     pub fn next_record(&mut self) -> Result<Option<(Key, Slot)>, ArchiveError> {
-        while self.at == self.raw.len() {
+        while self.offset == self.raw.len() {
             if self.ended || !self.next_block()? {
                 return Ok(None);
             }
         }
-        let rest = self.raw.get(self.at..).unwrap_or_default();
-        let record = first_record(rest).ok_or(ArchiveError::Damaged("truncated record"))?;
-        self.at += 4 + record.len();
+        let rest = self.raw.get(self.offset..).unwrap_or_default();
+        let record = first_record(rest).ok_or(ArchiveError::Corrupt("truncated record"))?;
+        self.offset += 4 + record.len();
         let (key, revision, created, record): (Key, Revision, u64, Record) =
             codec::decode_plain(record).map_err(ArchiveError::Record)?;
         Ok(Some((key, Slot { revision, created, record })))
     }
 
     fn next_block(&mut self) -> Result<bool, ArchiveError> {
-        let (kind, bytes) = envelope(&mut self.input)?;
-        if kind == Kind::ArchiveTrailer as u8 {
-            self.check_end(&bytes)?;
+        let (kind, bytes) = read_envelope(&mut self.input)?;
+        if kind == EnvelopeKind::ArchiveTrailer as u8 {
+            self.verify_trailer(&bytes)?;
             self.ended = true;
             return Ok(false);
         }
-        let block: Block = codec::decode(Kind::ArchiveBlock, &bytes)
+        let block: Block = codec::decode(EnvelopeKind::ArchiveBlock, &bytes)
             .map_err(|source| ArchiveError::Envelope { part: "block", source })?;
         self.hasher.update(&bytes);
         if block.number != self.blocks || block.raw_bytes > RAW_BYTES_MAX {
-            return Err(ArchiveError::Damaged("blocks are missing or out of order"));
+            return Err(ArchiveError::Corrupt("blocks are missing or out of order"));
         }
         let raw_bytes = usize::try_from(block.raw_bytes).unwrap_or(usize::MAX);
-        self.raw = zstd::bulk::decompress(&block.stored, raw_bytes)
-            .map_err(|_| ArchiveError::Damaged("failed to decompress a block"))?;
-        self.at = 0;
-        count_records(&self.raw, block.records).ok_or(ArchiveError::Damaged("wrong record count in a block"))?;
+        self.raw = zstd::bulk::decompress(&block.compressed, raw_bytes)
+            .map_err(|_| ArchiveError::Corrupt("failed to decompress a block"))?;
+        self.offset = 0;
+        check_record_count(&self.raw, block.records)
+            .ok_or(ArchiveError::Corrupt("wrong record count in a block"))?;
         self.blocks += 1;
         self.total += u64::from(block.records);
         Ok(true)
     }
 
-    fn check_end(&mut self, bytes: &[u8]) -> Result<(), ArchiveError> {
-        let trailer: Trailer = codec::decode(Kind::ArchiveTrailer, bytes)
+    fn verify_trailer(&mut self, bytes: &[u8]) -> Result<(), ArchiveError> {
+        let trailer: Trailer = codec::decode(EnvelopeKind::ArchiveTrailer, bytes)
             .map_err(|source| ArchiveError::Envelope { part: "trailer", source })?;
         let digest = self.hasher.clone().finalize().into();
         let found = Trailer { blocks: self.blocks, records: self.total, digest };
         if found != trailer || self.total != self.header.records {
-            return Err(ArchiveError::Damaged("blocks are missing or modified"));
+            return Err(ArchiveError::Corrupt("blocks are missing or modified"));
         }
         let mut more = [0; 1];
         match self.input.read(&mut more).map_err(io_error("read"))? {
             0 => Ok(()),
-            _ => Err(ArchiveError::Damaged("unexpected trailing data")),
+            _ => Err(ArchiveError::Corrupt("unexpected trailing data")),
         }
     }
 
@@ -332,14 +331,14 @@ impl<R: Read> ArchiveReader<R> {
 }
 
 /// Reads the next envelope and returns its kind byte and raw bytes.
-fn envelope(input: &mut dyn Read) -> Result<(u8, Vec<u8>), ArchiveError> {
+fn read_envelope(input: &mut dyn Read) -> Result<(u8, Vec<u8>), ArchiveError> {
     let mut head = [0; ENVELOPE_LEN];
     input.read_exact(&mut head).map_err(io_error("read"))?;
     let [_, _, kind, ..] = head;
     let (expected, part) = match kind {
-        kind if kind == Kind::ArchiveHeader as u8 => (Kind::ArchiveHeader, "header"),
-        kind if kind == Kind::ArchiveTrailer as u8 => (Kind::ArchiveTrailer, "trailer"),
-        _ => (Kind::ArchiveBlock, "block"),
+        kind if kind == EnvelopeKind::ArchiveHeader as u8 => (EnvelopeKind::ArchiveHeader, "header"),
+        kind if kind == EnvelopeKind::ArchiveTrailer as u8 => (EnvelopeKind::ArchiveTrailer, "trailer"),
+        _ => (EnvelopeKind::ArchiveBlock, "block"),
     };
     let length =
         codec::envelope_len(expected, &head).map_err(|source| ArchiveError::Envelope { part, source })?;
@@ -356,7 +355,7 @@ fn first_record(block: &[u8]) -> Option<&[u8]> {
 }
 
 /// Returns `Some` if the block contains exactly `count` records.
-fn count_records(block: &[u8], count: u32) -> Option<()> {
+fn check_record_count(block: &[u8], count: u32) -> Option<()> {
     let mut rest = block;
     for _ in 0..count {
         rest = rest.get(4 + first_record(rest)?.len()..)?;

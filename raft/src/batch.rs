@@ -9,12 +9,12 @@ use tessera_core::audit::HistoryRowOf;
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Outcome, Txn, TxnId};
 
-use crate::codec::reader::{Reader, Unreadable};
-use crate::codec::{self, CodecError, Kind};
+use crate::codec::reader::{MalformedInput, Reader};
+use crate::codec::{self, CodecError, EnvelopeKind};
 use crate::type_config::Payload;
 
 /// Large enough to encode a login command without reallocating.
-const USUAL_BYTES: usize = 384;
+const INITIAL_CAPACITY: usize = 384;
 
 /// A state machine command. Append new variants only: the variant index is part of the stored format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -70,14 +70,14 @@ pub struct Batch {
 }
 
 pub fn encode_command(command: &Command) -> Result<Bytes, CodecError> {
-    let mut bytes = Vec::with_capacity(USUAL_BYTES);
+    let mut bytes = Vec::with_capacity(INITIAL_CAPACITY);
     codec::write_plain(command, &mut bytes)?;
     Ok(bytes.into())
 }
 
 /// Decodes a command, including its history rows.
 pub fn decode_command(bytes: &[u8]) -> Result<Command, CodecError> {
-    let Received { mut command, rows } = Received::read(bytes)?;
+    let ParsedCommand { mut command, rows } = ParsedCommand::read(bytes)?;
     if let Command::Txn { txn, .. } = &mut command {
         txn.history = rows.into_iter().map(codec::decode_plain).collect::<Result<_, _>>()?;
     }
@@ -86,36 +86,36 @@ pub fn decode_command(bytes: &[u8]) -> Result<Command, CodecError> {
 
 /// A command ready to be applied. History rows stay encoded, because they are hashed and stored as bytes.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Received<'a> {
+pub(crate) struct ParsedCommand<'a> {
     /// The command without its history rows.
     pub(crate) command: Command,
     pub(crate) rows: Vec<&'a [u8]>,
 }
 
-impl<'a> Received<'a> {
+impl<'a> ParsedCommand<'a> {
     /// Parses and validates a command. The leader must do this before proposing a forwarded command, because an
     /// undecodable entry stops every node that applies it.
-    pub(crate) fn read(bytes: &'a [u8]) -> Result<Self, Unreadable> {
-        Self::with_texts_as::<&str>(bytes)
+    pub(crate) fn read(bytes: &'a [u8]) -> Result<Self, MalformedInput> {
+        Self::parse_with_string_type::<&str>(bytes)
     }
 
     /// Like [`Self::read`], but skips UTF-8 validation of the rows, which the leader has already done.
-    pub(crate) fn from_log(bytes: &'a [u8]) -> Result<Self, Unreadable> {
-        Self::with_texts_as::<&[u8]>(bytes)
+    pub(crate) fn from_log(bytes: &'a [u8]) -> Result<Self, MalformedInput> {
+        Self::parse_with_string_type::<&[u8]>(bytes)
     }
 
-    fn with_texts_as<Text: Deserialize<'a>>(bytes: &'a [u8]) -> Result<Self, Unreadable> {
+    fn parse_with_string_type<Text: Deserialize<'a>>(bytes: &'a [u8]) -> Result<Self, MalformedInput> {
         // 0 is the variant index of `Command::Txn`.
         let Some(fields) = bytes.strip_prefix(&[0]) else {
-            let command = Reader::new(bytes).whole()?;
+            let command = Reader::new(bytes).decode_exact()?;
             // Reject non-canonical encodings of that index, which no node produces.
             let is_txn = matches!(command, Command::Txn { .. });
-            return if is_txn { Err(Unreadable) } else { Ok(Self { command, rows: Vec::new() }) };
+            return if is_txn { Err(MalformedInput) } else { Ok(Self { command, rows: Vec::new() }) };
         };
         let mut reader = Reader::new(fields);
         let (id, acked_below, now, expects, writes, count): (_, _, _, _, _, u64) = reader.next()?;
         let rows = (0..count).map(|_| reader.encoded::<HistoryRowOf<Text>>()).collect::<Result<_, _>>()?;
-        reader.whole::<()>()?;
+        reader.decode_exact::<()>()?;
         let txn = Txn { now, expects, writes, history: Vec::new() };
         Ok(Self { command: Command::Txn { id, acked_below, txn }, rows })
     }
@@ -124,13 +124,14 @@ impl<'a> Received<'a> {
 impl Batch {
     /// Returns the batch's time and encoded commands without copying them.
     pub(crate) fn read(payload: &Payload) -> Result<(UnixMillis, Vec<&[u8]>), CodecError> {
-        Ok(Reader::new(codec::body(Kind::Batch, &payload.0)?).whole()?)
+        Ok(Reader::new(codec::body(EnvelopeKind::Batch, &payload.0)?).decode_exact()?)
     }
 
     pub fn encode(&self) -> Result<Payload, CodecError> {
         // A varint takes at most nine bytes.
-        let room = self.commands.iter().map(|command| command.len() + 9).sum::<usize>() + 2 * 9;
-        codec::encode_with_room(Kind::Batch, self, room).map(|bytes| Payload(Bytes::from(bytes)))
+        let capacity = self.commands.iter().map(|command| command.len() + 9).sum::<usize>() + 2 * 9;
+        codec::encode_with_capacity(EnvelopeKind::Batch, self, capacity)
+            .map(|bytes| Payload(Bytes::from(bytes)))
     }
 
     pub fn decode(payload: &Payload) -> Result<Self, CodecError> {

@@ -26,31 +26,30 @@ use tokio::{
 use crate::{
     batch::{Batch, CommandReply},
     clock::Clock,
-    codec,
-    election::{reached, server_metrics},
+    codec, critical_task,
+    election::{server_metrics, wait_until},
     fault::{self, Step},
     health::Health,
     histogram::{self, Histogram},
-    queue::{Bell, Reader, Refused, Writer, queue},
+    queue::{PushError, Reader, WakeGuard, Writer, queue},
     transport::proto::{self, forward_reply::Reply},
     type_config::{BatchReply, NodeId, TypeConfig},
-    vital,
 };
 
 /// Commands beyond this limit are rejected, which provides backpressure under overload.
-pub(crate) const QUEUE: usize = 4096;
+pub(crate) const QUEUE_CAPACITY: usize = 4096;
 /// Maximum number of batches in flight on high-latency links.
 pub(crate) const IN_FLIGHT_MAX: u8 = 32;
-const BATCH_COMMANDS: usize = 1000;
+const MAX_BATCH_COMMANDS: usize = 1000;
 /// A single command may exceed this limit.
-const BATCH_BYTES: usize = 128 * 1024;
+const MAX_BATCH_BYTES: usize = 128 * 1024;
 /// After this timeout, the outcome of a batch is reported as unknown.
 const BATCH_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a deposed leader waits for the new leader to commit or discard a batch.
 const DEPOSED_GRACE: Duration = Duration::from_millis(200);
 
 #[derive(Clone, Debug)]
-pub(crate) enum Proposed {
+pub(crate) enum BatchOutcome {
     /// The command was applied.
     Reply(CommandReply),
     /// Not proposed: this node is not the leader, or has lost its quorum.
@@ -63,14 +62,14 @@ pub(crate) enum Proposed {
 
 /// Delivers the result of a proposal to its submitter.
 #[derive(Debug)]
-pub(crate) enum Answer {
+pub(crate) enum Responder {
     /// A task on this node.
-    Local(oneshot::Sender<Proposed>),
+    Local(oneshot::Sender<BatchOutcome>),
     /// Another node, through its forwarding stream.
     Stream { id: u64, replies: mpsc::Sender<proto::ForwardReply> },
 }
 
-impl Answer {
+impl Responder {
     fn is_abandoned(&self) -> bool {
         match self {
             Self::Local(sender) => sender.is_closed(),
@@ -78,18 +77,18 @@ impl Answer {
         }
     }
 
-    pub(crate) fn send(self, proposed: Proposed) {
+    pub(crate) fn send(self, outcome: BatchOutcome) {
         match self {
-            Self::Local(sender) => drop(sender.send(proposed)),
+            Self::Local(sender) => drop(sender.send(outcome)),
             Self::Stream { id, replies } => {
-                let reply = match proposed {
-                    Proposed::Reply(reply) => codec::encode_plain(&reply)
+                let reply = match outcome {
+                    BatchOutcome::Reply(reply) => codec::encode_plain(&reply)
                         .map_or(Reply::Unknown(true), |bytes| Reply::Result(bytes.into())),
-                    Proposed::NotLeader(leader) => {
+                    BatchOutcome::NotLeader(leader) => {
                         Reply::NotLeader(proto::NotLeader { leader: leader.unwrap_or_default() })
                     }
-                    Proposed::Busy => Reply::Busy(true),
-                    Proposed::Unknown => Reply::Unknown(true),
+                    BatchOutcome::Busy => Reply::Busy(true),
+                    BatchOutcome::Unknown => Reply::Unknown(true),
                 };
                 // If the peer is not reading, drop the reply. It will retry with the same ID.
                 let _ = replies.try_send(proto::ForwardReply { id, reply: Some(reply) });
@@ -101,7 +100,7 @@ impl Answer {
 #[derive(Debug)]
 struct Proposal {
     command: Bytes,
-    answer: Answer,
+    responder: Responder,
 }
 
 #[derive(Debug)]
@@ -127,14 +126,14 @@ impl Default for BatchCounters {
             unknown: AtomicU64::new(0),
             last_micros: AtomicU64::new(0),
             max_micros: AtomicU64::new(0),
-            times: Histogram::new(&histogram::MICROS),
-            sizes: Histogram::new(&histogram::COMMANDS),
+            times: Histogram::new(&histogram::LATENCY_BUCKETS_MICROS),
+            sizes: Histogram::new(&histogram::BATCH_SIZE_BUCKETS),
         }
     }
 }
 
 impl BatchCounters {
-    fn took(&self, since: Instant) {
+    fn record_latency(&self, since: Instant) {
         let micros = u64::try_from(since.elapsed().as_micros()).unwrap_or(u64::MAX);
         self.times.add(micros);
         self.last_micros.store(micros, Ordering::Relaxed);
@@ -147,7 +146,7 @@ impl BatchCounters {
 pub(crate) struct Batcher {
     queue: Arc<Writer<Proposal>>,
     /// Each batch in flight holds a permit.
-    turn: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
     counters: Arc<BatchCounters>,
 }
 
@@ -157,7 +156,7 @@ pub(crate) struct Backlog(Weak<Writer<Proposal>>);
 
 impl Backlog {
     /// Returns true if commands are queued for the next entry.
-    pub(crate) fn is_waiting(&self) -> bool {
+    pub(crate) fn has_pending(&self) -> bool {
         self.0.upgrade().is_some_and(|queue| queue.len() > 0)
     }
 }
@@ -170,7 +169,7 @@ impl Batcher {
         clock: Arc<Clock>,
         health: Arc<Health>,
     ) -> Self {
-        let (queue, proposals) = queue(QUEUE);
+        let (queue, proposals) = queue(QUEUE_CAPACITY);
         let turn = Arc::new(Semaphore::new(IN_FLIGHT_MAX.into()));
         let counters = Arc::new(BatchCounters::default());
         let worker = Worker {
@@ -179,39 +178,39 @@ impl Batcher {
             clock,
             health,
             proposals,
-            turn: turn.clone(),
+            permits: turn.clone(),
             counters: counters.clone(),
         };
-        vital::spawn(raft, worker.run());
-        Self { queue: Arc::new(queue), turn, counters }
+        critical_task::spawn(raft, worker.run());
+        Self { queue: Arc::new(queue), permits: turn, counters }
     }
 
     /// Queues a command, or replies `Busy` immediately. Dropping the returned guard wakes the worker.
-    pub(crate) fn submit(&self, command: Bytes, answer: Answer) -> Option<Bell<'_>> {
-        match self.queue.push(Proposal { command, answer }) {
-            Ok(bell) => return Some(bell),
-            Err(Refused::Full(proposal)) => {
+    pub(crate) fn submit(&self, command: Bytes, answer: Responder) -> Option<WakeGuard<'_>> {
+        match self.queue.push(Proposal { command, responder: answer }) {
+            Ok(wake_guard) => return Some(wake_guard),
+            Err(PushError::Full(proposal)) => {
                 self.counters.refused.fetch_add(1, Ordering::Relaxed);
-                proposal.answer.send(Proposed::Busy);
+                proposal.responder.send(BatchOutcome::Busy);
             }
             // The node is stopping.
-            Err(Refused::Closed(proposal)) => proposal.answer.send(Proposed::NotLeader(None)),
+            Err(PushError::Closed(proposal)) => proposal.responder.send(BatchOutcome::NotLeader(None)),
         }
         None
     }
 
     /// Queues a command and waits for its result.
-    pub(crate) async fn propose(&self, command: Bytes) -> Proposed {
+    pub(crate) async fn propose(&self, command: Bytes) -> BatchOutcome {
         let (sender, result) = oneshot::channel();
-        if let Some(bell) = self.submit(command, Answer::Local(sender)) {
-            bell.ring_behind_others().await;
+        if let Some(wake_guard) = self.submit(command, Responder::Local(sender)) {
+            wake_guard.wake_after_yield().await;
         }
-        result.await.unwrap_or(Proposed::Unknown)
+        result.await.unwrap_or(BatchOutcome::Unknown)
     }
 
     /// Waits for in-flight batches and blocks new ones until the permit is dropped. Commands are still queued.
     pub(crate) async fn pause(&self) -> Option<SemaphorePermit<'_>> {
-        self.turn.acquire_many(IN_FLIGHT_MAX.into()).await.ok()
+        self.permits.acquire_many(IN_FLIGHT_MAX.into()).await.ok()
     }
 
     pub(crate) fn queued(&self) -> usize {
@@ -233,24 +232,24 @@ struct Worker {
     clock: Arc<Clock>,
     health: Arc<Health>,
     proposals: Reader<Proposal>,
-    turn: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
     counters: Arc<BatchCounters>,
 }
 
 impl Worker {
     async fn run(self) {
         let mut in_flight = FuturesUnordered::new();
-        let mut last_began = Instant::now();
+        let mut last_started = Instant::now();
         loop {
             let interval =
                 if in_flight.is_empty() { Some(Duration::ZERO) } else { self.health.entry_interval() };
             tokio::select! {
                 biased;
                 Some(()) = in_flight.next() => {}
-                turn = self.next_turn(last_began + interval.unwrap_or_default()), if interval.is_some() => {
-                    let Some(turn) = turn else { break };
-                    last_began = Instant::now();
-                    in_flight.push(self.propose(self.take(), turn));
+                permit = self.next_permit(last_started + interval.unwrap_or_default()), if interval.is_some() => {
+                    let Some(permit) = permit else { break };
+                    last_started = Instant::now();
+                    in_flight.push(self.propose(self.take(), permit));
                 }
             }
         }
@@ -258,42 +257,43 @@ impl Worker {
     }
 
     /// Waits until commands are queued and a batch may be sent. Returns `None` on shutdown.
-    async fn next_turn(&self, not_before: Instant) -> Option<SemaphorePermit<'_>> {
-        if !self.proposals.filled().await {
+    async fn next_permit(&self, not_before: Instant) -> Option<SemaphorePermit<'_>> {
+        if !self.proposals.wait_non_empty().await {
             return None;
         }
         let pause = not_before.saturating_duration_since(Instant::now());
         if !pause.is_zero() {
             sleep(pause).await;
         }
-        let turn = self.turn.acquire().await.ok()?;
+        let permit = self.permits.acquire().await.ok()?;
         // A node elected right after startup may have the wrong time.
-        self.clock.agreed().await;
-        Some(turn)
+        self.clock.wait_synced().await;
+        Some(permit)
     }
 
     /// Dequeues up to one batch of commands, dropping those whose submitter has gone away.
     fn take(&self) -> Vec<Proposal> {
-        let mut taken = self.proposals.take(BATCH_COMMANDS, BATCH_BYTES, |proposal| proposal.command.len());
-        taken.retain(|proposal| !proposal.answer.is_abandoned());
+        let mut taken =
+            self.proposals.take(MAX_BATCH_COMMANDS, MAX_BATCH_BYTES, |proposal| proposal.command.len());
+        taken.retain(|proposal| !proposal.responder.is_abandoned());
         taken
     }
 
-    async fn propose(&self, taken: Vec<Proposal>, _turn: SemaphorePermit<'_>) {
-        if taken.is_empty() {
+    async fn propose(&self, proposals: Vec<Proposal>, _permit: SemaphorePermit<'_>) {
+        if proposals.is_empty() {
             return;
         }
         if !self.health.may_propose() {
             let leader = server_metrics(&self.raft).current_leader.filter(|leader| *leader != self.node);
-            for proposal in taken {
-                proposal.answer.send(Proposed::NotLeader(leader));
+            for proposal in proposals {
+                proposal.responder.send(BatchOutcome::NotLeader(leader));
             }
             return;
         }
-        fault::take(Step::Batch);
+        fault::maybe_panic(Step::Batch);
         let started = Instant::now();
         let (commands, answers): (Vec<_>, Vec<_>) =
-            taken.into_iter().map(|proposal| (proposal.command, proposal.answer)).unzip();
+            proposals.into_iter().map(|proposal| (proposal.command, proposal.responder)).unzip();
         self.counters.batches.fetch_add(1, Ordering::Relaxed);
         let size = u64::try_from(commands.len()).unwrap_or(u64::MAX);
         self.counters.commands.fetch_add(size, Ordering::Relaxed);
@@ -302,18 +302,18 @@ impl Worker {
             Ok(payload) => payload,
             Err(error) => {
                 tracing::error!(error = %error, "failed to encode a batch");
-                settle(answers, None, &self.counters);
+                respond_all(answers, None, &self.counters);
                 return;
             }
         };
         self.counters.bytes.fetch_add(u64::try_from(payload.len()).unwrap_or(u64::MAX), Ordering::Relaxed);
         let Ok(result) = self.raft.client_write_ff(payload).await else {
-            settle(answers, None, &self.counters);
+            respond_all(answers, None, &self.counters);
             return;
         };
         let reply = timeout(BATCH_TIMEOUT, outcome(&self.raft, result)).await.ok().flatten();
-        self.counters.took(started);
-        settle(answers, reply, &self.counters);
+        self.counters.record_latency(started);
+        respond_all(answers, reply, &self.counters);
     }
 }
 
@@ -330,23 +330,23 @@ async fn outcome(
     let mut metrics = raft.server_metrics();
     let answered = tokio::select! {
         answered = &mut result => answered,
-        _ = reached(&mut metrics, |metrics| metrics.state != ServerState::Leader) => {
+        _ = wait_until(&mut metrics, |metrics| metrics.state != ServerState::Leader) => {
             timeout(DEPOSED_GRACE, result).await.ok()?
         }
     };
     Some(answered.ok()?.ok()?.data)
 }
 
-fn settle(answers: Vec<Answer>, reply: Option<BatchReply>, counters: &BatchCounters) {
-    let replies = reply.map(|reply| reply.0).filter(|replies| replies.len() == answers.len());
+fn respond_all(responders: Vec<Responder>, reply: Option<BatchReply>, counters: &BatchCounters) {
+    let replies = reply.map(|reply| reply.0).filter(|replies| replies.len() == responders.len());
     let Some(replies) = replies else {
-        counters.unknown.fetch_add(u64::try_from(answers.len()).unwrap_or(u64::MAX), Ordering::Relaxed);
-        for answer in answers {
-            answer.send(Proposed::Unknown);
+        counters.unknown.fetch_add(u64::try_from(responders.len()).unwrap_or(u64::MAX), Ordering::Relaxed);
+        for answer in responders {
+            answer.send(BatchOutcome::Unknown);
         }
         return;
     };
-    for (answer, reply) in answers.into_iter().zip(replies) {
-        answer.send(Proposed::Reply(reply));
+    for (answer, reply) in responders.into_iter().zip(replies) {
+        answer.send(BatchOutcome::Reply(reply));
     }
 }

@@ -26,28 +26,28 @@ use tonic::Status;
 
 use crate::{
     batch::{Command, CommandReply, encode_command},
-    election::{reached, server_metrics},
+    election::{server_metrics, wait_until},
     lock::locked,
-    proposer::{Fate, Proposer},
+    proposer::{ProposalOutcome, Proposer},
     sessions::CommitError,
-    state::{DIGEST_FORM, State, StateDigest},
-    state_store::Published,
+    state::{DIGEST_VERSION, State, StateDigest},
+    state_machine::PublishedState,
     transport::{client::Peers, proto},
     type_config::{NodeId, TypeConfig},
 };
 
 /// Several digests are retained because peers may be a few checkpoints behind.
-const REMEMBERED: usize = 16;
+const RETAINED_DIGESTS: usize = 16;
 /// How long the digest computation runs between pauses.
-const WORK: Duration = Duration::from_millis(5);
+const TIME_SLICE: Duration = Duration::from_millis(5);
 /// Pause between time slices, to leave CPU time for requests.
 const PAUSE: Duration = Duration::from_millis(5);
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
 /// An on-demand comparison skips nodes that are unreachable for this long.
-const SILENCE: Duration = Duration::from_secs(2);
+const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Backoff for polling a node that has no digest yet.
-const ASK_AGAIN: Duration = Duration::from_millis(100);
-const ASK_AGAIN_MAX: Duration = Duration::from_secs(5);
+const RETRY_DELAY_MIN: Duration = Duration::from_millis(100);
+const RETRY_DELAY_MAX: Duration = Duration::from_secs(5);
 
 /// The state digest after applying the log entry at `index`.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -75,21 +75,21 @@ pub struct ComparedState {
 
 /// Passes the state at a checkpoint from the state machine to the digest task. Only the latest one is kept.
 #[derive(Default)]
-pub(crate) struct Pin {
+pub(crate) struct CheckpointSlot {
     state: Mutex<Option<(u64, State)>>,
-    left: Notify,
+    filled: Notify,
 }
 
-impl fmt::Debug for Pin {
+impl fmt::Debug for CheckpointSlot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("CheckpointSlot")
     }
 }
 
-impl Pin {
-    pub(crate) fn leave(&self, index: u64, state: State) {
+impl CheckpointSlot {
+    pub(crate) fn put(&self, index: u64, state: State) {
         *locked(&self.state) = Some((index, state));
-        self.left.notify_one();
+        self.filled.notify_one();
     }
 
     pub(crate) async fn take(&self) -> (u64, State) {
@@ -97,13 +97,13 @@ impl Pin {
             if let Some(pinned) = locked(&self.state).take() {
                 return pinned;
             }
-            self.left.notified().await;
+            self.filled.notified().await;
         }
     }
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Compared {
+struct PeerComparison {
     theirs: StateCheckpoint,
     equal: bool,
 }
@@ -114,7 +114,7 @@ pub(crate) struct Checkpoints {
     node: NodeId,
     /// Oldest first.
     own: watch::Sender<VecDeque<StateCheckpoint>>,
-    compared: Mutex<BTreeMap<NodeId, Compared>>,
+    compared: Mutex<BTreeMap<NodeId, PeerComparison>>,
     divergences: AtomicU64,
     digest_micros: AtomicU64,
 }
@@ -160,14 +160,14 @@ impl Checkpoints {
             // After a snapshot is installed, the log may be replayed from an earlier index.
             own.retain(|known| known.index < checkpoint.index);
             own.push_back(checkpoint);
-            if own.len() > REMEMBERED {
+            if own.len() > RETAINED_DIGESTS {
                 own.pop_front();
             }
         });
     }
 
     /// Compares digests at the latest common index that is at least `from`, and reports a mismatch.
-    fn compare(&self, node: NodeId, theirs: &[StateCheckpoint], from: u64) -> Option<Compared> {
+    fn compare(&self, node: NodeId, theirs: &[StateCheckpoint], from: u64) -> Option<PeerComparison> {
         let (own, theirs) = {
             let own = self.own.borrow();
             let pair = |own: &StateCheckpoint| {
@@ -175,9 +175,9 @@ impl Checkpoints {
             };
             own.iter().rev().take_while(|own| own.index >= from).find_map(pair)?
         };
-        let compared = Compared { theirs, equal: own.digest == theirs.digest };
-        let known = locked(&self.compared).insert(node, compared);
-        let is_new = known.is_none_or(|known| known.theirs != theirs);
+        let compared = PeerComparison { theirs, equal: own.digest == theirs.digest };
+        let previous = locked(&self.compared).insert(node, compared);
+        let is_new = previous.is_none_or(|previous| previous.theirs != theirs);
         if is_new && compared.equal {
             tracing::debug!(node, raft.index = own.index, "state digests match");
         } else if is_new {
@@ -195,7 +195,7 @@ impl Checkpoints {
     }
 
     /// Forgets nodes that are no longer members.
-    fn keep(&self, members: &BTreeSet<NodeId>) {
+    fn retain_members(&self, members: &BTreeSet<NodeId>) {
         locked(&self.compared).retain(|node, _| members.contains(node));
     }
 
@@ -206,51 +206,51 @@ impl Checkpoints {
 }
 
 /// Extracts the checkpoints from a status reply, ignoring other digest versions.
-pub(crate) fn read(reply: &proto::NodeStatusReply) -> Result<Vec<StateCheckpoint>, Status> {
+pub(crate) fn from_status_reply(reply: &proto::NodeStatusReply) -> Result<Vec<StateCheckpoint>, Status> {
     let one = |checkpoint: &proto::Checkpoint| {
         let digest = checkpoint.digest.as_ref().try_into();
         let digest = digest.map_err(|_| Status::invalid_argument("digest must be 32 bytes long"))?;
         Ok(StateCheckpoint { index: checkpoint.index, digest })
     };
-    reply.checkpoints.iter().filter(|checkpoint| checkpoint.form == DIGEST_FORM).map(one).collect()
+    reply.checkpoints.iter().filter(|checkpoint| checkpoint.form == DIGEST_VERSION).map(one).collect()
 }
 
 impl From<StateCheckpoint> for proto::Checkpoint {
     fn from(checkpoint: StateCheckpoint) -> Self {
-        Self { index: checkpoint.index, digest: checkpoint.digest.to_vec().into(), form: DIGEST_FORM }
+        Self { index: checkpoint.index, digest: checkpoint.digest.to_vec().into(), form: DIGEST_VERSION }
     }
 }
 
 /// Stops the computation when the task that waits for it is dropped.
-struct BreakOff(Arc<AtomicBool>);
+struct CancelOnDrop(Arc<AtomicBool>);
 
-impl Drop for BreakOff {
+impl Drop for CancelOnDrop {
     fn drop(&mut self) {
         self.0.store(true, Ordering::Relaxed);
     }
 }
 
 /// Computes the digest of each checkpoint that the state machine publishes.
-pub(crate) async fn compute(published: Arc<Published>, checkpoints: Arc<Checkpoints>) {
+pub(crate) async fn compute(published: Arc<PublishedState>, checkpoints: Arc<Checkpoints>) {
     loop {
         let (index, state) = published.checkpoint().take().await;
-        let (began, broken_off) = (Instant::now(), Arc::new(AtomicBool::new(false)));
-        let guard = BreakOff(broken_off.clone());
+        let (started, cancelled) = (Instant::now(), Arc::new(AtomicBool::new(false)));
+        let guard = CancelOnDrop(cancelled.clone());
         let computed = spawn_blocking(move || {
-            let mut turn = Instant::now();
+            let mut slice_start = Instant::now();
             state.digest_in_steps(&mut || {
-                if broken_off.load(Ordering::Relaxed) {
+                if cancelled.load(Ordering::Relaxed) {
                     return ControlFlow::Break(());
                 }
-                if turn.elapsed() >= WORK {
+                if slice_start.elapsed() >= TIME_SLICE {
                     std::thread::park_timeout(PAUSE);
-                    turn = Instant::now();
+                    slice_start = Instant::now();
                 }
                 ControlFlow::Continue(())
             })
         });
         if let Ok(Some(digest)) = computed.await {
-            checkpoints.add(StateCheckpoint { index, digest }, began.elapsed());
+            checkpoints.add(StateCheckpoint { index, digest }, started.elapsed());
         }
         drop(guard);
     }
@@ -258,21 +258,21 @@ pub(crate) async fn compute(published: Arc<Published>, checkpoints: Arc<Checkpoi
 
 /// The result of polling the peers for their digests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-struct Answers {
+struct PollResult {
     /// A member has not computed its digest yet.
     pending: bool,
     /// A member did not respond.
-    silent: bool,
+    unreachable: bool,
 }
 
-impl Answers {
+impl PollResult {
     /// All members have been compared.
-    const COMPLETE: Self = Self { pending: false, silent: false };
+    const COMPLETE: Self = Self { pending: false, unreachable: false };
 }
 
 /// Proposes checkpoints and compares their digests across members.
 #[derive(Clone)]
-pub(crate) struct Comparison {
+pub(crate) struct DivergenceChecker {
     node: NodeId,
     pub(crate) raft: Raft<TypeConfig>,
     peers: Arc<Peers>,
@@ -280,7 +280,7 @@ pub(crate) struct Comparison {
     pub(crate) checkpoints: Arc<Checkpoints>,
 }
 
-impl Comparison {
+impl DivergenceChecker {
     pub(crate) fn new(node: NodeId, raft: Raft<TypeConfig>, peers: Arc<Peers>, proposer: Proposer) -> Self {
         Self { node, raft, peers, proposer, checkpoints: Arc::new(Checkpoints::new(node)) }
     }
@@ -289,20 +289,20 @@ impl Comparison {
     pub(crate) async fn run(self) {
         let mut own = self.checkpoints.own.subscribe();
         while own.changed().await.is_ok() {
-            let mut wait = ASK_AGAIN;
-            while self.ask_others(None).await != Answers::COMPLETE {
+            let mut wait = RETRY_DELAY_MIN;
+            while self.poll_peers(None).await != PollResult::COMPLETE {
                 // Woken by a newer digest or a timeout.
                 if let Ok(ended) = timeout(wait, own.changed()).await
                     && ended.is_err()
                 {
                     return;
                 }
-                wait = (wait * 2).min(ASK_AGAIN_MAX);
+                wait = (wait * 2).min(RETRY_DELAY_MAX);
             }
         }
     }
 
-    fn others(&self) -> BTreeMap<NodeId, String> {
+    fn peer_addresses(&self) -> BTreeMap<NodeId, String> {
         let metrics = server_metrics(&self.raft);
         let members = metrics.membership_config.membership();
         let others = members.nodes().filter(|(id, _)| **id != self.node);
@@ -310,28 +310,28 @@ impl Comparison {
     }
 
     /// Polls the peers that have not been compared at `from`, which defaults to the latest local checkpoint.
-    async fn ask_others(&self, from: Option<u64>) -> Answers {
-        let mut answers = Answers::COMPLETE;
+    async fn poll_peers(&self, from: Option<u64>) -> PollResult {
+        let mut answers = PollResult::COMPLETE;
         let Some(newest) = self.checkpoints.newest() else { return answers };
-        let wanted = from.unwrap_or(newest.index);
-        let others = self.others();
-        self.checkpoints.keep(&others.keys().copied().collect());
-        let asked: Vec<_> = others
+        let min_index = from.unwrap_or(newest.index);
+        let others = self.peer_addresses();
+        self.checkpoints.retain_members(&others.keys().copied().collect());
+        let requests: Vec<_> = others
             .into_iter()
-            .filter(|(node, _)| !self.checkpoints.is_compared(*node, wanted))
+            .filter(|(node, _)| !self.checkpoints.is_compared(*node, min_index))
             .map(|(node, address)| {
                 let peers = self.peers.clone();
                 let answer = async move { peers.node_status(node, &address).await };
-                (node, tokio::spawn(timeout(ANSWER_TIMEOUT, answer)))
+                (node, tokio::spawn(timeout(STATUS_TIMEOUT, answer)))
             })
             .collect();
-        for (node, answer) in asked {
+        for (node, answer) in requests {
             match answer.await {
                 Ok(Ok(Ok(reply))) => {
-                    let theirs = read(&reply).unwrap_or_default();
-                    answers.pending |= self.checkpoints.compare(node, &theirs, wanted).is_none();
+                    let theirs = from_status_reply(&reply).unwrap_or_default();
+                    answers.pending |= self.checkpoints.compare(node, &theirs, min_index).is_none();
                 }
-                _ => answers.silent = true,
+                _ => answers.unreachable = true,
             }
         }
         answers
@@ -341,11 +341,11 @@ impl Comparison {
     pub(crate) async fn checkpoint(&self, deadline: Instant) -> Result<u64, CommitError> {
         let command = encode_command(&Command::Checkpoint).map_err(|_| CommitError::TooLarge)?;
         match self.proposer.propose(command, deadline).await {
-            Fate::Reply { reply: CommandReply::Checkpoint(index), .. } => Ok(index),
-            Fate::Busy => Err(CommitError::Busy),
-            Fate::Stopping => Err(CommitError::Stopping),
-            Fate::Unknown => Err(CommitError::OutcomeUnknown),
-            Fate::Reply { .. } | Fate::NotProposed => Err(CommitError::Unavailable),
+            ProposalOutcome::Reply { reply: CommandReply::Checkpoint(index), .. } => Ok(index),
+            ProposalOutcome::Busy => Err(CommitError::Busy),
+            ProposalOutcome::Stopping => Err(CommitError::Stopping),
+            ProposalOutcome::Unknown => Err(CommitError::OutcomeUnknown),
+            ProposalOutcome::Reply { .. } | ProposalOutcome::NotProposed => Err(CommitError::Unavailable),
         }
     }
 
@@ -355,24 +355,24 @@ impl Comparison {
         let mut own = self.checkpoints.own.subscribe();
         let computed =
             |own: &VecDeque<StateCheckpoint>| own.back().is_some_and(|newest| newest.index >= index);
-        match timeout_at(deadline, reached(&mut own, computed)).await {
+        match timeout_at(deadline, wait_until(&mut own, computed)).await {
             Ok(true) => {}
             Ok(false) => return Err(CommitError::Stopping),
             Err(_) => return Err(CommitError::Unavailable),
         }
-        let silence = deadline.min(Instant::now() + SILENCE);
+        let unreachable_deadline = deadline.min(Instant::now() + UNREACHABLE_TIMEOUT);
         loop {
-            let answers = self.ask_others(Some(index)).await;
-            let until = if answers.pending { deadline } else { silence };
-            if answers == Answers::COMPLETE || Instant::now() + ASK_AGAIN >= until {
+            let answers = self.poll_peers(Some(index)).await;
+            let until = if answers.pending { deadline } else { unreachable_deadline };
+            if answers == PollResult::COMPLETE || Instant::now() + RETRY_DELAY_MIN >= until {
                 break;
             }
-            tokio::time::sleep(ASK_AGAIN).await;
+            tokio::time::sleep(RETRY_DELAY_MIN).await;
         }
         let compared = locked(&self.checkpoints.compared);
         let mut states =
             vec![ComparedState { node: self.node, checkpoint: self.checkpoints.newest(), equal: true }];
-        states.extend(self.others().into_keys().map(|node| {
+        states.extend(self.peer_addresses().into_keys().map(|node| {
             let known = compared.get(&node).filter(|compared| compared.theirs.index >= index);
             ComparedState {
                 node,
@@ -394,21 +394,24 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_common_position_decides() {
+    fn compares_at_latest_common_index() {
         let checkpoints = Checkpoints::new(1);
         assert!(checkpoints.compare(2, &[at(10, 1)], 0).is_none(), "no local digest yet");
         for index in [10, 20, 30] {
             checkpoints.add(at(index, 1), Duration::ZERO);
         }
         assert!(checkpoints.compare(2, &[at(10, 1), at(20, 1)], 0).unwrap().equal);
-        assert!(checkpoints.compare(2, &[at(10, 1), at(20, 1)], 30).is_none(), "the peer has not reached index 30");
+        assert!(
+            checkpoints.compare(2, &[at(10, 1), at(20, 1)], 30).is_none(),
+            "the peer has not reached index 30"
+        );
         assert!(checkpoints.diverged().is_empty());
         assert!(!checkpoints.compare(3, &[at(20, 1), at(30, 9), at(40, 9)], 30).unwrap().equal);
         assert_eq!((checkpoints.diverged(), checkpoints.divergences()), (vec![3], 1));
     }
 
     #[test]
-    fn a_difference_is_counted_once_for_each_position_and_ends_with_the_next_agreement() {
+    fn divergence_counts_once_per_index_and_clears_on_match() {
         let checkpoints = Checkpoints::new(1);
         checkpoints.add(at(10, 1), Duration::ZERO);
         checkpoints.compare(2, &[at(10, 9)], 0);
@@ -423,30 +426,30 @@ mod tests {
     }
 
     #[test]
-    fn only_members_count_and_memory_is_bounded() {
+    fn drops_old_digests_and_former_members() {
         let checkpoints = Checkpoints::new(1);
         for index in 1..=40 {
             checkpoints.add(at(index, 1), Duration::ZERO);
         }
-        assert_eq!((checkpoints.own().len(), checkpoints.newest().unwrap().index), (REMEMBERED, 40));
+        assert_eq!((checkpoints.own().len(), checkpoints.newest().unwrap().index), (RETAINED_DIGESTS, 40));
         checkpoints.compare(2, &[at(40, 9)], 0);
-        checkpoints.keep(&BTreeSet::from([1, 3]));
+        checkpoints.retain_members(&BTreeSet::from([1, 3]));
         assert!(checkpoints.diverged().is_empty());
     }
 
     #[test]
-    fn digests_made_in_another_way_are_not_compared() {
+    fn other_digest_versions_are_ignored() {
         let known = proto::Checkpoint::from(at(10, 1));
-        let other = proto::Checkpoint { form: DIGEST_FORM + 1, ..proto::Checkpoint::from(at(20, 2)) };
+        let other = proto::Checkpoint { form: DIGEST_VERSION + 1, ..proto::Checkpoint::from(at(20, 2)) };
         let reply = proto::NodeStatusReply { checkpoints: vec![known, other], ..Default::default() };
-        assert_eq!(read(&reply).unwrap(), [at(10, 1)]);
+        assert_eq!(from_status_reply(&reply).unwrap(), [at(10, 1)]);
         let short = proto::Checkpoint { digest: vec![1; 31].into(), ..proto::Checkpoint::from(at(10, 1)) };
         let reply = proto::NodeStatusReply { checkpoints: vec![short], ..Default::default() };
-        assert!(read(&reply).is_err());
+        assert!(from_status_reply(&reply).is_err());
     }
 
     #[test]
-    fn after_a_snapshot_later_positions_are_forgotten() {
+    fn replay_discards_later_checkpoints() {
         let checkpoints = Checkpoints::new(1);
         checkpoints.add(at(10, 1), Duration::ZERO);
         checkpoints.add(at(20, 1), Duration::ZERO);

@@ -24,19 +24,19 @@ use crate::lock::locked;
 use crate::{fault, type_config::NodeId};
 
 /// Number of leader time readings kept. The one with the shortest round trip is used.
-const READINGS: usize = 8;
+const MAX_READINGS: usize = 8;
 /// If two readings differ by this much more than their round trips explain, the leader's time has stepped.
 const LEADER_STEP_MS: i64 = 150;
 /// Older wall clock readings are ignored.
-const FRESH_MS: i64 = 10_000;
+const MAX_READING_AGE_MS: i64 = 10_000;
 /// The leader does not correct differences from the median up to this size.
-const CLOSE_MS: i64 = 100;
+const TOLERANCE_MS: i64 = 100;
 /// Maximum correction per tick. The leader ticks once a second.
 const SLEW_MS: i64 = 50;
 /// A larger difference cannot come from clock drift.
 const STEP_MS: i64 = 2000;
 /// How long a difference above [`STEP_MS`] must persist before the leader steps the time.
-const INSIST_MS: i64 = 10_000;
+const STEP_DELAY_MS: i64 = 10_000;
 /// How long the first leader after a cold start waits for more clocks if the known ones disagree.
 const TIE_BREAK_MS: i64 = 10_000;
 /// Readings with a longer round trip are too imprecise to use.
@@ -52,31 +52,31 @@ struct Reading {
 
 impl Reading {
     /// `sent_at` and `received_at` are local monotonic times.
-    fn new(asked: i64, heard: i64, read: u64) -> Self {
-        let round_trip_ms = heard.saturating_sub(asked).max(0);
-        let read = i64::try_from(read).unwrap_or(i64::MAX);
+    fn new(sent_at: i64, received_at: i64, remote_ms: u64) -> Self {
+        let round_trip_ms = received_at.saturating_sub(sent_at).max(0);
+        let remote_ms = i64::try_from(remote_ms).unwrap_or(i64::MAX);
         Self {
             round_trip_ms,
-            offset_ms: read.saturating_sub(asked.saturating_add(round_trip_ms / 2)),
-            at: heard,
+            offset_ms: remote_ms.saturating_sub(sent_at.saturating_add(round_trip_ms / 2)),
+            at: received_at,
         }
     }
 
     /// Returns true if the remote clock does not appear to have stepped between the two readings.
-    const fn fits(&self, other: &Self) -> bool {
+    const fn is_consistent_with(&self, other: &Self) -> bool {
         let uncertain = (self.round_trip_ms + other.round_trip_ms) / 2;
         self.offset_ms.saturating_sub(other.offset_ms).saturating_abs() <= uncertain + LEADER_STEP_MS
     }
 }
 
 #[derive(Debug, Default)]
-struct Known {
+struct SyncState {
     leader: Option<NodeId>,
     readings: VecDeque<Reading>,
     /// The other members' wall clocks.
-    walls: BTreeMap<NodeId, Reading>,
+    wall_clocks: BTreeMap<NodeId, Reading>,
     /// When the difference from the median first exceeded [`STEP_MS`], if it still does.
-    insisting_since: Option<i64>,
+    skewed_since: Option<i64>,
     /// When the first leader started waiting for a tie-breaking clock.
     tied_since: Option<i64>,
     /// Whether that wait timed out, making the cluster time a guess.
@@ -88,12 +88,12 @@ struct Known {
 struct Median {
     offset_ms: i64,
     /// Whether the missing readings could move the median by more than [`STEP_MS`].
-    is_open: bool,
+    is_uncertain: bool,
 }
 
 /// Breaks the tie between the two middle clocks.
 #[derive(Clone, Copy, Debug)]
-enum Reference {
+enum TieBreaker {
     /// Prefer the clock closer to the current cluster time.
     Offset(i64),
     /// Prefer the earlier clock, because running ahead does more harm, unless it is behind the state's time. Used while
@@ -107,8 +107,8 @@ pub(crate) struct Clock {
     node: NodeId,
     offset_ms: AtomicI64,
     /// False while the offset is based only on the local wall clock at startup.
-    agreed: watch::Sender<bool>,
-    known: Mutex<Known>,
+    synced: watch::Sender<bool>,
+    sync_state: Mutex<SyncState>,
 }
 
 /// Returns the local wall clock time in milliseconds since the Unix epoch.
@@ -118,14 +118,14 @@ pub(crate) fn wall_clock() -> u64 {
 }
 
 /// Returns the milliseconds since boot, including time spent suspended.
-pub(crate) fn counted() -> i64 {
+pub(crate) fn monotonic_ms() -> i64 {
     let time = clock_gettime(ClockId::Boottime);
     time.tv_sec.saturating_mul(1000).saturating_add(time.tv_nsec / 1_000_000)
 }
 
 /// Returns the offset of the local wall clock from the monotonic clock.
-fn own_offset(counted: i64) -> i64 {
-    i64::try_from(wall_clock()).unwrap_or(i64::MAX).saturating_sub(counted)
+fn local_offset(now_ms: i64) -> i64 {
+    i64::try_from(wall_clock()).unwrap_or(i64::MAX).saturating_sub(now_ms)
 }
 
 impl Clock {
@@ -133,174 +133,177 @@ impl Clock {
     pub(crate) fn new(node: NodeId) -> Self {
         Self {
             node,
-            offset_ms: AtomicI64::new(own_offset(counted())),
-            agreed: watch::Sender::new(false),
-            known: Mutex::default(),
+            offset_ms: AtomicI64::new(local_offset(monotonic_ms())),
+            synced: watch::Sender::new(false),
+            sync_state: Mutex::default(),
         }
     }
 
-    pub(crate) fn is_agreed(&self) -> bool {
-        *self.agreed.borrow()
+    pub(crate) fn is_synced(&self) -> bool {
+        *self.synced.borrow()
     }
 
     /// Waits for synchronization. No request may be decided earlier, because the local clock may be wrong.
-    pub(crate) async fn agreed(&self) {
-        if !self.is_agreed() {
+    pub(crate) async fn wait_synced(&self) {
+        if !self.is_synced() {
             // The sender lives as long as `self`.
-            let _ = self.agreed.subscribe().wait_for(|agreed| *agreed).await;
+            let _ = self.synced.subscribe().wait_for(|agreed| *agreed).await;
         }
     }
 
-    fn agree(&self) {
-        self.agreed.send_if_modified(|agreed| !std::mem::replace(agreed, true));
+    fn mark_synced(&self) {
+        self.synced.send_if_modified(|agreed| !std::mem::replace(agreed, true));
     }
 
     pub(crate) fn now(&self) -> UnixMillis {
-        self.at(counted())
+        self.at(monotonic_ms())
     }
 
-    fn at(&self, counted: i64) -> UnixMillis {
-        let time = counted.saturating_add(self.offset_ms.load(Ordering::Relaxed));
+    fn at(&self, now_ms: i64) -> UnixMillis {
+        let time = now_ms.saturating_add(self.offset_ms.load(Ordering::Relaxed));
         UnixMillis(u64::try_from(time).unwrap_or_default())
     }
 
     /// Returns the cluster time minus the local wall clock time.
     pub(crate) fn wall_offset_ms(&self) -> i64 {
-        self.offset_ms.load(Ordering::Relaxed).saturating_sub(own_offset(counted()))
+        self.offset_ms.load(Ordering::Relaxed).saturating_sub(local_offset(monotonic_ms()))
     }
 
     /// Records the cluster time reported by the leader.
-    pub(crate) fn follow(&self, leader: NodeId, asked: i64, heard: i64, read: u64) {
-        let reading = Reading::new(asked, heard, read);
-        let mut known = self.known();
-        known.led_by(leader);
-        known.readings.retain(|earlier| earlier.fits(&reading));
+    pub(crate) fn record_leader_time(&self, leader: NodeId, sent_at: i64, received_at: i64, remote_ms: u64) {
+        let reading = Reading::new(sent_at, received_at, remote_ms);
+        let mut known = self.sync_state();
+        known.set_leader(leader);
+        known.readings.retain(|earlier| earlier.is_consistent_with(&reading));
         known.readings.push_back(reading);
-        if known.readings.len() > READINGS {
+        if known.readings.len() > MAX_READINGS {
             known.readings.pop_front();
         }
         let best = known.readings.iter().min_by_key(|reading| reading.round_trip_ms);
         if let Some(best) = best {
             self.offset_ms.store(best.offset_ms, Ordering::Relaxed);
         }
-        self.agree();
+        self.mark_synced();
     }
 
     /// Records a peer's wall clock. Older versions do not report it and send 0.
-    pub(crate) fn note_wall(&self, member: NodeId, asked: i64, heard: i64, read: u64) {
-        if read != 0 && heard.saturating_sub(asked) <= ROUND_TRIP_MAX_MS {
-            self.known().walls.insert(member, Reading::new(asked, heard, read));
+    pub(crate) fn record_wall_clock(&self, member: NodeId, sent_at: i64, received_at: i64, remote_ms: u64) {
+        if remote_ms != 0 && received_at.saturating_sub(sent_at) <= ROUND_TRIP_MAX_MS {
+            self.sync_state().wall_clocks.insert(member, Reading::new(sent_at, received_at, remote_ms));
         }
     }
 
     /// Adopts the previous leader's time. Otherwise a newly started node that becomes leader could not serve requests
     /// until it had sampled a majority of the wall clocks.
-    pub(crate) fn inherit(&self, read: u64) {
-        if read != 0 && !self.is_agreed() {
-            let read = i64::try_from(read).unwrap_or(i64::MAX);
-            self.offset_ms.store(read.saturating_sub(counted()), Ordering::Relaxed);
-            self.agree();
+    pub(crate) fn inherit(&self, remote_ms: u64) {
+        if remote_ms != 0 && !self.is_synced() {
+            let remote_ms = i64::try_from(remote_ms).unwrap_or(i64::MAX);
+            self.offset_ms.store(remote_ms.saturating_sub(monotonic_ms()), Ordering::Relaxed);
+            self.mark_synced();
         }
     }
 
     /// Initializes an unsynchronized clock from the median wall clock before an election. `state` is the latest time in
     /// the replicated state.
     pub(crate) fn prepare(&self, voters: &BTreeSet<NodeId>, state: UnixMillis) {
-        let counted = counted();
-        self.prepare_at(counted, own_offset(counted), voters, state);
+        let counted = monotonic_ms();
+        self.prepare_at(counted, local_offset(counted), voters, state);
     }
 
-    fn prepare_at(&self, counted: i64, own: i64, voters: &BTreeSet<NodeId>, state: UnixMillis) {
-        let most = self.known().most(self.node, own, voters, counted, Reference::State(state));
-        if let Some(most) = most.filter(|most| !most.is_open && !self.is_agreed()) {
+    fn prepare_at(&self, now_ms: i64, own: i64, voters: &BTreeSet<NodeId>, state: UnixMillis) {
+        let most = self.sync_state().median(self.node, own, voters, now_ms, TieBreaker::State(state));
+        if let Some(most) = most.filter(|most| !most.is_uncertain && !self.is_synced()) {
             self.offset_ms.store(most.offset_ms, Ordering::Relaxed);
-            self.agree();
+            self.mark_synced();
         }
     }
 
     /// Adjusts the cluster time towards the median wall clock. The leader calls this once a second.
     ///
     /// Returns true if the two are close, in which case any later time in the state is wrong.
-    pub(crate) fn lead(&self, voters: &BTreeSet<NodeId>, state: UnixMillis) -> bool {
-        let counted = counted();
-        self.lead_at(counted, own_offset(counted), voters, state)
+    pub(crate) fn leader_tick(&self, voters: &BTreeSet<NodeId>, state: UnixMillis) -> bool {
+        let counted = monotonic_ms();
+        self.leader_tick_at(counted, local_offset(counted), voters, state)
     }
 
-    fn lead_at(&self, counted: i64, own: i64, voters: &BTreeSet<NodeId>, state: UnixMillis) -> bool {
-        let mut known = self.known();
-        known.led_by(self.node);
+    fn leader_tick_at(&self, now_ms: i64, own: i64, voters: &BTreeSet<NodeId>, state: UnixMillis) -> bool {
+        let mut known = self.sync_state();
+        known.set_leader(self.node);
         let offset = self.offset_ms.load(Ordering::Relaxed);
-        let reference = if self.is_agreed() { Reference::Offset(offset) } else { Reference::State(state) };
-        let Some(Median { offset_ms: most, is_open }) =
-            known.most(self.node, own, voters, counted, reference)
+        let reference = if self.is_synced() { TieBreaker::Offset(offset) } else { TieBreaker::State(state) };
+        let Some(Median { offset_ms: most, is_uncertain: is_open }) =
+            known.median(self.node, own, voters, now_ms, reference)
         else {
             // If the others run a version that does not report its clock, the leader has to trust its own.
-            let since = *known.insisting_since.get_or_insert(counted);
-            if self.is_agreed() || counted.saturating_sub(since) >= STEP_MS {
-                self.agree();
-                known.insisting_since = None;
+            let since = *known.skewed_since.get_or_insert(now_ms);
+            if self.is_synced() || now_ms.saturating_sub(since) >= STEP_MS {
+                self.mark_synced();
+                known.skewed_since = None;
             }
             return false;
         };
-        let is_first_reading = !self.is_agreed() || (known.is_guess && !is_open);
+        let is_first_reading = !self.is_synced() || (known.is_guess && !is_open);
         if is_first_reading {
-            if is_open && counted.saturating_sub(*known.tied_since.get_or_insert(counted)) < TIE_BREAK_MS {
+            if is_open && now_ms.saturating_sub(*known.tied_since.get_or_insert(now_ms)) < TIE_BREAK_MS {
                 return false;
             }
             known.is_guess = is_open;
         }
         let difference = most.saturating_sub(offset);
         if difference.saturating_abs() <= STEP_MS {
-            self.agree();
-            known.insisting_since = None;
-            if difference.saturating_abs() > CLOSE_MS {
+            self.mark_synced();
+            known.skewed_since = None;
+            if difference.saturating_abs() > TOLERANCE_MS {
                 let step = difference.clamp(-SLEW_MS, SLEW_MS);
                 self.offset_ms.store(offset.saturating_add(step), Ordering::Relaxed);
             }
             return true;
         }
-        let since = *known.insisting_since.get_or_insert(counted);
-        if !is_first_reading && counted.saturating_sub(since) < INSIST_MS {
+        let since = *known.skewed_since.get_or_insert(now_ms);
+        if !is_first_reading && now_ms.saturating_sub(since) < STEP_DELAY_MS {
             return false;
         }
-        tracing::warn!(difference_ms = difference, "stepping cluster time to the median of the nodes' clocks");
+        tracing::warn!(
+            difference_ms = difference,
+            "stepping cluster time to the median of the nodes' clocks"
+        );
         self.offset_ms.store(most, Ordering::Relaxed);
-        self.agree();
-        known.insisting_since = None;
+        self.mark_synced();
+        known.skewed_since = None;
         true
     }
 
-    fn known(&self) -> MutexGuard<'_, Known> {
-        locked(&self.known)
+    fn sync_state(&self) -> MutexGuard<'_, SyncState> {
+        locked(&self.sync_state)
     }
 }
 
-impl Known {
-    fn led_by(&mut self, leader: NodeId) {
+impl SyncState {
+    fn set_leader(&mut self, leader: NodeId) {
         if self.leader != Some(leader) {
             self.leader = Some(leader);
             self.readings.clear();
-            self.insisting_since = None;
+            self.skewed_since = None;
         }
     }
 
     /// Returns the median of the voters' wall clocks, or `None` without readings from a majority.
     ///
     /// With an even number of readings, `reference` chooses between the middle two.
-    fn most(
+    fn median(
         &self,
         node: NodeId,
         own: i64,
         voters: &BTreeSet<NodeId>,
-        counted: i64,
-        reference: Reference,
+        now_ms: i64,
+        reference: TieBreaker,
     ) -> Option<Median> {
         let offset = |voter: &NodeId| {
             if *voter == node {
                 return Some(own);
             }
-            let wall = self.walls.get(voter)?;
-            (counted.saturating_sub(wall.at) <= FRESH_MS).then_some(wall.offset_ms)
+            let wall = self.wall_clocks.get(voter)?;
+            (now_ms.saturating_sub(wall.at) <= MAX_READING_AGE_MS).then_some(wall.offset_ms)
         };
         let mut offsets: Vec<i64> = voters.iter().filter_map(offset).collect();
         if offsets.len() <= voters.len() / 2 {
@@ -309,17 +312,17 @@ impl Known {
         offsets.sort_unstable();
         let (earlier, later) = (*offsets.get((offsets.len() - 1) / 2)?, *offsets.get(offsets.len() / 2)?);
         let is_later = match reference {
-            Reference::Offset(present) => present.abs_diff(later) < present.abs_diff(earlier),
-            Reference::State(state) => {
+            TieBreaker::Offset(present) => present.abs_diff(later) < present.abs_diff(earlier),
+            TieBreaker::State(state) => {
                 let state = i64::try_from(state.0).unwrap_or(i64::MAX);
-                earlier.saturating_add(counted).saturating_add(STEP_MS) < state
+                earlier.saturating_add(now_ms).saturating_add(STEP_MS) < state
             }
         };
         let offset_ms = if is_later { later } else { earlier };
         let is_close = |other: &&i64| other.saturating_sub(offset_ms).saturating_abs() <= STEP_MS;
         let has_majority = offsets.iter().filter(is_close).count() > voters.len() / 2;
-        let is_proven = is_later && matches!(reference, Reference::State(_));
-        Some(Median { offset_ms, is_open: offsets.len() < voters.len() && !has_majority && !is_proven })
+        let is_proven = is_later && matches!(reference, TieBreaker::State(_));
+        Some(Median { offset_ms, is_uncertain: offsets.len() < voters.len() && !has_majority && !is_proven })
     }
 }
 
@@ -330,7 +333,7 @@ mod tests {
     const MINUTE: i64 = 60_000;
     const DAY: i64 = 1440 * MINUTE;
     /// Offset of the true time from the monotonic clock.
-    const TRUE: i64 = 1_795_000_000_000;
+    const TRUE_OFFSET: i64 = 1_795_000_000_000;
 
     fn voters(count: u64) -> BTreeSet<NodeId> {
         (1..=count).collect()
@@ -347,34 +350,34 @@ mod tests {
         others: Vec<i64>,
         /// Number of unreachable voters.
         absent: u64,
-        counted: i64,
+        now_ms: i64,
     }
 
     impl Cluster {
         fn new(own: i64, others: &[i64]) -> Self {
             let clock = Clock::new(1);
-            clock.offset_ms.store(TRUE + own, Ordering::Relaxed);
-            Self { clock, own, others: others.to_vec(), absent: 0, counted: 5000 }
+            clock.offset_ms.store(TRUE_OFFSET + own, Ordering::Relaxed);
+            Self { clock, own, others: others.to_vec(), absent: 0, now_ms: 5000 }
         }
 
         fn error(&self) -> i64 {
-            self.clock.offset_ms.load(Ordering::Relaxed) - TRUE
+            self.clock.offset_ms.load(Ordering::Relaxed) - TRUE_OFFSET
         }
 
         /// Advances one second and runs a leader tick.
-        fn look(&mut self) -> bool {
-            self.counted += 1000;
+        fn tick(&mut self) -> bool {
+            self.now_ms += 1000;
             for (member, wrong) in (2..).zip(&self.others) {
-                let wall = u64::try_from(self.counted + TRUE + wrong).unwrap();
-                self.clock.note_wall(member, self.counted - 1, self.counted + 1, wall);
+                let wall = u64::try_from(self.now_ms + TRUE_OFFSET + wrong).unwrap();
+                self.clock.record_wall_clock(member, self.now_ms - 1, self.now_ms + 1, wall);
             }
             let voters = voters(1 + self.absent + u64::try_from(self.others.len()).unwrap());
-            self.clock.lead_at(self.counted, TRUE + self.own, &voters, UnixMillis(0))
+            self.clock.leader_tick_at(self.now_ms, TRUE_OFFSET + self.own, &voters, UnixMillis(0))
         }
     }
 
     #[test]
-    fn first_leader_takes_the_time_of_most_clocks() {
+    fn first_leader_uses_median_clock() {
         for (own, others, expected) in [
             (DAY, vec![0, 0], 0),
             (-DAY, vec![0, 0], 0),
@@ -384,150 +387,150 @@ mod tests {
             (7, vec![], 7),
         ] {
             let mut cluster = Cluster::new(own, &others);
-            assert!(cluster.look());
+            assert!(cluster.tick());
             assert_eq!(cluster.error(), expected, "{own} {others:?}");
         }
     }
 
     #[test]
-    fn at_a_cold_start_a_third_clock_decides_between_two() {
+    fn third_clock_breaks_tie_at_cold_start() {
         for (own, second) in [(-DAY, 0), (0, -DAY), (DAY, 0), (0, DAY)] {
             let mut cluster = Cluster { absent: 1, ..Cluster::new(own, &[second]) };
-            assert!(!cluster.look());
-            cluster.clock.prepare_at(cluster.counted, TRUE + own, &voters(3), UnixMillis(0));
-            assert!(!cluster.clock.is_agreed(), "{own} {second}");
+            assert!(!cluster.tick());
+            cluster.clock.prepare_at(cluster.now_ms, TRUE_OFFSET + own, &voters(3), UnixMillis(0));
+            assert!(!cluster.clock.is_synced(), "{own} {second}");
             (cluster.others, cluster.absent) = (vec![second, 0], 0);
-            assert!(cluster.look() && cluster.clock.is_agreed());
+            assert!(cluster.tick() && cluster.clock.is_synced());
             assert_eq!(cluster.error(), 0, "{own} {second}");
         }
     }
 
     #[test]
-    fn without_a_third_clock_the_leader_guesses_and_is_corrected_at_once() {
+    fn guessed_time_is_corrected_when_third_clock_appears() {
         let mut cluster = Cluster { absent: 1, ..Cluster::new(0, &[-DAY]) };
         for _ in 0..20 {
-            cluster.look();
+            cluster.tick();
         }
-        assert_eq!((cluster.clock.is_agreed(), cluster.error()), (true, -DAY));
+        assert_eq!((cluster.clock.is_synced(), cluster.error()), (true, -DAY));
         (cluster.others, cluster.absent) = (vec![-DAY, 0], 0);
-        cluster.look();
+        cluster.tick();
         assert_eq!(cluster.error(), 0);
         cluster.others = vec![DAY, DAY];
-        cluster.look();
+        cluster.tick();
         assert_eq!(cluster.error(), 0, "later steps require a sustained difference");
     }
 
     #[test]
     fn two_clocks_that_agree_need_no_third() {
         let mut cluster = Cluster { absent: 1, ..Cluster::new(0, &[5]) };
-        assert!(cluster.look() && cluster.clock.is_agreed());
+        assert!(cluster.tick() && cluster.clock.is_synced());
     }
 
     #[test]
-    fn of_two_clocks_the_one_before_the_state_is_wrong() {
+    fn clock_behind_state_time_loses_tie() {
         let clock = Cluster::new(-DAY, &[]).clock;
         let counted = 10 * MINUTE;
-        clock.note_wall(2, counted, counted, u64::try_from(counted + TRUE).unwrap());
-        clock.prepare_at(counted, TRUE - DAY, &voters(3), time(TRUE));
-        assert_eq!(clock.offset_ms.load(Ordering::Relaxed), TRUE);
+        clock.record_wall_clock(2, counted, counted, u64::try_from(counted + TRUE_OFFSET).unwrap());
+        clock.prepare_at(counted, TRUE_OFFSET - DAY, &voters(3), time(TRUE_OFFSET));
+        assert_eq!(clock.offset_ms.load(Ordering::Relaxed), TRUE_OFFSET);
     }
 
     #[test]
-    fn leader_goes_on_counting_when_its_own_clock_steps() {
+    fn leader_ignores_step_of_its_wall_clock() {
         let mut cluster = Cluster::new(0, &[0, 0]);
-        cluster.look();
+        cluster.tick();
         cluster.own = DAY;
         for _ in 0..60 {
-            assert!(cluster.look());
+            assert!(cluster.tick());
         }
         assert_eq!(cluster.error(), 0);
     }
 
     #[test]
-    fn of_two_clocks_the_one_that_steps_is_wrong() {
+    fn stepped_clock_loses_tie() {
         for step in [-DAY, DAY] {
             let mut cluster = Cluster::new(0, &[0]);
-            cluster.look();
+            cluster.tick();
             cluster.others = vec![step];
             for _ in 0..60 {
-                assert!(cluster.look());
+                assert!(cluster.tick());
             }
             assert_eq!(cluster.error(), 0, "{step}");
         }
     }
 
     #[test]
-    fn most_clocks_have_to_insist() {
+    fn step_requires_sustained_difference() {
         let mut cluster = Cluster::new(0, &[0, 0]);
-        cluster.look();
+        cluster.tick();
         cluster.others = vec![DAY, DAY];
         for _ in 0..9 {
-            assert!(!cluster.look());
+            assert!(!cluster.tick());
         }
         assert_eq!(cluster.error(), 0, "a brief clock error must be ignored");
         cluster.others = vec![0, 0];
-        assert!(cluster.look());
+        assert!(cluster.tick());
         cluster.others = vec![-DAY, -DAY];
         for _ in 0..11 {
-            cluster.look();
+            cluster.tick();
         }
         assert_eq!(cluster.error(), -DAY);
     }
 
     #[test]
-    fn small_differences_are_made_up_slowly() {
+    fn small_differences_are_slewed() {
         let mut cluster = Cluster::new(0, &[0, 0]);
-        cluster.look();
+        cluster.tick();
         cluster.others = vec![1000, 1000];
-        assert!(cluster.look());
+        assert!(cluster.tick());
         assert_eq!(cluster.error(), SLEW_MS);
         for _ in 0..60 {
-            cluster.look();
+            cluster.tick();
         }
         assert!((900..=1000).contains(&cluster.error()), "{}", cluster.error());
     }
 
     #[test]
-    fn clocks_that_are_not_told_do_not_count() {
+    fn unreported_clocks_are_ignored() {
         let mut cluster = Cluster::new(3, &[]);
-        assert!(!cluster.clock.lead_at(cluster.counted, TRUE, &voters(3), UnixMillis(0)));
+        assert!(!cluster.clock.leader_tick_at(cluster.now_ms, TRUE_OFFSET, &voters(3), UnixMillis(0)));
         assert_eq!(cluster.error(), 3);
-        cluster.clock.note_wall(2, 1, 1, 0);
-        assert!(!cluster.clock.lead_at(cluster.counted, TRUE, &voters(3), UnixMillis(0)));
+        cluster.clock.record_wall_clock(2, 1, 1, 0);
+        assert!(!cluster.clock.leader_tick_at(cluster.now_ms, TRUE_OFFSET, &voters(3), UnixMillis(0)));
         cluster.others = vec![0, 0];
-        cluster.look();
+        cluster.tick();
         assert_eq!(cluster.error(), 3);
     }
 
     #[test]
-    fn follower_counts_on_from_the_reading_with_the_shortest_round_trip() {
+    fn follower_uses_reading_with_shortest_round_trip() {
         let clock = Cluster::new(DAY, &[]).clock;
-        clock.follow(2, 1000, 1002, u64::try_from(1001 + TRUE).unwrap());
-        clock.follow(2, 2000, 2400, u64::try_from(2350 + TRUE).unwrap());
-        assert_eq!(clock.at(3000), time(3000 + TRUE));
+        clock.record_leader_time(2, 1000, 1002, u64::try_from(1001 + TRUE_OFFSET).unwrap());
+        clock.record_leader_time(2, 2000, 2400, u64::try_from(2350 + TRUE_OFFSET).unwrap());
+        assert_eq!(clock.at(3000), time(3000 + TRUE_OFFSET));
     }
 
     #[test]
-    fn a_new_leader_goes_on_with_the_time_of_the_former_one() {
+    fn new_leader_inherits_cluster_time() {
         let clock = Cluster::new(DAY, &[]).clock;
         clock.inherit(0);
-        assert!(!clock.is_agreed(), "the previous leader was not synchronized");
-        let told = u64::try_from(counted() + TRUE).unwrap();
-        clock.inherit(told);
-        let counts_on = || {
+        assert!(!clock.is_synced(), "the previous leader was not synchronized");
+        let leader_time = u64::try_from(monotonic_ms() + TRUE_OFFSET).unwrap();
+        clock.inherit(leader_time);
+        let tracks_leader_time = || {
             let now = clock.now().0;
-            (told..=u64::try_from(counted() + TRUE).unwrap()).contains(&now)
+            (leader_time..=u64::try_from(monotonic_ms() + TRUE_OFFSET).unwrap()).contains(&now)
         };
-        assert!(clock.is_agreed() && counts_on());
-        clock.inherit(told + 60_000);
-        assert!(counts_on(), "a synchronized clock must not change");
+        assert!(clock.is_synced() && tracks_leader_time());
+        clock.inherit(leader_time + 60_000);
+        assert!(tracks_leader_time(), "a synchronized clock must not change");
     }
 
     #[test]
-    fn follower_steps_at_once_with_its_leader() {
+    fn follower_steps_immediately_with_leader() {
         let clock = Cluster::new(0, &[]).clock;
-        clock.follow(2, 1000, 1000, u64::try_from(1000 + TRUE).unwrap());
-        clock.follow(2, 2000, 2010, u64::try_from(2005 + TRUE + DAY).unwrap());
-        assert_eq!(clock.at(3000), time(3000 + TRUE + DAY));
+        clock.record_leader_time(2, 1000, 1000, u64::try_from(1000 + TRUE_OFFSET).unwrap());
+        clock.record_leader_time(2, 2000, 2010, u64::try_from(2005 + TRUE_OFFSET + DAY).unwrap());
+        assert_eq!(clock.at(3000), time(3000 + TRUE_OFFSET + DAY));
     }
 }

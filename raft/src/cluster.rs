@@ -4,10 +4,10 @@
 //! HTTP cannot starve them. No openraft, sled or tonic type is exposed.
 
 mod admission;
-mod compare;
 mod maintenance;
 mod metrics;
 mod open;
+mod verify;
 
 use std::{
     collections::BTreeMap,
@@ -31,22 +31,22 @@ use tokio::{
 };
 
 use crate::{
-    barrier::ReadIndexes,
     batcher::Batcher,
-    checkpoint::{self, Comparison},
+    checkpoint::{self, DivergenceChecker},
     clock::Clock,
     config::{StoreConfig, Timing},
-    election::{Heard, is_running, reached, server_metrics},
+    election::{ElectionTimers, is_running, server_metrics, wait_until},
     health::Health,
     history::{History, HistoryReader},
-    identity::OwnIdentity,
+    identity::NodeIdentity,
     level::FIRST_LEVEL,
     lock::locked,
     log_store::LogReader,
-    membership::Membership,
+    membership::MembershipManager,
+    read_index::ReadIndexBatcher,
     sessions::Sessions,
-    state_store::{Applied, Published},
-    transport::{client::Peers, forward::Forwarder, proto},
+    state_machine::{AppliedPosition, PublishedState},
+    transport::{client::Peers, forward_client::Forwarder, proto},
     type_config::{NodeId, TypeConfig},
     wal::WalMetrics,
 };
@@ -57,17 +57,17 @@ pub use crate::{
     config::{InvalidConfig, NodeTls, SnapshotPolicy},
     disk::DiskSpace,
     histogram::Distribution,
-    history::{ChainHash, HistoryError, HistoryFault, HistoryHead},
-    identity::{IdentityError, Unique},
+    history::{ChainError, ChainHash, HistoryError, HistoryHead},
+    identity::{IdentityError, RandomId},
     membership::{ClusterError, PROMOTION_LAG},
     sessions::CommitError,
     state::State,
     status::{LocalStatus, Member, NodeStatus, Role, StoreDistributions, StoreMetrics},
-    transport::joining::{JoinDecision, JoinRequest},
+    transport::join::{JoinDecision, JoinRequest},
 };
-pub use admission::JoinAnswer;
-pub use compare::HistoryCheck;
+pub use admission::JoinResponse;
 pub use open::OpenError;
+pub use verify::HistoryCheck;
 
 const BARRIER_RETRY: Duration = Duration::from_millis(50);
 const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
@@ -87,9 +87,9 @@ impl fmt::Debug for Store {
 
 struct Inner {
     node: NodeId,
-    own: Arc<OwnIdentity>,
+    identity: Arc<NodeIdentity>,
     /// The addresses that this node advertises.
-    place: Member,
+    advertised: Member,
     join_requests: Mutex<Option<mpsc::Receiver<JoinRequest>>>,
     timing: Timing,
     commit_timeout: Duration,
@@ -98,34 +98,34 @@ struct Inner {
     format_level: u32,
     raft: Raft<TypeConfig>,
     peers: Arc<Peers>,
-    published: Arc<Published>,
+    published: Arc<PublishedState>,
     history: Arc<History>,
     log: LogReader,
     wal: Arc<WalMetrics>,
-    heard: Arc<Heard>,
+    timers: Arc<ElectionTimers>,
     health: Arc<Health>,
     clock: Arc<Clock>,
     batcher: Batcher,
-    read_indexes: ReadIndexes,
+    read_indexes: ReadIndexBatcher,
     sessions: Arc<Sessions>,
-    membership: Arc<Membership>,
-    comparison: Comparison,
+    membership: Arc<MembershipManager>,
+    divergence: DivergenceChecker,
     forwarder: Arc<Forwarder>,
     counters: CommitCounters,
     announcement: Arc<ArcSwap<String>>,
     zone: Option<String>,
-    runtime: OwnRuntime,
+    runtime: RaftRuntime,
 }
 
 /// The Raft runtime. Shuts down in the background on drop, because it may be dropped inside another runtime, where
 /// blocking is not allowed.
 #[derive(Debug)]
-struct OwnRuntime {
+struct RaftRuntime {
     handle: tokio::runtime::Handle,
     runtime: Mutex<Option<Runtime>>,
 }
 
-impl OwnRuntime {
+impl RaftRuntime {
     fn new(runtime: Runtime) -> Self {
         Self { handle: runtime.handle().clone(), runtime: Mutex::new(Some(runtime)) }
     }
@@ -135,7 +135,7 @@ impl OwnRuntime {
     }
 }
 
-impl Drop for OwnRuntime {
+impl Drop for RaftRuntime {
     fn drop(&mut self) {
         if let Some(runtime) = self.take() {
             runtime.shutdown_background();
@@ -182,16 +182,16 @@ impl Store {
     /// The outcome is wrapped in `Duplicate` if the reply to an earlier attempt was lost. After any error other than
     /// [`CommitError::OutcomeUnknown`], the transaction has not been applied.
     pub async fn commit(&self, txn: Txn) -> Result<Outcome, CommitError> {
-        self.commit_by(txn, Instant::now() + self.inner.commit_timeout).await
+        self.commit_with_deadline(txn, Instant::now() + self.inner.commit_timeout).await
     }
 
     /// Like [`Self::commit`], but gives up at `deadline` if that is earlier than the commit timeout.
-    pub async fn commit_by(&self, txn: Txn, deadline: Instant) -> Result<Outcome, CommitError> {
+    pub async fn commit_with_deadline(&self, txn: Txn, deadline: Instant) -> Result<Outcome, CommitError> {
         let inner = &self.inner;
         inner.counters.commits.fetch_add(1, Ordering::Relaxed);
-        let began = Instant::now();
-        let committed = inner.sessions.commit(txn, deadline.min(began + inner.commit_timeout)).await;
-        inner.counters.times.add_time(began.elapsed());
+        let started = Instant::now();
+        let committed = inner.sessions.commit(txn, deadline.min(started + inner.commit_timeout)).await;
+        inner.counters.times.add_time(started.elapsed());
         match &committed {
             Ok(Outcome::Conflict(..)) => {
                 inner.counters.conflicts.fetch_add(1, Ordering::Relaxed);
@@ -226,8 +226,9 @@ impl Store {
             }
         };
         let mut applied = self.inner.published.applied();
-        let enough = |applied: &Applied| index == 0 || applied.log_id.is_some_and(|id| id.index >= index);
-        self.view_when(&timeout_at(deadline, reached(&mut applied, enough)).await)
+        let caught_up =
+            |applied: &AppliedPosition| index == 0 || applied.log_id.is_some_and(|id| id.index >= index);
+        self.view_after_wait(&timeout_at(deadline, wait_until(&mut applied, caught_up)).await)
     }
 
     /// Waits until this node has applied `revision`, and returns the state.
@@ -237,11 +238,11 @@ impl Store {
         deadline: Instant,
     ) -> Result<Arc<State>, CommitError> {
         let mut applied = self.inner.published.applied();
-        let enough = |applied: &Applied| applied.revision >= revision;
-        self.view_when(&timeout_at(deadline, reached(&mut applied, enough)).await)
+        let caught_up = |applied: &AppliedPosition| applied.revision >= revision;
+        self.view_after_wait(&timeout_at(deadline, wait_until(&mut applied, caught_up)).await)
     }
 
-    fn view_when(&self, reached: &Result<bool, Elapsed>) -> Result<Arc<State>, CommitError> {
+    fn view_after_wait(&self, reached: &Result<bool, Elapsed>) -> Result<Arc<State>, CommitError> {
         match reached {
             Ok(true) => Ok(self.view()),
             Ok(false) => Err(CommitError::Stopping),
@@ -256,8 +257,8 @@ impl Store {
     }
 
     /// Waits until the cluster time is known. Returns immediately unless the node has just started.
-    pub async fn knows_time(&self) {
-        self.inner.clock.agreed().await;
+    pub async fn wait_for_clock_sync(&self) {
+        self.inner.clock.wait_synced().await;
     }
 
     /// Returns the cluster time minus the local wall clock time.
@@ -308,11 +309,11 @@ impl Store {
             quorum: metrics.current_leader.is_some() && inner.health.has_quorum(),
             stalled: inner.health.is_stalled(),
             behind: inner.health.is_behind(),
-            knows_time: inner.clock.is_agreed(),
-            electing: !metrics.state.is_leader() && inner.heard.electing(inner.commit_timeout),
+            clock_synced: inner.clock.is_synced(),
+            electing: !metrics.state.is_leader() && inner.timers.is_electing(inner.commit_timeout),
             running: self.is_running(),
-            checkpoint: inner.comparison.checkpoints.newest(),
-            diverged_from: inner.comparison.checkpoints.diverged(),
+            checkpoint: inner.divergence.checkpoints.newest(),
+            diverged_from: inner.divergence.checkpoints.diverged(),
             supported_level: inner.format_level,
             format_level: inner.published.format_level(),
         }
@@ -322,23 +323,23 @@ impl Store {
     pub async fn cluster_status(&self) -> Vec<NodeStatus> {
         let metrics = server_metrics(&self.inner.raft);
         let members = metrics.membership_config.membership();
-        let asked: Vec<_> = members
+        let pending: Vec<_> = members
             .nodes()
             .map(|(id, info)| {
                 let (id, address, peers) = (*id, info.raft_addr.clone(), self.inner.peers.clone());
-                let own = (id == self.inner.node).then(|| own_reply(&self.status(), &self.inner));
-                let asked = self.inner.runtime.handle.spawn(async move {
+                let own = (id == self.inner.node).then(|| local_status_reply(&self.status(), &self.inner));
+                let pending = self.inner.runtime.handle.spawn(async move {
                     match own {
                         Some(reply) => Some(reply),
                         None => timeout(STATUS_TIMEOUT, peers.node_status(id, &address)).await.ok()?.ok(),
                     }
                 });
-                (id, member(info), members.voter_ids().any(|voter| voter == id), asked)
+                (id, member(info), members.voter_ids().any(|voter| voter == id), pending)
             })
             .collect();
-        let mut answers = Vec::with_capacity(asked.len());
-        for (id, member, voter, asked) in asked {
-            answers.push(node_status(id, member, voter, asked.await.ok().flatten()));
+        let mut answers = Vec::with_capacity(pending.len());
+        for (id, member, voter, pending) in pending {
+            answers.push(node_status(id, member, voter, pending.await.ok().flatten()));
         }
         let head = answers.iter().map(|node| node.last_log_index).max().unwrap_or_default();
         let leaders = answers.iter().filter(|node| node.role == Some(Role::Leader));
@@ -404,7 +405,7 @@ impl Store {
     }
 
     /// If this node is the leader, transfers leadership to the most up-to-date voter. Failures are only logged.
-    pub async fn hand_over(&self) {
+    pub async fn step_down(&self) {
         if let Some(target) = self.successor()
             && let Err(error) = self.transfer_leadership(target).await
         {
@@ -414,7 +415,7 @@ impl Store {
 
     /// Shuts down gracefully: transfers leadership, stops Raft and flushes storage.
     pub async fn shutdown(&self) {
-        self.hand_over().await;
+        self.step_down().await;
         self.kill().await;
     }
 
@@ -456,7 +457,7 @@ impl Store {
     /// Runs `work` on the Raft runtime, which must own the timers and connections that membership changes create.
     async fn on_raft_runtime<F>(
         &self,
-        work: impl FnOnce(Arc<Membership>) -> F + Send + 'static,
+        work: impl FnOnce(Arc<MembershipManager>) -> F + Send + 'static,
     ) -> Result<(), ClusterError>
     where
         F: Future<Output = Result<(), ClusterError>> + Send + 'static,
@@ -478,7 +479,7 @@ fn member(info: &crate::type_config::NodeInfo) -> Member {
     Member { raft_addr: info.raft_addr.clone(), api_url: info.api_url.clone() }
 }
 
-fn own_reply(status: &LocalStatus, inner: &Inner) -> proto::NodeStatusReply {
+fn local_status_reply(status: &LocalStatus, inner: &Inner) -> proto::NodeStatusReply {
     use proto::node_status_reply::Role as Wire;
     let role = match status.role {
         Role::Leader => Wire::Leader,
@@ -506,7 +507,8 @@ fn node_status(id: NodeId, member: Member, voter: bool, reply: Option<proto::Nod
     use proto::node_status_reply::Role as Wire;
     let reachable = reply.is_some();
     let reply = reply.unwrap_or_default();
-    let checkpoint = checkpoint::read(&reply).ok().and_then(|checkpoints| checkpoints.last().copied());
+    let checkpoint =
+        checkpoint::from_status_reply(&reply).ok().and_then(|checkpoints| checkpoints.last().copied());
     let role = match reply.role() {
         Wire::Leader => Some(Role::Leader),
         Wire::Follower => Some(Role::Follower),

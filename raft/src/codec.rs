@@ -24,7 +24,7 @@ pub const MAX_BODY: usize = 64 * 1024 * 1024;
 /// The content type of an envelope. The discriminants are part of the stored format and must never change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
-pub enum Kind {
+pub enum EnvelopeKind {
     /// A batch of transactions, the payload of a log entry.
     Batch = 1,
     /// Members of the cluster, the payload of a membership entry.
@@ -49,42 +49,24 @@ pub enum Kind {
 pub enum CodecError {
     #[error("failed to encode a value of kind {kind:?}")]
     Encode {
-        kind: Option<Kind>,
+        kind: Option<EnvelopeKind>,
         #[source]
         source: bincode::error::EncodeError,
     },
     /// The body is longer than [`MAX_BODY`].
     #[error("body of {found} bytes exceeds the limit of {limit}")]
-    TooLong {
-        found: usize,
-        limit: usize,
-    },
+    TooLong { found: usize, limit: usize },
     #[error("expected an envelope of {needed} bytes, found {found} bytes")]
-    Truncated {
-        needed: usize,
-        found: usize,
-    },
+    Truncated { needed: usize, found: usize },
     #[error("expected magic byte {expected:#04x}, found {found:#04x}")]
-    Magic {
-        expected: u8,
-        found: u8,
-    },
+    Magic { expected: u8, found: u8 },
     #[error("expected format version {expected}, found {found}")]
-    Version {
-        expected: u8,
-        found: u8,
-    },
+    Version { expected: u8, found: u8 },
     #[error("expected kind {expected} ({expected_kind:?}), found kind {found}")]
-    WrongKind {
-        expected: u8,
-        expected_kind: Kind,
-        found: u8,
-    },
+    WrongKind { expected: u8, expected_kind: EnvelopeKind, found: u8 },
     /// Flags are reserved and must be zero.
     #[error("expected flags 0, found {found:#04x}")]
-    Flags {
-        found: u8,
-    },
+    Flags { found: u8 },
     #[error("expected checksum {expected:08x}, found {found:08x}")]
     Checksum {
         /// Checksum stored in the envelope.
@@ -105,18 +87,15 @@ pub enum CodecError {
     },
     /// A decoding error from the zero-copy reader, which reports no details.
     #[error("the body is not a valid encoding of the expected type")]
-    Unreadable,
+    Malformed,
     /// Bytes remain after decoding, which suggests that a different version of the type was written.
     #[error("trailing data: decoded only {consumed} of {expected} bytes")]
-    Surplus {
-        expected: usize,
-        consumed: usize,
-    },
+    TrailingBytes { expected: usize, consumed: usize },
 }
 
-impl From<reader::Unreadable> for CodecError {
-    fn from(_: reader::Unreadable) -> Self {
-        Self::Unreadable
+impl From<reader::MalformedInput> for CodecError {
+    fn from(_: reader::MalformedInput) -> Self {
+        Self::Malformed
     }
 }
 
@@ -132,17 +111,17 @@ fn checksum(head: &[u8], body: &[u8]) -> u32 {
 }
 
 /// Encodes a value inside an envelope. Fails if the body exceeds [`MAX_BODY`].
-pub fn encode<T: Serialize + ?Sized>(kind: Kind, value: &T) -> Result<Vec<u8>, CodecError> {
-    encode_with_room(kind, value, 0)
+pub fn encode<T: Serialize + ?Sized>(kind: EnvelopeKind, value: &T) -> Result<Vec<u8>, CodecError> {
+    encode_with_capacity(kind, value, 0)
 }
 
 /// Like [`encode`], but preallocates `capacity` bytes for the body.
-pub(crate) fn encode_with_room<T: Serialize + ?Sized>(
-    kind: Kind,
+pub(crate) fn encode_with_capacity<T: Serialize + ?Sized>(
+    kind: EnvelopeKind,
     value: &T,
-    room: usize,
+    capacity: usize,
 ) -> Result<Vec<u8>, CodecError> {
-    let mut out = Vec::with_capacity(ENVELOPE_LEN + room);
+    let mut out = Vec::with_capacity(ENVELOPE_LEN + capacity);
     out.resize(ENVELOPE_LEN, 0);
     bincode::serde::encode_into_std_write(value, &mut out, config())
         .map_err(|source| CodecError::Encode { kind: Some(kind), source })?;
@@ -158,7 +137,7 @@ pub(crate) fn encode_with_room<T: Serialize + ?Sized>(
 }
 
 /// Validates the envelope header at the start of `bytes` and returns the total length, including the body.
-pub fn envelope_len(kind: Kind, bytes: &[u8]) -> Result<usize, CodecError> {
+pub fn envelope_len(kind: EnvelopeKind, bytes: &[u8]) -> Result<usize, CodecError> {
     let truncated = CodecError::Truncated { needed: ENVELOPE_LEN, found: bytes.len() };
     let Some((head, _)) = bytes.split_first_chunk::<ENVELOPE_LEN>() else {
         return Err(truncated);
@@ -184,12 +163,12 @@ pub fn envelope_len(kind: Kind, bytes: &[u8]) -> Result<usize, CodecError> {
 }
 
 /// Decodes exactly one envelope.
-pub fn decode<T: DeserializeOwned>(kind: Kind, bytes: &[u8]) -> Result<T, CodecError> {
+pub fn decode<T: DeserializeOwned>(kind: EnvelopeKind, bytes: &[u8]) -> Result<T, CodecError> {
     decode_plain(body(kind, bytes)?)
 }
 
 /// Verifies the length and checksum of an envelope and returns its body.
-pub(crate) fn body(kind: Kind, bytes: &[u8]) -> Result<&[u8], CodecError> {
+pub(crate) fn body(kind: EnvelopeKind, bytes: &[u8]) -> Result<&[u8], CodecError> {
     let needed = envelope_len(kind, bytes)?;
     if bytes.len() != needed {
         return Err(CodecError::Length {
@@ -228,7 +207,7 @@ pub fn decode_plain<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> 
     let (value, consumed) =
         bincode::serde::decode_from_slice(bytes, config()).map_err(|source| CodecError::Decode { source })?;
     if consumed != bytes.len() {
-        return Err(CodecError::Surplus { expected: bytes.len(), consumed });
+        return Err(CodecError::TrailingBytes { expected: bytes.len(), consumed });
     }
     Ok(value)
 }
@@ -275,80 +254,80 @@ mod tests {
     }
 
     /// Envelopes of the value `(1u8, "ab")`, computed with Python's `struct` and `zlib.crc32`.
-    const FROZEN: [(Kind, &str); 11] = [
-        (Kind::Batch, "7e010100436db1d50400000001026162"),
-        (Kind::Membership, "7e010200ed1f25530400000001026162"),
-        (Kind::SnapshotHeader, "7e01030048cc79980400000001026162"),
-        (Kind::SnapshotFooter, "7e010400f0fc7c850400000001026162"),
-        (Kind::RaftRequest, "7e010500552f204e0400000001026162"),
-        (Kind::RaftReply, "7e010600fb5db4c80400000001026162"),
-        (Kind::ForwardRequest, "7e0107005e8ee8030400000001026162"),
-        (Kind::ForwardReply, "7e0108008b3cbef20400000001026162"),
-        (Kind::ArchiveHeader, "7e012000d0bb41190400000001026162"),
-        (Kind::ArchiveBlock, "7e01210075681dd20400000001026162"),
-        (Kind::ArchiveTrailer, "7e012200db1a89540400000001026162"),
+    const GOLDEN: [(EnvelopeKind, &str); 11] = [
+        (EnvelopeKind::Batch, "7e010100436db1d50400000001026162"),
+        (EnvelopeKind::Membership, "7e010200ed1f25530400000001026162"),
+        (EnvelopeKind::SnapshotHeader, "7e01030048cc79980400000001026162"),
+        (EnvelopeKind::SnapshotFooter, "7e010400f0fc7c850400000001026162"),
+        (EnvelopeKind::RaftRequest, "7e010500552f204e0400000001026162"),
+        (EnvelopeKind::RaftReply, "7e010600fb5db4c80400000001026162"),
+        (EnvelopeKind::ForwardRequest, "7e0107005e8ee8030400000001026162"),
+        (EnvelopeKind::ForwardReply, "7e0108008b3cbef20400000001026162"),
+        (EnvelopeKind::ArchiveHeader, "7e012000d0bb41190400000001026162"),
+        (EnvelopeKind::ArchiveBlock, "7e01210075681dd20400000001026162"),
+        (EnvelopeKind::ArchiveTrailer, "7e012200db1a89540400000001026162"),
     ];
 
     #[test]
-    fn every_kind_has_its_frozen_bytes() {
-        for (kind, frozen) in FROZEN {
+    fn envelopes_match_golden_bytes() {
+        for (kind, frozen) in GOLDEN {
             assert_eq!(encode(kind, &(1u8, "ab")).unwrap(), unhex(frozen), "{kind:?}");
             assert_eq!(decode::<(u8, String)>(kind, &unhex(frozen)).unwrap(), (1, "ab".to_owned()));
         }
     }
 
     #[test]
-    fn members_have_their_frozen_bytes() {
+    fn membership_matches_golden_bytes() {
         let members = MembershipV1 {
             configs: vec![vec![1, 2, 3], vec![2, 3, 300]],
             nodes: vec![(1, "a:1".to_owned(), "u".to_owned()), (300, "b:2".to_owned(), String::new())],
         };
         let frozen = "7e0102000751cd5d1b0000000203010203030203fb2c01020103613a310175fb2c0103623a3200";
-        assert_eq!(encode(Kind::Membership, &members).unwrap(), unhex(frozen));
-        assert_eq!(decode::<MembershipV1>(Kind::Membership, &unhex(frozen)).unwrap(), members);
+        assert_eq!(encode(EnvelopeKind::Membership, &members).unwrap(), unhex(frozen));
+        assert_eq!(decode::<MembershipV1>(EnvelopeKind::Membership, &unhex(frozen)).unwrap(), members);
     }
 
     #[test]
-    fn every_flipped_bit_is_refused() {
-        let good = encode(Kind::Batch, &(7u64, "some text")).unwrap();
+    fn bit_flips_and_truncation_are_rejected() {
+        let good = encode(EnvelopeKind::Batch, &(7u64, "some text")).unwrap();
         for bit in 0..good.len() * 8 {
             let mut bad = good.clone();
             bad[bit / 8] ^= 1 << (bit % 8);
-            assert!(decode::<(u64, String)>(Kind::Batch, &bad).is_err(), "bit {bit}");
+            assert!(decode::<(u64, String)>(EnvelopeKind::Batch, &bad).is_err(), "bit {bit}");
         }
         for len in 0..good.len() {
-            assert!(decode::<(u64, String)>(Kind::Batch, &good[..len]).is_err(), "length {len}");
+            assert!(decode::<(u64, String)>(EnvelopeKind::Batch, &good[..len]).is_err(), "length {len}");
         }
     }
 
     #[track_caller]
-    fn refused(bytes: &[u8], message: &str) {
-        let error = decode::<u8>(Kind::Batch, bytes).unwrap_err();
+    fn assert_rejected(bytes: &[u8], message: &str) {
+        let error = decode::<u8>(EnvelopeKind::Batch, bytes).unwrap_err();
         assert_eq!(error.to_string(), message);
     }
 
     #[test]
-    fn errors_name_what_was_expected_and_what_was_found() {
-        let good = encode(Kind::Batch, &5u8).unwrap();
+    fn errors_report_expected_and_actual_values() {
+        let good = encode(EnvelopeKind::Batch, &5u8).unwrap();
         let with = |at: usize, value: u8| {
             let mut bytes = good.clone();
             bytes[at] = value;
             bytes
         };
-        refused(&with(0, 0x11), "expected magic byte 0x7e, found 0x11");
-        refused(&with(1, 9), "expected format version 1, found 9");
-        refused(&with(2, 4), "expected kind 1 (Batch), found kind 4");
-        refused(&with(2, 200), "expected kind 1 (Batch), found kind 200");
-        refused(&with(3, 1), "expected flags 0, found 0x01");
-        refused(&with(8, 2), "expected a body of 2 bytes, found 1 bytes");
-        refused(&with(11, 0xff), "body of 4278190081 bytes exceeds the limit of 67108864");
-        refused(&good[..5], "expected an envelope of 12 bytes, found 5 bytes");
-        let longer = encode(Kind::Batch, &(5u8, 6u8)).unwrap();
-        refused(&longer, "trailing data: decoded only 1 of 2 bytes");
+        assert_rejected(&with(0, 0x11), "expected magic byte 0x7e, found 0x11");
+        assert_rejected(&with(1, 9), "expected format version 1, found 9");
+        assert_rejected(&with(2, 4), "expected kind 1 (Batch), found kind 4");
+        assert_rejected(&with(2, 200), "expected kind 1 (Batch), found kind 200");
+        assert_rejected(&with(3, 1), "expected flags 0, found 0x01");
+        assert_rejected(&with(8, 2), "expected a body of 2 bytes, found 1 bytes");
+        assert_rejected(&with(11, 0xff), "body of 4278190081 bytes exceeds the limit of 67108864");
+        assert_rejected(&good[..5], "expected an envelope of 12 bytes, found 5 bytes");
+        let longer = encode(EnvelopeKind::Batch, &(5u8, 6u8)).unwrap();
+        assert_rejected(&longer, "trailing data: decoded only 1 of 2 bytes");
     }
 
     #[test]
-    fn a_hostile_length_inside_the_body_is_refused() {
+    fn oversized_length_in_body_is_rejected() {
         // A string of 2^62 bytes: varint marker 0xfd and eight bytes.
         let body = [0xfd, 0, 0, 0, 0, 0, 0, 0, 0x40];
         assert!(decode_plain::<String>(&body).is_err());

@@ -35,7 +35,7 @@ pub struct StoreConfig {
     /// Interval between state digest comparisons.
     pub checkpoint_interval: Duration,
     /// How long after startup a node waits before it may rewind the state's time.
-    pub clock_distrust: Duration,
+    pub clock_grace_period: Duration,
     /// The highest format level this node supports; lets tests simulate another version.
     #[doc(hidden)]
     pub format_level: u32,
@@ -66,7 +66,7 @@ impl StoreConfig {
             snapshot: SnapshotPolicy::default(),
             session_idle: Duration::from_secs(600),
             checkpoint_interval: Duration::from_secs(300),
-            clock_distrust: Duration::from_secs(60),
+            clock_grace_period: Duration::from_secs(60),
             format_level: FORMAT_LEVEL,
         }
     }
@@ -154,7 +154,7 @@ pub struct SnapshotPolicy {
     /// Snapshot after this much time, if anything has changed.
     pub interval: Duration,
     /// Minimum time between snapshots.
-    pub pause: Duration,
+    pub min_interval: Duration,
     /// Number of entries retained before the snapshot index, so that a node can catch up from the log after a short
     /// outage. Also limited by `log_bytes`.
     pub keep_entries: u64,
@@ -166,7 +166,7 @@ impl Default for SnapshotPolicy {
             log_bytes: 64 * 1024 * 1024,
             transactions: 200_000,
             interval: Duration::from_secs(3600),
-            pause: Duration::from_secs(60),
+            min_interval: Duration::from_secs(60),
             keep_entries: 20_000,
         }
     }
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn every_problem_is_named() {
+    fn all_problems_are_reported() {
         let mut wrong = config();
         wrong.node_id = 0;
         wrong.threads = 0;

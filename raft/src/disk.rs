@@ -5,7 +5,7 @@ use std::{io, path::Path};
 use rustix::{fs::statvfs, io::Errno};
 
 /// Minimum free space for startup. With less, writes during recovery could fail midway.
-pub(crate) const START_BYTES: u64 = 8 * 1024 * 1024;
+pub(crate) const MIN_FREE_BYTES: u64 = 8 * 1024 * 1024;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskSpace {
@@ -16,7 +16,7 @@ pub struct DiskSpace {
 }
 
 /// Returns true if the process or system has run out of file descriptors.
-pub(crate) fn lacks_files(error: &io::Error) -> bool {
+pub(crate) fn is_fd_exhaustion(error: &io::Error) -> bool {
     matches!(Errno::from_io_error(error), Some(Errno::NFILE | Errno::MFILE))
 }
 
@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_directory_to_be_made_has_the_space_of_its_parent() {
+    fn missing_directory_uses_parent_file_system() {
         let dir = tempfile::tempdir().unwrap();
         let space = DiskSpace::of(&dir.path().join("a/b")).unwrap();
         assert!(space.total > 0 && space.free <= space.total, "{space:?}");
@@ -49,7 +49,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tenth_is_little() {
+    fn space_is_low_below_ten_percent() {
         assert!(DiskSpace { free: 9, total: 100 }.is_low());
         assert!(!DiskSpace { free: 10, total: 100 }.is_low());
     }

@@ -37,7 +37,7 @@ use crate::{
     clock::Clock,
     config::Timing,
     health::Health,
-    state_store::Published,
+    state_machine::PublishedState,
     transport::client::Peers,
     type_config::{LogId, Membership, NodeId, NodeInfo, TypeConfig, Vote},
 };
@@ -45,32 +45,32 @@ use crate::{
 /// Random delay added to the election timeout to avoid split votes.
 const JITTER_MS: std::ops::Range<u64> = 40..200;
 /// Upper bound on how long a candidate waits for votes.
-const VOTES_MAX: Duration = Duration::from_secs(10);
+const MAX_VOTE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time allowed for a leadership transfer in addition to lease expiry.
-const HAND_OVER_MARGIN: Duration = Duration::from_millis(500);
+const TRANSFER_MARGIN: Duration = Duration::from_millis(500);
 
 /// Returns how long the target of a leadership transfer keeps campaigning. This outlasts the old leader's lease.
-pub(crate) fn hand_over_limit(timing: Timing) -> Duration {
-    Duration::from_millis(timing.election_max_ms) * 2 + HAND_OVER_MARGIN
+pub(crate) fn transfer_timeout(timing: Timing) -> Duration {
+    Duration::from_millis(timing.election_max_ms) * 2 + TRANSFER_MARGIN
 }
 
 /// Timestamps of the last leader contact, the last election and the last granted vote.
 #[derive(Debug)]
-pub(crate) struct Heard {
+pub(crate) struct ElectionTimers {
     origin: Instant,
     leader_ms: AtomicU64,
     election_ms: AtomicU64,
     vote_ms: AtomicU64,
 }
 
-impl Heard {
+impl ElectionTimers {
     /// Treats startup as leader contact, so that a new node waits a full election timeout.
     pub(crate) fn new() -> Self {
         let never = AtomicU64::default;
         Self { origin: Instant::now(), leader_ms: never(), election_ms: never(), vote_ms: never() }
     }
 
-    fn note(&self, event: &AtomicU64, now: Instant) {
+    fn record(&self, event: &AtomicU64, now: Instant) {
         let elapsed = now.saturating_duration_since(self.origin).as_millis();
         event.fetch_max(u64::try_from(elapsed).unwrap_or(u64::MAX), Ordering::Relaxed);
     }
@@ -80,18 +80,18 @@ impl Heard {
     }
 
     /// Records that a message from the leader was accepted.
-    pub(crate) fn leader(&self) {
-        self.note(&self.leader_ms, Instant::now());
+    pub(crate) fn record_leader_contact(&self) {
+        self.record(&self.leader_ms, Instant::now());
     }
 
     /// Records that some node started an election, which implies that a quorum has lost contact with the leader.
-    pub(crate) fn election(&self) {
-        self.note(&self.election_ms, Instant::now());
+    pub(crate) fn record_election(&self) {
+        self.record(&self.election_ms, Instant::now());
     }
 
     /// Records a granted vote, which resets the election timer to give the candidate time to win.
-    pub(crate) fn voted(&self) {
-        self.note(&self.vote_ms, Instant::now());
+    pub(crate) fn record_vote(&self) {
+        self.record(&self.vote_ms, Instant::now());
     }
 
     fn last_event(&self) -> Instant {
@@ -99,23 +99,25 @@ impl Heard {
     }
 
     /// Returns true if there has been no leader contact for at least `limit`.
-    pub(crate) fn silent_for(&self, limit: Duration) -> bool {
-        self.silent_at(Instant::now(), limit)
+    pub(crate) fn leader_timed_out(&self, limit: Duration) -> bool {
+        self.leader_timed_out_at(Instant::now(), limit)
     }
 
-    fn silent_at(&self, now: Instant, limit: Duration) -> bool {
+    fn leader_timed_out_at(&self, now: Instant, limit: Duration) -> bool {
         now.saturating_duration_since(self.instant(&self.leader_ms)) >= limit
     }
 
     /// Returns true if the last leader contact was within `limit` and an election has started since.
-    pub(crate) fn electing(&self, limit: Duration) -> bool {
-        self.electing_at(Instant::now(), limit)
+    pub(crate) fn is_electing(&self, limit: Duration) -> bool {
+        self.is_electing_at(Instant::now(), limit)
     }
 
-    fn electing_at(&self, now: Instant, limit: Duration) -> bool {
+    fn is_electing_at(&self, now: Instant, limit: Duration) -> bool {
         let leader = self.instant(&self.leader_ms);
         // A node that has had no leader since its start may be far behind.
-        leader > self.origin && self.instant(&self.election_ms) > leader && !self.silent_at(now, limit)
+        leader > self.origin
+            && self.instant(&self.election_ms) > leader
+            && !self.leader_timed_out_at(now, limit)
     }
 }
 
@@ -130,11 +132,14 @@ pub(crate) fn server_metrics(raft: &Raft<TypeConfig>) -> ServerMetrics {
 /// Waits until `condition` is true. Returns false if the sender was dropped, which means that Raft has stopped.
 ///
 /// Unlike [`watch::Receiver::wait_for`], this does not return a lock guard.
-pub(crate) async fn reached<T>(receiver: &mut watch::Receiver<T>, condition: impl FnMut(&T) -> bool) -> bool {
+pub(crate) async fn wait_until<T>(
+    receiver: &mut watch::Receiver<T>,
+    condition: impl FnMut(&T) -> bool,
+) -> bool {
     receiver.wait_for(condition).await.is_ok()
 }
 
-pub(crate) fn last_log(raft: &Raft<TypeConfig>) -> Option<LogId> {
+pub(crate) fn last_log_id(raft: &Raft<TypeConfig>) -> Option<LogId> {
     raft.data_metrics().borrow().last_log
 }
 
@@ -151,18 +156,18 @@ pub(crate) fn is_quorum(members: &Membership, granted: &BTreeSet<NodeId>) -> boo
 /// and Practice", 4.1). The leader contact and log checks stop removed nodes from disrupting the cluster.
 pub(crate) fn would_vote(
     raft: &Raft<TypeConfig>,
-    heard: &Heard,
+    timers: &ElectionTimers,
     health: &Health,
     last: Option<LogId>,
 ) -> bool {
     server_metrics(raft).state != ServerState::Leader
-        && heard.silent_for(health.election_timeout())
+        && timers.leader_timed_out(health.election_timeout())
         && health.disk().busy_until() <= Some(Instant::now())
-        && last_log(raft) <= last
+        && last_log_id(raft) <= last
 }
 
 /// The RPCs that a candidate sends to other voters.
-pub(crate) trait Voters {
+pub(crate) trait VoteTransport {
     /// Asks whether the target would vote for this node, whose log ends at `last`.
     fn pre_vote(
         &self,
@@ -183,9 +188,9 @@ pub(crate) trait Voters {
 pub(crate) struct ElectionDriver<V> {
     pub(crate) raft: Raft<TypeConfig>,
     pub(crate) peers: Arc<V>,
-    pub(crate) heard: Arc<Heard>,
+    pub(crate) timers: Arc<ElectionTimers>,
     pub(crate) clock: Arc<Clock>,
-    pub(crate) published: Arc<Published>,
+    pub(crate) published: Arc<PublishedState>,
     pub(crate) health: Arc<Health>,
     pub(crate) timing: Timing,
     pub(crate) node: NodeId,
@@ -193,16 +198,16 @@ pub(crate) struct ElectionDriver<V> {
     pub(crate) jitter: Box<dyn Fn() -> Duration + Send + Sync>,
 }
 
-impl<V: Voters> ElectionDriver<V> {
+impl<V: VoteTransport> ElectionDriver<V> {
     pub(crate) async fn run(self) {
         let mut not_before = Instant::now();
-        let alone = self.votes_alone().await;
+        let alone = self.is_sole_voter().await;
         // The timeout is re-read on every iteration because it adapts to the measured round trip.
         let (mut full_timeout, mut extra) =
             if alone { (false, Duration::ZERO) } else { (true, (self.jitter)()) };
         let mut lost_rounds = 0;
         loop {
-            let quiet_since = self.heard.last_event().max(not_before);
+            let quiet_since = self.timers.last_event().max(not_before);
             let election_max = self.health.election_timeout();
             let wait = if full_timeout { election_max + extra } else { extra };
             let due =
@@ -212,7 +217,7 @@ impl<V: Voters> ElectionDriver<V> {
                 continue;
             }
             let metrics = server_metrics(&self.raft);
-            if metrics.state == ServerState::Leader || !self.heard.silent_for(not_before.elapsed()) {
+            if metrics.state == ServerState::Leader || !self.timers.leader_timed_out(not_before.elapsed()) {
                 lost_rounds = 0;
             }
             // Leaders, learners and removed nodes just check again later.
@@ -222,18 +227,17 @@ impl<V: Voters> ElectionDriver<V> {
             if metrics.state == ServerState::Leader || !members.voter_ids().any(|id| id == self.node) {
                 continue;
             }
-            if !self.would_win(members).await {
+            if !self.run_pre_vote(members).await {
                 // Pre-votes are cheap, so retry soon.
                 full_timeout = false;
                 continue;
             }
             tracing::info!(node = self.node, "election timeout expired; starting an election");
-            self.heard.election();
-            if let Some(limit) =
-                time_for_early_votes(self.timing, lost_rounds, self.health.disk().allowance())
+            self.timers.record_election();
+            if let Some(limit) = early_vote_timeout(self.timing, lost_rounds, self.health.disk().allowance())
             {
-                self.ask_for_votes_early(&metrics, limit).await;
-                if !self.heard.silent_for(election_max) {
+                self.request_early_votes(&metrics, limit).await;
+                if !self.timers.leader_timed_out(election_max) {
                     continue;
                 }
                 not_before = Instant::now();
@@ -249,7 +253,7 @@ impl<V: Voters> ElectionDriver<V> {
     }
 
     /// Returns true if this node is the only voter, so no other node can be the leader.
-    async fn votes_alone(&self) -> bool {
+    async fn is_sole_voter(&self) -> bool {
         let own = BTreeSet::from([self.node]);
         let alone = self
             .raft
@@ -257,8 +261,8 @@ impl<V: Voters> ElectionDriver<V> {
         alone.await.unwrap_or(false)
     }
 
-    async fn would_win(&self, members: &Membership) -> bool {
-        let (last, limit) = (last_log(&self.raft), Duration::from_millis(self.timing.election_min_ms));
+    async fn run_pre_vote(&self, members: &Membership) -> bool {
+        let (last, limit) = (last_log_id(&self.raft), Duration::from_millis(self.timing.election_min_ms));
         self.poll(members, limit, |id, address| self.peers.pre_vote(id, address, last)).await
     }
 
@@ -267,9 +271,9 @@ impl<V: Voters> ElectionDriver<V> {
     /// openraft discards votes that take longer than `election_min`, including the voter's fsync. A voter that has
     /// already persisted its vote responds immediately. Only that second response counts, and the voter compares the
     /// logs again for it.
-    async fn ask_for_votes_early(&self, metrics: &ServerMetrics, limit: Duration) {
+    async fn request_early_votes(&self, metrics: &ServerMetrics, limit: Duration) {
         let vote = Vote::new(metrics.vote.leader_id.term.saturating_add(1), self.node);
-        let request = &VoteRequest::new(vote, last_log(&self.raft));
+        let request = &VoteRequest::new(vote, last_log_id(&self.raft));
         let ask = |id, address| async move {
             self.peers.vote(id, address, request).await.map(|reply| reply.vote_granted)
         };
@@ -299,17 +303,17 @@ impl<V: Voters> ElectionDriver<V> {
 }
 
 /// Returns the timeout for early votes, or `None` if openraft's own vote timeout should suffice.
-fn time_for_early_votes(timing: Timing, lost_rounds: u32, disk_allowance: Duration) -> Option<Duration> {
+fn early_vote_timeout(timing: Timing, lost_rounds: u32, disk_allowance: Duration) -> Option<Duration> {
     let usual = Duration::from_millis(timing.election_min_ms);
     let longer = usual.saturating_mul(2_u32.saturating_pow(lost_rounds)).saturating_add(disk_allowance);
-    (lost_rounds > 0 || disk_allowance > usual).then_some(longer.min(VOTES_MAX))
+    (lost_rounds > 0 || disk_allowance > usual).then_some(longer.min(MAX_VOTE_TIMEOUT))
 }
 
 /// Campaigns without a pre-vote until there is a new leader. `former` is the vote of the leader that requested the
 /// leadership transfer.
 ///
 /// The vote requests mention the transfer, so that voters need not wait for the old leader's lease to expire.
-pub(crate) async fn take_over(
+pub(crate) async fn campaign_for_transfer(
     raft: Raft<TypeConfig>,
     peers: Arc<Peers>,
     node: NodeId,
@@ -317,10 +321,10 @@ pub(crate) async fn take_over(
     timing: Timing,
 ) {
     let from = former.leader_id.node_id;
-    let deadline = Instant::now() + hand_over_limit(timing);
+    let deadline = Instant::now() + transfer_timeout(timing);
     // Wait out the vote timeout. Starting another election sooner would discard this one's votes.
     let step = Duration::from_millis(timing.election_min_ms);
-    peers.set_handed_over_by(Some(former));
+    peers.set_transfer_source(Some(former));
     while Instant::now() < deadline {
         let metrics = server_metrics(&raft);
         let other = metrics.current_leader.is_some_and(|leader| leader != from && leader != node);
@@ -328,37 +332,43 @@ pub(crate) async fn take_over(
             break;
         }
         let mut changed = raft.server_metrics();
-        let elected = reached(&mut changed, |metrics| metrics.state == ServerState::Leader);
+        let elected = wait_until(&mut changed, |metrics| metrics.state == ServerState::Leader);
         if timeout(step, elected).await.is_ok() {
             break;
         }
     }
-    peers.set_handed_over_by(None);
+    peers.set_transfer_source(None);
 }
 
 /// Sends the leader's heartbeats, pausing them when the leader has lost its quorum.
 ///
 /// If requests reach the followers but responses are lost, heartbeats would stop the followers from electing a leader
 /// that can commit. The leader therefore goes quiet long enough for an election, then tries again.
-pub(crate) async fn lead(raft: Raft<TypeConfig>, peers: Arc<Peers>, health: Arc<Health>, timing: Timing) {
-    let tries = Duration::from_millis(timing.election_min_ms);
-    let (mut logged, mut tries_until) = (false, Instant::now());
+pub(crate) async fn heartbeat_loop(
+    raft: Raft<TypeConfig>,
+    peers: Arc<Peers>,
+    health: Arc<Health>,
+    timing: Timing,
+) {
+    let probe_window = Duration::from_millis(timing.election_min_ms);
+    let (mut logged, mut probe_until) = (false, Instant::now());
     while is_running(&raft) {
         sleep(Duration::from_millis(timing.heartbeat_ms)).await;
-        if !health.has_lost_majority() {
+        if !health.has_lost_quorum() {
             logged = false;
-        } else if Instant::now() > tries_until {
+        } else if Instant::now() > probe_until {
             if !std::mem::replace(&mut logged, true) {
                 tracing::warn!(
                     "the leader has lost its quorum; pausing heartbeats so that another node can lead"
                 );
             }
-            peers.set_silent(true);
-            sleep(health.followers_election_timeout() + tries + Duration::from_millis(JITTER_MS.end)).await;
-            peers.set_silent(false);
-            tries_until = Instant::now() + tries;
+            peers.set_paused(true);
+            sleep(health.followers_election_timeout() + probe_window + Duration::from_millis(JITTER_MS.end))
+                .await;
+            peers.set_paused(false);
+            probe_until = Instant::now() + probe_window;
         }
-        if health.leads() && raft.trigger().heartbeat().await.is_err() {
+        if health.is_leader() && raft.trigger().heartbeat().await.is_err() {
             return;
         }
     }
@@ -410,7 +420,7 @@ mod tests {
     }
 
     #[test]
-    fn every_lost_round_and_a_slow_disk_give_the_voters_more_time() {
+    fn early_vote_timeout_grows_with_lost_rounds_and_slow_disk() {
         for (lost_rounds, allowance_ms, expected_ms) in [
             (0, 3, None),
             (0, 1050, Some(1350)),
@@ -419,37 +429,37 @@ mod tests {
             (99, 0, Some(10_000)),
         ] {
             let time =
-                time_for_early_votes(Timing::default(), lost_rounds, Duration::from_millis(allowance_ms));
+                early_vote_timeout(Timing::default(), lost_rounds, Duration::from_millis(allowance_ms));
             assert_eq!(time, expected_ms.map(Duration::from_millis), "{lost_rounds} {allowance_ms}");
         }
     }
 
     #[test]
-    fn silence_is_measured_from_the_last_message_of_the_leader() {
-        let heard = Heard::new();
-        let (start, limit) = (heard.origin, Duration::from_millis(450));
-        assert!(!heard.silent_at(start, limit), "startup counts as leader contact");
-        assert!(heard.silent_at(start + limit, limit));
-        heard.note(&heard.leader_ms, start + limit);
-        assert!(!heard.silent_at(start + limit, limit));
-        heard.note(&heard.vote_ms, start + limit * 2);
-        assert!(heard.silent_at(start + limit * 2, limit), "a vote is not leader contact");
-        assert_eq!(heard.last_event(), start + limit * 2, "a vote resets the election timer");
+    fn timeout_starts_at_last_leader_contact() {
+        let timers = ElectionTimers::new();
+        let (start, limit) = (timers.origin, Duration::from_millis(450));
+        assert!(!timers.leader_timed_out_at(start, limit), "startup counts as leader contact");
+        assert!(timers.leader_timed_out_at(start + limit, limit));
+        timers.record(&timers.leader_ms, start + limit);
+        assert!(!timers.leader_timed_out_at(start + limit, limit));
+        timers.record(&timers.vote_ms, start + limit * 2);
+        assert!(timers.leader_timed_out_at(start + limit * 2, limit), "a vote is not leader contact");
+        assert_eq!(timers.last_event(), start + limit * 2, "a vote resets the election timer");
     }
 
     #[test]
-    fn an_election_counts_for_a_while_after_the_loss_of_a_leader() {
-        let heard = Heard::new();
-        let (at, limit) = (|seconds| heard.origin + Duration::from_secs(seconds), Duration::from_secs(5));
-        heard.note(&heard.election_ms, at(1));
-        assert!(!heard.electing_at(at(1), limit), "there has been no leader yet");
-        heard.note(&heard.leader_ms, at(2));
-        assert!(!heard.electing_at(at(3), limit), "a partitioned node sees no election");
-        heard.note(&heard.election_ms, at(3));
-        assert!(heard.electing_at(at(6), limit));
-        heard.note(&heard.election_ms, at(7));
-        assert!(!heard.electing_at(at(7), limit), "further rounds do not extend the limit");
-        heard.note(&heard.leader_ms, at(8));
-        assert!(!heard.electing_at(at(8), limit), "a leader has been elected");
+    fn electing_state_expires_after_leader_loss() {
+        let timers = ElectionTimers::new();
+        let (at, limit) = (|seconds| timers.origin + Duration::from_secs(seconds), Duration::from_secs(5));
+        timers.record(&timers.election_ms, at(1));
+        assert!(!timers.is_electing_at(at(1), limit), "there has been no leader yet");
+        timers.record(&timers.leader_ms, at(2));
+        assert!(!timers.is_electing_at(at(3), limit), "a partitioned node sees no election");
+        timers.record(&timers.election_ms, at(3));
+        assert!(timers.is_electing_at(at(6), limit));
+        timers.record(&timers.election_ms, at(7));
+        assert!(!timers.is_electing_at(at(7), limit), "further rounds do not extend the limit");
+        timers.record(&timers.leader_ms, at(8));
+        assert!(!timers.is_electing_at(at(8), limit), "a leader has been elected");
     }
 }

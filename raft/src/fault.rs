@@ -68,7 +68,7 @@ pub(crate) fn clock_step_ms() -> i64 {
 
 /// Simulates a slow, hung or full disk.
 pub(crate) fn before_write() -> io::Result<()> {
-    take(Step::Write);
+    maybe_panic(Step::Write);
     while current().disk_hangs {
         pause(Duration::from_millis(20));
     }
@@ -78,7 +78,7 @@ pub(crate) fn before_write() -> io::Result<()> {
 }
 
 /// Panics if a panic is injected at `step`, simulating a failed assertion in a library.
-pub(crate) fn take(step: Step) {
+pub(crate) fn maybe_panic(step: Step) {
     assert!(current().panic != Some(step), "injected panic: {step:?}");
 }
 
@@ -93,8 +93,8 @@ pub(crate) fn keep_entries() -> Option<u64> {
 
 /// Blocks the calling thread.
 pub(crate) fn pause(time: Duration) {
-    let begun = std::time::Instant::now();
-    while let Some(rest) = time.checked_sub(begun.elapsed()).filter(|rest| !rest.is_zero()) {
+    let started = std::time::Instant::now();
+    while let Some(rest) = time.checked_sub(started.elapsed()).filter(|rest| !rest.is_zero()) {
         std::thread::park_timeout(rest);
     }
 }
@@ -105,10 +105,10 @@ fn current() -> Faults {
 }
 
 #[cfg(debug_assertions)]
-use watched::current;
+use watcher::current;
 
 #[cfg(debug_assertions)]
-mod watched {
+mod watcher {
     use std::{
         env, fs,
         path::PathBuf,
@@ -176,17 +176,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn without_the_variable_nothing_is_wrong() {
+    fn no_faults_without_env_var() {
         assert_eq!(current(), Faults::default());
         assert!(before_write().is_ok());
     }
 
     #[test]
-    fn lines_are_faults() {
+    fn parses_one_fault_per_line() {
         let text = "drop-replies\nclock-step-ms -120000\nsync-delay-ms 30\nunknown 7\n";
         let expected =
             Faults { drop_replies: true, clock_step_ms: -120_000, sync_delay_ms: 30, ..Faults::default() };
-        assert_eq!(watched::parse(text), expected);
-        assert_eq!(watched::parse(""), Faults::default());
+        assert_eq!(watcher::parse(text), expected);
+        assert_eq!(watcher::parse(""), Faults::default());
     }
 }

@@ -16,9 +16,9 @@ use crate::{
     election::ServerMetrics,
     latency::{self, RoundTrip},
     lock::locked,
-    state_store::Published,
+    state_machine::PublishedState,
     type_config::{Membership, NodeId},
-    wal::{Activity, WalMetrics, allowance_for},
+    wal::{DiskActivity, WalMetrics, allowance_for},
 };
 
 /// Tracks whether this node can serve requests.
@@ -30,21 +30,21 @@ pub(crate) struct Health {
     /// Half the commit timeout, because a login may have to wait for two writes or two applies.
     stall_limit: Duration,
     wal: Arc<WalMetrics>,
-    published: Arc<Published>,
+    published: Arc<PublishedState>,
     /// Set after Raft starts, because the transport must be created first.
     metrics: OnceLock<watch::Receiver<ServerMetrics>>,
-    seen: Mutex<Seen>,
+    observations: Mutex<Observations>,
 }
 
 #[derive(Debug, Default)]
-struct Seen {
+struct Observations {
     /// Members that have acknowledged this node as leader, with a vote or a response.
-    accepted: BTreeMap<NodeId, Contact>,
+    contacts: BTreeMap<NodeId, Contact>,
     /// Measured and reported by the leader.
     round_trip_to_leader: Duration,
     /// The last quorum acknowledgement reported by a leader.
-    leaders_majority: Option<Instant>,
-    progress: Progress,
+    leader_quorum_ack: Option<Instant>,
+    progress: ApplyProgress,
 }
 
 /// The leader's most recent contact with a member.
@@ -56,12 +56,12 @@ struct Contact {
     sync: Duration,
 }
 
-impl Seen {
+impl Observations {
     fn touch(&mut self, member: NodeId) -> &mut Contact {
         self.progress.keeps_up = true;
         let at = Instant::now();
         let new = || Contact { at, round_trip: RoundTrip::default(), sync: Duration::ZERO };
-        let contact = self.accepted.entry(member).or_insert_with(new);
+        let contact = self.contacts.entry(member).or_insert_with(new);
         contact.at = at;
         contact
     }
@@ -69,26 +69,26 @@ impl Seen {
 
 /// Tracks whether the state machine keeps up with the leader's commit index.
 #[derive(Debug, Default)]
-struct Progress {
+struct ApplyProgress {
     /// The next commit index to reach, and when the leader announced it.
-    goal: Option<(u64, Instant)>,
+    target: Option<(u64, Instant)>,
     /// Whether the previous target was reached in time. False at startup.
     keeps_up: bool,
 }
 
-impl Progress {
-    fn announced(&mut self, committed: u64, applied: Option<u64>, limit: Duration) {
-        if let Some((goal, since)) = self.goal {
+impl ApplyProgress {
+    fn record_commit(&mut self, committed: u64, applied: Option<u64>, limit: Duration) {
+        if let Some((goal, since)) = self.target {
             if applied < Some(goal) {
                 return;
             }
             self.keeps_up = since.elapsed() < limit;
         }
-        self.goal = Some((committed, Instant::now()));
+        self.target = Some((committed, Instant::now()));
     }
 
     fn is_behind(&self, applied: Option<u64>, limit: Duration) -> bool {
-        self.goal
+        self.target
             .is_some_and(|(goal, since)| applied < Some(goal) && (!self.keeps_up || since.elapsed() >= limit))
     }
 }
@@ -105,7 +105,7 @@ fn majority_bound(members: &Membership, value: impl Fn(NodeId) -> Option<Duratio
 }
 
 impl Health {
-    pub(crate) fn new(config: &StoreConfig, wal: Arc<WalMetrics>, published: Arc<Published>) -> Self {
+    pub(crate) fn new(config: &StoreConfig, wal: Arc<WalMetrics>, published: Arc<PublishedState>) -> Self {
         Self {
             node: config.node_id,
             election_timeout: Duration::from_millis(config.timing.election_max_ms),
@@ -113,24 +113,24 @@ impl Health {
             wal,
             published,
             metrics: OnceLock::new(),
-            seen: Mutex::default(),
+            observations: Mutex::default(),
         }
     }
 
     /// Starts tracking this node's role and the membership.
-    pub(crate) fn follow(&self, metrics: watch::Receiver<ServerMetrics>) {
+    pub(crate) fn watch_metrics(&self, metrics: watch::Receiver<ServerMetrics>) {
         // Called only once per node.
         let _ = self.metrics.set(metrics);
     }
 
     /// Records that a member voted for this node.
-    pub(crate) fn accepted_by(&self, member: NodeId) {
-        locked(&self.seen).touch(member);
+    pub(crate) fn record_vote_from(&self, member: NodeId) {
+        locked(&self.observations).touch(member);
     }
 
     /// Records a follower's response and the duration of its last log write.
-    pub(crate) fn replied(&self, member: NodeId, round_trip: Duration, sync: Duration) {
-        let mut seen = locked(&self.seen);
+    pub(crate) fn record_response(&self, member: NodeId, round_trip: Duration, sync: Duration) {
+        let mut seen = locked(&self.observations);
         let contact = seen.touch(member);
         contact.round_trip.add(round_trip);
         contact.sync = sync;
@@ -138,99 +138,106 @@ impl Health {
 
     /// Returns the round trip to `member`, or zero if it has not been measured.
     pub(crate) fn round_trip_to(&self, member: NodeId) -> Duration {
-        locked(&self.seen).accepted.get(&member).map_or(Duration::ZERO, |contact| contact.round_trip.get())
+        locked(&self.observations)
+            .contacts
+            .get(&member)
+            .map_or(Duration::ZERO, |contact| contact.round_trip.get())
     }
 
     pub(crate) fn set_round_trip_to_leader(&self, round_trip: Duration) {
-        locked(&self.seen).round_trip_to_leader = round_trip;
+        locked(&self.observations).round_trip_to_leader = round_trip;
     }
 
     /// Returns how long this node waits without leader contact before it grants a pre-vote.
     pub(crate) fn election_timeout(&self) -> Duration {
-        latency::election_timeout(self.election_timeout, locked(&self.seen).round_trip_to_leader)
+        latency::election_timeout(self.election_timeout, locked(&self.observations).round_trip_to_leader)
     }
 
     /// Returns the time after which a quorum of this leader's followers would grant a pre-vote.
     pub(crate) fn followers_election_timeout(&self) -> Duration {
-        let round_trip = self.of_majority(|contact| contact.round_trip.get());
+        let round_trip = self.quorum_bound(|contact| contact.round_trip.get());
         latency::election_timeout(self.election_timeout, round_trip.unwrap_or_default())
     }
 
     /// Returns the interval between pipelined entries, or `None` if each entry must wait for the previous commit.
     pub(crate) fn entry_interval(&self) -> Option<Duration> {
-        let round_trip = self.of_majority(|contact| contact.round_trip.get())?;
+        let round_trip = self.quorum_bound(|contact| contact.round_trip.get())?;
         latency::entry_interval(round_trip, || {
-            self.of_majority(|contact| contact.sync).unwrap_or_default().max(self.disk().last_took())
+            self.quorum_bound(|contact| contact.sync)
+                .unwrap_or_default()
+                .max(self.disk().last_write_duration())
         })
     }
 
-    pub(crate) fn disk(&self) -> &Activity {
+    pub(crate) fn disk(&self) -> &DiskActivity {
         &self.wal.activity
     }
 
     /// Records a request from the leader, whose last quorum acknowledgement was `age` ago.
-    pub(crate) fn leader_said(&self, age: Duration, committed: Option<u64>) {
+    pub(crate) fn record_leader_request(&self, age: Duration, committed: Option<u64>) {
         let applied = self.published.applied_index();
-        let mut seen = locked(&self.seen);
-        seen.leaders_majority = seen.leaders_majority.max(Instant::now().checked_sub(age));
+        let mut seen = locked(&self.observations);
+        seen.leader_quorum_ack = seen.leader_quorum_ack.max(Instant::now().checked_sub(age));
         if let Some(committed) = committed {
-            seen.progress.announced(committed, applied, self.stall_limit);
+            seen.progress.record_commit(committed, applied, self.stall_limit);
         }
     }
 
     /// Returns the smallest bound on `measure` that covers a quorum, or `None` if no quorum has acknowledged this node.
-    fn of_majority(&self, measure: impl Fn(&Contact) -> Duration) -> Option<Duration> {
+    fn quorum_bound(&self, measure: impl Fn(&Contact) -> Duration) -> Option<Duration> {
         let members = self.metrics.get()?.borrow().membership_config.clone();
-        let seen = locked(&self.seen);
+        let seen = locked(&self.observations);
         majority_bound(members.membership(), |voter| {
-            if voter == self.node { Some(Duration::ZERO) } else { seen.accepted.get(&voter).map(&measure) }
+            if voter == self.node { Some(Duration::ZERO) } else { seen.contacts.get(&voter).map(&measure) }
         })
     }
 
     /// Returns the time since a quorum last acknowledged this node as leader, minus an allowance for slow disks.
-    pub(crate) fn majority_age(&self) -> Duration {
+    pub(crate) fn time_since_quorum_ack(&self) -> Duration {
         let (now, own) = (Instant::now(), self.disk().allowance());
         // The callers' limits already include the allowance for the local disk.
-        let excused = |contact: &Contact| allowance_for(contact.sync).saturating_sub(own);
-        self.of_majority(|contact| (now - contact.at).saturating_sub(excused(contact)))
+        let disk_allowance = |contact: &Contact| allowance_for(contact.sync).saturating_sub(own);
+        self.quorum_bound(|contact| (now - contact.at).saturating_sub(disk_allowance(contact)))
             .unwrap_or(Duration::MAX)
     }
 
-    pub(crate) fn leads(&self) -> bool {
+    pub(crate) fn is_leader(&self) -> bool {
         self.metrics.get().is_some_and(|metrics| metrics.borrow().state.is_leader())
     }
 
     /// Returns true if this node is the leader and no other node can have been elected yet.
     pub(crate) fn may_propose(&self) -> bool {
-        self.leads() && self.majority_age() <= self.followers_election_timeout() + self.disk().allowance()
+        self.is_leader()
+            && self.time_since_quorum_ack() <= self.followers_election_timeout() + self.disk().allowance()
     }
 
     /// Returns true if this node is the leader but its last quorum acknowledgement has timed out.
-    pub(crate) fn has_lost_majority(&self) -> bool {
-        self.leads() && self.majority_age() > self.contact_limit()
+    pub(crate) fn has_lost_quorum(&self) -> bool {
+        self.is_leader() && self.time_since_quorum_ack() > self.quorum_timeout()
     }
 
     /// Returns true if a quorum has recently acknowledged the leader, local or remote.
     pub(crate) fn has_quorum(&self) -> bool {
-        let told = locked(&self.seen).leaders_majority.map_or(Duration::MAX, |at| at.elapsed());
-        told.min(self.majority_age()) <= self.contact_limit()
+        let reported = locked(&self.observations).leader_quorum_ack.map_or(Duration::MAX, |at| at.elapsed());
+        reported.min(self.time_since_quorum_ack()) <= self.quorum_timeout()
     }
 
     /// Returns how long this node may go without quorum contact before it is considered partitioned.
-    pub(crate) fn contact_limit(&self) -> Duration {
-        let timeout = if self.leads() { self.followers_election_timeout() } else { self.election_timeout() };
+    pub(crate) fn quorum_timeout(&self) -> Duration {
+        let timeout =
+            if self.is_leader() { self.followers_election_timeout() } else { self.election_timeout() };
         timeout * 2 + self.disk().allowance()
     }
 
     /// Returns true if a log write has been in progress for too long.
     pub(crate) fn is_stalled(&self) -> bool {
-        self.wal.activity.unfinished_for() >= self.stall_limit
+        self.wal.activity.current_write_duration() >= self.stall_limit
     }
 
     /// Returns true if the state machine lags too far to serve a login in time.
     pub(crate) fn is_behind(&self) -> bool {
         let applied = self.published.applied_index();
-        locked(&self.seen).progress.is_behind(applied, self.stall_limit)
+        locked(&self.observations).progress.is_behind(applied, self.stall_limit)
     }
 }
 
@@ -243,7 +250,7 @@ mod tests {
     const LIMIT: Duration = Duration::from_secs(2);
 
     #[test]
-    fn a_majority_is_as_old_as_the_last_member_that_it_needs() {
+    fn majority_bound_is_set_by_slowest_required_voter() {
         // Node N last responded N seconds ago. Nodes above 5 never responded.
         let age = |voter| (voter <= 5).then(|| Duration::from_secs(voter));
         let table: [(&[&[NodeId]], _); 7] = [
@@ -263,17 +270,17 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_node_is_behind_until_it_reaches_a_commit_in_time() {
-        let mut progress = Progress::default();
-        progress.announced(100, Some(10), LIMIT);
+    async fn node_is_behind_until_it_applies_a_commit_in_time() {
+        let mut progress = ApplyProgress::default();
+        progress.record_commit(100, Some(10), LIMIT);
         assert!(progress.is_behind(Some(99), LIMIT), "the node has just started");
         advance(LIMIT).await;
-        progress.announced(200, Some(100), LIMIT);
+        progress.record_commit(200, Some(100), LIMIT);
         assert!(progress.is_behind(Some(199), LIMIT), "the previous target took too long");
-        progress.announced(201, Some(200), LIMIT);
+        progress.record_commit(201, Some(200), LIMIT);
         assert!(!progress.is_behind(Some(200), LIMIT), "brief lag is normal");
         advance(LIMIT).await;
-        progress.announced(300, Some(200), LIMIT);
+        progress.record_commit(300, Some(200), LIMIT);
         assert!(progress.is_behind(Some(200), LIMIT));
         assert!(!progress.is_behind(Some(201), LIMIT));
     }

@@ -6,18 +6,18 @@ use std::{
 };
 
 /// Latency bucket bounds in microseconds, from a fast fsync up to the commit timeout.
-pub(crate) const MICROS: [u64; 14] = [
+pub(crate) const LATENCY_BUCKETS_MICROS: [u64; 14] = [
     100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 1_000_000,
     5_000_000,
 ];
 /// Bucket bounds for commands per batch.
-pub(crate) const COMMANDS: [u64; 10] = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000];
+pub(crate) const BATCH_SIZE_BUCKETS: [u64; 10] = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000];
 
 #[derive(Debug)]
 pub(crate) struct Histogram {
     /// Inclusive upper bounds in ascending order, with non-cumulative counts.
     buckets: Vec<(u64, AtomicU64)>,
-    above: AtomicU64,
+    overflow: AtomicU64,
     sum: AtomicU64,
 }
 
@@ -34,14 +34,14 @@ impl Histogram {
     pub(crate) fn new(limits: &[u64]) -> Self {
         Self {
             buckets: limits.iter().map(|limit| (*limit, AtomicU64::new(0))).collect(),
-            above: AtomicU64::new(0),
+            overflow: AtomicU64::new(0),
             sum: AtomicU64::new(0),
         }
     }
 
     pub(crate) fn add(&self, value: u64) {
         let bucket =
-            self.buckets.iter().find(|(limit, _)| value <= *limit).map_or(&self.above, |(_, count)| count);
+            self.buckets.iter().find(|(limit, _)| value <= *limit).map_or(&self.overflow, |(_, count)| count);
         bucket.fetch_add(1, Ordering::Relaxed);
         self.sum.fetch_add(value, Ordering::Relaxed);
     }
@@ -63,7 +63,7 @@ impl Histogram {
             .collect();
         Distribution {
             buckets,
-            count: count + self.above.load(Ordering::Relaxed),
+            count: count + self.overflow.load(Ordering::Relaxed),
             sum: self.sum.load(Ordering::Relaxed),
         }
     }
@@ -74,14 +74,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_are_counted_up_to_each_limit() {
+    fn bucket_counts_are_cumulative() {
         let histogram = Histogram::new(&[10, 20]);
         for value in [0, 10, 11, 20, 21, 1000] {
             histogram.add(value);
         }
         let expected = Distribution { buckets: vec![(10, 2), (20, 4)], count: 6, sum: 1062 };
         assert_eq!(histogram.read(), expected);
-        let times = Histogram::new(&MICROS);
+        let times = Histogram::new(&LATENCY_BUCKETS_MICROS);
         times.add_time(Duration::from_millis(1));
         assert_eq!(times.read().buckets[2..4], [(500, 0), (1_000, 1)]);
     }

@@ -26,7 +26,7 @@ use tessera_core::audit::HistoryRow;
 use thiserror::Error;
 
 use crate::lock::locked;
-use crate::{apart::apart, codec, priority};
+use crate::{blocking::run_blocking, codec, thread_priority};
 
 mod block;
 mod index;
@@ -39,15 +39,15 @@ mod writer;
 
 use self::block::{key, number_of, read_block};
 use self::index::Index;
-use self::open::Opened;
+use self::open::OpenDatabase;
 pub use self::search::{SORTED_MAX, SearchResult};
-pub use self::verify::{HistoryFault, Verified};
+pub use self::verify::{ChainError, VerifyResult};
 use self::writer::Writer;
 
 /// Cumulative hash of all rows up to and including a given row.
 pub type ChainHash = [u8; 32];
 
-const QUEUE: usize = 256;
+const QUEUE_CAPACITY: usize = 256;
 /// Number of rows per read or write batch.
 const BATCH_ROWS: usize = 1000;
 /// How long the writer waits for more rows, so that blocks fill up under load.
@@ -56,11 +56,11 @@ const FLUSH_INTERVAL: Duration = Duration::from_secs(1);
 /// Background indexing interval. A search indexes any newer rows first.
 const INDEX_INTERVAL: Duration = Duration::from_millis(500);
 /// Maximum number of retries for a read that races with retention.
-const REMOVALS_MAX: usize = 16;
+const MAX_READ_RETRIES: usize = 16;
 /// Meta tree key for the highest row number with no gap before it.
-const COMPLETE: &[u8] = b"complete";
+const CONTIGUOUS_KEY: &[u8] = b"complete";
 /// Meta tree key for the number and hash of the last removed row.
-const ANCHOR: &[u8] = b"anchor";
+const ANCHOR_KEY: &[u8] = b"anchor";
 
 /// A row with its position in the hash chain. Rows are numbered from 1.
 #[derive(Clone, PartialEq, Eq)]
@@ -82,13 +82,13 @@ impl fmt::Debug for ChainedRow {
 impl ChainedRow {
     /// Decodes the row.
     pub fn read(&self) -> Result<HistoryRow, HistoryError> {
-        codec::decode_plain(&self.bytes).map_err(|_| HistoryError::Row(self.number))
+        codec::decode_plain(&self.bytes).map_err(|_| HistoryError::CorruptRow(self.number))
     }
 }
 
 /// Encodes a row and computes its chain hash.
 pub fn chain_row(previous: &ChainHash, number: u64, row: &HistoryRow) -> Result<ChainHash, HistoryError> {
-    let bytes = codec::encode_plain(row).map_err(|_| HistoryError::Row(number))?;
+    let bytes = codec::encode_plain(row).map_err(|_| HistoryError::CorruptRow(number))?;
     Ok(chain(previous, number, &bytes))
 }
 
@@ -127,10 +127,10 @@ pub enum HistoryError {
     Panicked,
     /// A stored row is truncated or incomplete.
     #[error("audit log row {0} is corrupt")]
-    Row(u64),
+    CorruptRow(u64),
     /// A row conflicts with its neighbours or with the stored row of the same number.
     #[error("audit log row {0} does not match the hash chain")]
-    Contradiction(u64),
+    ChainMismatch(u64),
     /// A row cannot be verified because its predecessor is not stored.
     #[error("cannot verify audit log row {0}: the previous row is missing")]
     Unverifiable(u64),
@@ -145,21 +145,21 @@ pub enum HistoryError {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct HistoryStatus {
     /// Highest row number with no gap before it.
-    pub complete: u64,
+    pub contiguous: u64,
     /// Number of rows rejected because they did not match the hash chain.
-    pub contradictions: u64,
+    pub chain_mismatches: u64,
     /// The last rejected row, or 0 if none.
-    pub last_contradiction: u64,
+    pub last_mismatch: u64,
     /// Batches that could not be written.
     pub failures: u64,
 }
 
 #[derive(Debug, Default)]
 struct Counters {
-    complete: AtomicU64,
+    contiguous: AtomicU64,
     anchor: Mutex<HistoryHead>,
-    contradictions: AtomicU64,
-    last_contradiction: AtomicU64,
+    chain_mismatches: AtomicU64,
+    last_mismatch: AtomicU64,
     failures: AtomicU64,
 }
 
@@ -167,7 +167,7 @@ enum Request {
     Append(Vec<ChainedRow>),
     Insert(Vec<ChainedRow>, SyncSender<Result<(), HistoryError>>),
     Trim(HistoryHead, SyncSender<Result<(), HistoryError>>),
-    Settle(SyncSender<Result<(), HistoryError>>),
+    Drain(SyncSender<Result<(), HistoryError>>),
     Flush(SyncSender<Result<(), HistoryError>>),
     Close,
 }
@@ -191,20 +191,20 @@ pub struct History {
 }
 
 /// Runs a call into sled and turns a panic into an error.
-fn shielded<T>(call: impl FnOnce() -> Result<T, HistoryError>) -> Result<T, HistoryError> {
+fn catch_sled_panic<T>(call: impl FnOnce() -> Result<T, HistoryError>) -> Result<T, HistoryError> {
     catch_unwind(AssertUnwindSafe(call)).unwrap_or(Err(HistoryError::Panicked))
 }
 
 impl History {
     /// Opens the history in `dir`. A corrupt database is moved aside, because its rows can be fetched from peers.
     pub fn open(dir: &Path) -> Result<Self, HistoryError> {
-        let Opened { db, reader, meta, moved_aside } = open::open(dir)?;
+        let OpenDatabase { db, reader, meta, moved_aside } = open::open(dir)?;
         let tail = reader.tail()?;
-        let (requests, receiver) = sync_channel(QUEUE);
+        let (requests, receiver) = sync_channel(QUEUE_CAPACITY);
         let writer = Writer {
             tail,
             remove_below: reader.anchor().number.saturating_add(1),
-            refused_anchor: 0,
+            rejected_anchor: 0,
             db,
             meta,
             reader: reader.clone(),
@@ -216,7 +216,7 @@ impl History {
             .name("history-writer".to_owned())
             .spawn(move || writer.run())
             .map_err(|source| io_error("start the writer for", dir, source))?;
-        let indexer = Some(follow(reader.clone(), dir)?);
+        let indexer = Some(spawn_indexer(reader.clone(), dir)?);
         Ok(Self { reader, requests, thread: Some(thread), indexer, moved_aside })
     }
 
@@ -236,13 +236,13 @@ impl History {
     pub fn append(&self, rows: Vec<ChainedRow>) -> Result<(), HistoryError> {
         match self.requests.try_send(Request::Append(rows)) {
             Ok(()) => Ok(()),
-            Err(TrySendError::Full(request)) => apart(|| self.urge(request)),
+            Err(TrySendError::Full(request)) => run_blocking(|| self.send_and_wake(request)),
             Err(TrySendError::Disconnected(_)) => Err(HistoryError::Closed),
         }
     }
 
     /// Sends a request and wakes the writer if it is waiting for more rows.
-    fn urge(&self, request: Request) -> Result<(), HistoryError> {
+    fn send_and_wake(&self, request: Request) -> Result<(), HistoryError> {
         let wake = || self.thread.iter().for_each(|writer| writer.thread().unpark());
         // Wake the writer once to make room in the queue, and again to handle the request.
         wake();
@@ -254,32 +254,32 @@ impl History {
     /// Verifies rows from a peer against the hash chain and stores them synchronously. If any row fails, none is
     /// stored.
     pub fn insert_verified(&self, rows: Vec<ChainedRow>) -> Result<(), HistoryError> {
-        self.ask(|answer| Request::Insert(rows, answer))
+        self.call(|answer| Request::Insert(rows, answer))
     }
 
     /// Removes the rows up to `anchor`. They become invisible immediately and are deleted incrementally.
     ///
     /// Fails without removing anything if the stored row's hash differs from the anchor's.
     pub fn trim(&self, anchor: HistoryHead) -> Result<(), HistoryError> {
-        self.ask(|answer| Request::Trim(anchor, answer))
+        self.call(|answer| Request::Trim(anchor, answer))
     }
 
     /// Waits until all queued rows are readable.
-    pub fn settle(&self) -> Result<(), HistoryError> {
-        self.ask(Request::Settle)
+    pub fn drain(&self) -> Result<(), HistoryError> {
+        self.call(Request::Drain)
     }
 
     /// Flushes all queued rows to the file system.
     pub fn flush(&self) -> Result<(), HistoryError> {
-        self.ask(Request::Flush)
+        self.call(Request::Flush)
     }
 
-    fn ask(
+    fn call(
         &self,
         request: impl FnOnce(SyncSender<Result<(), HistoryError>>) -> Request,
     ) -> Result<(), HistoryError> {
         let (answer, answered) = sync_channel(1);
-        self.urge(request(answer))?;
+        self.send_and_wake(request(answer))?;
         answered.recv().map_err(|_| HistoryError::Closed)?
     }
 }
@@ -294,7 +294,7 @@ impl Drop for History {
             }
         }
         // This fails only when the thread has already ended.
-        let _ = self.urge(Request::Close);
+        let _ = self.send_and_wake(Request::Close);
         if let Some(thread) = self.thread.take()
             && thread.join().is_err()
         {
@@ -304,12 +304,15 @@ impl Drop for History {
 }
 
 /// Starts the thread that keeps the index up to date, so that a search has little left to index.
-fn follow(reader: HistoryReader, dir: &Path) -> Result<(SyncSender<()>, JoinHandle<()>), HistoryError> {
+fn spawn_indexer(
+    reader: HistoryReader,
+    dir: &Path,
+) -> Result<(SyncSender<()>, JoinHandle<()>), HistoryError> {
     let (running, ended) = sync_channel(0);
     let work = move || {
-        priority::lower();
+        thread_priority::lower();
         while ended.recv_timeout(INDEX_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-            let done = reader.index.catch_up(&reader).and_then(|()| reader.index.complete_files(&reader));
+            let done = reader.index.catch_up(&reader).and_then(|()| reader.index.maintain_files(&reader));
             if let Err(error) = done {
                 tracing::debug!(error = %error, "the history is not indexed yet");
             }
@@ -323,9 +326,9 @@ impl HistoryReader {
     #[must_use]
     pub fn status(&self) -> HistoryStatus {
         HistoryStatus {
-            complete: self.counters.complete.load(Ordering::Acquire),
-            contradictions: self.counters.contradictions.load(Ordering::Relaxed),
-            last_contradiction: self.counters.last_contradiction.load(Ordering::Relaxed),
+            contiguous: self.counters.contiguous.load(Ordering::Acquire),
+            chain_mismatches: self.counters.chain_mismatches.load(Ordering::Relaxed),
+            last_mismatch: self.counters.last_mismatch.load(Ordering::Relaxed),
             failures: self.counters.failures.load(Ordering::Relaxed),
         }
     }
@@ -338,7 +341,7 @@ impl HistoryReader {
 
     /// Returns the position of the last stored row, or the anchor if there are no rows.
     pub fn tail(&self) -> Result<HistoryHead, HistoryError> {
-        let block = self.undisturbed(|| self.block_at_or_before(u64::MAX))?.unwrap_or_default();
+        let block = self.retry_if_trimmed(|| self.block_at_or_before(u64::MAX))?.unwrap_or_default();
         let last = block.last().map(|row| HistoryHead { number: row.number, hash: row.hash });
         let anchor = self.anchor();
         Ok(last.filter(|last| last.number > anchor.number).unwrap_or(anchor))
@@ -350,7 +353,7 @@ impl HistoryReader {
         if from > to {
             return Ok(Vec::new());
         }
-        self.undisturbed(|| {
+        self.retry_if_trimmed(|| {
             let mut rows = self.block_at_or_before(from)?.unwrap_or_default();
             rows.retain(|row| (from..=to).contains(&row.number));
             let mut parts = self.rows.range(key(from.saturating_add(1), 0)..=key(to, u16::MAX));
@@ -373,14 +376,14 @@ impl HistoryReader {
     }
 
     /// Retries `read` if retention deleted a block mid-read, which would otherwise look like corruption.
-    fn undisturbed<T>(&self, read: impl Fn() -> Result<T, HistoryError>) -> Result<T, HistoryError> {
-        for _ in 0..REMOVALS_MAX {
-            match shielded(&read) {
-                Err(HistoryError::Row(number)) if number <= self.anchor().number => {}
+    fn retry_if_trimmed<T>(&self, read: impl Fn() -> Result<T, HistoryError>) -> Result<T, HistoryError> {
+        for _ in 0..MAX_READ_RETRIES {
+            match catch_sled_panic(&read) {
+                Err(HistoryError::CorruptRow(number)) if number <= self.anchor().number => {}
                 done => return done,
             }
         }
-        shielded(read)
+        catch_sled_panic(read)
     }
 
     /// Returns the last block that starts at or before row `number`.
@@ -390,18 +393,18 @@ impl HistoryReader {
             return Ok(None);
         };
         let mut parts = self.rows.range(key(first, 0)..=key(first, u16::MAX));
-        let (first_key, value) = parts.next().ok_or(HistoryError::Row(first))??;
+        let (first_key, value) = parts.next().ok_or(HistoryError::CorruptRow(first))??;
         read_block(&first_key, &value, &mut parts).map(Some)
     }
 
     /// Returns the first range of missing rows up to `head`.
-    pub fn missing(&self, head: u64) -> Result<Option<RangeInclusive<u64>>, HistoryError> {
-        let complete = self.counters.complete.load(Ordering::Acquire).max(self.anchor().number);
+    pub fn first_gap(&self, head: u64) -> Result<Option<RangeInclusive<u64>>, HistoryError> {
+        let complete = self.counters.contiguous.load(Ordering::Acquire).max(self.anchor().number);
         let first = complete.saturating_add(1);
         if first > head {
             return Ok(None);
         }
-        let next = shielded(|| Ok(self.rows.range(key(first, 0)..).next().transpose()?))?;
+        let next = catch_sled_panic(|| Ok(self.rows.range(key(first, 0)..).next().transpose()?))?;
         let next = next.and_then(|(key, _)| number_of(&key));
         let last = next.map_or(head, |next| head.min(next.saturating_sub(1)));
         // The range is empty if the row has arrived in the meantime.
@@ -414,12 +417,12 @@ impl HistoryReader {
         if number <= anchor.number {
             return Ok((number == anchor.number).then_some(anchor.hash));
         }
-        let block = self.undisturbed(|| self.block_at_or_before(number))?.unwrap_or_default();
+        let block = self.retry_if_trimmed(|| self.block_at_or_before(number))?.unwrap_or_default();
         Ok(block.into_iter().find(|row| row.number == number).map(|row| row.hash))
     }
 
     /// Returns the last row of the contiguous run that follows `complete`.
-    fn complete_from(&self, complete: u64) -> Result<u64, HistoryError> {
+    fn last_contiguous_after(&self, complete: u64) -> Result<u64, HistoryError> {
         let mut complete = complete;
         loop {
             let next = complete.saturating_add(1);

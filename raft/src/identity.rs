@@ -32,7 +32,7 @@ const FILE: &str = "identity";
 const FIRST_LINE: &str = "tessera-identity 1";
 const BYTES_MAX: u64 = 4096;
 
-pub type Unique = [u8; 16];
+pub type RandomId = [u8; 16];
 
 #[derive(Debug, Error)]
 pub enum IdentityError {
@@ -47,10 +47,7 @@ pub enum IdentityError {
         "{} is corrupt ({problem}), so this node may have lost acknowledged writes; wipe its data directory and \
          rejoin as a new node (`tessera cluster replace`)", path.display()
     )]
-    Damaged {
-        path: PathBuf,
-        problem: &'static str,
-    },
+    Corrupt { path: PathBuf, problem: &'static str },
     /// The directory belongs to another cluster or node.
     #[error(
         "{} belongs to node {found_node} of cluster {found_cluster}, but this is node {node} of cluster {cluster}: \
@@ -69,38 +66,31 @@ pub enum IdentityError {
          restore again; otherwise this node has lost state and must not vote, so wipe the directory and rejoin as a \
          new node (`tessera cluster replace {node}`)", path.display()
     )]
-    NoIdentity {
-        path: PathBuf,
-        node: NodeId,
-    },
+    NoIdentity { path: PathBuf, node: NodeId },
     /// Part of the data directory is missing.
     #[error(
         "{} is incomplete: {missing} is missing, so this node has lost acknowledged writes and must not vote; \
          wipe the whole directory and rejoin as a new node (`tessera cluster replace {node}`)", path.display()
     )]
-    Incomplete {
-        path: PathBuf,
-        missing: &'static str,
-        node: NodeId,
-    },
+    Incomplete { path: PathBuf, missing: &'static str, node: NodeId },
     #[error("failed to get random bytes from the operating system")]
     NoRandomness,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Admission {
-    genesis: Unique,
+    genesis: RandomId,
     /// Whether this node created the cluster.
     founder: bool,
 }
 
 /// The identity of a data directory.
 #[derive(Debug)]
-pub(crate) struct OwnIdentity {
+pub(crate) struct NodeIdentity {
     path: PathBuf,
     cluster: ClusterId,
     node: NodeId,
-    incarnation: Unique,
+    incarnation: RandomId,
     admission: OnceLock<Admission>,
     /// Whether another cluster has contacted this node as one of its members.
     claimed: AtomicBool,
@@ -110,33 +100,33 @@ fn io_error(action: &'static str, path: &Path) -> impl Fn(io::Error) -> Identity
     move |source| IdentityError::Io { action, path: path.to_owned(), source }
 }
 
-pub(crate) fn random() -> Result<Unique, IdentityError> {
+pub(crate) fn random() -> Result<RandomId, IdentityError> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes).map_err(|_| IdentityError::NoRandomness)?;
     Ok(bytes)
 }
 
-fn hex(bytes: &Unique) -> String {
+fn hex(bytes: &RandomId) -> String {
     format!("{:032x}", u128::from_be_bytes(*bytes))
 }
 
-fn unhex(text: &str) -> Option<Unique> {
+fn unhex(text: &str) -> Option<RandomId> {
     parse_cluster_id(text).map(|id| id.0.to_be_bytes())
 }
 
-impl OwnIdentity {
+impl NodeIdentity {
     fn new(
         path: PathBuf,
         cluster: ClusterId,
         node: NodeId,
-        incarnation: Unique,
+        incarnation: RandomId,
         admission: OnceLock<Admission>,
     ) -> Self {
         Self { path, cluster, node, incarnation, admission, claimed: AtomicBool::new(false) }
     }
 
     /// Writes a founder identity into a restored directory. Until then, [`Self::open`] rejects it as incomplete.
-    pub(crate) fn found(dir: &Path, cluster: ClusterId, node: NodeId) -> Result<(), IdentityError> {
+    pub(crate) fn create_founder(dir: &Path, cluster: ClusterId, node: NodeId) -> Result<(), IdentityError> {
         Self::new(dir.join(FILE), cluster, node, random()?, OnceLock::new()).admit(random()?, true)
     }
 
@@ -150,8 +140,8 @@ impl OwnIdentity {
             Ok(file) => {
                 let mut text = String::new();
                 file.take(BYTES_MAX).read_to_string(&mut text).map_err(io_error("read", &path))?;
-                let damaged = |problem| IdentityError::Damaged { path: path.clone(), problem };
-                Self::parse(path.clone(), &text).map_err(damaged)?
+                let corrupt = |problem| IdentityError::Corrupt { path: path.clone(), problem };
+                Self::parse(path.clone(), &text).map_err(corrupt)?
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 if has_log {
@@ -219,20 +209,20 @@ impl OwnIdentity {
 
     /// Replaces the file atomically and durably.
     fn write(&self, admission: Option<Admission>) -> Result<(), IdentityError> {
-        let draft = self.path.with_extension("new");
+        let temp_path = self.path.with_extension("new");
         let attempt = || {
             let mut file =
-                OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&draft)?;
+                OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&temp_path)?;
             file.write_all(self.text(admission).as_bytes())?;
             file.sync_all()?;
-            fs::rename(&draft, &self.path)?;
+            fs::rename(&temp_path, &self.path)?;
             self.path.parent().map_or(Ok(()), sync_dir)
         };
         attempt().map_err(io_error("write", &self.path))
     }
 
     /// Durably records admission to a cluster. Later calls have no effect.
-    pub(crate) fn admit(&self, genesis: Unique, founder: bool) -> Result<(), IdentityError> {
+    pub(crate) fn admit(&self, genesis: RandomId, founder: bool) -> Result<(), IdentityError> {
         if self.admission.get().is_some() {
             return Ok(());
         }
@@ -243,17 +233,17 @@ impl OwnIdentity {
         Ok(())
     }
 
-    pub(crate) fn incarnation(&self) -> Unique {
+    pub(crate) fn incarnation(&self) -> RandomId {
         self.incarnation
     }
 
     /// Returns the cluster's genesis ID, or `None` before admission.
-    pub(crate) fn genesis(&self) -> Option<Unique> {
+    pub(crate) fn genesis(&self) -> Option<RandomId> {
         self.admission.get().map(|admission| admission.genesis)
     }
 
     /// Records that a member of another cluster has contacted this node.
-    pub(crate) fn note_claim(&self) {
+    pub(crate) fn mark_claimed(&self) {
         self.claimed.store(true, Ordering::Relaxed);
     }
 
@@ -268,12 +258,12 @@ impl OwnIdentity {
 
 /// Returns true if `dir` contains a write-ahead log or a snapshot.
 fn has_log(dir: &Path) -> io::Result<bool> {
-    let filled = |name: &str| match fs::read_dir(dir.join(name)) {
+    let is_non_empty = |name: &str| match fs::read_dir(dir.join(name)) {
         Ok(mut entries) => Ok(entries.next().is_some()),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
         Err(error) => Err(error),
     };
-    Ok(dir.join("wal.mark").exists() || filled("wal")? || filled("snapshots")?)
+    Ok(dir.join("wal.mark").exists() || is_non_empty("wal")? || is_non_empty("snapshots")?)
 }
 
 #[cfg(test)]
@@ -282,12 +272,12 @@ mod tests {
 
     const CLUSTER: ClusterId = ClusterId(7);
 
-    fn open(dir: &Path) -> Result<Arc<OwnIdentity>, IdentityError> {
-        OwnIdentity::open(dir, CLUSTER, 4)
+    fn open(dir: &Path) -> Result<Arc<NodeIdentity>, IdentityError> {
+        NodeIdentity::open(dir, CLUSTER, 4)
     }
 
     #[test]
-    fn an_identity_is_kept_and_admitted_once() {
+    fn identity_persists_and_is_admitted_once() {
         let dir = tempfile::tempdir().unwrap();
         let fresh = open(dir.path()).unwrap();
         assert_eq!((fresh.genesis(), fresh.is_founder()), (None, false));
@@ -302,13 +292,13 @@ mod tests {
     }
 
     #[test]
-    fn two_directories_differ() {
+    fn incarnations_are_unique() {
         let (one, two) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         assert_ne!(open(one.path()).unwrap().incarnation(), open(two.path()).unwrap().incarnation());
     }
 
     #[test]
-    fn a_partly_emptied_directory_is_refused() {
+    fn partially_wiped_directory_is_rejected() {
         let dir = tempfile::tempdir().unwrap();
         open(dir.path()).unwrap().admit([3; 16], false).unwrap();
         let error = open(dir.path()).unwrap_err();
@@ -320,11 +310,11 @@ mod tests {
     }
 
     #[test]
-    fn another_owner_and_every_changed_byte_are_refused() {
+    fn wrong_owner_and_corruption_are_rejected() {
         let dir = tempfile::tempdir().unwrap();
         open(dir.path()).unwrap();
         for (cluster, node) in [(ClusterId(8), 4), (CLUSTER, 5)] {
-            let error = OwnIdentity::open(dir.path(), cluster, node).unwrap_err();
+            let error = NodeIdentity::open(dir.path(), cluster, node).unwrap_err();
             assert!(matches!(error, IdentityError::WrongOwner { found_node: 4, .. }), "{error}");
         }
         let path = dir.path().join("identity");

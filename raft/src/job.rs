@@ -7,18 +7,18 @@ use futures::FutureExt as _;
 use tokio::time::sleep;
 
 /// Initial restart delay. It doubles after each panic, because the same data is likely to cause another.
-const PAUSE_MIN: Duration = Duration::from_millis(250);
-const PAUSE_MAX: Duration = Duration::from_secs(60);
+const BACKOFF_MIN: Duration = Duration::from_millis(250);
+const BACKOFF_MAX: Duration = Duration::from_secs(60);
 
 /// Runs a job to completion, restarting it after each panic. `name` identifies it in the log.
 ///
 /// Stopping the node would not help: most jobs run on the leader, so the panic would take down each new leader in turn.
-pub async fn keep_at<Job: Future<Output = ()>>(name: &'static str, mut start: impl FnMut() -> Job) {
-    let mut pause = PAUSE_MIN;
+pub async fn supervise<Job: Future<Output = ()>>(name: &'static str, mut start: impl FnMut() -> Job) {
+    let mut pause = BACKOFF_MIN;
     while AssertUnwindSafe(start()).catch_unwind().await.is_err() {
         tracing::error!(job = name, pause_ms = pause.as_millis(), "background job panicked; restarting it");
         sleep(pause).await;
-        pause = (pause * 2).min(PAUSE_MAX);
+        pause = (pause * 2).min(BACKOFF_MAX);
     }
 }
 
@@ -30,9 +30,9 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_job_starts_anew_after_ever_longer_pauses_until_it_ends_by_itself() {
+    async fn job_restarts_with_backoff_until_it_completes() {
         let mut starts = Vec::new();
-        keep_at("test", || {
+        supervise("test", || {
             starts.push(Instant::now());
             let round = starts.len();
             async move {
@@ -42,6 +42,6 @@ mod tests {
         })
         .await;
         let [first, second, third] = starts[..] else { panic!("{} starts", starts.len()) };
-        assert!(second - first >= PAUSE_MIN && third - second >= 2 * PAUSE_MIN);
+        assert!(second - first >= BACKOFF_MIN && third - second >= 2 * BACKOFF_MIN);
     }
 }

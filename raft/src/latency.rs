@@ -7,13 +7,13 @@ use tokio::time::Instant;
 use crate::batcher::IN_FLIGHT_MAX;
 
 /// Sampling window. Each sample is retained for one to two windows.
-const PERIOD: Duration = Duration::from_secs(30);
+const WINDOW: Duration = Duration::from_secs(30);
 /// An election timeout leaves room for a few lost packets, each of which costs a round trip or more.
 const ROUND_TRIPS_PER_TIMEOUT: u32 = 6;
 /// Caps the derived timeout, so that a congested link cannot block failover.
 const DERIVED_TIMEOUT_MAX: Duration = Duration::from_secs(3);
 /// Below this round trip, pipelining is no faster and uses more CPU.
-const PIPELINING_FROM: Duration = Duration::from_millis(4);
+const PIPELINING_THRESHOLD: Duration = Duration::from_millis(4);
 
 /// The minimum recent round trip, which filters out queueing and scheduling delays.
 #[derive(Debug, Default)]
@@ -26,7 +26,7 @@ pub(crate) struct RoundTrip {
 impl RoundTrip {
     pub(crate) fn add(&mut self, sample: Duration) {
         match &mut self.current {
-            Some((began, shortest)) if began.elapsed() < PERIOD => *shortest = sample.min(*shortest),
+            Some((began, shortest)) if began.elapsed() < WINDOW => *shortest = sample.min(*shortest),
             _ => self.previous = self.current.replace((Instant::now(), sample)).map(|(_, shortest)| shortest),
         }
     }
@@ -46,7 +46,7 @@ pub(crate) fn election_timeout(configured: Duration, round_trip: Duration) -> Du
 ///
 /// Every entry costs each node an fsync, so the interval is at least the fsync latency.
 pub(crate) fn entry_interval(round_trip: Duration, sync: impl FnOnce() -> Duration) -> Option<Duration> {
-    (round_trip >= PIPELINING_FROM).then(|| (round_trip / u32::from(IN_FLIGHT_MAX)).max(sync()))
+    (round_trip >= PIPELINING_THRESHOLD).then(|| (round_trip / u32::from(IN_FLIGHT_MAX)).max(sync()))
 }
 
 #[cfg(test)]
@@ -60,14 +60,14 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn the_round_trip_ignores_spikes_and_follows_a_longer_route() {
+    async fn estimate_ignores_spikes_and_adapts_to_route_change() {
         let mut round_trip = RoundTrip::default();
         for sample in [300, 40, 90] {
             round_trip.add(ms(sample));
         }
         assert_eq!(round_trip.get(), ms(40));
         for expected in [40, 100] {
-            advance(PERIOD).await;
+            advance(WINDOW).await;
             round_trip.add(ms(100));
             assert_eq!(round_trip.get(), ms(expected));
         }
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_overlap_only_between_sites_and_no_faster_than_the_disks() {
+    fn pipelining_needs_high_latency_and_is_limited_by_fsync() {
         for (round_trip, sync, expected) in [(1, 0, None), (64, 1, Some(2)), (64, 350, Some(350))] {
             assert_eq!(entry_interval(ms(round_trip), || ms(sync)), expected.map(ms));
         }

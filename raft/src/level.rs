@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use tonic::Status;
 
-use crate::{state_store::Published, status::VERSION, transport::proto, type_config::NodeId};
+use crate::{state_machine::PublishedState, status::VERSION, transport::proto, type_config::NodeId};
 
 /// The highest level this version supports. It grows with every new kind of record, key, command or message.
 ///
@@ -23,20 +23,20 @@ use crate::{state_store::Published, status::VERSION, transport::proto, type_conf
 pub const FORMAT_LEVEL: u32 = 5;
 
 /// The level that introduced `Command::SetTimeBack`.
-pub(crate) const TIME_LEVEL: u32 = 3;
+pub(crate) const TIME_REWIND_LEVEL: u32 = 3;
 
 /// The initial level of every cluster.
 pub const FIRST_LEVEL: u32 = 1;
 
 /// The supported and active format levels.
 #[derive(Clone, Debug)]
-pub(crate) struct Levels {
+pub(crate) struct FormatLevels {
     supported: u32,
-    published: Arc<Published>,
+    published: Arc<PublishedState>,
 }
 
-impl Levels {
-    pub(crate) const fn new(supported: u32, published: Arc<Published>) -> Self {
+impl FormatLevels {
+    pub(crate) const fn new(supported: u32, published: Arc<PublishedState>) -> Self {
         Self { supported, published }
     }
 
@@ -78,7 +78,7 @@ impl Levels {
 }
 
 /// Returns the error message for a cluster level that this node does not support.
-pub(crate) fn too_high(found: u32, supported: u32) -> String {
+pub(crate) fn unsupported_level_message(found: u32, supported: u32) -> String {
     format!(
         "the cluster is at format level {found}, but this version ({VERSION}) supports only level {supported}: upgrade \
          this node"

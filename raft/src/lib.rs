@@ -1,24 +1,26 @@
 //! The replicated store of Tessera.
 
-pub mod apart;
 pub mod archive;
-mod barrier;
 #[doc(hidden)]
 pub mod batch;
 mod batcher;
+pub mod blocking;
 mod checkpoint;
 mod clock;
 pub mod cluster;
 #[doc(hidden)]
 pub mod codec;
 pub mod config;
+mod critical_task;
 pub mod disk;
 mod election;
+mod error_chain;
 mod fault;
 mod health;
 mod histogram;
 #[doc(hidden)]
 pub mod history;
+mod history_repair;
 mod identity;
 pub mod job;
 mod latency;
@@ -28,24 +30,22 @@ mod lock;
 pub mod log_store;
 mod membership;
 mod pages;
-mod priority;
 mod proposer;
 mod queue;
-mod reason;
-mod repair;
+mod read_index;
 pub mod restore;
 mod sessions;
 #[doc(hidden)]
 pub mod snapshot;
 #[doc(hidden)]
 pub mod state;
-mod state_file;
 #[doc(hidden)]
-pub mod state_store;
+pub mod state_machine;
+mod state_snapshot;
 mod status;
+mod thread_priority;
 mod transport;
 #[doc(hidden)]
 pub mod type_config;
-mod vital;
 #[doc(hidden)]
 pub mod wal;

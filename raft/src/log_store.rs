@@ -28,12 +28,12 @@ use thiserror::Error;
 use tokio::sync::oneshot;
 
 use crate::{
-    codec::{self, CodecError, Kind, MembershipV1},
+    codec::{self, CodecError, EnvelopeKind, MembershipV1},
     fault::{self, Step},
     lock::locked,
     type_config::{Entry, LogId, Membership, NodeId, Payload, StorageError, TypeConfig, Vote},
     wal::{
-        Done, EntryKind, EntryRecord, LogPosition, OpenError, VoteRecord, Wal, WalConfig, WalFailure,
+        Completion, EntryKind, EntryRecord, LogPosition, OpenError, VoteRecord, Wal, WalConfig, WalFailure,
         WalMetrics,
     },
 };
@@ -61,13 +61,13 @@ pub enum LogOpenError {
 #[derive(Debug, Error)]
 enum LogStoreError {
     #[error("entry {found} cannot follow entry {last}")]
-    Hole { last: u64, found: u64 },
+    Gap { last: u64, found: u64 },
     #[error("entry {index} is not in the log, which has {first:?} to {last:?}")]
     Missing { index: u64, first: Option<u64>, last: Option<u64> },
     #[error("cannot truncate the log at index {from}: entries up to {purged} are already purged")]
     TruncatePurged { from: u64, purged: u64 },
     #[error("the log writer thread exited without replying")]
-    NoAnswer,
+    WriterExited,
     #[error(transparent)]
     Codec(#[from] CodecError),
     #[error(transparent)]
@@ -107,7 +107,7 @@ impl Cache {
     }
 
     /// Returns the current vote if it makes `node` the leader.
-    fn won_by(&self, node: NodeId) -> Option<Vote> {
+    fn leader_vote(&self, node: NodeId) -> Option<Vote> {
         self.vote.filter(|vote| vote.committed && vote.leader_id.node_id == node)
     }
 
@@ -115,7 +115,7 @@ impl Cache {
         let found = entry.log_id.index;
         match self.last() {
             Some(last) if found != last.index.saturating_add(1) => {
-                Err(LogStoreError::Hole { last: last.index, found })
+                Err(LogStoreError::Gap { last: last.index, found })
             }
             _ => {
                 self.bytes += size(&entry);
@@ -178,7 +178,7 @@ impl LogStore {
         let (wal, contents) = Wal::open(config)?;
         let mut cache = Cache {
             purged: contents.purged.map(log_id),
-            vote: contents.vote.map(|vote| vote_from_record(not_won_by(node, vote))),
+            vote: contents.vote.map(|vote| vote_from_record(uncommit_own_vote(node, vote))),
             ..Cache::default()
         };
         for record in contents.entries {
@@ -192,13 +192,13 @@ impl LogStore {
         Ok(Self { wal, reader, send_ahead: Box::new(drop) })
     }
 
-    pub(crate) fn send_ahead_by(&mut self, send: SendAhead) {
+    pub(crate) fn set_send_ahead(&mut self, send: SendAhead) {
         self.send_ahead = send;
     }
 
     /// Builds the early replication request for `entry`, if it is a batch proposed by this node as the current leader.
     fn request_for(&self, cache: &Cache, entry: &Entry) -> Option<AppendEntriesRequest<TypeConfig>> {
-        let vote = cache.won_by(self.reader.node)?;
+        let vote = cache.leader_vote(self.reader.node)?;
         let is_own_batch =
             entry.log_id.leader_id == vote.leader_id && matches!(entry.payload, EntryPayload::Normal(_));
         is_own_batch.then(|| AppendEntriesRequest {
@@ -229,7 +229,7 @@ impl LogReader {
 
     /// Returns the index to purge up to in order to shrink the log to `bytes`, capped at the snapshot index `covered`.
     /// Returns `None` if there is nothing to purge.
-    pub(crate) fn surplus(&self, bytes: u64, covered: u64) -> Option<u64> {
+    pub(crate) fn purge_target(&self, bytes: u64, covered: u64) -> Option<u64> {
         let cache = locked(&self.cache);
         let mut surplus = cache.bytes.saturating_sub(usize::try_from(bytes).unwrap_or(usize::MAX));
         let mut last = None;
@@ -250,14 +250,14 @@ impl LogReader {
     }
 
     /// Returns true if there is a membership entry after `index`.
-    pub(crate) fn changes_members_after(&self, index: u64) -> bool {
+    pub(crate) fn has_membership_after(&self, index: u64) -> bool {
         let cache = locked(&self.cache);
         let mut later = cache.range(index.saturating_add(1), u64::MAX);
         later.any(|entry| matches!(entry.payload, EntryPayload::Membership(_)))
     }
 
     /// Returns this node's vote if it is higher than `former`. The vote is saved before a new leader modifies the log.
-    pub(crate) fn vote_after(&self, former: Vote) -> Option<Vote> {
+    pub(crate) fn higher_vote(&self, former: Vote) -> Option<Vote> {
         locked(&self.cache).vote.filter(|vote| *vote > former)
     }
 }
@@ -298,7 +298,7 @@ impl RaftLogReader<TypeConfig> for LogReader {
         if found.first().is_none_or(|entry| entry.log_id.index != start) {
             // A replication task that outlives this node's leadership may request deleted entries. An error would stop
             // the node.
-            if cache.won_by(self.node).is_none() {
+            if cache.leader_vote(self.node).is_none() {
                 return Ok(Vec::new());
             }
             let error = LogStoreError::Missing {
@@ -338,8 +338,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), StorageError> {
-        let (done, saved) = answer();
-        self.wal.save_vote(not_won_by(self.reader.node, vote_record(vote)), done);
+        let (done, saved) = completion_channel();
+        self.wal.save_vote(uncommit_own_vote(self.reader.node, vote_record(vote)), done);
         wait(saved).await.map_err(|error| StorageIOError::write_vote(&error))?;
         locked(&self.reader.cache).vote = Some(*vote);
         Ok(())
@@ -365,7 +365,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         I: IntoIterator<Item = Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        fault::take(Step::Append);
+        fault::maybe_panic(Step::Append);
         let (mut records, mut ahead) = (Vec::new(), None);
         {
             let mut cache = locked(&self.reader.cache);
@@ -397,7 +397,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             cache.truncate(log_id.index);
             cache.last()
         };
-        let (done, deleted) = answer();
+        let (done, deleted) = completion_channel();
         self.wal.truncate(log_id.index, last.as_ref().map(log_position), done);
         wait(deleted).await.map_err(|error| StorageIOError::write_logs(&error))?;
         Ok(())
@@ -418,9 +418,9 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 }
 
-fn answer() -> (Done, oneshot::Receiver<Result<(), WalFailure>>) {
+fn completion_channel() -> (Completion, oneshot::Receiver<Result<(), WalFailure>>) {
     let (sender, receiver) = oneshot::channel();
-    let done: Done = Box::new(|outcome| {
+    let done: Completion = Box::new(|outcome| {
         // The caller may have been cancelled.
         let _ = sender.send(outcome);
     });
@@ -428,7 +428,7 @@ fn answer() -> (Done, oneshot::Receiver<Result<(), WalFailure>>) {
 }
 
 async fn wait(receiver: oneshot::Receiver<Result<(), WalFailure>>) -> Result<(), LogStoreError> {
-    Ok(receiver.await.map_err(|_| LogStoreError::NoAnswer)??)
+    Ok(receiver.await.map_err(|_| LogStoreError::WriterExited)??)
 }
 
 fn log_position(log_id: &LogId) -> LogPosition {
@@ -444,7 +444,7 @@ fn vote_record(vote: &Vote) -> VoteRecord {
 }
 
 /// Clears the committed flag if the vote is for `node` itself.
-fn not_won_by(node: NodeId, vote: VoteRecord) -> VoteRecord {
+fn uncommit_own_vote(node: NodeId, vote: VoteRecord) -> VoteRecord {
     VoteRecord { committed: vote.committed && vote.node != node, ..vote }
 }
 
@@ -462,7 +462,7 @@ fn entry_record(entry: &Entry) -> Result<EntryRecord, CodecError> {
         EntryPayload::Normal(Payload(bytes)) => (EntryKind::Normal, bytes.clone()),
         EntryPayload::Membership(membership) => {
             let stored = MembershipV1::from(membership);
-            (EntryKind::Membership, codec::encode(Kind::Membership, &stored)?.into())
+            (EntryKind::Membership, codec::encode(EnvelopeKind::Membership, &stored)?.into())
         }
     };
     Ok(EntryRecord { position: log_position(&entry.log_id), kind, body })
@@ -473,7 +473,7 @@ fn entry_from_record(record: EntryRecord) -> Result<Entry, CodecError> {
         EntryKind::Blank => EntryPayload::Blank,
         EntryKind::Normal => EntryPayload::Normal(Payload(record.body)),
         EntryKind::Membership => {
-            let stored: MembershipV1 = codec::decode(Kind::Membership, &record.body)?;
+            let stored: MembershipV1 = codec::decode(EnvelopeKind::Membership, &record.body)?;
             EntryPayload::Membership(Membership::from(stored))
         }
     };
@@ -485,7 +485,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn surplus_ends_where_the_rest_fits_or_the_snapshot_ends() {
+    fn purge_target_respects_size_limit_and_snapshot() {
         let mut cache = Cache::default();
         for index in 11..=20 {
             let log_id = LogId::new(CommittedLeaderId::new(1, 1), index);
@@ -503,7 +503,7 @@ mod tests {
             (4_000, 10, None),
         ];
         for (bytes, covered, expected) in table {
-            assert_eq!(log.surplus(bytes, covered), expected, "{bytes} bytes, snapshot up to {covered}");
+            assert_eq!(log.purge_target(bytes, covered), expected, "{bytes} bytes, snapshot up to {covered}");
         }
     }
 }

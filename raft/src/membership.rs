@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use crate::{
     batcher::Batcher,
     config::Timing,
-    election::{ServerMetrics, hand_over_limit, reached, server_metrics},
+    election::{ServerMetrics, server_metrics, transfer_timeout, wait_until},
     identity::IdentityError,
     log_store::LogReader,
     status::Member,
@@ -25,11 +25,11 @@ use crate::{
 };
 
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
-const HAND_OVER_ATTEMPTS: u32 = 3;
+const TRANSFER_ATTEMPTS: u32 = 3;
 /// How long to wait for a leader between transfer attempts.
-const LEADERLESS: Duration = Duration::from_secs(1);
+const LEADER_WAIT: Duration = Duration::from_secs(1);
 /// How long to wait for the target of a transfer or removal to catch up.
-const CATCH_UP: Duration = Duration::from_secs(1);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
 /// A learner can be promoted when its lag is below this many entries.
 pub const PROMOTION_LAG: u64 = 100;
 
@@ -56,10 +56,7 @@ pub enum ClusterError {
     AlreadyAMember(u64),
     /// The learner is too far behind to be promoted.
     #[error("node {node} is {lag} entries behind; promotion to voter requires a lag below {PROMOTION_LAG}")]
-    Lagging {
-        node: u64,
-        lag: u64,
-    },
+    Lagging { node: u64, lag: u64 },
     /// The leader cannot remove itself.
     #[error("node {0} is the leader; transfer leadership first")]
     IsLeader(u64),
@@ -67,17 +64,14 @@ pub enum ClusterError {
     #[error("node {0} is the only voter")]
     LastVoter(u64),
     #[error("leadership transfer to node {0} did not complete before the timeout")]
-    NotTakenOver(u64),
+    TransferTimedOut(u64),
     #[error("another membership change is in progress")]
     InProgress,
     #[error("timeout waiting for a quorum to commit the membership change; it may still take effect")]
     TimedOut,
     /// The remote node rejected the command or is unreachable.
     #[error("node {node}: {reason}")]
-    Refused {
-        node: u64,
-        reason: String,
-    },
+    Refused { node: u64, reason: String },
     /// The identity of the data directory could not be written.
     #[error(transparent)]
     Identity(#[from] IdentityError),
@@ -85,7 +79,7 @@ pub enum ClusterError {
     Stopping,
 }
 
-pub(crate) struct Membership {
+pub(crate) struct MembershipManager {
     node: NodeId,
     timing: Timing,
     raft: Raft<TypeConfig>,
@@ -93,7 +87,7 @@ pub(crate) struct Membership {
     log: LogReader,
     peers: Arc<Peers>,
     /// Serializes membership changes.
-    changing: tokio::sync::Mutex<()>,
+    change_lock: tokio::sync::Mutex<()>,
 }
 
 fn info(member: Member) -> NodeInfo {
@@ -110,7 +104,7 @@ fn check_addresses(members: &[(NodeId, &str)]) -> Result<(), ClusterError> {
     Ok(())
 }
 
-impl Membership {
+impl MembershipManager {
     pub(crate) fn new(
         node: NodeId,
         timing: Timing,
@@ -119,7 +113,7 @@ impl Membership {
         log: LogReader,
         peers: Arc<Peers>,
     ) -> Self {
-        Self { node, timing, raft, batcher, log, peers, changing: tokio::sync::Mutex::default() }
+        Self { node, timing, raft, batcher, log, peers, change_lock: tokio::sync::Mutex::default() }
     }
 
     /// Sets the initial membership. Call this once, on one node of a new cluster.
@@ -140,7 +134,7 @@ impl Membership {
 
     /// Adds a node that receives the log but does not vote.
     pub(crate) async fn add_learner(&self, node: NodeId, member: Member) -> Result<(), ClusterError> {
-        let _one = self.changing.try_lock().map_err(|_| ClusterError::InProgress)?;
+        let _guard = self.change_lock.try_lock().map_err(|_| ClusterError::InProgress)?;
         let metrics = server_metrics(&self.raft);
         let members = metrics.membership_config.membership();
         if let Some(known) = members.get_node(&node) {
@@ -164,8 +158,8 @@ impl Membership {
 
     /// Promotes a learner to voter if it has nearly caught up.
     pub(crate) async fn promote(&self, node: NodeId) -> Result<(), ClusterError> {
-        let _one = self.changing.try_lock().map_err(|_| ClusterError::InProgress)?;
-        let metrics = self.leading()?;
+        let _guard = self.change_lock.try_lock().map_err(|_| ClusterError::InProgress)?;
+        let metrics = self.require_leader()?;
         let members = metrics.membership_config.membership();
         if members.get_node(&node).is_none() {
             return Err(ClusterError::UnknownNode(node));
@@ -182,8 +176,8 @@ impl Membership {
 
     /// Removes a node permanently. Its ID must not be reused.
     pub(crate) async fn remove(&self, node: NodeId) -> Result<(), ClusterError> {
-        let _one = self.changing.try_lock().map_err(|_| ClusterError::InProgress)?;
-        let metrics = self.leading()?;
+        let _guard = self.change_lock.try_lock().map_err(|_| ClusterError::InProgress)?;
+        let metrics = self.require_leader()?;
         let members = metrics.membership_config.membership();
         if members.get_node(&node).is_none() {
             return Err(ClusterError::UnknownNode(node));
@@ -200,13 +194,13 @@ impl Membership {
         }
         // Keep the node as a learner briefly, so that it sees its removal and starts no elections. This is best effort,
         // because the node may be down.
-        self.catches_up(node).await;
+        self.wait_for_catch_up(node).await;
         self.change(ChangeMembers::RemoveNodes(BTreeSet::from([node]))).await
     }
 
     pub(crate) async fn set_address(&self, node: NodeId, member: Member) -> Result<(), ClusterError> {
-        let _one = self.changing.try_lock().map_err(|_| ClusterError::InProgress)?;
-        let metrics = self.leading()?;
+        let _guard = self.change_lock.try_lock().map_err(|_| ClusterError::InProgress)?;
+        let metrics = self.require_leader()?;
         let members = metrics.membership_config.membership();
         if members.get_node(&node).is_none() {
             return Err(ClusterError::UnknownNode(node));
@@ -220,8 +214,8 @@ impl Membership {
 
     /// Leaves a joint consensus that the previous leader did not finish. Call this on becoming leader.
     pub(crate) async fn complete_joint_change(&self) -> Result<(), ClusterError> {
-        let one = self.changing.lock().await;
-        let metrics = self.leading()?;
+        let guard = self.change_lock.lock().await;
+        let metrics = self.require_leader()?;
         let [_, target] = metrics.membership_config.membership().get_joint_config().as_slice() else {
             return Ok(());
         };
@@ -231,7 +225,7 @@ impl Membership {
         }
         // This leader is being removed, so transfer leadership first. If the final entry reached only its own log, it
         // could neither vote nor become a candidate.
-        drop(one);
+        drop(guard);
         let successor = target.iter().min_by_key(|id| self.lag(**id).unwrap_or(u64::MAX));
         self.transfer_leadership(*successor.ok_or(ClusterError::LastVoter(self.node))?).await
     }
@@ -239,8 +233,8 @@ impl Membership {
     /// Swaps voter `old` for learner `new` in one change, so that the quorum size never grows, then removes `old`.
     pub(crate) async fn replace(&self, old: NodeId, new: NodeId) -> Result<(), ClusterError> {
         {
-            let _one = self.changing.try_lock().map_err(|_| ClusterError::InProgress)?;
-            let metrics = self.leading()?;
+            let _guard = self.change_lock.try_lock().map_err(|_| ClusterError::InProgress)?;
+            let metrics = self.require_leader()?;
             let members = metrics.membership_config.membership();
             if let Some(unknown) = [old, new].into_iter().find(|id| members.get_node(id).is_none()) {
                 return Err(ClusterError::UnknownNode(unknown));
@@ -268,18 +262,18 @@ impl Membership {
         let mut attempt = 1;
         loop {
             let result = self.transfer_once(target).await;
-            if !matches!(result, Err(ClusterError::NotTakenOver(_))) {
+            if !matches!(result, Err(ClusterError::TransferTimedOut(_))) {
                 return result;
             }
             // The target may have won late, or there may be no leader for a moment.
             let mut server = self.raft.server_metrics();
-            let led = reached(&mut server, |metrics| metrics.current_leader.is_some());
-            let _ = timeout(LEADERLESS, led).await;
+            let has_leader = wait_until(&mut server, |metrics| metrics.current_leader.is_some());
+            let _ = timeout(LEADER_WAIT, has_leader).await;
             let leader = server_metrics(&self.raft).current_leader;
             if leader == Some(target) {
                 return Ok(());
             }
-            if attempt >= HAND_OVER_ATTEMPTS || leader != Some(self.node) {
+            if attempt >= TRANSFER_ATTEMPTS || leader != Some(self.node) {
                 return result;
             }
             attempt += 1;
@@ -287,50 +281,50 @@ impl Membership {
     }
 
     async fn transfer_once(&self, target: NodeId) -> Result<(), ClusterError> {
-        let metrics = self.leading()?;
+        let metrics = self.require_leader()?;
         let members = metrics.membership_config.membership();
         let node = members.get_node(&target).filter(|_| members.voter_ids().any(|id| id == target));
         let address = node.ok_or(ClusterError::UnknownNode(target))?.raft_addr.clone();
         if target == self.node {
             return Ok(());
         }
-        let _one = self.changing.try_lock().map_err(|_| ClusterError::InProgress)?;
+        let _guard = self.change_lock.try_lock().map_err(|_| ClusterError::InProgress)?;
         // Block new entries. The target cannot win with a shorter log, and as a candidate it rejects entries from this
         // leader.
-        let Ok(_paused) = timeout(CATCH_UP, self.batcher.pause()).await else {
-            return Err(ClusterError::NotTakenOver(target));
+        let Ok(_paused) = timeout(CATCH_UP_TIMEOUT, self.batcher.pause()).await else {
+            return Err(ClusterError::TransferTimedOut(target));
         };
-        self.hand_over(target, &address).await
+        self.trigger_transfer(target, &address).await
     }
 
     /// Waits for a member to replicate the current log. Returns false on timeout.
-    async fn catches_up(&self, member: NodeId) -> bool {
+    async fn wait_for_catch_up(&self, member: NodeId) -> bool {
         let last = self.log.last_log_id();
         let mut data = self.raft.data_metrics();
-        let caught_up = reached(&mut data, |metrics| {
+        let caught_up = wait_until(&mut data, |metrics| {
             let matching = metrics.replication.as_ref().and_then(|all| all.get(&member)).copied().flatten();
             matching >= last
         });
-        timeout(CATCH_UP, caught_up).await == Ok(true)
+        timeout(CATCH_UP_TIMEOUT, caught_up).await == Ok(true)
     }
 
-    async fn hand_over(&self, target: NodeId, address: &str) -> Result<(), ClusterError> {
-        if !self.catches_up(target).await {
-            return Err(ClusterError::NotTakenOver(target));
+    async fn trigger_transfer(&self, target: NodeId, address: &str) -> Result<(), ClusterError> {
+        if !self.wait_for_catch_up(target).await {
+            return Err(ClusterError::TransferTimedOut(target));
         }
-        timeout(CATCH_UP, self.peers.timeout_now(target, address))
+        timeout(CATCH_UP_TIMEOUT, self.peers.timeout_now(target, address))
             .await
-            .map_err(|_| ClusterError::NotTakenOver(target))?
-            .map_err(|_| ClusterError::NotTakenOver(target))?;
+            .map_err(|_| ClusterError::TransferTimedOut(target))?
+            .map_err(|_| ClusterError::TransferTimedOut(target))?;
         let mut server = self.raft.server_metrics();
-        let elected = reached(&mut server, |metrics| metrics.current_leader == Some(target));
-        if timeout(hand_over_limit(self.timing), elected).await != Ok(true) {
-            return Err(ClusterError::NotTakenOver(target));
+        let elected = wait_until(&mut server, |metrics| metrics.current_leader == Some(target));
+        if timeout(transfer_timeout(self.timing), elected).await != Ok(true) {
+            return Err(ClusterError::TransferTimedOut(target));
         }
         Ok(())
     }
 
-    fn leading(&self) -> Result<ServerMetrics, ClusterError> {
+    fn require_leader(&self) -> Result<ServerMetrics, ClusterError> {
         let metrics = server_metrics(&self.raft);
         if metrics.state == ServerState::Leader {
             return Ok(metrics);
@@ -368,7 +362,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn two_nodes_cannot_have_one_address() {
+    fn duplicate_addresses_are_rejected() {
         let check = check_addresses;
         assert!(check(&[(1, "a:1"), (2, "a:2")]).is_ok());
         assert!(matches!(check(&[(1, "a:1"), (2, "b:1"), (3, "a:1")]), Err(ClusterError::SameAddress(1, 3))));

@@ -6,18 +6,18 @@
 //! The tree is custom because every login reads and writes it. General-purpose persistent maps allocate to find a key's
 //! page, and update a reference count for every key of a copied branch.
 
-mod borders;
 mod builder;
 mod page;
+mod separators;
 
 use std::hint::black_box;
 use std::sync::Arc;
 use std::{iter, slice};
 
-use self::borders::Borders;
 pub(crate) use self::builder::MapBuilder;
 pub(crate) use self::page::Entry;
-use self::page::{Border, Entries, PAGE_BYTES, Page};
+use self::page::{Entries, PAGE_BYTES, Page, Separator};
+use self::separators::Separators;
 
 /// A smaller page is merged with a sibling if the result fits.
 const PAGE_BYTES_MIN: usize = PAGE_BYTES / 4;
@@ -26,8 +26,8 @@ const CHILDREN_MAX: usize = if cfg!(test) { 8 } else { 24 };
 /// A branch with at most this many children is merged with a sibling if the result fits.
 const CHILDREN_MIN: usize = CHILDREN_MAX / 4;
 /// Maximum number of pages that a scan prefetches.
-const PAGES_AHEAD: usize = 16;
-const LINE_BYTES: usize = 64;
+const PREFETCH_PAGES: usize = 16;
+const CACHE_LINE_BYTES: usize = 64;
 
 /// A map ordered lexicographically by key bytes.
 #[derive(Clone, Debug, Default)]
@@ -52,7 +52,7 @@ impl Default for Node {
 #[derive(Clone, Debug)]
 struct Branch {
     /// One key between each pair of children. Shared separately because separators change far less often.
-    borders: Arc<Borders>,
+    separators: Arc<Separators>,
     children: Vec<Node>,
 }
 
@@ -65,8 +65,8 @@ impl PagedMap {
         let mut node = &self.root;
         loop {
             match node {
-                Node::Branch(branch) => node = branch.children.get(branch.place(key))?,
-                Node::Page(page) => return page.get(page::value(page, key)?),
+                Node::Branch(branch) => node = branch.children.get(branch.child_index(key))?,
+                Node::Page(page) => return page.get(page::value_range(page, key)?),
             }
         }
     }
@@ -77,11 +77,11 @@ impl PagedMap {
         loop {
             match node {
                 Node::Branch(branch) => {
-                    let at = branch.place(key);
+                    let at = branch.child_index(key);
                     node = Arc::make_mut(branch).children.get_mut(at)?;
                 }
                 Node::Page(page) => {
-                    let value = page::value(page, key)?;
+                    let value = page::value_range(page, key)?;
                     return Arc::make_mut(page).get_mut(value);
                 }
             }
@@ -89,22 +89,22 @@ impl PagedMap {
     }
 
     /// Iterates over the entries in order, starting at `key`.
-    pub(crate) fn from<'a>(&'a self, key: &[u8]) -> impl Iterator<Item = Entry<'a>> + use<'a> {
-        let (page, behind) = Pages::from(&self.root, key);
-        let here = page.get(page::place(page, key).start..).unwrap_or_default();
-        Entries(here).chain(fetched(behind).flat_map(Entries))
+    pub(crate) fn iter_from<'a>(&'a self, key: &[u8]) -> impl Iterator<Item = Entry<'a>> + use<'a> {
+        let (page, following) = Pages::seek(&self.root, key);
+        let here = page.get(page::entry_range(page, key).start..).unwrap_or_default();
+        Entries(here).chain(prefetched(following).flat_map(Entries))
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = Entry<'_>> {
-        self.from(&[])
+        self.iter_from(&[])
     }
 
     /// Inserts or replaces the value for `key`.
     pub(crate) fn insert(&mut self, key: &[u8], value: &[u8]) {
         let (is_new, next) = self.root.insert(key, value);
         self.len += usize::from(is_new);
-        if let Some((border, next)) = next {
-            self.root = Node::branch(vec![border], vec![std::mem::take(&mut self.root), next]);
+        if let Some((separator, next)) = next {
+            self.root = Node::branch(vec![separator], vec![std::mem::take(&mut self.root), next]);
         }
     }
 
@@ -119,22 +119,22 @@ impl PagedMap {
 }
 
 impl Node {
-    fn branch(borders: Vec<Border>, children: Vec<Self>) -> Self {
-        Self::Branch(Arc::new(Branch { borders: Arc::new(Borders::new(borders)), children }))
+    fn branch(borders: Vec<Separator>, children: Vec<Self>) -> Self {
+        Self::Branch(Arc::new(Branch { separators: Arc::new(Separators::new(borders)), children }))
     }
 
     /// Returns whether the key is new and, if this node was split, the separator and right sibling.
-    fn insert(&mut self, key: &[u8], value: &[u8]) -> (bool, Option<(Border, Self)>) {
+    fn insert(&mut self, key: &[u8], value: &[u8]) -> (bool, Option<(Separator, Self)>) {
         match self {
             Self::Page(page) => {
                 let (is_new, next) = page::insert(page, key, value);
-                (is_new, next.map(|(border, next)| (border, Self::Page(next))))
+                (is_new, next.map(|(separator, next)| (separator, Self::Page(next))))
             }
             Self::Branch(branch) => {
-                let (at, branch) = (branch.place(key), Arc::make_mut(branch));
+                let (at, branch) = (branch.child_index(key), Arc::make_mut(branch));
                 let Some(child) = branch.children.get_mut(at) else { return (false, None) };
                 let (is_new, next) = child.insert(key, value);
-                (is_new, next.and_then(|(border, next)| branch.add_behind(at, border, next)))
+                (is_new, next.and_then(|(separator, next)| branch.insert_after(at, separator, next)))
             }
         }
     }
@@ -144,18 +144,18 @@ impl Node {
         match self {
             Self::Page(page) => page::remove(page, key),
             Self::Branch(branch) => {
-                let (at, branch) = (branch.place(key), Arc::make_mut(branch));
+                let (at, branch) = (branch.child_index(key), Arc::make_mut(branch));
                 let Some(child) = branch.children.get_mut(at) else { return false };
                 let was_there = child.remove(key);
-                if child.is_small() && !at.checked_sub(1).is_some_and(|before| branch.join(before)) {
-                    branch.join(at);
+                if child.is_underfull() && !at.checked_sub(1).is_some_and(|before| branch.try_merge(before)) {
+                    branch.try_merge(at);
                 }
                 was_there
             }
         }
     }
 
-    fn is_small(&self) -> bool {
+    fn is_underfull(&self) -> bool {
         match self {
             Self::Page(page) => page.len() < PAGE_BYTES_MIN,
             Self::Branch(branch) => branch.children.len() <= CHILDREN_MIN,
@@ -163,7 +163,7 @@ impl Node {
     }
 
     /// Returns this node merged with `next`, if the result fits.
-    fn joined(&self, border: &Border, next: &Self) -> Option<Self> {
+    fn merged(&self, separator: &Separator, next: &Self) -> Option<Self> {
         match (self, next) {
             (Self::Page(page), Self::Page(next)) => {
                 let one_is_empty = page.is_empty() || next.is_empty();
@@ -172,7 +172,7 @@ impl Node {
             }
             (Self::Branch(branch), Self::Branch(next)) => {
                 (branch.children.len() + next.children.len() <= CHILDREN_MAX).then(|| {
-                    let borders = [&branch.borders, slice::from_ref(border), &next.borders].concat();
+                    let borders = [&branch.separators, slice::from_ref(separator), &next.separators].concat();
                     Self::branch(borders, [&*branch.children, &*next.children].concat())
                 })
             }
@@ -183,31 +183,31 @@ impl Node {
 
 impl Branch {
     /// Returns the index of the child that covers `key`.
-    fn place(&self, key: &[u8]) -> usize {
-        self.borders.up_to(key)
+    fn child_index(&self, key: &[u8]) -> usize {
+        self.separators.upper_bound(key)
     }
 
     /// Inserts a child after index `at`. Returns the right half if the branch had to be split.
-    fn add_behind(&mut self, at: usize, border: Border, child: Node) -> Option<(Border, Node)> {
+    fn insert_after(&mut self, at: usize, separator: Separator, child: Node) -> Option<(Separator, Node)> {
         self.children.insert(at + 1, child);
         let half = self.children.len() / 2;
         let children = (self.children.len() > CHILDREN_MAX).then(|| self.children.split_off(half));
-        Arc::make_mut(&mut self.borders).change(|borders| {
-            borders.insert(at, border);
-            let next = children.map(|children| Node::branch(borders.split_off(half), children))?;
-            Some((borders.pop()?, next))
+        Arc::make_mut(&mut self.separators).change(|separators| {
+            separators.insert(at, separator);
+            let next = children.map(|children| Node::branch(separators.split_off(half), children))?;
+            Some((separators.pop()?, next))
         })
     }
 
     /// Merges child `at` with its right sibling. Returns false if they do not fit.
-    fn join(&mut self, at: usize) -> bool {
-        let (Some([child, next]), Some(border)) = (self.children.get(at..at + 2), self.borders.get(at))
+    fn try_merge(&mut self, at: usize) -> bool {
+        let (Some([child, next]), Some(separator)) = (self.children.get(at..at + 2), self.separators.get(at))
         else {
             return false;
         };
-        let Some(joined) = child.joined(border, next) else { return false };
+        let Some(joined) = child.merged(separator, next) else { return false };
         self.children.splice(at..at + 2, [joined]);
-        Arc::make_mut(&mut self.borders).change(|borders| borders.remove(at));
+        Arc::make_mut(&mut self.separators).change(|borders| borders.remove(at));
         true
     }
 }
@@ -217,18 +217,18 @@ struct Pages<'a>(Vec<slice::Iter<'a, Node>>);
 
 impl<'a> Pages<'a> {
     /// Returns the page that covers `key` and an iterator over the following pages.
-    fn from(root: &'a Node, key: &[u8]) -> (&'a [u8], Self) {
-        let mut behind = Self(Vec::new());
-        (behind.descend(root, |branch| branch.place(key)).unwrap_or_default(), behind)
+    fn seek(root: &'a Node, key: &[u8]) -> (&'a [u8], Self) {
+        let mut following = Self(Vec::new());
+        (following.descend(root, |branch| branch.child_index(key)).unwrap_or_default(), following)
     }
 
-    fn descend(&mut self, mut node: &'a Node, place: impl Fn(&Branch) -> usize) -> Option<&'a [u8]> {
+    fn descend(&mut self, mut node: &'a Node, child_index: impl Fn(&Branch) -> usize) -> Option<&'a [u8]> {
         loop {
             match node {
                 Node::Page(page) => return Some(page),
                 Node::Branch(branch) => {
                     let mut children = branch.children.iter();
-                    node = children.nth(place(branch))?;
+                    node = children.nth(child_index(branch))?;
                     self.0.push(children);
                 }
             }
@@ -253,18 +253,18 @@ impl<'a> Iterator for Pages<'a> {
 ///
 /// Without this, a scan spends a third of its time stalled on memory. The window starts at one page because most scans
 /// are short.
-fn fetched<'a>(mut pages: impl Iterator<Item = &'a [u8]>) -> impl Iterator<Item = &'a [u8]> {
-    let mut near = Vec::new().into_iter();
+fn prefetched<'a>(mut pages: impl Iterator<Item = &'a [u8]>) -> impl Iterator<Item = &'a [u8]> {
+    let mut window = Vec::new().into_iter();
     let mut ahead = 1;
     iter::from_fn(move || {
-        if near.len() == 0 {
+        if window.len() == 0 {
             let next: Vec<&[u8]> = pages.by_ref().take(ahead).collect();
-            let lines = next.iter().flat_map(|page| page.iter().step_by(LINE_BYTES));
+            let lines = next.iter().flat_map(|page| page.iter().step_by(CACHE_LINE_BYTES));
             black_box(lines.fold(0, |all, byte| all ^ byte));
-            near = next.into_iter();
-            ahead = PAGES_AHEAD.min(2 * ahead);
+            window = next.into_iter();
+            ahead = PREFETCH_PAGES.min(2 * ahead);
         }
-        near.next()
+        window.next()
     })
 }
 
@@ -302,10 +302,10 @@ mod tests {
             }
             Node::Branch(branch) => {
                 assert!(
-                    branch.children.len() == branch.borders.len() + 1
+                    branch.children.len() == branch.separators.len() + 1
                         && branch.children.len() <= CHILDREN_MAX
                 );
-                let borders = || branch.borders.iter().map(|border| &**border);
+                let borders = || branch.separators.iter().map(|border| &**border);
                 let bounds = iter::once(first).chain(borders()).zip(borders().map(Some).chain([end]));
                 let depths: Vec<_> = branch
                     .children
@@ -320,7 +320,7 @@ mod tests {
     }
 
     fn pages(map: &PagedMap) -> usize {
-        Pages::from(&map.root, &[]).1.count() + 1
+        Pages::seek(&map.root, &[]).1.count() + 1
     }
 
     proptest! {
@@ -347,7 +347,7 @@ mod tests {
         }
 
         #[test]
-        fn it_holds_what_an_ordinary_map_holds(changes in proptest::collection::vec(any_change(), 0..300)) {
+        fn matches_btree_map(changes in proptest::collection::vec(any_change(), 0..300)) {
             let (mut map, mut model) = (PagedMap::default(), BTreeMap::new());
             let mut pinned = None;
             for (at, (key, value)) in changes.iter().enumerate() {
@@ -372,15 +372,15 @@ mod tests {
             }
             for (key, _) in &changes {
                 prop_assert_eq!(map.get(key), model.get(key).map(Vec::as_slice));
-                let behind: Vec<_> = map.from(key).map(|(key, _)| key).collect();
+                let actual: Vec<_> = map.iter_from(key).map(|(key, _)| key).collect();
                 let expected: Vec<_> = model.range(key.clone()..).map(|(key, _)| &**key).collect();
-                prop_assert_eq!(behind, expected);
+                prop_assert_eq!(actual, expected);
             }
         }
     }
 
     #[test]
-    fn pages_are_full_after_entries_in_order_and_join_when_most_are_gone() {
+    fn sequential_inserts_fill_pages_and_removals_merge_them() {
         let mut map = PagedMap::default();
         let key = |number: u32| number.to_be_bytes();
         for number in 0..10_000 {

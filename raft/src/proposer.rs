@@ -11,19 +11,19 @@ use tokio::{
 
 use crate::{
     batch::CommandReply,
-    batcher::{Batcher, Proposed},
+    batcher::{BatchOutcome, Batcher},
     codec,
-    election::{ServerMetrics, reached},
-    transport::forward::{self, Forwarder},
+    election::{ServerMetrics, wait_until},
+    transport::forward_client::{self, Forwarder},
     type_config::{NodeId, NodeInfo, TypeConfig},
 };
 
 /// Delay between attempts, cut short by a leader change.
-const RETRY: Duration = Duration::from_millis(50);
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// The final outcome of a proposal, after all retries.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Fate {
+pub(crate) enum ProposalOutcome {
     /// The command was applied.
     Reply {
         reply: CommandReply,
@@ -43,9 +43,9 @@ pub(crate) enum Fate {
 /// The current leader as seen by this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Leader {
-    Here,
-    There(NodeId, NodeInfo),
-    Nobody,
+    Local,
+    Remote(NodeId, NodeInfo),
+    Unknown,
 }
 
 /// Reads the leader from openraft's metrics.
@@ -53,21 +53,21 @@ pub(crate) fn leader_of(metrics: &ServerMetrics) -> Leader {
     match metrics.current_leader {
         Some(leader) if leader == metrics.id => {
             if metrics.state == ServerState::Leader {
-                Leader::Here
+                Leader::Local
             } else {
-                Leader::Nobody
+                Leader::Unknown
             }
         }
         Some(leader) => match metrics.membership_config.membership().get_node(&leader) {
-            Some(info) => Leader::There(leader, info.clone()),
-            None => Leader::Nobody,
+            Some(info) => Leader::Remote(leader, info.clone()),
+            None => Leader::Unknown,
         },
-        None => Leader::Nobody,
+        None => Leader::Unknown,
     }
 }
 
 /// Waits until the leader changes or Raft stops.
-async fn replaced(metrics: &mut watch::Receiver<ServerMetrics>, leader: &Leader) {
+async fn wait_for_leader_change(metrics: &mut watch::Receiver<ServerMetrics>, leader: &Leader) {
     while metrics.changed().await.is_ok() && leader_of(&metrics.borrow_and_update()) == *leader {}
 }
 
@@ -81,57 +81,58 @@ pub(crate) struct Proposer {
 
 impl Proposer {
     /// Proposes a command until its outcome is known or the deadline passes. The command must be idempotent.
-    pub(crate) async fn propose(&self, command: Bytes, deadline: Instant) -> Fate {
+    pub(crate) async fn propose(&self, command: Bytes, deadline: Instant) -> ProposalOutcome {
         let mut metrics = self.raft.server_metrics();
         let mut unknown = false;
         loop {
             if metrics.has_changed().is_err() {
-                return if unknown { Fate::Unknown } else { Fate::Stopping };
+                return if unknown { ProposalOutcome::Unknown } else { ProposalOutcome::Stopping };
             }
             let leader = leader_of(&metrics.borrow_and_update());
             let attempt = pin!(self.attempt(&leader, command.clone()));
             let proposed = tokio::select! {
                 biased;
                 proposed = timeout_at(deadline, attempt) => {
-                    proposed.unwrap_or(if leader == Leader::Nobody { Proposed::NotLeader(None) } else { Proposed::Unknown })
+                    proposed.unwrap_or(if leader == Leader::Unknown { BatchOutcome::NotLeader(None) } else { BatchOutcome::Unknown })
                 }
                 // The command may be in the old leader's log. A retry is either deduplicated or applied for the first
                 // time.
-                () = replaced(&mut metrics, &leader) => Proposed::Unknown,
+                () = wait_for_leader_change(&mut metrics, &leader) => BatchOutcome::Unknown,
             };
             match proposed {
-                Proposed::Reply(reply) => return Fate::Reply { reply, retried: unknown },
-                Proposed::Busy if !unknown => return Fate::Busy,
-                Proposed::Busy | Proposed::NotLeader(_) => {}
-                Proposed::Unknown => unknown |= leader != Leader::Nobody,
+                BatchOutcome::Reply(reply) => return ProposalOutcome::Reply { reply, retried: unknown },
+                BatchOutcome::Busy if !unknown => return ProposalOutcome::Busy,
+                BatchOutcome::Busy | BatchOutcome::NotLeader(_) => {}
+                BatchOutcome::Unknown => unknown |= leader != Leader::Unknown,
             }
-            if Instant::now() + RETRY >= deadline {
-                return if unknown { Fate::Unknown } else { Fate::NotProposed };
+            if Instant::now() + RETRY_DELAY >= deadline {
+                return if unknown { ProposalOutcome::Unknown } else { ProposalOutcome::NotProposed };
             }
             // Wait for a leader change or the retry delay.
-            let _ = timeout(RETRY, reached(&mut metrics, |metrics| leader_of(metrics) != leader)).await;
+            let _ =
+                timeout(RETRY_DELAY, wait_until(&mut metrics, |metrics| leader_of(metrics) != leader)).await;
         }
     }
 
-    async fn attempt(&self, leader: &Leader, command: Bytes) -> Proposed {
+    async fn attempt(&self, leader: &Leader, command: Bytes) -> BatchOutcome {
         match leader {
-            Leader::Here => self.batcher.propose(command).await,
-            Leader::There(node, info) => match self.forwarder.propose(*node, info, command).await {
-                forward::Answer::Result(bytes) => match codec::decode_plain(&bytes) {
-                    Ok(reply) => Proposed::Reply(reply),
+            Leader::Local => self.batcher.propose(command).await,
+            Leader::Remote(node, info) => match self.forwarder.propose(*node, info, command).await {
+                forward_client::LeaderResponse::Result(bytes) => match codec::decode_plain(&bytes) {
+                    Ok(reply) => BatchOutcome::Reply(reply),
                     Err(error) => {
                         tracing::error!(leader = node, error = %error, "failed to decode the leader's response");
-                        Proposed::Unknown
+                        BatchOutcome::Unknown
                     }
                 },
-                forward::Answer::NotLeader => Proposed::NotLeader(None),
-                forward::Answer::Busy => Proposed::Busy,
-                forward::Answer::Unknown | forward::Answer::ReadIndex(_) | forward::Answer::Clock(_) => {
-                    Proposed::Unknown
-                }
+                forward_client::LeaderResponse::NotLeader => BatchOutcome::NotLeader(None),
+                forward_client::LeaderResponse::Busy => BatchOutcome::Busy,
+                forward_client::LeaderResponse::Unknown
+                | forward_client::LeaderResponse::ReadIndex(_)
+                | forward_client::LeaderResponse::Clock(_) => BatchOutcome::Unknown,
             },
             // The caller cancels this once a leader is elected.
-            Leader::Nobody => std::future::pending().await,
+            Leader::Unknown => std::future::pending().await,
         }
     }
 }

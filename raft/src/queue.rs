@@ -13,7 +13,7 @@ use tokio::sync::Notify;
 use tokio::task::yield_now;
 
 /// After this delay any writer wakes the reader, in case the first writer's thread is busy.
-const GATHERING_MAX: Duration = Duration::from_millis(2);
+const MAX_WAKE_DELAY: Duration = Duration::from_millis(2);
 
 #[derive(Debug)]
 struct Items<T> {
@@ -46,25 +46,25 @@ pub(crate) struct Reader<T>(Arc<Shared<T>>);
 
 /// An item that was not queued.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Refused<T> {
+pub(crate) enum PushError<T> {
     Full(T),
     Closed(T),
 }
 
 /// Wakes the reader on drop, unless an earlier writer is responsible for the wakeup.
 #[derive(Debug)]
-pub(crate) struct Bell<'a>(Option<&'a Notify>);
+pub(crate) struct WakeGuard<'a>(Option<&'a Notify>);
 
-impl Bell<'_> {
+impl WakeGuard<'_> {
     /// Yields to the other ready tasks on this thread, then wakes the reader.
-    pub(crate) async fn ring_behind_others(self) {
+    pub(crate) async fn wake_after_yield(self) {
         if self.0.is_some() {
             yield_now().await;
         }
     }
 }
 
-impl Drop for Bell<'_> {
+impl Drop for WakeGuard<'_> {
     fn drop(&mut self) {
         if let Some(filled) = self.0 {
             filled.notify_one();
@@ -80,24 +80,24 @@ pub(crate) fn queue<T>(limit: usize) -> (Writer<T>, Reader<T>) {
 }
 
 impl<T> Writer<T> {
-    pub(crate) fn push(&self, item: T) -> Result<Bell<'_>, Refused<T>> {
+    pub(crate) fn push(&self, item: T) -> Result<WakeGuard<'_>, PushError<T>> {
         let now = Instant::now();
         let mut items = self.0.items();
         if items.is_closed {
-            return Err(Refused::Closed(item));
+            return Err(PushError::Closed(item));
         }
         if items.waiting.len() >= self.0.limit {
-            return Err(Refused::Full(item));
+            return Err(PushError::Full(item));
         }
         let is_first = items.waiting.is_empty();
         items.waiting.push_back(item);
         if is_first {
             items.since = now;
-        } else if now.saturating_duration_since(items.since) >= GATHERING_MAX {
+        } else if now.saturating_duration_since(items.since) >= MAX_WAKE_DELAY {
             drop(items);
             self.0.filled.notify_one();
         }
-        Ok(Bell(is_first.then_some(&self.0.filled)))
+        Ok(WakeGuard(is_first.then_some(&self.0.filled)))
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -114,7 +114,7 @@ impl<T> Drop for Writer<T> {
 
 impl<T> Reader<T> {
     /// Waits until the queue is non-empty. Returns false if it is empty and closed.
-    pub(crate) async fn filled(&self) -> bool {
+    pub(crate) async fn wait_non_empty(&self) -> bool {
         loop {
             {
                 let items = self.0.items();
@@ -158,30 +158,30 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn requests_that_are_ready_together_are_taken_together() {
+    async fn concurrent_pushes_are_batched() {
         let (writer, reader) = queue(10);
         let writer = Arc::new(writer);
-        let reading = tokio::spawn(async move { (reader.filled().await, reader.take(10, 1, |_| 0)) });
+        let reading = tokio::spawn(async move { (reader.wait_non_empty().await, reader.take(10, 1, |_| 0)) });
         let write = |number| {
             let writer = writer.clone();
-            tokio::spawn(async move { writer.push(number).unwrap().ring_behind_others().await })
+            tokio::spawn(async move { writer.push(number).unwrap().wake_after_yield().await })
         };
         join_all((0..5).map(write)).await;
         assert_eq!(reading.await.unwrap(), (true, vec![0, 1, 2, 3, 4]));
     }
 
     #[tokio::test]
-    async fn a_first_writer_that_gives_up_or_is_held_up_keeps_nobody_waiting() {
+    async fn cancelled_or_slow_first_writer_does_not_block_reader() {
         for gives_up in [true, false] {
             let (writer, reader) = queue(10);
-            let mut filled = pin!(reader.filled());
+            let mut filled = pin!(reader.wait_non_empty());
             assert!(poll!(&mut filled).is_pending());
-            let bell = writer.push(1).unwrap();
+            let guard = writer.push(1).unwrap();
             assert!(poll!(&mut filled).is_pending());
             if gives_up {
-                drop(bell.ring_behind_others());
+                drop(guard.wake_after_yield());
             } else {
-                writer.0.items().since -= GATHERING_MAX;
+                writer.0.items().since -= MAX_WAKE_DELAY;
                 writer.push(2).unwrap();
             }
             assert!(poll!(filled).is_ready());
@@ -189,19 +189,19 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn limits_hold_and_each_end_notices_that_the_other_is_gone() {
+    async fn enforces_limits_and_detects_disconnect() {
         let (writer, reader) = queue(5);
         for size in [9, 2, 2, 2, 2] {
             writer.push(size).unwrap();
         }
-        assert_eq!((writer.len(), writer.push(1).err()), (5, Some(Refused::Full(1))));
+        assert_eq!((writer.len(), writer.push(1).err()), (5, Some(PushError::Full(1))));
         drop(writer);
-        for (count_max, wanted) in [(5, vec![9]), (5, vec![2, 2]), (1, vec![2]), (5, vec![2])] {
-            assert!(reader.filled().await);
-            assert_eq!(reader.take(count_max, 3, |size| *size), wanted);
+        for (count_max, expected) in [(5, vec![9]), (5, vec![2, 2]), (1, vec![2]), (5, vec![2])] {
+            assert!(reader.wait_non_empty().await);
+            assert_eq!(reader.take(count_max, 3, |size| *size), expected);
         }
-        assert!(!reader.filled().await);
+        assert!(!reader.wait_non_empty().await);
         let (writer, _) = queue(5);
-        assert_eq!(writer.push(1).err(), Some(Refused::Closed(1)));
+        assert_eq!(writer.push(1).err(), Some(PushError::Closed(1)));
     }
 }

@@ -21,10 +21,10 @@ use thiserror::Error;
 use crate::{
     archive::{ArchiveError, ArchiveHeader, ArchiveReader},
     history::{ChainedRow, History, HistoryError},
-    identity::{IdentityError, OwnIdentity},
+    identity::{IdentityError, NodeIdentity},
     snapshot::{SnapshotDir, SnapshotError},
     state::State,
-    state_file,
+    state_snapshot,
     status::Member,
     transport::parse_cluster_id,
     type_config::{ClusterId, LogId, Membership, NodeInfo, StoredMembership},
@@ -43,7 +43,7 @@ pub struct RestoreTarget {
     pub cluster_id: String,
     pub node_id: u64,
     /// The addresses that the node advertises.
-    pub place: Member,
+    pub advertised: Member,
 }
 
 #[derive(Debug, Error)]
@@ -58,7 +58,7 @@ pub enum RestoreError {
     )]
     SameCluster(String),
     #[error("{0}")]
-    Target(&'static str),
+    InvalidTarget(&'static str),
     #[error("failed to {action} {}", path.display())]
     Io {
         action: &'static str,
@@ -78,14 +78,14 @@ pub enum RestoreError {
     Snapshot(#[from] SnapshotError),
     /// The state in the backup cannot be used.
     #[error("{0}")]
-    Unfit(String),
+    InvalidState(String),
 }
 
 impl RestoreTarget {
     /// Validates the target against the archive header without modifying anything.
     pub fn check(&self, header: &ArchiveHeader) -> Result<(), RestoreError> {
         let Some(cluster) = parse_cluster_id(&self.cluster_id) else {
-            return Err(RestoreError::Target("the cluster id must be a UUID"));
+            return Err(RestoreError::InvalidTarget("the cluster id must be a UUID"));
         };
         if parse_cluster_id(&header.cluster) == Some(cluster) {
             return Err(RestoreError::SameCluster(self.cluster_id.clone()));
@@ -106,22 +106,24 @@ impl RestoreTarget {
         adapt: impl FnOnce(&State) -> Result<Txn, String>,
     ) -> Result<(), RestoreError> {
         self.check(archive.header())?;
-        let cluster = parse_cluster_id(&self.cluster_id).ok_or(RestoreError::Target("not a UUID"))?;
+        let cluster = parse_cluster_id(&self.cluster_id).ok_or(RestoreError::InvalidTarget("not a UUID"))?;
         let mut state = archive.into_state()?;
         let mut rows = Vec::new();
-        let txn = adapt(&state).map_err(RestoreError::Unfit)?;
-        if !matches!(state.adapt(txn, &mut rows), Outcome::Committed(_)) {
-            return Err(RestoreError::Unfit("the restore transaction conflicts with the backup's state".to_owned()));
+        let txn = adapt(&state).map_err(RestoreError::InvalidState)?;
+        if !matches!(state.apply_during_restore(txn, &mut rows), Outcome::Committed(_)) {
+            return Err(RestoreError::InvalidState(
+                "the restore transaction conflicts with the backup's state".to_owned(),
+            ));
         }
         self.write(cluster, &state, rows)?;
-        Ok(OwnIdentity::found(&self.data_dir, cluster, self.node_id)?)
+        Ok(NodeIdentity::create_founder(&self.data_dir, cluster, self.node_id)?)
     }
 
     /// Writes everything except the identity file.
     fn write(&self, cluster: ClusterId, state: &State, rows: Vec<ChainedRow>) -> Result<(), RestoreError> {
         let io = |source| RestoreError::Io { action: "create", path: self.data_dir.clone(), source };
         fs::create_dir_all(&self.data_dir).map_err(io)?;
-        make_log(WalConfig::new(&self.data_dir, cluster, self.node_id))?;
+        create_log(WalConfig::new(&self.data_dir, cluster, self.node_id))?;
         let history = History::open(&self.data_dir.join("history"))?;
         history.append(rows)?;
         history.flush()?;
@@ -129,12 +131,12 @@ impl RestoreTarget {
         let snapshots = SnapshotDir::open(&self.data_dir.join("snapshots"), cluster)?;
         let first = first_entry();
         let membership = StoredMembership::new(Some(first), self.membership());
-        state_file::store(&snapshots, state, Some(first), &membership)?;
+        state_snapshot::store(&snapshots, state, Some(first), &membership)?;
         Ok(())
     }
 
     fn membership(&self) -> Membership {
-        let Member { raft_addr, api_url } = self.place.clone();
+        let Member { raft_addr, api_url } = self.advertised.clone();
         let nodes = BTreeMap::from([(self.node_id, NodeInfo { raft_addr, api_url })]);
         Membership::new(vec![BTreeSet::from([self.node_id])], nodes)
     }
@@ -145,7 +147,7 @@ fn first_entry() -> LogId {
 }
 
 /// Creates an empty log that is purged up to the first entry.
-fn make_log(config: WalConfig) -> Result<(), RestoreError> {
+fn create_log(config: WalConfig) -> Result<(), RestoreError> {
     let (wal, _) = Wal::open(config)?;
     let (done, purged) = sync_channel(1);
     wal.purge(
@@ -155,7 +157,7 @@ fn make_log(config: WalConfig) -> Result<(), RestoreError> {
             let _ = done.send(outcome);
         }),
     );
-    purged.recv().map_err(|_| RestoreError::Target("the write-ahead log closed unexpectedly"))??;
+    purged.recv().map_err(|_| RestoreError::InvalidTarget("the write-ahead log closed unexpectedly"))??;
     Ok(())
 }
 
@@ -164,18 +166,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_an_interrupted_restore_leaves_belongs_to_no_cluster() {
+    fn interrupted_restore_belongs_to_no_cluster() {
         let dir = tempfile::tempdir().unwrap();
         let place = Member { raft_addr: "otp1:7580".to_owned(), api_url: "https://otp1:7480".to_owned() };
         let target = RestoreTarget {
             data_dir: dir.path().join("data"),
             cluster_id: "0f8b6d5e-3c1a-4b7e-9a51-7d6d2f2c1b10".to_owned(),
             node_id: 1,
-            place,
+            advertised: place,
         };
         let cluster = parse_cluster_id(&target.cluster_id).unwrap();
         make_log_only(&target, cluster);
-        let open = || OwnIdentity::open(&target.data_dir, cluster, 1);
+        let open = || NodeIdentity::open(&target.data_dir, cluster, 1);
         assert!(open().unwrap_err().to_string().contains("restore again"));
         fs::remove_dir_all(&target.data_dir).unwrap();
         target.write(cluster, &State::default(), Vec::new()).unwrap();
@@ -184,13 +186,13 @@ mod tests {
             !target.data_dir.join("identity").exists(),
             "`tessera cluster provision` would treat the node as a member"
         );
-        OwnIdentity::found(&target.data_dir, cluster, 1).unwrap();
+        NodeIdentity::create_founder(&target.data_dir, cluster, 1).unwrap();
         assert!(open().unwrap().is_founder());
     }
 
     /// Simulates the earliest possible interruption.
     fn make_log_only(target: &RestoreTarget, cluster: ClusterId) {
         fs::create_dir_all(&target.data_dir).unwrap();
-        make_log(WalConfig::new(&target.data_dir, cluster, 1)).unwrap();
+        create_log(WalConfig::new(&target.data_dir, cluster, 1)).unwrap();
     }
 }

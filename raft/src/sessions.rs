@@ -23,13 +23,13 @@ use tokio::time::Instant;
 use crate::{
     batch::{Command, CommandReply, encode_command},
     lock::locked,
-    proposer::{Fate, Proposer},
+    proposer::{ProposalOutcome, Proposer},
     type_config::NodeId,
 };
 
 /// Maximum distance from the oldest pending sequence number. The state machine caches only 4,096 outcomes per session.
-const SPAN_MAX: u64 = 4000;
-pub(crate) const COMMAND_MAX: usize = 4 * 1024 * 1024;
+const MAX_SEQUENCE_SPAN: u64 = 4000;
+pub(crate) const MAX_COMMAND_BYTES: usize = 4 * 1024 * 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum CommitError {
@@ -50,50 +50,50 @@ pub enum CommitError {
 }
 
 #[derive(Debug, Default)]
-struct Numbers {
+struct Sequences {
     last: u64,
-    open: BTreeSet<u64>,
+    pending: BTreeSet<u64>,
 }
 
 /// A session and its sequence numbers.
 #[derive(Debug)]
 struct Session {
     id: u64,
-    numbers: Mutex<Numbers>,
+    sequences: Mutex<Sequences>,
 }
 
 /// Keeps a sequence number pending until dropped.
-struct Number {
+struct SequenceGuard {
     session: Arc<Session>,
     number: u64,
 }
 
 impl Session {
     fn new(id: u64) -> Self {
-        Self { id, numbers: Mutex::default() }
+        Self { id, sequences: Mutex::default() }
     }
 
     /// Allocates the next sequence number. Returns `None` if the oldest pending one is too far behind.
-    fn next(self: &Arc<Self>) -> Option<Number> {
-        let mut numbers = locked(&self.numbers);
+    fn next(self: &Arc<Self>) -> Option<SequenceGuard> {
+        let mut numbers = locked(&self.sequences);
         let number = numbers.last.saturating_add(1);
-        if numbers.open.first().is_some_and(|oldest| number - oldest >= SPAN_MAX) {
+        if numbers.pending.first().is_some_and(|oldest| number - oldest >= MAX_SEQUENCE_SPAN) {
             return None;
         }
         numbers.last = number;
-        numbers.open.insert(number);
-        Some(Number { session: self.clone(), number })
+        numbers.pending.insert(number);
+        Some(SequenceGuard { session: self.clone(), number })
     }
 
     fn acked_below(&self) -> u64 {
-        let numbers = locked(&self.numbers);
-        numbers.open.first().copied().unwrap_or_else(|| numbers.last.saturating_add(1))
+        let numbers = locked(&self.sequences);
+        numbers.pending.first().copied().unwrap_or_else(|| numbers.last.saturating_add(1))
     }
 }
 
-impl Drop for Number {
+impl Drop for SequenceGuard {
     fn drop(&mut self) {
-        locked(&self.session.numbers).open.remove(&self.number);
+        locked(&self.session.sequences).pending.remove(&self.number);
     }
 }
 
@@ -130,27 +130,27 @@ impl Sessions {
                 *acked_below = session.acked_below();
             }
             let bytes = encode_command(&command).map_err(|_| CommitError::TooLarge)?;
-            if bytes.len() > COMMAND_MAX {
+            if bytes.len() > MAX_COMMAND_BYTES {
                 return Err(CommitError::TooLarge);
             }
             match self.proposer.propose(bytes, deadline).await {
-                Fate::Reply { reply: CommandReply::Txn(outcome), retried } => match outcome {
+                ProposalOutcome::Reply { reply: CommandReply::Txn(outcome), retried } => match outcome {
                     Outcome::UnknownSession if retried => return Err(CommitError::OutcomeUnknown),
                     Outcome::UnknownSession => unusable = Some(session.clone()),
                     Outcome::Committed(_) | Outcome::Conflict(..) | Outcome::Duplicate(_) => {
                         return Ok(outcome);
                     }
                 },
-                Fate::Reply {
+                ProposalOutcome::Reply {
                     reply: CommandReply::Session(_) | CommandReply::Done | CommandReply::Checkpoint(_),
                     ..
                 }
-                | Fate::Unknown => {
+                | ProposalOutcome::Unknown => {
                     return Err(CommitError::OutcomeUnknown);
                 }
-                Fate::NotProposed => return Err(CommitError::Unavailable),
-                Fate::Busy => return Err(CommitError::Busy),
-                Fate::Stopping => return Err(CommitError::Stopping),
+                ProposalOutcome::NotProposed => return Err(CommitError::Unavailable),
+                ProposalOutcome::Busy => return Err(CommitError::Busy),
+                ProposalOutcome::Stopping => return Err(CommitError::Stopping),
             }
         }
     }
@@ -185,14 +185,16 @@ impl Sessions {
         let bytes = encode_command(&command).map_err(|_| CommitError::Unavailable)?;
         // Opening a session is idempotent and changes no record, so an unknown outcome is harmless.
         match self.proposer.propose(bytes, deadline).await {
-            Fate::Reply { reply: CommandReply::Session(id), .. } => {
+            ProposalOutcome::Reply { reply: CommandReply::Session(id), .. } => {
                 let session = Arc::new(Session::new(id));
                 *locked(&self.current) = Some(session.clone());
                 Ok(session)
             }
-            Fate::Busy => Err(CommitError::Busy),
-            Fate::Stopping => Err(CommitError::Stopping),
-            Fate::Reply { .. } | Fate::NotProposed | Fate::Unknown => Err(CommitError::Unavailable),
+            ProposalOutcome::Busy => Err(CommitError::Busy),
+            ProposalOutcome::Stopping => Err(CommitError::Stopping),
+            ProposalOutcome::Reply { .. } | ProposalOutcome::NotProposed | ProposalOutcome::Unknown => {
+                Err(CommitError::Unavailable)
+            }
         }
     }
 
@@ -207,10 +209,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_count_from_one_and_the_lowest_open_one_is_kept() {
+    fn acked_below_tracks_lowest_pending_sequence() {
         let session = Arc::new(Session::new(7));
         assert_eq!(session.acked_below(), 1);
-        let numbers: Vec<Number> = std::iter::from_fn(|| session.next()).take(3).collect();
+        let numbers: Vec<SequenceGuard> = std::iter::from_fn(|| session.next()).take(3).collect();
         assert_eq!(numbers.iter().map(|n| n.number).collect::<Vec<_>>(), [1, 2, 3]);
         assert_eq!(session.acked_below(), 1);
         let mut numbers = numbers.into_iter();
@@ -227,7 +229,7 @@ mod tests {
     fn session_is_full_when_its_oldest_transaction_is_too_far_behind() {
         let session = Arc::new(Session::new(7));
         let oldest = session.next();
-        for _ in 1..SPAN_MAX {
+        for _ in 1..MAX_SEQUENCE_SPAN {
             assert!(session.next().is_some());
         }
         assert!(session.next().is_none());

@@ -19,7 +19,7 @@ use thiserror::Error;
 
 use crate::{
     codec::{CodecError, MembershipV1},
-    disk::lacks_files,
+    disk::is_fd_exhaustion,
     type_config::{ClusterId, LogId},
     wal::sync_dir,
 };
@@ -40,11 +40,11 @@ const BLOCK_BYTES: usize = 1024 * 1024;
 const MAX_RECORD: usize = 64 * 1024 * 1024;
 const ZSTD_LEVEL: i32 = 1;
 const BLOCK_TAG: u8 = b'B';
-const BLOCK_HEAD: usize = 18;
+const BLOCK_HEADER_LEN: usize = 18;
 const END_MARKER: [u8; 8] = *b"TSSREND\n";
 /// Size of the footer length field plus the end marker.
-const TAIL: u64 = 12;
-const KEEP: usize = 2;
+const TAIL_LEN: u64 = 12;
+const RETAINED_SNAPSHOTS: usize = 2;
 const EXTENSION: &str = "snapshot";
 
 /// A log ID as stored in a snapshot.
@@ -79,7 +79,7 @@ pub struct SnapshotHeader {
     /// Members of the cluster at that point.
     pub membership: MembershipV1,
     /// Format level of the state.
-    pub feature_level: u32,
+    pub format_level: u32,
     /// Number of records per section, in the order of the sections.
     pub counts: Vec<(u8, u64)>,
 }
@@ -125,40 +125,27 @@ pub enum SnapshotError {
         source: CodecError,
     },
     #[error("snapshot {} is corrupt: {what}", path.display())]
-    Damaged {
-        path: PathBuf,
-        what: &'static str,
-    },
+    Corrupt { path: PathBuf, what: &'static str },
     #[error("snapshot {} belongs to cluster {found}, but this is cluster {expected}", path.display())]
-    WrongCluster {
-        path: PathBuf,
-        expected: ClusterId,
-        found: ClusterId,
-    },
+    WrongCluster { path: PathBuf, expected: ClusterId, found: ClusterId },
     /// A record cannot be encoded, or was written by an incompatible version.
     #[error("failed to encode or decode a snapshot record")]
     Record(#[source] CodecError),
     #[error(
         "the snapshot has format level {found}, but this version supports up to level {expected}; upgrade this node"
     )]
-    Newer {
-        found: u32,
-        expected: u32,
-    },
+    UnsupportedLevel { found: u32, expected: u32 },
     #[error("snapshot record of {0} bytes exceeds the limit of {MAX_RECORD}")]
     RecordTooLong(usize),
     /// The record counts do not match the header.
     #[error("snapshot header declares {announced:?} records per section, but {written:?} were written")]
-    Counts {
-        announced: Vec<(u8, u64)>,
-        written: Vec<(u8, u64)>,
-    },
+    CountMismatch { announced: Vec<(u8, u64)>, written: Vec<(u8, u64)> },
 }
 
 impl SnapshotError {
     /// Returns true if the error is caused by a full disk or a lack of file descriptors.
-    pub(crate) fn is_passing(&self) -> bool {
-        matches!(self, Self::Io { source, .. } if source.kind() == io::ErrorKind::StorageFull || lacks_files(source))
+    pub(crate) fn is_transient(&self) -> bool {
+        matches!(self, Self::Io { source, .. } if source.kind() == io::ErrorKind::StorageFull || is_fd_exhaustion(source))
     }
 }
 
@@ -166,15 +153,15 @@ fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Snap
     move |source| SnapshotError::Io { action, path: path.to_owned(), source }
 }
 
-fn damaged(path: &Path, what: &'static str) -> SnapshotError {
-    SnapshotError::Damaged { path: path.to_owned(), what }
+fn corrupt(path: &Path, what: &'static str) -> SnapshotError {
+    SnapshotError::Corrupt { path: path.to_owned(), what }
 }
 
 /// Record counts per section, in file order.
 #[derive(Clone, Default, Debug)]
-struct Counter(Vec<(u8, u64)>);
+struct SectionCounts(Vec<(u8, u64)>);
 
-impl Counter {
+impl SectionCounts {
     fn add(&mut self, section: u8, records: u64) {
         match self.0.last_mut() {
             Some((last, count)) if *last == section => *count += records,
@@ -191,7 +178,7 @@ impl Counter {
         if announced.iter().filter(|(_, count)| *count > 0).eq(self.0.iter()) {
             return Ok(());
         }
-        Err(SnapshotError::Counts { announced: announced.to_vec(), written: self.0.clone() })
+        Err(SnapshotError::CountMismatch { announced: announced.to_vec(), written: self.0.clone() })
     }
 }
 
@@ -230,7 +217,7 @@ impl SnapshotDir {
             match SnapshotReader::open(&path, self.cluster) {
                 Ok(reader) => found.push(reader.file),
                 // Skipping the file would make `prune` delete a valid snapshot.
-                Err(error) if error.is_passing() => return Err(error),
+                Err(error) if error.is_transient() => return Err(error),
                 Err(error) => {
                     tracing::warn!(path = %path.display(), error = %error, "ignoring an unreadable snapshot");
                 }
@@ -257,11 +244,11 @@ impl SnapshotDir {
     pub fn receive(&self) -> Result<SnapshotReceiver, SnapshotError> {
         let temporary = self.temporary_path("receive")?;
         let file = File::create_new(&temporary).map_err(io_error("create", &temporary))?;
-        Ok(SnapshotReceiver { dir: self.clone(), file, temporary: Temporary(temporary) })
+        Ok(SnapshotReceiver { dir: self.clone(), file, temporary: TempFile(temporary) })
     }
 
     /// Renames a synced temporary file into place and prunes old snapshots.
-    fn publish(&self, temporary: &Temporary, header: SnapshotHeader) -> Result<SnapshotFile, SnapshotError> {
+    fn publish(&self, temporary: &TempFile, header: SnapshotHeader) -> Result<SnapshotFile, SnapshotError> {
         let id = header.last_log_id.unwrap_or(StoredLogId { term: 0, node: 0, index: 0 });
         let name = format!("{:020}-{:020}-{:020}.{EXTENSION}", id.index, id.term, id.node);
         let path = self.dir.join(name);
@@ -276,7 +263,8 @@ impl SnapshotDir {
 
     /// Deletes all but the two newest readable snapshots; one with a bad header or footer does not count.
     fn prune(&self) -> Result<(), SnapshotError> {
-        let keep: Vec<PathBuf> = self.list()?.into_iter().take(KEEP).map(|file| file.path).collect();
+        let keep: Vec<PathBuf> =
+            self.list()?.into_iter().take(RETAINED_SNAPSHOTS).map(|file| file.path).collect();
         for path in paths(&self.dir, EXTENSION)? {
             if !keep.contains(&path) {
                 fs::remove_file(&path).map_err(io_error("delete", &path))?;
@@ -307,9 +295,9 @@ fn paths(dir: &Path, extension: &str) -> Result<Vec<PathBuf>, SnapshotError> {
 
 /// A temporary file that is deleted unless it was renamed.
 #[derive(Debug)]
-struct Temporary(PathBuf);
+struct TempFile(PathBuf);
 
-impl Drop for Temporary {
+impl Drop for TempFile {
     fn drop(&mut self) {
         // The path no longer exists after a rename. Any other leftover is deleted at the next startup.
         let _ = fs::remove_file(&self.0);
@@ -328,7 +316,7 @@ fn block_crc(head: &[u8], stored: &[u8]) -> u32 {
 pub struct SnapshotReceiver {
     dir: SnapshotDir,
     file: File,
-    temporary: Temporary,
+    temporary: TempFile,
 }
 
 impl SnapshotReceiver {

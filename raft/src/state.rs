@@ -12,17 +12,17 @@ use tessera_core::state::{ScanStep, Slot, StateRead, TokenStep};
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Dependency, Expectation, Outcome, Revision, Txn, TxnId};
 
-use crate::batch::{Command, CommandReply, Received};
+use crate::batch::{Command, CommandReply, ParsedCommand};
 use crate::codec;
 use crate::fault;
 use crate::history::{ChainedRow, chain};
 
 pub use crate::history::HistoryHead;
 
-pub(crate) use digest::DIGEST_FORM;
+pub(crate) use digest::DIGEST_VERSION;
 pub use digest::StateDigest;
 use records::Records;
-pub(crate) use records::{Encoded, RecordLoader};
+pub(crate) use records::{EncodedRecord, RecordLoader};
 pub use session::Session;
 
 /// The replicated state at one log position.
@@ -55,25 +55,25 @@ impl State {
         rows: &mut Vec<ChainedRow>,
     ) -> CommandReply {
         let encoded = if let Command::Txn { txn, .. } = &mut command { take_rows(txn) } else { Vec::new() };
-        self.apply_received(
+        self.apply_parsed(
             time,
-            Received { command, rows: encoded.iter().map(Vec::as_slice).collect() },
+            ParsedCommand { command, rows: encoded.iter().map(Vec::as_slice).collect() },
             rows,
         )
     }
 
     /// Like [`Self::apply`], for a command whose history rows are already encoded.
-    pub(crate) fn apply_received(
+    pub(crate) fn apply_parsed(
         &mut self,
         time: UnixMillis,
-        received: Received<'_>,
+        parsed: ParsedCommand<'_>,
         rows: &mut Vec<ChainedRow>,
     ) -> CommandReply {
         self.counters.time = self.counters.time.max(time);
-        match received.command {
+        match parsed.command {
             Command::Txn { id, acked_below, txn } => {
                 let outcome = self.apply_once(id, acked_below, txn);
-                self.append_history(&outcome, &received.rows, rows);
+                self.append_history(&outcome, &parsed.rows, rows);
                 CommandReply::Txn(outcome)
             }
             Command::OpenSession { node, incarnation } => {
@@ -81,9 +81,9 @@ impl State {
             }
             Command::ExpireSessions { idle_since } => {
                 let idle = |session: &Session| session.last_used < idle_since;
-                let gone: Vec<u64> =
+                let expired: Vec<u64> =
                     self.sessions.iter().filter(|(_, session)| idle(session)).map(|(id, _)| *id).collect();
-                for id in gone {
+                for id in expired {
                     self.sessions.remove(&id);
                 }
                 CommandReply::Done
@@ -137,7 +137,7 @@ impl State {
         let outcome = self.apply_txn(txn);
         let time = self.counters.time;
         if let Some(session) = self.sessions.get_mut(&id.session) {
-            session.remember(id.sequence, outcome.clone(), acked_below, time);
+            session.record_outcome(id.sequence, outcome.clone(), acked_below, time);
         }
         outcome
     }
@@ -256,7 +256,7 @@ impl State {
     }
 
     /// Iterates over the records in key order.
-    pub(crate) fn records(&self) -> impl Iterator<Item = Encoded<'_>> {
+    pub(crate) fn records(&self) -> impl Iterator<Item = EncodedRecord<'_>> {
         self.records.iter()
     }
 
@@ -286,7 +286,7 @@ impl State {
     }
 
     /// Applies a transaction outside the log, while restoring from a backup.
-    pub(crate) fn adapt(&mut self, mut txn: Txn, rows: &mut Vec<ChainedRow>) -> Outcome {
+    pub(crate) fn apply_during_restore(&mut self, mut txn: Txn, rows: &mut Vec<ChainedRow>) -> Outcome {
         // The backup may come from a cluster whose clock was ahead.
         self.counters.time = txn.now;
         let encoded = take_rows(&mut txn);

@@ -48,7 +48,7 @@ pub struct LocalStatus {
     pub stalled: bool,
     /// Whether the state machine lags by at least half the commit timeout, or has not caught up since startup.
     pub behind: bool,
-    pub knows_time: bool,
+    pub clock_synced: bool,
     /// Whether an election is in progress and the last leader contact was within the commit timeout.
     pub electing: bool,
     /// Whether Raft is running. It stops permanently after a storage error.
@@ -154,7 +154,7 @@ pub struct StoreMetrics {
     pub forward_refused: u64,
     /// Forwarded commands with an unknown outcome.
     pub forward_unknown: u64,
-    pub snapshots_made: u64,
+    pub snapshots_built: u64,
     /// Snapshots received from the leader.
     pub snapshots_received: u64,
     /// Time taken to build the last local snapshot.
@@ -166,7 +166,7 @@ pub struct StoreMetrics {
     /// Number of the last history row before the first gap.
     pub history_complete: u64,
     /// History rows rejected because they did not match the hash chain.
-    pub history_contradictions: u64,
+    pub history_chain_mismatches: u64,
     /// Failed history writes. The affected rows are fetched from a peer.
     pub history_failures: u64,
     /// Index of the newest checkpoint for which this node has a digest.

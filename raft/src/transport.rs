@@ -7,9 +7,9 @@
 pub(crate) mod client;
 mod connection;
 pub(crate) mod convert;
-pub(crate) mod forward;
-mod forwarding;
-pub(crate) mod joining;
+pub(crate) mod forward_client;
+mod forward_server;
+pub(crate) mod join;
 mod pipeline;
 pub(crate) mod server;
 
@@ -19,11 +19,11 @@ use openraft::CommittedLeaderId;
 use tonic::Status;
 
 #[cfg(test)]
-pub(crate) use connection::hold_back;
+pub(crate) use connection::withhold_membership;
 pub(crate) use connection::{APPEND_TIMEOUT, Network};
 
 use crate::{
-    identity::Unique,
+    identity::RandomId,
     type_config::{ClusterId, LogId, NodeId, Vote},
 };
 
@@ -61,7 +61,7 @@ pub(crate) fn member_name(cluster: &str) -> String {
 }
 
 /// Parses the node ID from a certificate name, if the name belongs to this cluster.
-pub(crate) fn node_of_name(name: &str, cluster: &str) -> Option<NodeId> {
+pub(crate) fn parse_node_name(name: &str, cluster: &str) -> Option<NodeId> {
     let id =
         name.strip_prefix("node-")?.strip_suffix(".tessera")?.strip_suffix(cluster)?.strip_suffix('.')?;
     let canonical =
@@ -76,7 +76,12 @@ pub(crate) fn parse_cluster_id(text: &str) -> Option<ClusterId> {
     if hexadecimal { u128::from_str_radix(&digits, 16).ok().map(ClusterId) } else { None }
 }
 
-pub(crate) fn header(cluster: ClusterId, genesis: Option<Unique>, from: NodeId, to: NodeId) -> proto::Header {
+pub(crate) fn header(
+    cluster: ClusterId,
+    genesis: Option<RandomId>,
+    from: NodeId,
+    to: NodeId,
+) -> proto::Header {
     proto::Header {
         cluster_id: cluster.0.to_be_bytes().to_vec().into(),
         from,
@@ -126,14 +131,14 @@ mod tests {
     const CLUSTER: &str = "0f8fad5b-d9cb-469f-a165-70867728950e";
 
     #[test]
-    fn name_of_a_node_is_read_back() {
+    fn node_name_round_trips() {
         for node in [0, 1, 17, u64::MAX] {
-            assert_eq!(node_of_name(&node_name(node, CLUSTER), CLUSTER), Some(node));
+            assert_eq!(parse_node_name(&node_name(node, CLUSTER), CLUSTER), Some(node));
         }
     }
 
     #[test]
-    fn other_names_stand_for_no_node() {
+    fn invalid_node_names_are_rejected() {
         for name in [
             "node-1.0f8fad5b-d9cb-469f-a165-70867728950f.tessera",
             "node-1.tessera",
@@ -146,7 +151,7 @@ mod tests {
             "node-18446744073709551616.0f8fad5b-d9cb-469f-a165-70867728950e.tessera",
             "",
         ] {
-            assert_eq!(node_of_name(name, CLUSTER), None, "{name}");
+            assert_eq!(parse_node_name(name, CLUSTER), None, "{name}");
         }
     }
 

@@ -21,7 +21,7 @@ use std::{
 use thiserror::Error;
 
 mod activity;
-mod mark;
+mod high_water_mark;
 pub mod record;
 mod recovery;
 mod segment;
@@ -31,26 +31,26 @@ mod writer;
 
 pub(crate) use self::segment::sync_dir;
 use self::{
-    mark::{Mark, MarkFile},
+    high_water_mark::{HighWaterMark, MarkFile},
     segment::{ActiveSegment, SegmentHeader},
-    writer::{Position, Request, Writer},
+    writer::{Request, Writer, WriterState},
 };
 pub use self::{
     record::{EntryKind, EntryRecord, LogPosition, VoteRecord},
-    recovery::{Damage, LogContents, OpenError, REMEDY},
-    segment::HeaderFault,
+    recovery::{Corruption, LogContents, OpenError, RECOVERY_HINT},
+    segment::HeaderError,
 };
 use crate::histogram::{self, Distribution, Histogram};
 use crate::lock::locked;
 use crate::type_config::{ClusterId, NodeId};
-pub(crate) use activity::{Activity, allowance_for};
+pub(crate) use activity::{DiskActivity, allowance_for};
 
 /// Size at which a segment is full, in bytes.
 pub const SEGMENT_BYTES: u64 = 16 * 1024 * 1024;
-const QUEUE: usize = 1024;
+const QUEUE_CAPACITY: usize = 1024;
 
 /// Called once the request is durable or has failed permanently.
-pub type Done = Box<dyn FnOnce(Result<(), WalFailure>) + Send>;
+pub type Completion = Box<dyn FnOnce(Result<(), WalFailure>) + Send>;
 
 /// A fatal error. The log rejects all further requests, and the node must stop.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -122,7 +122,7 @@ pub struct WalMetrics {
     bytes_written: AtomicU64,
     segments: AtomicU64,
     sync_times: Histogram,
-    pub(crate) activity: Activity,
+    pub(crate) activity: DiskActivity,
 }
 
 impl Default for WalMetrics {
@@ -133,8 +133,8 @@ impl Default for WalMetrics {
             syncs: AtomicU64::new(0),
             bytes_written: AtomicU64::new(0),
             segments: AtomicU64::new(0),
-            sync_times: Histogram::new(&histogram::MICROS),
-            activity: Activity::default(),
+            sync_times: Histogram::new(&histogram::LATENCY_BUCKETS_MICROS),
+            activity: DiskActivity::default(),
         }
     }
 }
@@ -214,7 +214,7 @@ impl Wal {
         if contents.torn_bytes > 0 {
             tracing::warn!(bytes = contents.torn_bytes, "discarded a torn, unacknowledged log write");
         }
-        let position = Position {
+        let position = WriterState {
             next_sequence: recovered.next_sequence,
             last: contents.last(),
             vote: contents.vote,
@@ -222,7 +222,7 @@ impl Wal {
             committed: contents.committed,
         };
         let sequence = recovered.next_sequence.saturating_sub(1);
-        let mark = Mark::new(config.node, sequence, position.last, position.vote);
+        let mark = HighWaterMark::new(config.node, sequence, position.last, position.vote);
         let mark_path = config.mark_path();
         let create_mark =
             || MarkFile::create(&mark_path, &mark).map_err(|source| io_error("write", &mark_path, source));
@@ -251,7 +251,7 @@ impl Wal {
         *locked(&shared.committed) = position.committed;
         let segments = u64::try_from(recovered.sealed.len()).unwrap_or(u64::MAX).saturating_add(1);
         shared.metrics.segments.store(segments, Ordering::Relaxed);
-        let (requests, receiver) = sync_channel(QUEUE);
+        let (requests, receiver) = sync_channel(QUEUE_CAPACITY);
         let writer = Writer {
             config,
             requests: receiver,
@@ -261,7 +261,7 @@ impl Wal {
             mark,
             position,
             buffer: Vec::new(),
-            place: 0,
+            staged_records: 0,
         };
         let thread = std::thread::Builder::new()
             .name("wal-writer".to_owned())
@@ -271,22 +271,22 @@ impl Wal {
     }
 
     /// Appends entries after the last one.
-    pub fn append(&self, entries: Vec<EntryRecord>, done: Done) {
+    pub fn append(&self, entries: Vec<EntryRecord>, done: Completion) {
         self.send(Request::Append { entries, done });
     }
 
     /// Persists the vote.
-    pub fn save_vote(&self, vote: VoteRecord, done: Done) {
+    pub fn save_vote(&self, vote: VoteRecord, done: Completion) {
         self.send(Request::Vote { vote, done });
     }
 
     /// Deletes the entries starting at index `from`. `last` is the last remaining entry, which may be purged.
-    pub fn truncate(&self, from: u64, last: Option<LogPosition>, done: Done) {
+    pub fn truncate(&self, from: u64, last: Option<LogPosition>, done: Completion) {
         self.send(Request::Truncate { from, last, done });
     }
 
     /// Deletes the entries up to and including `upto`, which a durable snapshot must cover.
-    pub fn purge(&self, upto: LogPosition, done: Done) {
+    pub fn purge(&self, upto: LogPosition, done: Completion) {
         self.send(Request::Purge { upto, done });
     }
 

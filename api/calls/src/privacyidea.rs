@@ -12,18 +12,18 @@ mod service;
 use http::header::USER_AGENT;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Anything, Content, bare};
+use tessera_api_http::describe::{AnyJson, Content, bare};
 use tessera_api_http::reply::{Reply, ReplyOutcome};
 
 /// The emulated privacyIDEA version. Plugins enable more features if they see a later one.
 const VERSION: &str = "3.11";
 
 /// privacyIDEA's envelope.
-const ENVELOPE: &[Content] = &[bare::<Anything>()];
+const ENVELOPE: &[Content] = &[bare::<AnyJson>()];
 
 /// Wraps `result` and its sibling fields in the envelope.
 fn envelope(call: &Call, members: Value) -> Reply {
-    let mut whole = json!({
+    let mut body = json!({
         "id": 1,
         "jsonrpc": "2.0",
         "time": call.shared.node.store().now().seconds(),
@@ -31,8 +31,8 @@ fn envelope(call: &Call, members: Value) -> Reply {
         "versionnumber": VERSION,
         "detail": {},
     });
-    merge(&mut whole, members);
-    Reply::bare_json(&whole)
+    merge(&mut body, members);
+    Reply::bare_json(&body)
 }
 
 fn answer(call: &Call, value: impl Into<Value>, authentication: &str, detail: &Value) -> Reply {
@@ -46,7 +46,7 @@ fn result(value: impl Into<Value>, authentication: &str) -> Value {
 /// Renders an error whose code plugins check. All other errors have the same format in both products.
 fn error(call: &Call, code: u16, message: &str) -> Reply {
     let error = json!({ "code": code, "message": format!("ERR{code}: {message}") });
-    envelope(call, json!({ "result": { "status": false, "error": error } })).ending(ReplyOutcome::Refused)
+    envelope(call, json!({ "result": { "status": false, "error": error } })).outcome(ReplyOutcome::Refused)
 }
 
 /// Adds the members of one object to another.
@@ -64,7 +64,7 @@ fn is_one_of(call: &Call, plugins: &[&str]) -> bool {
 }
 
 /// Sets the audit action and undoes the double encoding that some plugins apply to parameters.
-fn understood(mut call: Call, action: &str) -> Call {
+fn normalize(mut call: Call, action: &str) -> Call {
     if is_one_of(&call, &["FreeRADIUS", "privacyIDEA-Keycloak", "privacyIDEA-Shibboleth"]) {
         call.params.decode_again();
     }
@@ -74,7 +74,7 @@ fn understood(mut call: Call, action: &str) -> Call {
 /// Token types whose names differ, as (Tessera, privacyIDEA).
 const TYPES: [(&str, &str); 2] = [("hmac", "hotp"), ("fido2", "webauthn")];
 
-fn their_type(ours: &str) -> String {
+fn privacyidea_type(ours: &str) -> String {
     TYPES
         .iter()
         .find(|(known, _)| known.eq_ignore_ascii_case(ours))
@@ -83,8 +83,8 @@ fn their_type(ours: &str) -> String {
 }
 
 /// Translates the `type` parameter to Tessera's name.
-fn wanted_type(call: &Call) -> Option<String> {
-    let theirs = call.params.filled("type")?.to_lowercase().replace("passkey", "webauthn");
+fn requested_type(call: &Call) -> Option<String> {
+    let theirs = call.params.non_empty("type")?.to_lowercase().replace("passkey", "webauthn");
     Some(
         TYPES
             .iter()

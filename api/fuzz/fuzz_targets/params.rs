@@ -11,7 +11,9 @@ fuzz_target!(|input: &[u8]| {
     let content_type = String::from_utf8_lossy(parts.next().unwrap_or_default());
     let query = String::from_utf8_lossy(parts.next().unwrap_or_default());
     let body = parts.next().unwrap_or_default();
-    let Ok(params) = decode(Some(&query), BodyKind::of(Some(&content_type)), body) else { return };
+    let Ok(params) = decode(Some(&query), BodyKind::from_content_type(Some(&content_type)), body) else {
+        return;
+    };
     assert!(params.iter().count() <= MAX_PARAMETERS);
     for (name, text) in params.iter() {
         assert_eq!(params.text(name).unwrap_or_default(), text);

@@ -3,21 +3,21 @@
 use http::header::{AUTHORIZATION, HeaderMap, SET_COOKIE};
 use http::request::Parts;
 use http::{Method, StatusCode};
-use tessera_core::decide::admins::api_key::Holder;
-use tessera_core::decide::rejected::Rejected;
+use tessera_core::decide::admins::api_key::VerifiedApiKey;
+use tessera_core::decide::rejected::RejectedRequest;
 use tessera_core::decide::rights::{Permission, Right};
 use tessera_core::decision::Refusal;
 use tessera_core::resolver_name::is_local_admins;
 use tessera_core::state::StateRead;
 
-use crate::auth::session::{self, Presented, Proof, Session};
+use crate::auth::session::{self, RequestCredentials, ScopedToken, Session};
 use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Methods};
 use crate::error::{self, Failure, HttpErrors};
 use crate::guard;
 use crate::paths::PRIVACYIDEA;
 use crate::reply::{Reply, plain_page};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// The message of every 401 from an admin endpoint. Clients match on it.
 const NOT_AUTHENTICATED: &str = "Not authenticated";
@@ -32,7 +32,7 @@ pub enum Denied {
     /// The named API key lacks the required scope.
     OutOfScope(String),
     /// No API key, and the address is not allowed to read metrics.
-    NoWatcher,
+    MetricsForbidden,
     /// The check itself failed.
     Run(tessera_node::RunError),
 }
@@ -48,7 +48,7 @@ fn plugin_token(headers: &HeaderMap) -> Option<&str> {
 }
 
 /// Returns the API key scope for a path. No scope covers managing administrators or keys, so that requires a session.
-pub(crate) fn part(path: &str) -> &str {
+pub(crate) fn scope_for_path(path: &str) -> &str {
     if path.starts_with(PRIVACYIDEA) {
         return "admin";
     }
@@ -66,7 +66,7 @@ pub(crate) fn part(path: &str) -> &str {
 pub(crate) async fn admit(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), Denied> {
     match endpoint.access {
         Access::Open => Ok(()),
-        Access::User => call.presented().map(drop).ok_or(Denied::NotAuthenticated),
+        Access::User => call.user_session().map(drop).ok_or(Denied::NotAuthenticated),
         Access::Admin(_) | Access::AdminLocal(_) => Box::pin(authenticate(call, endpoint, parts)).await,
         Access::Monitoring => admit_monitoring(call, endpoint, parts),
     }
@@ -86,9 +86,9 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
     if let Some(token) =
         plugin_token(&parts.headers).filter(|_| endpoint.metrics.path.starts_with(PRIVACYIDEA))
     {
-        let checked = Proof::PLUGIN.check(&*state, &node.keyring(), token, node.store().now());
+        let checked = ScopedToken::PLUGIN.check(&*state, &node.keyring(), token, node.store().now());
         let mut claims = checked.map_err(|_| Denied::NotAuthenticated)?;
-        if !call.shared.watch.allows(node, &mut claims).await {
+        if !call.shared.membership.allows(node, &mut claims).await {
             return Err(Denied::NotAuthenticated);
         }
         call.caller.administrator = Some(claims.administrator());
@@ -96,7 +96,7 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
         return Ok(());
     }
     let form_csrf = call.params.control().csrf_token.as_deref();
-    let presented = Presented {
+    let presented = RequestCredentials {
         method: &parts.method,
         headers: &parts.headers,
         form_csrf: form_csrf.filter(|_| call.shared.settings.csrf_from_form || endpoint.is_page),
@@ -113,12 +113,12 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
     // Endpoints that work without quorum expose only this node's own status, so they skip the resolver check.
     if matches!(endpoint.access, Access::Admin(_)) {
         let presented = session.claims.clone();
-        if !call.shared.watch.allows(node, &mut session.claims).await {
+        if !call.shared.membership.allows(node, &mut session.claims).await {
             return Err(Denied::NotAuthenticated);
         }
         session.is_outdated = session.claims != presented;
     } else {
-        session.renews = is_local_admins(&session.claims.administrator().resolver);
+        session.may_renew = is_local_admins(&session.claims.administrator().resolver);
     }
     call.caller.administrator = Some(session.claims.administrator());
     call.caller.session = Some(session.claims.session());
@@ -128,18 +128,19 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
 
 /// Checks the route's permission if it is realm-independent, against a state at least as new as the one used for
 /// authentication.
-pub(crate) async fn permit(call: &Call, access: Access) -> Result<(), Failure> {
-    let (Access::Admin(Right::To(action)) | Access::AdminLocal(Right::To(action))) = access else {
+pub(crate) async fn authorize(call: &Call, access: Access) -> Result<(), Failure> {
+    let (Access::Admin(Right::Global(action)) | Access::AdminLocal(Right::Global(action))) = access else {
         return Ok(());
     };
     // Boxed to keep the future small for logins.
-    Box::pin(call.shared.node.permits(Permission(action), &call.caller)).await?.map_err(Failure::Unread)
+    Box::pin(call.shared.node.permits(Permission(action), &call.caller)).await?.map_err(Failure::Unaudited)
 }
 
 fn admit_key(call: &mut Call, endpoint: &Endpoint, state: &dyn StateRead, key: &str) -> Result<(), Denied> {
-    let holder = Holder::of(state, key, call.shared.node.store().now()).ok_or(Denied::NotAuthenticated)?;
-    let (part, changes) = (part(endpoint.metrics.path), endpoint.methods == Methods::Post);
-    let allowed = holder.may(part, changes);
+    let holder =
+        VerifiedApiKey::verify(state, key, call.shared.node.store().now()).ok_or(Denied::NotAuthenticated)?;
+    let (scope, is_write) = (scope_for_path(endpoint.metrics.path), endpoint.methods == Methods::Post);
+    let allowed = holder.allows(scope, is_write);
     let name = holder.administrator.login.clone();
     call.caller.administrator = Some(holder.administrator);
     if allowed { Ok(()) } else { Err(Denied::OutOfScope(name)) }
@@ -158,19 +159,19 @@ fn admit_monitoring(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Resu
     let is_known = !forwarded || client != call.peer.to_canonical();
     let clients = &call.shared.settings.metrics_clients;
     let allowed = is_known && clients.iter().any(|network| network.contains(client));
-    if allowed { Ok(()) } else { Err(Denied::NoWatcher) }
+    if allowed { Ok(()) } else { Err(Denied::MetricsForbidden) }
 }
 
 /// Returns true if the local state recognises the caller as an administrator. This only raises the body size limit; the
 /// request is still authenticated later.
-pub(crate) fn is_known(shared: &Shared, parts: &Parts) -> bool {
+pub(crate) fn has_admin_credentials(shared: &SharedState, parts: &Parts) -> bool {
     let (state, now) = (shared.node.store().view(), shared.node.store().now());
     if let Some(key) = bearer(&parts.headers) {
-        return Holder::of(&*state, key, now).is_some();
+        return VerifiedApiKey::verify(&*state, key, now).is_some();
     }
     // A form's CSRF token is not known yet, so check as for a GET.
     let presented =
-        Presented { method: &Method::GET, headers: &parts.headers, form_csrf: None, legacy: None };
+        RequestCredentials { method: &Method::GET, headers: &parts.headers, form_csrf: None, legacy: None };
     session::resume(&*state, &shared.node.keyring(), presented, now, shared.settings.lifetime()).is_ok()
 }
 
@@ -178,7 +179,7 @@ pub(crate) fn is_known(shared: &Shared, parts: &Parts) -> bool {
 pub(crate) async fn deny(call: &Call, denied: Denied, errors: HttpErrors<'_>) -> Reply {
     let (refusal, status) = match denied {
         Denied::Run(error) => return error::run_error(&error),
-        Denied::NoWatcher => return plain_page(StatusCode::FORBIDDEN, METRICS_FORBIDDEN),
+        Denied::MetricsForbidden => return plain_page(StatusCode::FORBIDDEN, METRICS_FORBIDDEN),
         Denied::NotAuthenticated if call.caller.action.starts_with("userservice/") => {
             (Refusal::NoSession, StatusCode::UNAUTHORIZED)
         }
@@ -189,9 +190,9 @@ pub(crate) async fn deny(call: &Call, denied: Denied, errors: HttpErrors<'_>) ->
         }
     };
     let serial = call.params.text("serial").unwrap_or_default().to_owned();
-    match call.run(Rejected { refusal: refusal.clone(), serial, user: call.audited_user() }).await {
+    match call.run(RejectedRequest { refusal: refusal.clone(), serial, user: call.audited_user() }).await {
         Err(Failure::Run(error)) => error::run_error(&error),
-        Ok(_) | Err(Failure::Unread(_) | Failure::Refused { .. } | Failure::Status { .. }) => {
+        Ok(_) | Err(Failure::Unaudited(_) | Failure::Refused { .. } | Failure::Status { .. }) => {
             errors.reply(error::code(&refusal), &error::message(&refusal), 1, Some(status))
         }
     }
@@ -201,10 +202,10 @@ pub(crate) async fn deny(call: &Call, denied: Denied, errors: HttpErrors<'_>) ->
 ///
 /// A session that has just acquired its credential fingerprint is reissued immediately. Otherwise it would acquire a
 /// new one on every call and survive a password change.
-pub(crate) fn refresh(shared: &Shared, session: Option<&Session>, reply: Reply) -> Reply {
+pub(crate) fn refresh(shared: &SharedState, session: Option<&Session>, reply: Reply) -> Reply {
     let Some(session) = session else { return reply };
     let (lifetime, now) = (shared.settings.lifetime(), shared.node.store().now());
-    let is_due = session.renews && session.claims.due(now, lifetime);
+    let is_due = session.may_renew && session.claims.needs_renewal(now, lifetime);
     if !(is_due || session.is_outdated) || reply.headers.contains_key(SET_COOKIE) {
         return reply;
     }
@@ -212,7 +213,7 @@ pub(crate) fn refresh(shared: &Shared, session: Option<&Session>, reply: Reply) 
     let issued = if is_due {
         session::renew(&*state, &keyring, &session.claims, now, lifetime)
     } else {
-        session::rewrite(&*state, &keyring, &session.claims)
+        session::reissue(&*state, &keyring, &session.claims)
     };
     match issued {
         Ok(issued) => shared.settings.cookies().set(reply, &session.names, &issued.token, &issued.csrf),
@@ -225,7 +226,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn paths_belong_to_the_scope_that_policies_name() {
+    fn paths_map_to_policy_scopes() {
         for (path, expected) in [
             ("/admin/show", "admin"),
             ("/system/getPolicy/{file}", "system"),
@@ -237,20 +238,20 @@ mod tests {
             ("/admins/keys/create", "admins"),
             ("/metrics", "monitoring"),
         ] {
-            assert_eq!(part(path), expected, "{path}");
+            assert_eq!(scope_for_path(path), expected, "{path}");
         }
-        assert!(!tessera_core::decide::admins::api_key::SCOPES.contains(&part("/admins/add")));
+        assert!(!tessera_core::decide::admins::api_key::SCOPES.contains(&scope_for_path("/admins/add")));
     }
 
     #[test]
-    fn the_scheme_is_bearer_in_any_case() {
-        let of = |value: &'static str| {
+    fn bearer_scheme_is_case_insensitive() {
+        let parse = |value: &'static str| {
             let mut headers = HeaderMap::new();
             headers.insert(AUTHORIZATION, http::HeaderValue::from_static(value));
             bearer(&headers).map(str::to_owned)
         };
-        assert_eq!(of("Bearer tsk.a.b").as_deref(), Some("tsk.a.b"));
-        assert_eq!(of("bearer  tsk.a.b").as_deref(), Some("tsk.a.b"));
-        assert_eq!((of("Basic YTpi"), of("tsk.a.b")), (None, None));
+        assert_eq!(parse("Bearer tsk.a.b").as_deref(), Some("tsk.a.b"));
+        assert_eq!(parse("bearer  tsk.a.b").as_deref(), Some("tsk.a.b"));
+        assert_eq!((parse("Basic YTpi"), parse("tsk.a.b")), (None, None));
     }
 }

@@ -10,10 +10,10 @@ use std::time::{Duration, Instant};
 use http::header::HeaderMap;
 use tessera_core::context;
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::rights::selection::{ChangesTokens, InParts, Selection};
+use tessera_core::decide::rights::selection::{ChangesTokens, Selection, SplitSelection};
 use tessera_core::facts::Caller;
 use tessera_node::telemetry::request_span;
-use tessera_node::{Pinned, RunError};
+use tessera_node::{PinnedList, RunError};
 use tracing::Instrument as _;
 
 use crate::auth::session::Session;
@@ -22,7 +22,7 @@ use crate::error::Failure;
 use crate::guard::{LimitState, guarded};
 use crate::page::PageRequest;
 use crate::params::{Params, user_params};
-use crate::state::Shared;
+use crate::state::SharedState;
 use crate::timeout::RequestTimeout;
 use crate::user_session::UserCookie;
 
@@ -32,7 +32,7 @@ const BATCH_RETRY_DELAY: Duration = Duration::from_millis(200);
 
 /// The request context passed to a handler.
 pub struct Call {
-    pub shared: Arc<Shared>,
+    pub shared: Arc<SharedState>,
     pub params: Params,
     pub headers: HeaderMap,
     /// The other end of the connection, which may be a proxy.
@@ -57,7 +57,7 @@ pub struct Call {
 impl Call {
     /// Extends the request timeout by the time that it may spend waiting for a user.
     pub fn extend_timeout(&self, longest: Duration) {
-        self.timeout.grant(longest);
+        self.timeout.extend(longest);
     }
 
     /// Runs a request on the node.
@@ -66,13 +66,13 @@ impl Call {
             self.page_request.address.is_empty() || !self.caller.action.starts_with("manage/"),
             "pages must set an audit action"
         );
-        self.run_by(&self.caller, request)
+        self.run_with_caller(&self.caller, request)
     }
 
     /// Runs a request under the given audit action. A page performs several actions at one URL, and the audit log must
     /// distinguish them.
     pub async fn run_as<R: context::Request>(&self, action: &str, request: R) -> Result<R::Reply, Failure> {
-        self.run_by(&Caller { action: action.to_owned(), ..self.caller.clone() }, request).await
+        self.run_with_caller(&Caller { action: action.to_owned(), ..self.caller.clone() }, request).await
     }
 
     /// Sets the audit action for all later requests of this call.
@@ -81,7 +81,11 @@ impl Call {
         self
     }
 
-    async fn run_by<R: context::Request>(&self, caller: &Caller, request: R) -> Result<R::Reply, Failure> {
+    async fn run_with_caller<R: context::Request>(
+        &self,
+        caller: &Caller,
+        request: R,
+    ) -> Result<R::Reply, Failure> {
         debug_assert!(
             self.access.covers(R::RIGHT),
             "the route table declares a different permission: {}",
@@ -104,23 +108,23 @@ impl Call {
     {
         let selection = self.selection();
         let whole = request(selection.clone());
-        if !selection.has_wild_card() {
+        if !selection.has_wildcard() {
             return Ok(vec![self.run(whole).await?]);
         }
-        let parts = self.run(InParts { selection, actions: whole.actions() }).await?;
+        let parts = self.run(SplitSelection { selection, actions: whole.actions() }).await?;
         let running = async move {
             let mut replies = Vec::new();
             for part in parts {
-                replies.push(self.run_part(|| request(part.clone())).await?);
+                replies.push(self.run_batch(|| request(part.clone())).await?);
             }
             Ok(replies)
         };
-        let ended = tokio::spawn(running.instrument(request_span())).await;
-        ended.unwrap_or(Err(Failure::Run(RunError::Unavailable)))
+        let result = tokio::spawn(running.instrument(request_span())).await;
+        result.unwrap_or(Err(Failure::Run(RunError::Unavailable)))
     }
 
     /// Runs one batch, retrying while the cluster is unavailable. All bulk changes are idempotent.
-    async fn run_part<R: context::Request>(
+    async fn run_batch<R: context::Request>(
         &self,
         request: impl Fn() -> R + Send + Sync,
     ) -> Result<R::Reply, Failure> {
@@ -132,13 +136,13 @@ impl Call {
                 {
                     tokio::time::sleep(BATCH_RETRY_DELAY).await;
                 }
-                ended => return ended,
+                result => return result,
             }
         }
     }
 
     /// Runs a list request whose remaining rows are built while the reply is streamed.
-    pub async fn run_list<R: context::Request>(&self, request: R) -> Result<(R::Reply, Pinned), Failure> {
+    pub async fn run_list<R: context::Request>(&self, request: R) -> Result<(R::Reply, PinnedList), Failure> {
         debug_assert!(
             self.access.covers(R::RIGHT),
             "the route table declares a different permission: {}",
@@ -151,7 +155,7 @@ impl Call {
     }
 
     /// Returns the decoded path parameter `{name}`.
-    pub fn at(&self, name: &str) -> &str {
+    pub fn path_param(&self, name: &str) -> &str {
         debug_assert!(self.params.is_described(name), "path parameter {name} is not documented");
         self.path.iter().find(|(known, _)| known == name).map_or("", |(_, text)| text)
     }

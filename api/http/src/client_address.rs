@@ -35,7 +35,7 @@ impl Network {
     /// Adds `::1` to a list of trusted proxies that includes 127.0.0.1, because a local proxy that connects to
     /// `localhost` may use either.
     #[must_use]
-    pub fn of_proxies(mut trusted: Vec<Self>) -> Vec<Self> {
+    pub fn with_ipv6_loopback(mut trusted: Vec<Self>) -> Vec<Self> {
         if trusted.iter().any(|network| network.contains(Ipv4Addr::LOCALHOST.into())) {
             trusted.push(Self(IpAddr::from(Ipv6Addr::LOCALHOST).into()));
         }
@@ -69,7 +69,7 @@ impl<'a> AddressSources<'a> {
         if self.trusted.iter().any(|network| network.contains(address)) {
             address = self.forwarded_for(self.trusted).unwrap_or(address);
         } else if let Some(networks) = self.settings.text("client.FORWARDED_PROXY") {
-            address = self.by_configuration(networks).unwrap_or(address);
+            address = self.via_configured_proxies(networks).unwrap_or(address);
         }
         if let Some(parameter) = self.parameter
             && self.may_overwrite(address)
@@ -79,30 +79,31 @@ impl<'a> AddressSources<'a> {
         address
     }
 
-    fn by_configuration(self, networks: &str) -> Option<IpAddr> {
-        let proxies = Network::of_proxies(networks.split(',').filter_map(|text| text.parse().ok()).collect());
+    fn via_configured_proxies(self, networks: &str) -> Option<IpAddr> {
+        let proxies =
+            Network::with_ipv6_loopback(networks.split(',').filter_map(|text| text.parse().ok()).collect());
         if !proxies.iter().any(|network| network.contains(self.peer)) {
             return None;
         }
-        let x_forwarded_for = self.settings.switch("client.X_FORWARDED_FOR", false);
-        let forwarded = self.settings.switch("client.FORWARDED", false);
+        let x_forwarded_for = self.settings.flag("client.X_FORWARDED_FOR", false);
+        let forwarded = self.settings.flag("client.FORWARDED", false);
         let standard = if forwarded { self.forwarded(&proxies) } else { None };
         standard.or_else(|| if x_forwarded_for { self.forwarded_for(&proxies) } else { None })
     }
 
-    fn lines(self, name: &HeaderName) -> Vec<&'a str> {
+    fn header_values(self, name: &HeaderName) -> Vec<&'a str> {
         self.headers.get_all(name).iter().filter_map(|line| line.to_str().ok()).collect()
     }
 
     /// Returns the client in `X-Forwarded-For`.
     fn forwarded_for(self, proxies: &[Network]) -> Option<IpAddr> {
-        let lines = self.lines(&X_FORWARDED_FOR);
+        let lines = self.header_values(&X_FORWARDED_FOR);
         client_of(lines.iter().flat_map(|line| line.split(',')).map(parse_address).collect(), proxies)
     }
 
     /// Returns the client in the `for=` pairs of `Forwarded` (RFC 7239 section 5.2).
     fn forwarded(self, proxies: &[Network]) -> Option<IpAddr> {
-        let lines = self.lines(&FORWARDED);
+        let lines = self.header_values(&FORWARDED);
         let pairs = lines.iter().flat_map(|line| line.split([',', ';'])).filter_map(|pair| {
             let (name, value) = pair.split_once('=')?;
             name.trim().eq_ignore_ascii_case("for").then(|| parse_address(value))
@@ -114,7 +115,7 @@ impl<'a> AddressSources<'a> {
         let Some(list) = self.settings.text("mayOverwriteClient") else { return false };
         let allowed =
             list.split(',').filter_map(parse_address).map(|address| Network(address.into())).collect();
-        Network::of_proxies(allowed).iter().any(|network| network.contains(address))
+        Network::with_ipv6_loopback(allowed).iter().any(|network| network.contains(address))
     }
 }
 
@@ -181,18 +182,18 @@ mod tests {
             headers.insert(*name, http::HeaderValue::from_static(value));
         }
         let trusted: Vec<Network> = case.trusted.iter().map(|text| text.parse().unwrap()).collect();
-        let evidence = AddressSources {
+        let sources = AddressSources {
             peer: case.peer.parse().unwrap(),
             headers: &headers,
             parameter: case.parameter,
             trusted: &trusted,
             settings: &settings,
         };
-        assert_eq!(evidence.address().to_string(), expected);
+        assert_eq!(sources.address().to_string(), expected);
     }
 
     #[test]
-    fn addresses_are_written_as_the_standard_library_does() {
+    fn format_address_matches_display() {
         let all = (0..=u8::MAX).map(|octet| IpAddr::from([octet, !octet, 0, octet]));
         for address in all.chain([IpAddr::from([0x2001, 0xdb8, 0, 0, 0, 0, 0, 1])]) {
             assert_eq!(format_address(address), address.to_string());
@@ -200,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn the_socket_counts_when_nobody_is_trusted() {
+    fn peer_address_is_used_without_trusted_proxies() {
         let headers: &[_] = &[("x-forwarded-for", "1.2.3.4"), ("forwarded", "for=5.6.7.8")];
         check(&Case { peer: "10.0.0.1", headers, parameter: Some("9.9.9.9"), ..Case::default() }, "10.0.0.1");
         check(&Case { peer: "::ffff:10.0.0.1", ..Case::default() }, "10.0.0.1");
@@ -208,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn trusted_proxies_of_the_node_come_first() {
+    fn node_proxies_take_precedence() {
         let settings: &[_] = &[("client.FORWARDED_PROXY", "10.0.0.0/8"), ("client.FORWARDED", "true")];
         let headers: &[_] = &[("x-forwarded-for", "1.2.3.4, 10.0.0.9"), ("forwarded", "for=5.6.7.8")];
         let trusted: &[_] = &["10.0.0.0/24"];
@@ -238,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn configured_proxies_need_the_switch_of_the_header() {
+    fn configured_proxies_require_the_header_to_be_enabled() {
         let headers: &[_] =
             &[("x-forwarded-for", "1.2.3.4"), ("forwarded", "proto=http;for=\"[2001:db8::7]:4711\"")];
         let case = |settings| Case { peer: "10.0.0.1", headers, settings, ..Case::default() };
@@ -258,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn a_proxy_on_this_machine_may_come_from_either_of_its_addresses() {
+    fn local_proxy_may_use_either_loopback_address() {
         let headers: &[_] = &[("x-forwarded-for", "1.2.3.4")];
         for (proxy, expected) in [
             (

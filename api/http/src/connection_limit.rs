@@ -15,60 +15,60 @@ const CONNECTIONS_MAX: u64 = 16_384;
 /// File descriptors reserved for everything except clients.
 const RESERVE: u64 = 256;
 /// Idle timeout at the connection limit for a connection that has never sent a request.
-const UNUSED: Duration = Duration::from_secs(2);
+const UNUSED_TIMEOUT: Duration = Duration::from_secs(2);
 /// Idle timeout at the connection limit for a used connection. Load balancers keep these open.
-const UNUSED_AGAIN: Duration = Duration::from_secs(30);
+const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Debug)]
 pub struct ConnectionLimit {
-    places: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
     /// Whether a connection is waiting for a permit.
     full: watch::Sender<bool>,
 }
 
 impl ConnectionLimit {
     /// Derives the limit from the process's file descriptor limit.
-    pub(crate) fn of_this_process() -> Self {
-        Self::new(places_of(getrlimit(Resource::Nofile).current))
+    pub(crate) fn from_rlimit() -> Self {
+        Self::new(max_connections(getrlimit(Resource::Nofile).current))
     }
 
-    fn new(places: usize) -> Self {
-        Self { places: Arc::new(Semaphore::new(places)), full: watch::Sender::new(false) }
+    fn new(permits: usize) -> Self {
+        Self { permits: Arc::new(Semaphore::new(permits)), full: watch::Sender::new(false) }
     }
 
-    pub async fn place(&self) -> Option<OwnedSemaphorePermit> {
-        if let Some(place) = self.free_place() {
+    pub async fn acquire(&self) -> Option<OwnedSemaphorePermit> {
+        if let Some(permit) = self.try_acquire() {
             // An earlier waiter may have been cancelled.
             self.full.send_if_modified(|full| std::mem::replace(full, false));
-            return Some(place);
+            return Some(permit);
         }
         self.full.send_replace(true);
         // The semaphore is never closed.
-        let place = self.places.clone().acquire_owned().await.ok();
+        let permit = self.permits.clone().acquire_owned().await.ok();
         self.full.send_replace(false);
-        place
+        permit
     }
 
-    pub(crate) fn free_place(&self) -> Option<OwnedSemaphorePermit> {
-        self.places.clone().try_acquire_owned().ok()
+    pub(crate) fn try_acquire(&self) -> Option<OwnedSemaphorePermit> {
+        self.permits.clone().try_acquire_owned().ok()
     }
 
     /// Completes when another connection is waiting for a permit and this one has been idle too long.
-    pub(crate) async fn wants_place_of(&self, connection: &Activity) {
+    pub(crate) async fn wait_for_eviction(&self, connection: &Activity) {
         let mut full = self.full.subscribe();
         // The sender lives as long as `self`.
         while full.wait_for(|full| *full).await.is_ok() {
             match connection.timeout() {
                 Some(left) if left.is_zero() => return,
-                left => tokio::time::sleep(left.unwrap_or(UNUSED)).await,
+                left => tokio::time::sleep(left.unwrap_or(UNUSED_TIMEOUT)).await,
             }
         }
     }
 }
 
-fn places_of(files: Option<u64>) -> usize {
-    let places = files.map_or(CONNECTIONS_MAX, |files| files.saturating_sub(RESERVE).max(files / 2));
-    usize::try_from(places.min(CONNECTIONS_MAX)).unwrap_or(usize::MAX)
+fn max_connections(files: Option<u64>) -> usize {
+    let available = files.map_or(CONNECTIONS_MAX, |files| files.saturating_sub(RESERVE).max(files / 2));
+    usize::try_from(available.min(CONNECTIONS_MAX)).unwrap_or(usize::MAX)
 }
 
 /// Tracks a connection's request count and idle time.
@@ -76,12 +76,12 @@ fn places_of(files: Option<u64>) -> usize {
 pub struct Activity {
     requests: AtomicU64,
     /// `None` during a request.
-    silent_since: Mutex<Option<Instant>>,
+    idle_since: Mutex<Option<Instant>>,
 }
 
 impl Activity {
     pub(crate) fn new() -> Self {
-        Self { requests: AtomicU64::new(0), silent_since: Mutex::new(Some(Instant::now())) }
+        Self { requests: AtomicU64::new(0), idle_since: Mutex::new(Some(Instant::now())) }
     }
 
     pub(crate) fn request_began(&self) {
@@ -99,13 +99,13 @@ impl Activity {
     }
 
     fn set(&self, since: Option<Instant>) {
-        *self.silent_since.lock().unwrap_or_else(PoisonError::into_inner) = since;
+        *self.idle_since.lock().unwrap_or_else(PoisonError::into_inner) = since;
     }
 
     /// Completes once the connection has been idle for `limit`.
-    pub(crate) async fn silent_for(&self, limit: Duration) {
+    pub(crate) async fn idle_for(&self, limit: Duration) {
         loop {
-            match self.left_of(limit) {
+            match self.remaining(limit) {
                 Some(left) if left.is_zero() => return,
                 left => tokio::time::sleep(left.unwrap_or(limit)).await,
             }
@@ -114,11 +114,11 @@ impl Activity {
 
     /// Returns the time until the connection may be evicted, or `None` during a request.
     fn timeout(&self) -> Option<Duration> {
-        self.left_of(if self.was_used() { UNUSED_AGAIN } else { UNUSED })
+        self.remaining(if self.was_used() { KEEP_ALIVE_TIMEOUT } else { UNUSED_TIMEOUT })
     }
 
-    fn left_of(&self, allowed: Duration) -> Option<Duration> {
-        let since = *self.silent_since.lock().unwrap_or_else(PoisonError::into_inner);
+    fn remaining(&self, allowed: Duration) -> Option<Duration> {
+        let since = *self.idle_since.lock().unwrap_or_else(PoisonError::into_inner);
         Some(allowed.saturating_sub(since?.elapsed()))
     }
 }
@@ -128,39 +128,39 @@ mod tests {
     use super::*;
 
     #[test]
-    fn clients_leave_files_to_the_node() {
-        assert_eq!(places_of(None), 16_384);
-        assert_eq!(places_of(Some(1_048_576)), 16_384);
-        assert_eq!(places_of(Some(1024)), 768);
-        assert_eq!(places_of(Some(300)), 150);
+    fn file_descriptors_are_reserved_for_the_node() {
+        assert_eq!(max_connections(None), 16_384);
+        assert_eq!(max_connections(Some(1_048_576)), 16_384);
+        assert_eq!(max_connections(Some(1024)), 768);
+        assert_eq!(max_connections(Some(300)), 150);
     }
 
     #[tokio::test]
-    async fn silent_connections_make_room_only_in_a_crowd() {
+    async fn idle_connections_are_evicted_only_at_the_limit() {
         let connections = ConnectionLimit::new(1);
-        let first = connections.place().await.unwrap();
+        let first = connections.acquire().await.unwrap();
         let (unused, busy) = (Activity::new(), Activity::new());
-        *unused.silent_since.lock().unwrap() = Instant::now().checked_sub(UNUSED);
+        *unused.idle_since.lock().unwrap() = Instant::now().checked_sub(UNUSED_TIMEOUT);
         busy.request_began();
         let soon = Duration::from_millis(20);
         assert!(
-            tokio::time::timeout(soon, connections.wants_place_of(&unused)).await.is_err(),
+            tokio::time::timeout(soon, connections.wait_for_eviction(&unused)).await.is_err(),
             "no connection is waiting"
         );
 
         let waiting = tokio::spawn({
             let connections = connections.clone();
-            async move { connections.place().await.is_some() }
+            async move { connections.acquire().await.is_some() }
         });
-        connections.wants_place_of(&unused).await;
+        connections.wait_for_eviction(&unused).await;
         assert!(
-            tokio::time::timeout(soon, connections.wants_place_of(&busy)).await.is_err(),
+            tokio::time::timeout(soon, connections.wait_for_eviction(&busy)).await.is_err(),
             "a request is in progress"
         );
         drop(first);
         assert!(waiting.await.unwrap());
         assert!(
-            tokio::time::timeout(soon, connections.wants_place_of(&unused)).await.is_err(),
+            tokio::time::timeout(soon, connections.wait_for_eviction(&unused)).await.is_err(),
             "no connection is waiting"
         );
     }

@@ -1,6 +1,6 @@
 //! CSRF protection for pages: only form submissions may trigger actions.
 
-use tessera_core::secret::equal;
+use tessera_core::secret::constant_time_eq;
 
 use crate::call::Call;
 
@@ -9,7 +9,7 @@ use crate::call::Call;
 pub fn has_valid_token(call: &Call) -> bool {
     let sent = call.params.control().csrf_token.as_deref().unwrap_or_default();
     let expected = call.session.as_ref().map(|session| session.claims.csrf.as_str()).unwrap_or_default();
-    !expected.is_empty() && equal(sent.as_bytes(), expected.as_bytes())
+    !expected.is_empty() && constant_time_eq(sent.as_bytes(), expected.as_bytes())
 }
 
 /// Removes the `action` parameter unless the CSRF token is valid.

@@ -22,28 +22,28 @@ pub struct Doc {
     /// Parameter groups.
     pub params: &'static [&'static [Param]],
     /// The description of free-form parameters, if the endpoint accepts them.
-    pub others: Option<&'static str>,
+    pub extra_params: Option<&'static str>,
     /// Reply formats for status 200 and for `statuses`.
     pub replies: &'static [Content],
     /// Statuses in addition to those that every endpoint can return.
     pub statuses: &'static [(u16, &'static str)],
     /// Whether the endpoint supports `Idempotency-Key`.
-    pub repeatable: bool,
+    pub idempotent: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub struct Param {
     pub name: &'static str,
     pub kind: ParamType,
-    pub place: ParamLocation,
+    pub location: ParamLocation,
     pub required: bool,
-    pub about: &'static str,
+    pub description: &'static str,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ParamLocation {
     /// In the query string, the form or the JSON object.
-    Sent,
+    QueryOrBody,
     Path,
 }
 
@@ -75,7 +75,7 @@ pub enum Content {
         detail: Option<SchemaOf>,
     },
     /// The envelope with `status` and `value` both false.
-    Neither,
+    FalseStatus,
     /// A streamed list of items with this schema.
     Streamed(SchemaOf),
     /// The error envelope. Only needed for public endpoints; it is implied for all others.
@@ -90,7 +90,15 @@ pub enum Content {
 
 impl Doc {
     pub const fn new(summary: &'static str, replies: &'static [Content]) -> Self {
-        Self { summary, notes: "", params: &[], others: None, replies, statuses: &[], repeatable: false }
+        Self {
+            summary,
+            notes: "",
+            params: &[],
+            extra_params: None,
+            replies,
+            statuses: &[],
+            idempotent: false,
+        }
     }
 
     /// Adds groups of parameters.
@@ -102,8 +110,8 @@ impl Doc {
 
     /// Accepts parameters of any other name.
     #[must_use]
-    pub const fn others(mut self, about: &'static str) -> Self {
-        self.others = Some(about);
+    pub const fn extra_params(mut self, description: &'static str) -> Self {
+        self.extra_params = Some(description);
         self
     }
 
@@ -123,32 +131,32 @@ impl Doc {
 
     /// Accepts an `Idempotency-Key`.
     #[must_use]
-    pub const fn repeatable(mut self) -> Self {
-        self.repeatable = true;
+    pub const fn idempotent(mut self) -> Self {
+        self.idempotent = true;
         self
     }
 
-    pub fn all(&self) -> impl Iterator<Item = &'static Param> {
+    pub fn all_params(&self) -> impl Iterator<Item = &'static Param> {
         self.params.iter().copied().flatten()
     }
 
     /// Returns true if the parameter is documented. Case-insensitive.
-    pub fn names(&self, name: &str) -> bool {
-        self.others.is_some() || self.all().any(|param| param.name.eq_ignore_ascii_case(name))
+    pub fn documents(&self, name: &str) -> bool {
+        self.extra_params.is_some() || self.all_params().any(|param| param.name.eq_ignore_ascii_case(name))
     }
 }
 
-pub const fn required(name: &'static str, kind: ParamType, about: &'static str) -> Param {
-    Param { name, kind, place: ParamLocation::Sent, required: true, about }
+pub const fn required(name: &'static str, kind: ParamType, description: &'static str) -> Param {
+    Param { name, kind, location: ParamLocation::QueryOrBody, required: true, description }
 }
 
-pub const fn optional(name: &'static str, kind: ParamType, about: &'static str) -> Param {
-    Param { name, kind, place: ParamLocation::Sent, required: false, about }
+pub const fn optional(name: &'static str, kind: ParamType, description: &'static str) -> Param {
+    Param { name, kind, location: ParamLocation::QueryOrBody, required: false, description }
 }
 
 /// Describes the path parameter `{name}`.
-pub const fn at(name: &'static str, about: &'static str) -> Param {
-    Param { name, kind: ParamType::Text, place: ParamLocation::Path, required: true, about }
+pub const fn path_param(name: &'static str, description: &'static str) -> Param {
+    Param { name, kind: ParamType::Text, location: ParamLocation::Path, required: true, description }
 }
 
 /// Describes an envelope with `T` as `result.value`.
@@ -214,4 +222,4 @@ pub const QR: &[Param] = &[
 ];
 
 /// A value without a fixed schema.
-pub type Anything = serde_json::Value;
+pub type AnyJson = serde_json::Value;

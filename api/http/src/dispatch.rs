@@ -25,7 +25,7 @@ impl From<Router> for Routes {
 
 impl Routes {
     /// Handles a request from `peer`.
-    pub fn answer(
+    pub fn handle(
         &self,
         peer: SocketAddr,
         mut request: Request<Body>,
@@ -36,7 +36,7 @@ impl Routes {
 }
 
 /// Serves a request on its matched route.
-pub(crate) async fn routed(route: Arc<Route>, request: Request<Body>) -> Response {
+pub(crate) async fn serve_route(route: Arc<Route>, request: Request<Body>) -> Response {
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
     serve(route, peer.map_or(Ipv4Addr::UNSPECIFIED.into(), |peer| peer.ip()), request).await
 }

@@ -11,9 +11,9 @@ use crate::describe::Doc;
 use crate::metrics::EndpointMetrics;
 
 /// The timeout for uploads.
-const FILE_TIME_MAX: Duration = Duration::from_secs(3600);
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(3600);
 /// The timeout for requests that list a resolver's users. Longer than the node's own timeout for them.
-const LISTING_TIME_MAX: Duration = Duration::from_secs(70);
+const LISTING_TIMEOUT: Duration = Duration::from_secs(70);
 
 /// The HTTP methods that an endpoint accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,7 +72,7 @@ impl Access {
     /// Returns the realm-independent permission as `scope/action`.
     pub fn right(self) -> Option<String> {
         match self {
-            Self::Admin(Right::To(action)) | Self::AdminLocal(Right::To(action)) => {
+            Self::Admin(Right::Global(action)) | Self::AdminLocal(Right::Global(action)) => {
                 Some(format!("{}/{}", action.scope, action.name))
             }
             Self::Open | Self::User | Self::Monitoring | Self::Admin(_) | Self::AdminLocal(_) => None,
@@ -92,7 +92,7 @@ impl Access {
 pub struct Endpoint {
     pub methods: Methods,
     pub access: Access,
-    pub takes: RequestClass,
+    pub class: RequestClass,
     pub doc: &'static Doc,
     /// Whether repeated failures are rate limited.
     pub guarded: bool,
@@ -115,11 +115,11 @@ pub enum RequestClass {
 }
 
 impl RequestClass {
-    pub(crate) const fn time_max(self, ordinary: Duration) -> Duration {
+    pub(crate) const fn timeout(self, ordinary: Duration) -> Duration {
         match self {
             Self::Form => ordinary,
-            Self::File => FILE_TIME_MAX,
-            Self::Listing => LISTING_TIME_MAX,
+            Self::File => UPLOAD_TIMEOUT,
+            Self::Listing => LISTING_TIMEOUT,
         }
     }
 }
@@ -128,14 +128,14 @@ impl RequestClass {
 pub const SESSION: Access = Access::Admin(Right::Session);
 /// Administrators whose permissions the handler checks, because they depend on the realms involved or because denials
 /// need a special format.
-pub const DECIDED: Access = Access::Admin(Right::Decided);
+pub const IN_HANDLER: Access = Access::Admin(Right::CheckedByRequest);
 
 /// Requires a realm-independent permission.
-pub const fn to(action: &'static Action<bool>) -> Access {
-    Access::Admin(Right::To(action))
+pub const fn needs(action: &'static Action<bool>) -> Access {
+    Access::Admin(Right::Global(action))
 }
 
 /// Requires a realm-independent permission, checked without quorum.
-pub const fn local(action: &'static Action<bool>) -> Access {
-    Access::AdminLocal(Right::To(action))
+pub const fn needs_local(action: &'static Action<bool>) -> Access {
+    Access::AdminLocal(Right::Global(action))
 }

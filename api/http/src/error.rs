@@ -4,11 +4,11 @@ use http::StatusCode;
 use tessera_core::decision::Refusal;
 use tessera_node::RunError;
 
-use crate::params::Malformed;
+use crate::params::DecodeError;
 use crate::reply::{self, Reply, ReplyOutcome, error_page, plain_page};
 
 /// The code for errors that have no specific one.
-pub const UNNUMBERED: i32 = -311;
+pub const GENERIC_CODE: i32 = -311;
 
 /// Returns LinOTP's error code for a refusal.
 #[must_use]
@@ -19,8 +19,8 @@ pub const fn code(refusal: &Refusal) -> i32 {
         | Refusal::KeyReused(_)
         | Refusal::UnknownResolver(_)
         | Refusal::NoSession
-        | Refusal::UnfitPin(_)
-        | Refusal::Other(_) => UNNUMBERED,
+        | Refusal::InvalidPin(_)
+        | Refusal::Other(_) => GENERIC_CODE,
         Refusal::TokenTypeMismatch { .. } => 10,
         Refusal::Usage(_) => 77,
         Refusal::SeedGivenAndGenerated => 344,
@@ -45,7 +45,7 @@ pub const fn code(refusal: &Refusal) -> i32 {
 #[must_use]
 pub fn message(refusal: &Refusal) -> String {
     match code(refusal) {
-        UNNUMBERED => refusal.to_string(),
+        GENERIC_CODE => refusal.to_string(),
         number => format!("ERR{number}: {refusal}"),
     }
 }
@@ -54,7 +54,7 @@ pub fn message(refusal: &Refusal) -> String {
 #[derive(Debug)]
 pub enum Failure {
     /// Rejected before reaching the node, and not audited yet.
-    Unread(Refusal),
+    Unaudited(Refusal),
     /// Rejected by the node.
     Refused {
         refusal: Refusal,
@@ -62,17 +62,14 @@ pub enum Failure {
         id: u64,
     },
     /// Rejected by the node, with a specific HTTP status (`/api/v2`).
-    Status {
-        refusal: Refusal,
-        status: StatusCode,
-    },
+    Status { refusal: Refusal, status: StatusCode },
     /// The node failed to run the request.
     Run(RunError),
 }
 
 impl From<Refusal> for Failure {
     fn from(refusal: Refusal) -> Self {
-        Self::Unread(refusal)
+        Self::Unaudited(refusal)
     }
 }
 
@@ -87,7 +84,7 @@ impl Failure {
     pub fn with_status(self, status: StatusCode) -> Self {
         match self {
             Self::Refused { refusal, .. } => Self::Status { refusal, status },
-            other @ (Self::Unread(_) | Self::Status { .. } | Self::Run(_)) => other,
+            other @ (Self::Unaudited(_) | Self::Status { .. } | Self::Run(_)) => other,
         }
     }
 
@@ -95,7 +92,7 @@ impl Failure {
     pub fn with_id_0(self) -> Self {
         match self {
             Self::Refused { refusal, .. } => Self::Refused { refusal, id: 0 },
-            other @ (Self::Unread(_) | Self::Status { .. } | Self::Run(_)) => other,
+            other @ (Self::Unaudited(_) | Self::Status { .. } | Self::Run(_)) => other,
         }
     }
 }
@@ -110,10 +107,10 @@ pub fn run_error(error: &RunError) -> Reply {
 }
 
 /// Renders the error page for unparsable parameters.
-pub(crate) fn malformed(problem: Malformed) -> Reply {
+pub(crate) fn malformed(problem: DecodeError) -> Reply {
     let status = match problem {
-        Malformed::Json | Malformed::Multipart => StatusCode::BAD_REQUEST,
-        Malformed::TooMany => StatusCode::PAYLOAD_TOO_LARGE,
+        DecodeError::Json | DecodeError::Multipart => StatusCode::BAD_REQUEST,
+        DecodeError::TooMany => StatusCode::PAYLOAD_TOO_LARGE,
     };
     plain_page(status, &problem.to_string())
 }
@@ -122,7 +119,7 @@ pub(crate) fn malformed(problem: Malformed) -> Reply {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct HttpErrors<'a> {
     /// The `httperror` parameter.
-    pub wanted: Option<&'a str>,
+    pub requested: Option<&'a str>,
     /// The `errors` setting, which restricts `httperror` to these codes.
     pub(crate) limited_to: Option<&'a str>,
 }
@@ -130,7 +127,7 @@ pub struct HttpErrors<'a> {
 impl HttpErrors<'_> {
     /// The status for an error with this code; `None` leaves it at 200 with JSON.
     fn status(self, code: i32) -> Option<StatusCode> {
-        let wanted = self.wanted?;
+        let wanted = self.requested?;
         if let Some(codes) = self.limited_to.filter(|codes| !codes.trim().is_empty()) {
             let listed = codes.split(',').any(|listed| listed.trim().parse() == Ok(code));
             if !listed {
@@ -147,7 +144,7 @@ impl HttpErrors<'_> {
     /// status.
     pub fn reply(self, code: i32, message: &str, id: u64, forced: Option<StatusCode>) -> Reply {
         match self.status(code) {
-            Some(shown) => error_page(forced.unwrap_or(shown), shown, code, message),
+            Some(requested) => error_page(forced.unwrap_or(requested), requested, code, message),
             None => reply::failure(code, message, id).status(forced.unwrap_or(StatusCode::OK)),
         }
     }
@@ -158,7 +155,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn refusals_have_linotps_numbers() {
+    fn error_codes_match_linotp() {
         let text = String::new;
         for (refusal, number) in [
             (Refusal::MissingParameter("serial"), 905),
@@ -195,8 +192,9 @@ mod tests {
 
     #[test]
     fn httperror_table() {
-        let status =
-            |wanted, limited_to, code| HttpErrors { wanted, limited_to }.status(code).map(|s| s.as_u16());
+        let status = |wanted, limited_to, code| {
+            HttpErrors { requested: wanted, limited_to }.status(code).map(|s| s.as_u16())
+        };
         for (wanted, limited_to, code, expected) in [
             (None, None, 905, None),
             (Some("403"), None, 905, Some(403)),
@@ -216,9 +214,9 @@ mod tests {
     }
 
     #[test]
-    fn a_forced_status_wins_over_the_one_asked_for() {
+    fn forced_status_overrides_httperror() {
         let unauthorized = Some(StatusCode::UNAUTHORIZED);
-        let errors = HttpErrors { wanted: Some("403"), limited_to: None };
+        let errors = HttpErrors { requested: Some("403"), limited_to: None };
         let page = errors.reply(-311, "Not authenticated", 1, unauthorized);
         assert_eq!(page.status, StatusCode::UNAUTHORIZED);
         assert!(String::from_utf8_lossy(&page.body).contains("403 403 Forbidden"));

@@ -32,16 +32,16 @@ impl Language {
     }
 
     #[must_use]
-    pub fn of(code: &str) -> Option<Self> {
+    pub fn from_code(code: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|language| language.code() == code)
     }
 
     /// Returns the first supported language in an `Accept-Language` header.
     #[must_use]
-    pub fn accepted(header: &str) -> Option<Self> {
+    pub fn from_accept_language(header: &str) -> Option<Self> {
         header.split(',').find_map(|range| {
             let tag = range.split(';').next().unwrap_or_default().trim();
-            Self::of(&tag.split('-').next().unwrap_or_default().to_ascii_lowercase())
+            Self::from_code(&tag.split('-').next().unwrap_or_default().to_ascii_lowercase())
         })
     }
 
@@ -50,8 +50,8 @@ impl Language {
     pub fn number(self, number: u64) -> String {
         let digits = number.to_string();
         let mut text = String::with_capacity(digits.len() + 4);
-        for (place, digit) in digits.chars().enumerate() {
-            if place > 0 && (digits.len() - place).is_multiple_of(3) {
+        for (index, digit) in digits.chars().enumerate() {
+            if index > 0 && (digits.len() - index).is_multiple_of(3) {
                 text.push_str(self.say(",", "."));
             }
             text.push(digit);
@@ -76,19 +76,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_browsers_wish_counts_in_its_order() {
+    fn first_supported_language_wins() {
         for (header, expected) in [
             ("de-AT,de;q=0.9,en;q=0.8", Some(Language::German)),
             ("fr, EN-gb;q=0.5, de;q=0.1", Some(Language::English)),
             ("fr", None),
             ("", None),
         ] {
-            assert_eq!(Language::accepted(header), expected, "{header}");
+            assert_eq!(Language::from_accept_language(header), expected, "{header}");
         }
     }
 
     #[test]
-    fn long_numbers_have_groups() {
+    fn numbers_have_thousands_separators() {
         let english = |number| Language::English.number(number);
         assert_eq!((english(0), english(999), english(1284)), ("0".into(), "999".into(), "1,284".into()));
         assert_eq!(Language::German.number(1_234_567), "1.234.567");

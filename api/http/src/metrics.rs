@@ -47,8 +47,8 @@ pub enum Limit {
 }
 
 impl From<LimitKey> for Limit {
-    fn from(who: LimitKey) -> Self {
-        match who {
+    fn from(key: LimitKey) -> Self {
+        match key {
             LimitKey::Client(..) => Self::Client,
             LimitKey::Name(_) | LimitKey::User(_) => Self::User,
         }
@@ -82,11 +82,8 @@ impl Metrics {
             &["endpoint", "result"],
         )?;
         let duration = HistogramVec::new(
-            HistogramOpts::new(
-                "tessera_api_request_duration_seconds",
-                "Request duration, by endpoint.",
-            )
-            .buckets(BUCKETS.to_vec()),
+            HistogramOpts::new("tessera_api_request_duration_seconds", "Request duration, by endpoint.")
+                .buckets(BUCKETS.to_vec()),
             &["endpoint"],
         )?;
         let registry = Registry::new();
@@ -113,7 +110,7 @@ impl Metrics {
     }
 
     /// Counts a request as in flight until the guard is dropped.
-    pub fn open(&self) -> InFlight {
+    pub fn track_in_flight(&self) -> InFlight {
         self.in_flight.inc();
         InFlight(self.in_flight.clone())
     }
@@ -145,8 +142,8 @@ impl Metrics {
 }
 
 impl EndpointMetrics {
-    pub fn observe(&self, ending: ReplyOutcome, duration: Duration) {
-        match ending {
+    pub fn observe(&self, outcome: ReplyOutcome, duration: Duration) {
+        match outcome {
             ReplyOutcome::Ok => &self.ok,
             ReplyOutcome::Rejected => &self.rejected,
             ReplyOutcome::Refused => &self.refused,

@@ -32,34 +32,34 @@ pub struct PageRequest {
     /// Path and query of the requested page, or of the page that submitted the form.
     pub address: String,
     /// The request ID, for finding the request in the logs.
-    pub request: String,
+    pub request_id: String,
     /// Whether the browser reports a cross-site form submission.
     pub(crate) is_cross_site: bool,
     pub accepts_gzip: bool,
     /// Whether the browser has signed in before.
     pub was_signed_in: bool,
     /// Whether a script is fetching a page fragment, for example for live search.
-    pub is_part: bool,
-    pub posts: bool,
+    pub is_fragment: bool,
+    pub is_post: bool,
     /// Whether the page belongs to the self-service portal.
     pub is_in_portal: bool,
 }
 
 impl PageRequest {
-    pub fn of(request: &Request<Body>, id: &RequestId) -> Self {
+    pub fn from_request(request: &Request<Body>, id: &RequestId) -> Self {
         let (headers, posts) = (request.headers(), *request.method() == Method::POST);
         let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
-        let chosen = cookie::read(headers, LANGUAGE_COOKIE).and_then(Language::of);
-        let accepted = || text(ACCEPT_LANGUAGE.as_str()).and_then(Language::accepted);
+        let chosen = cookie::read(headers, LANGUAGE_COOKIE).and_then(Language::from_code);
+        let accepted = || text(ACCEPT_LANGUAGE.as_str()).and_then(Language::from_accept_language);
         Self {
             language: chosen.or_else(accepted).unwrap_or_default(),
-            address: if posts { page_of_form(headers) } else { path_and_query(request.uri()) },
-            request: id.0.clone(),
+            address: if posts { referring_page(headers) } else { path_and_query(request.uri()) },
+            request_id: id.0.clone(),
             is_cross_site: posts && text("sec-fetch-site").is_some_and(|site| site != "same-origin"),
             accepts_gzip: text(ACCEPT_ENCODING.as_str()).is_some_and(|accepted| accepted.contains("gzip")),
             was_signed_in: cookie::common_csrf(headers).is_some(),
-            is_part: headers.contains_key("tessera-part"),
-            posts,
+            is_fragment: headers.contains_key("tessera-part"),
+            is_post: posts,
             is_in_portal: request.uri().path().starts_with(PORTAL),
         }
     }
@@ -75,8 +75,8 @@ impl PageRequest {
     }
 
     /// Returns `address` if it is within this UI, otherwise the home page.
-    pub fn own_or_home<'a>(&self, address: &'a str) -> &'a str {
-        below(self.home(), address).unwrap_or(self.home())
+    pub fn safe_redirect_target<'a>(&self, address: &'a str) -> &'a str {
+        under_prefix(self.home(), address).unwrap_or(self.home())
     }
 
     /// Redirects to `page`, which returns here afterwards.
@@ -90,24 +90,24 @@ fn path_and_query(uri: &Uri) -> String {
     uri.path_and_query().map(ToString::to_string).unwrap_or_default()
 }
 
-fn page_of_form(headers: &HeaderMap) -> String {
+fn referring_page(headers: &HeaderMap) -> String {
     let referrer = headers.get(REFERER).and_then(|value| value.to_str().ok());
     referrer.and_then(|text| text.parse().ok()).map(|uri| path_and_query(&uri)).unwrap_or_default()
 }
 
 /// Returns `address` if it is an admin UI page. Prevents open redirects.
-pub fn own_page(address: &str) -> Option<&str> {
-    below("/manage/", address)
+pub fn local_redirect(address: &str) -> Option<&str> {
+    under_prefix("/manage/", address)
 }
 
-fn below<'a>(home: &str, address: &'a str) -> Option<&'a str> {
+fn under_prefix<'a>(home: &str, address: &'a str) -> Option<&'a str> {
     let is_own = address.starts_with(home) && address.bytes().all(|byte| byte.is_ascii_graphic());
     (is_own && !address.contains('\\')).then_some(address)
 }
 
 /// Percent-encodes a URL component.
 #[must_use]
-pub fn encoded(text: &str) -> String {
+pub fn url_encode(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for byte in text.bytes() {
         match byte {
@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_own_pages_are_gone_on_to() {
+    fn only_local_redirects_are_allowed() {
         for (address, expected) in [
             ("/manage/tokens?q=a%20b", true),
             ("/manage/", true),
@@ -136,7 +136,7 @@ mod tests {
             ("/manage/\r\nSet-Cookie: a=b", false),
             ("", false),
         ] {
-            assert_eq!(own_page(address).is_some(), expected, "{address}");
+            assert_eq!(local_redirect(address).is_some(), expected, "{address}");
         }
     }
 }

@@ -20,7 +20,7 @@ use tessera_core::secret::SecretText;
 use crate::describe::Doc;
 
 pub(crate) use self::convert::parse_bool;
-pub use self::decode::{BodyKind, Malformed, decode};
+pub use self::decode::{BodyKind, DecodeError, decode};
 
 /// Requests with more parameters than this are rejected as too large.
 pub const MAX_PARAMETERS: usize = 1000;
@@ -33,7 +33,7 @@ enum Value {
 
 /// Parameters that the pipeline handles for every endpoint.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct Control {
+pub struct ControlParams {
     /// The HTTP status that the client wants on errors.
     pub httperror: Option<String>,
     /// The client's address according to a trusted caller.
@@ -44,7 +44,7 @@ pub struct Control {
     pub session: Option<String>,
 }
 
-impl fmt::Debug for Control {
+impl fmt::Debug for ControlParams {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Control")
     }
@@ -56,7 +56,7 @@ pub struct Params {
     entries: Vec<(String, Value)>,
     /// Uploaded files: field name, file name, content.
     files: Vec<(String, String, Vec<u8>)>,
-    control: Control,
+    control: ControlParams,
     /// Whether any text was not UTF-8.
     latin1: bool,
     /// Whether any text contains U+FFFD, left by an upstream program that failed to decode it.
@@ -73,7 +73,7 @@ impl fmt::Debug for Params {
 
 impl Params {
     #[must_use]
-    pub const fn control(&self) -> &Control {
+    pub const fn control(&self) -> &ControlParams {
         &self.control
     }
 
@@ -119,7 +119,7 @@ impl Params {
     }
 
     pub(crate) fn is_described(&self, name: &str) -> bool {
-        self.doc.is_none_or(|doc| doc.names(name))
+        self.doc.is_none_or(|doc| doc.documents(name))
     }
 
     fn value(&self, name: &str) -> Option<&Value> {
@@ -145,19 +145,19 @@ impl Params {
 
     /// Returns a parameter unless it is missing or empty.
     #[must_use]
-    pub fn filled(&self, name: &str) -> Option<&str> {
+    pub fn non_empty(&self, name: &str) -> Option<&str> {
         self.text(name).filter(|text| !text.is_empty())
     }
 
     /// Returns an owned copy of a parameter unless it is missing or empty.
     #[must_use]
     pub fn owned(&self, name: &str) -> Option<String> {
-        self.filled(name).map(str::to_owned)
+        self.non_empty(name).map(str::to_owned)
     }
 
     /// Returns the transaction ID under any of its three names. The last is privacyIDEA's.
     pub fn transaction(&self) -> Option<&str> {
-        ["state", "transactionid", "transaction_id"].into_iter().find_map(|name| self.filled(name))
+        ["state", "transactionid", "transaction_id"].into_iter().find_map(|name| self.non_empty(name))
     }
 
     /// Returns the content of a file uploaded under this field name.
@@ -205,7 +205,7 @@ impl Params {
 
     /// Parses a boolean. An empty parameter is treated as absent.
     pub fn flag(&self, name: &str) -> Result<Option<bool>, Refusal> {
-        let Some(text) = self.filled(name) else { return Ok(None) };
+        let Some(text) = self.non_empty(name) else { return Ok(None) };
         parse_bool(text).map(Some).ok_or_else(|| invalid(name, "expected true or false"))
     }
 
@@ -217,7 +217,7 @@ impl Params {
 
     /// Parses a number. An empty parameter is treated as absent.
     pub fn number<T: FromStr>(&self, name: &str) -> Result<Option<T>, Refusal> {
-        let Some(text) = self.filled(name) else { return Ok(None) };
+        let Some(text) = self.non_empty(name) else { return Ok(None) };
         text.trim().parse().map(Some).map_err(|_| invalid(name, "expected a whole number"))
     }
 
@@ -262,10 +262,10 @@ mod tests {
     }
 
     #[test]
-    fn empty_counts_as_absent_where_the_endpoint_says_so() {
+    fn empty_and_missing_parameters_are_distinguished() {
         let params = form("realm=&user=alice");
         assert_eq!(params.text("realm"), Some(""));
-        assert_eq!(params.filled("realm"), None);
+        assert_eq!(params.non_empty("realm"), None);
         assert_eq!(params.required("realm"), Ok(""));
         assert_eq!(params.required("pass"), Err(Refusal::MissingParameter("pass")));
     }

@@ -17,7 +17,7 @@ use http::request::Parts;
 use http::{Method, Request, StatusCode};
 use tessera_core::configuration::Configuration;
 use tessera_core::facts::Caller;
-use tessera_node::telemetry::Served;
+use tessera_node::telemetry::RequestLogContext;
 
 use self::body::read;
 use self::failure::FailureContext;
@@ -32,7 +32,7 @@ use crate::page::PageRequest;
 use crate::params::{Params, invalid};
 use crate::reply::{Reply, ReplyOutcome, plain_page};
 use crate::request_id::{self, RequestId};
-use crate::state::Shared;
+use crate::state::SharedState;
 use crate::timeout::RequestTimeout;
 use crate::user_session::UserCookie;
 
@@ -51,7 +51,7 @@ pub type Handler =
 
 /// An endpoint with its handler and shared state.
 pub struct Route {
-    pub shared: Arc<Shared>,
+    pub shared: Arc<SharedState>,
     pub endpoint: Endpoint,
     pub handler: Handler,
 }
@@ -59,25 +59,25 @@ pub struct Route {
 /// Serves one request, which came over a connection from `peer`.
 pub(crate) async fn serve(route: Arc<Route>, peer: IpAddr, request: Request<Body>) -> Response {
     let Route { shared, endpoint, .. } = &*route;
-    let id = RequestId::of(request.headers());
+    let id = RequestId::from_headers(request.headers());
     let header = id.header();
     let reply = if endpoint.methods.allow(request.method()) {
-        let served = Served { id: id.0.clone(), endpoint: endpoint.metrics.path };
-        served.by(pin!(answer_in_time(&route, peer, request, id))).await
+        let served = RequestLogContext { id: id.0.clone(), endpoint: endpoint.metrics.path };
+        served.scope(pin!(handle_with_timeout(&route, peer, request, id))).await
     } else {
-        other_method(endpoint.methods, request.method())
+        unsupported_method(endpoint.methods, request.method())
     };
-    reply.secured(shared.settings.https).header(request_id::HEADER, header).into_response()
+    reply.with_security_headers(shared.settings.https).header(request_id::HEADER, header).into_response()
 }
 
-async fn answer_in_time(route: &Route, peer: IpAddr, request: Request<Body>, id: RequestId) -> Reply {
+async fn handle_with_timeout(route: &Route, peer: IpAddr, request: Request<Body>, id: RequestId) -> Reply {
     let Route { shared, endpoint, .. } = route;
-    let page_request = endpoint.is_page.then(|| PageRequest::of(&request, &id));
-    let (begin, _open) = (Instant::now(), shared.metrics.open());
-    let limit = endpoint.takes.time_max(shared.settings.request_timeout);
+    let page_request = endpoint.is_page.then(|| PageRequest::from_request(&request, &id));
+    let (begin, _in_flight) = (Instant::now(), shared.metrics.track_in_flight());
+    let limit = endpoint.class.timeout(shared.settings.request_timeout);
     let timeout = Arc::<RequestTimeout>::default();
-    let arrived = (request, peer, id, page_request.clone().unwrap_or_default());
-    let answered = pin!(answer(route, arrived, &timeout));
+    let incoming = (request, peer, id, page_request.clone().unwrap_or_default());
+    let answered = pin!(handle(route, incoming, &timeout));
     let reply = timeout.wait(begin.into(), limit, answered).await.unwrap_or_else(|limit| {
         tracing::warn!(target: LOG_TARGET, limit_ms = limit.as_millis(), "request timeout exceeded");
         shared.metrics.rate_limited(Limit::Time);
@@ -88,7 +88,7 @@ async fn answer_in_time(route: &Route, peer: IpAddr, request: Request<Body>, id:
         None => reply,
     };
     let duration = begin.elapsed();
-    endpoint.metrics.observe(reply.ending, duration);
+    endpoint.metrics.observe(reply.outcome, duration);
     tracing::debug!(
         target: LOG_TARGET,
         status = reply.status.as_u16(),
@@ -99,7 +99,7 @@ async fn answer_in_time(route: &Route, peer: IpAddr, request: Request<Body>, id:
 }
 
 /// Returns the reply to a method the endpoint does not support.
-fn other_method(methods: Methods, method: &Method) -> Reply {
+fn unsupported_method(methods: Methods, method: &Method) -> Reply {
     let reply = if *method == Method::OPTIONS {
         Reply::empty(StatusCode::OK, ReplyOutcome::Ok)
     } else {
@@ -108,7 +108,7 @@ fn other_method(methods: Methods, method: &Method) -> Reply {
     reply.header(ALLOW, methods.header())
 }
 
-async fn answer(
+async fn handle(
     Route { shared, endpoint, handler }: &Route,
     (request, peer, id, page_request): (Request<Body>, IpAddr, RequestId, PageRequest),
     timeout: &Arc<RequestTimeout>,
@@ -118,7 +118,7 @@ async fn answer(
         return plain_page(StatusCode::FORBIDDEN, "Cross-site form submissions are not allowed.");
     }
     let (mut parts, body) = request.into_parts();
-    let (path, params, _room) = match read(shared, endpoint, &mut parts, body).await {
+    let (path, params, _reservation) = match read(shared, endpoint, &mut parts, body).await {
         Ok(read) => read,
         Err(page) => return page,
     };
@@ -128,12 +128,13 @@ async fn answer(
     let Ok(idempotency_key) = idempotency_key(&parts) else {
         return plain_page(StatusCode::BAD_REQUEST, INVALID_IDEMPOTENCY_KEY);
     };
-    let (limit_state, mut concerned) =
+    let (limit_state, mut limit_keys) =
         guard::begin(shared, &configuration, endpoint, (peer, &parts), &caller, &params);
-    if let Some(page) = guard::rate_limited(shared, &concerned) {
+    if let Some(page) = guard::rate_limited(shared, &limit_keys) {
         return page;
     }
-    let (limit_state, refusal_time) = (Arc::new(limit_state), RejectionDelay::of(endpoint, &params));
+    let (limit_state, rejection_delay) =
+        (Arc::new(limit_state), RejectionDelay::for_request(endpoint, &params));
     let mut call = Call {
         shared: shared.clone(),
         user_cookie: UserCookie::read(&shared.settings, &parts, &params),
@@ -153,40 +154,40 @@ async fn answer(
     // Reload after the barrier to pick up changes made on other nodes.
     let configuration = if access.is_administrative() { shared.node.configuration() } else { configuration };
     let errors =
-        HttpErrors { wanted: httperror.as_deref(), limited_to: configuration.settings.text("errors") };
+        HttpErrors { requested: httperror.as_deref(), limited_to: configuration.settings.text("errors") };
     if let Err(denied) = admitted {
         if endpoint.is_page && matches!(denied, Denied::NotAuthenticated) {
             return page_request.to_login();
         }
         return Box::pin(access_control::deny(&call, denied, errors)).await;
     }
-    if let Some(page) = guard::caller_rate_limited(shared, &call.caller, &mut concerned) {
+    if let Some(page) = guard::caller_rate_limited(shared, &call.caller, &mut limit_keys) {
         return page;
     }
     call.headers = parts.headers;
     let session = call.session.clone();
-    let audit = FailureContext::of(&call, endpoint);
-    let handled = match permit(&mut call, endpoint).await {
+    let audit = FailureContext::capture(&call, endpoint);
+    let handled = match prepare(&mut call, endpoint).await {
         Ok(()) => handler(call).await,
         Err(failure) => Err(failure),
     };
     let reply = match handled {
         Ok(reply) => reply,
-        Err(failure) if endpoint.is_page => Box::pin(audit.failed_page(shared, failure, &page_request)).await,
-        Err(failure) => Box::pin(audit.failed(shared, failure, errors)).await,
+        Err(failure) if endpoint.is_page => Box::pin(audit.error_page(shared, failure, &page_request)).await,
+        Err(failure) => Box::pin(audit.error_reply(shared, failure, errors)).await,
     };
-    let reply = guard::settle(shared, concerned, &limit_state, reply.ending).unwrap_or(reply);
-    if let Some(time) = refusal_time {
-        time.wait(shared, &limit_state, reply.ending).await;
+    let reply = guard::record_outcome(shared, limit_keys, &limit_state, reply.outcome).unwrap_or(reply);
+    if let Some(time) = rejection_delay {
+        time.wait(shared, &limit_state, reply.outcome).await;
     }
     access_control::refresh(shared, session.as_ref(), reply)
 }
 
 /// Authorizes the call and prepares it for the handler.
-async fn permit(call: &mut Call, endpoint: &Endpoint) -> Result<(), Failure> {
-    access_control::permit(call, call.access).await?;
+async fn prepare(call: &mut Call, endpoint: &Endpoint) -> Result<(), Failure> {
+    access_control::authorize(call, call.access).await?;
     if call.access.needs_session() && call.params.has_invalid_utf8() {
-        return Err(Failure::Unread(invalid("request", "not valid UTF-8")));
+        return Err(Failure::Unaudited(invalid("request", "not valid UTF-8")));
     }
     call.params.describe(endpoint.doc);
     Ok(())
@@ -200,7 +201,7 @@ fn idempotency_key(parts: &Parts) -> Result<Option<String>, ()> {
 }
 
 fn caller(
-    shared: &Shared,
+    shared: &SharedState,
     configuration: &Configuration,
     (peer, parts): (IpAddr, &Parts),
     params: &Params,

@@ -40,7 +40,7 @@ pub async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Origin> {
         }
         let mut addresses = vec![0_u8; length.into()];
         stream.read_exact(&mut addresses).await?;
-        return binary(command, family, &addresses).ok_or_else(invalid);
+        return parse_v2(command, family, &addresses).ok_or_else(invalid);
     }
     // Nothing after the line may be read.
     while !header.ends_with(b"\n") {
@@ -49,7 +49,7 @@ pub async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Origin> {
         }
         header.push(stream.read_u8().await?);
     }
-    line(&header).ok_or_else(invalid)
+    parse_v1(&header).ok_or_else(invalid)
 }
 
 fn invalid() -> io::Error {
@@ -57,7 +57,7 @@ fn invalid() -> io::Error {
 }
 
 /// Parses a version 1 header, such as `PROXY TCP4 192.0.2.1 192.0.2.9 56324 443`.
-fn line(header: &[u8]) -> Option<Origin> {
+fn parse_v1(header: &[u8]) -> Option<Origin> {
     let text = std::str::from_utf8(header).ok()?.strip_suffix("\r\n")?;
     let mut words = text.strip_prefix("PROXY ")?.split(' ');
     let address: IpAddr = match words.next()? {
@@ -71,7 +71,7 @@ fn line(header: &[u8]) -> Option<Origin> {
 }
 
 /// Parses a version 2 header: version and command, family and transport, then the addresses and ports of both ends.
-fn binary(command: u8, family: u8, addresses: &[u8]) -> Option<Origin> {
+fn parse_v2(command: u8, family: u8, addresses: &[u8]) -> Option<Origin> {
     match (command, family) {
         (0x20, _) => Some(Origin::Proxy),
         (0x21, 0x11) => {
@@ -107,7 +107,7 @@ mod tests {
 
     /// Uses the examples from section 2.1. Data after the header must stay unread.
     #[tokio::test]
-    async fn lines_of_version_1() {
+    async fn parses_v1_headers() {
         for (line, expected) in [
             (
                 "PROXY TCP4 255.255.255.255 255.255.255.255 65535 65535\r\n",
@@ -129,7 +129,7 @@ mod tests {
 
     /// Section 2.2, with an extension after the addresses.
     #[tokio::test]
-    async fn headers_of_version_2() {
+    async fn parses_v2_headers() {
         let v4 = [192_u8, 0, 2, 1, 192, 0, 2, 9, 0xdc, 0x04, 0x01, 0xbb];
         let mut v6 = [0_u8; 36];
         v6[..4].copy_from_slice(&[0x20, 0x01, 0x0d, 0xb8]);

@@ -20,7 +20,7 @@ use sha2::{Digest as _, Sha256};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decision::LoginSubject;
 use tessera_core::settings::Settings;
-use tessera_core::typed::composed;
+use tessera_core::user_input::composed;
 
 use self::refunds::Refunds;
 use crate::client_address::Network;
@@ -29,7 +29,7 @@ use crate::paths::PRIVACYIDEA;
 use crate::reply::{Reply, plain_page};
 
 /// The maximum number of tracked clients and users. Each entry takes about 100 bytes.
-const REMEMBERED_MAX: usize = 100_000;
+const TRACKED_MAX: usize = 100_000;
 const MINUTE_MICROS: u64 = 60_000_000;
 
 /// Failure rate limits.
@@ -72,19 +72,19 @@ pub struct FailureLimiter {
     started: Instant,
     free_at: Mutex<BTreeMap<LimitKey, u64>>,
     /// Maps names to the throttled users that they resolved to.
-    recognised: Mutex<BTreeMap<LimitKey, LimitKey>>,
+    aliases: Mutex<BTreeMap<LimitKey, LimitKey>>,
     refunds: Refunds,
 }
 
 /// Returns true if a path can be used to guess credentials. Probes return constants and must not count as successes.
-pub fn guards(path: &str) -> bool {
+pub fn allows_guessing(path: &str) -> bool {
     let probe = matches!(path, "/validate/ok" | "/validate/fail" | "/validate/initialize");
     (path.starts_with("/validate/") && !probe)
         || is_admin_login(path)
         || path == "/tools/setPassword"
         || matches!(path.strip_prefix(PRIVACYIDEA), Some("validate/check" | "validate/radiuscheck"))
         || path.starts_with("/auth/")
-        || is_guessed_by_users(path)
+        || is_selfservice_credential_path(path)
 }
 
 /// Returns true if administrators sign in at a path.
@@ -94,7 +94,7 @@ pub(crate) fn is_admin_login(path: &str) -> bool {
 
 /// Returns true for self-service paths that accept passwords or codes. These also serve other steps, such as polling
 /// for a phone's response.
-pub(crate) fn is_guessed_by_users(path: &str) -> bool {
+pub(crate) fn is_selfservice_credential_path(path: &str) -> bool {
     matches!(
         path.strip_prefix("/userservice/"),
         Some("login" | "auth" | "verify" | "resync" | "getSerialByOtp")
@@ -103,28 +103,28 @@ pub(crate) fn is_guessed_by_users(path: &str) -> bool {
 
 /// Derives a key from the request's parameters. The resolved user is more accurate, but is known too late to stop a
 /// flood.
-fn named(path: &str, params: &Params, user: &UserParams, settings: &Settings) -> Option<LimitKey> {
+fn request_key(path: &str, params: &Params, user: &UserParams, settings: &Settings) -> Option<LimitKey> {
     let user = || {
         let parsed = user.parse(settings.split_at_sign())?;
         let realm = match parsed.realm {
             Some(realm) => realm.to_owned(),
             None => settings.default_realm().map_or_else(String::new, |realm| realm.to_string()),
         };
-        Some(name("user", &[parsed.login, &realm]))
+        Some(name_key("user", &[parsed.login, &realm]))
     };
-    let serial = || params.filled("serial").map(|serial| name("serial", &[serial]));
+    let serial = || params.non_empty("serial").map(|serial| name_key("serial", &[serial]));
     let challenge = || {
         let id = params.transaction()?;
-        Some(name("challenge", &[id.split('.').next().unwrap_or_default()]))
+        Some(name_key("challenge", &[id.split('.').next().unwrap_or_default()]))
     };
     match path {
         "/admin/login" | "/manage/login" | "/privacyidea/auth" => {
-            params.filled("username").map(|login| name("admin", &[login]))
+            params.non_empty("username").map(|login| name_key("admin", &[login]))
         }
         // Counted separately from the user's other logins, and without the realm, which has many spellings.
-        _ if is_guessed_by_users(path) => {
-            let typed = params.filled("username").or_else(|| params.filled("login"))?;
-            Some(name("self-service", &[typed.rsplit('\\').next()?.split('@').next()?]))
+        _ if is_selfservice_credential_path(path) => {
+            let typed = params.non_empty("username").or_else(|| params.non_empty("login"))?;
+            Some(name_key("self-service", &[typed.rsplit('\\').next()?.split('@').next()?]))
         }
         "/validate/check_s" => serial().or_else(user),
         "/validate/check_t" => challenge(),
@@ -133,7 +133,7 @@ fn named(path: &str, params: &Params, user: &UserParams, settings: &Settings) ->
     }
 }
 
-fn name(kind: &str, names: &[&str]) -> LimitKey {
+fn name_key(kind: &str, names: &[&str]) -> LimitKey {
     LimitKey::Name(hash(kind, names))
 }
 
@@ -155,7 +155,7 @@ fn hash(kind: &str, names: &[&str]) -> [u8; 16] {
 }
 
 /// Returns the key for a resolved user or token, independent of how the request named it.
-pub(crate) fn decided(subject: &LoginSubject) -> LimitKey {
+pub(crate) fn subject_key(subject: &LoginSubject) -> LimitKey {
     LimitKey::User(match subject {
         LoginSubject::User(owner) => hash("owner", &[owner.resolver.as_str(), owner.user_id.as_str()]),
         LoginSubject::Token(serial) => hash("token", &[serial.as_str()]),
@@ -165,11 +165,11 @@ pub(crate) fn decided(subject: &LoginSubject) -> LimitKey {
 impl FailureLimiter {
     pub fn new(limits: Limits) -> Self {
         let (free_at, recognised) = (Mutex::default(), Mutex::default());
-        Self { limits, started: Instant::now(), free_at, recognised, refunds: Refunds::default() }
+        Self { limits, started: Instant::now(), free_at, aliases: recognised, refunds: Refunds::default() }
     }
 
     /// Returns the keys for a client's address and networks, or none if the client is trusted.
-    pub fn client(&self, client: &str) -> Vec<LimitKey> {
+    pub fn client_keys(&self, client: &str) -> Vec<LimitKey> {
         let Ok(address) = client.parse::<IpAddr>() else { return Vec::new() };
         if self.limits.trusted.iter().any(|network| network.contains(address)) {
             return Vec::new();
@@ -185,7 +185,7 @@ impl FailureLimiter {
     }
 
     /// Returns the keys that are known before a request runs, or none if the client is trusted.
-    pub fn concerned(
+    pub fn request_keys(
         &self,
         client: &[LimitKey],
         path: &str,
@@ -193,48 +193,43 @@ impl FailureLimiter {
         user: &UserParams,
         settings: &Settings,
     ) -> Vec<LimitKey> {
-        let mut all = client.to_vec();
-        if !all.is_empty()
-            && let Some(name) = named(path, params, user, settings)
+        let mut keys = client.to_vec();
+        if !keys.is_empty()
+            && let Some(name) = request_key(path, params, user, settings)
         {
-            all.push(name);
-            let recognised = self.recognised.lock().unwrap_or_else(PoisonError::into_inner);
-            all.extend(recognised.get(&name));
+            keys.push(name);
+            let recognised = self.aliases.lock().unwrap_or_else(PoisonError::into_inner);
+            keys.extend(recognised.get(&name));
         }
-        all
+        keys
     }
 
     /// Returns the keys for a RADIUS login. Omits the RADIUS client's address, so that guesses sent through it cannot
     /// lock it out.
-    pub fn behind_gateway(
-        &self,
-        client: &[LimitKey],
-        user: &UserParams,
-        settings: &Settings,
-    ) -> Vec<LimitKey> {
-        let mut all = self.concerned(client, "/validate/check", &Params::default(), user, settings);
-        all.retain(|who| !matches!(who, LimitKey::Client(..)));
-        all
+    pub fn radius_keys(&self, client: &[LimitKey], user: &UserParams, settings: &Settings) -> Vec<LimitKey> {
+        let mut keys = self.request_keys(client, "/validate/check", &Params::default(), user, settings);
+        keys.retain(|key| !matches!(key, LimitKey::Client(..)));
+        keys
     }
 
     /// Records the user that a name resolved to, so that the next request with that name can be throttled without a
     /// lookup.
-    pub(crate) fn recognise(&self, concerned: &[LimitKey], found: LimitKey) {
-        let Some(name) = concerned.iter().find(|who| matches!(who, LimitKey::Name(_))) else { return };
-        let mut recognised = self.recognised.lock().unwrap_or_else(PoisonError::into_inner);
-        if recognised.len() >= REMEMBERED_MAX {
+    pub(crate) fn record_alias(&self, keys: &[LimitKey], user: LimitKey) {
+        let Some(name) = keys.iter().find(|key| matches!(key, LimitKey::Name(_))) else { return };
+        let mut recognised = self.aliases.lock().unwrap_or_else(PoisonError::into_inner);
+        if recognised.len() >= TRACKED_MAX {
             recognised.clear();
         }
-        recognised.insert(*name, found);
+        recognised.insert(*name, user);
     }
 
     /// Returns the cost of one failure in microseconds, or `None` if there is no limit.
-    fn weight(&self, who: LimitKey) -> Option<u64> {
-        let each_minute = match who {
-            LimitKey::Client(_, prefix) => self.limits.client_refusals.saturating_mul(multiple(prefix)),
+    fn weight(&self, key: LimitKey) -> Option<u64> {
+        let per_minute = match key {
+            LimitKey::Client(_, prefix) => self.limits.client_refusals.saturating_mul(multiplier(prefix)),
             LimitKey::Name(_) | LimitKey::User(_) => self.limits.user_refusals,
         };
-        MINUTE_MICROS.checked_div(each_minute)
+        MINUTE_MICROS.checked_div(per_minute)
     }
 
     fn now(&self) -> u64 {
@@ -242,51 +237,51 @@ impl FailureLimiter {
     }
 
     /// Returns the first key that is over its limit, and the time to wait.
-    pub fn waiting(&self, all: &[LimitKey]) -> Option<(LimitKey, Duration)> {
-        if all.is_empty() { None } else { self.waiting_at(all, self.now()) }
+    pub fn retry_after(&self, keys: &[LimitKey]) -> Option<(LimitKey, Duration)> {
+        if keys.is_empty() { None } else { self.retry_after_at(keys, self.now()) }
     }
 
-    fn waiting_at(&self, all: &[LimitKey], now: u64) -> Option<(LimitKey, Duration)> {
+    fn retry_after_at(&self, keys: &[LimitKey], now: u64) -> Option<(LimitKey, Duration)> {
         let free_at = self.free_at.lock().unwrap_or_else(PoisonError::into_inner);
-        all.iter().find_map(|who| {
-            let left = free_at.get(who)?.saturating_sub(now);
-            let allowed = MINUTE_MICROS.saturating_sub(self.weight(*who)?);
-            (left > allowed).then(|| (*who, Duration::from_micros(left.saturating_sub(allowed))))
+        keys.iter().find_map(|key| {
+            let left = free_at.get(key)?.saturating_sub(now);
+            let allowed = MINUTE_MICROS.saturating_sub(self.weight(*key)?);
+            (left > allowed).then(|| (*key, Duration::from_micros(left.saturating_sub(allowed))))
         })
     }
 
     /// Counts a failure against all keys. `subjects` are the users and tokens that the request concerned.
-    pub fn count(&self, all: &[LimitKey], subjects: &[LimitKey]) {
-        self.count_at(all, subjects, self.now());
+    pub fn count(&self, keys: &[LimitKey], subjects: &[LimitKey]) {
+        self.count_at(keys, subjects, self.now());
     }
 
-    fn count_at(&self, all: &[LimitKey], subjects: &[LimitKey], now: u64) {
+    fn count_at(&self, keys: &[LimitKey], subjects: &[LimitKey], now: u64) {
         let mut free_at = self.free_at.lock().unwrap_or_else(PoisonError::into_inner);
-        for who in all {
-            let Some(weight) = self.weight(*who) else { continue };
-            if free_at.len() >= REMEMBERED_MAX {
+        for key in keys {
+            let Some(weight) = self.weight(*key) else { continue };
+            if free_at.len() >= TRACKED_MAX {
                 free_at.retain(|_, free| *free > now);
             }
-            if free_at.len() >= REMEMBERED_MAX {
+            if free_at.len() >= TRACKED_MAX {
                 free_at.pop_first();
             }
-            let free = free_at.entry(*who).or_insert(now);
+            let free = free_at.entry(*key).or_insert(now);
             *free = (*free).max(now).saturating_add(weight);
-            self.refunds.note_refusal(*who, subjects, now);
+            self.refunds.record_failure(*key, subjects, now);
         }
     }
 
     /// Refunds one failure after a verified login by `owner`, for each key that [`Refunds`] allows.
-    pub(crate) fn refund(&self, all: &[LimitKey], owner: LimitKey) {
-        self.refund_at(all, owner, self.now());
+    pub(crate) fn refund(&self, keys: &[LimitKey], owner: LimitKey) {
+        self.refund_at(keys, owner, self.now());
     }
 
-    fn refund_at(&self, all: &[LimitKey], owner: LimitKey, now: u64) {
+    fn refund_at(&self, keys: &[LimitKey], owner: LimitKey, now: u64) {
         let mut free_at = self.free_at.lock().unwrap_or_else(PoisonError::into_inner);
-        for who in all {
-            if let Some(free) = free_at.get_mut(who).filter(|free| **free > now)
-                && let Some(weight) = self.weight(*who)
-                && self.refunds.claim(*who, owner, now)
+        for key in keys {
+            if let Some(free) = free_at.get_mut(key).filter(|free| **free > now)
+                && let Some(weight) = self.weight(*key)
+                && self.refunds.claim(*key, owner, now)
             {
                 *free = free.saturating_sub(weight);
             }
@@ -295,20 +290,20 @@ impl FailureLimiter {
 }
 
 /// Returns the allowance multiplier for a prefix length.
-fn multiple(prefix: u8) -> u64 {
+fn multiplier(prefix: u8) -> u64 {
     NETWORKS.iter().find(|(known, _)| *known == prefix).map_or(1, |(_, times)| *times)
 }
 
 /// Builds a 429 reply with `Retry-After` (RFC 6585 section 4).
-pub(crate) fn wait(who: LimitKey, time: Duration) -> Reply {
-    let source = match who {
+pub(crate) fn throttled_reply(key: LimitKey, time: Duration) -> Reply {
+    let source = match key {
         LimitKey::Client(..) => "from this address",
         LimitKey::Name(_) | LimitKey::User(_) => "for this user",
     };
-    too_many(&format!("failed logins {source}"), time)
+    too_many_requests(&format!("failed logins {source}"), time)
 }
 
-fn too_many(what: &str, time: Duration) -> Reply {
+fn too_many_requests(what: &str, time: Duration) -> Reply {
     let seconds = time.as_secs().saturating_add(1);
     let text = format!("Too many {what}. Try again in {seconds} seconds.");
     plain_page(StatusCode::TOO_MANY_REQUESTS, &text).header(RETRY_AFTER, HeaderValue::from(seconds))

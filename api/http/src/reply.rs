@@ -1,13 +1,13 @@
 //! Replies: LinOTP's JSON envelopes and other formats.
 
 mod batches;
+mod chunked;
 mod csv;
 pub mod date;
-mod each;
 mod html;
 mod json;
+mod lazy_list;
 mod lines;
-mod pieces;
 mod qr;
 mod stream;
 mod xml;
@@ -28,15 +28,15 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Serialize;
 
 pub use self::batches::{BatchSender, batches};
-pub use self::csv::{apostrophes_doubled, quoted_cell, token_table};
-pub use self::each::Each;
+pub use self::chunked::{ChunkSender, ChunkedBody};
+pub use self::csv::{escape_token_cell, quoted_cell, token_table};
 pub(crate) use self::html::error_page;
 pub use self::html::{escape, plain_page, see_other, web_page};
 pub use self::json::one_line;
+pub use self::lazy_list::LazyList;
 pub use self::lines::Lines;
-pub use self::pieces::{PieceSender, Pieces};
-pub use self::qr::{QrForm, image_tag, png_uri, qr_reply, svg_uri};
-pub use self::stream::{Page, listed};
+pub use self::qr::{QrFormat, image_tag, png_uri, qr_reply, svg_uri};
+pub use self::stream::{Page, list_with_detail};
 pub use self::xml::{xml_failure, xml_success};
 
 /// The product and version in replies. Clients reject a server without `LinOTP <digits>.`.
@@ -52,12 +52,12 @@ const HTML: HeaderValue = HeaderValue::from_static("text/html; charset=utf-8");
 type Header = (HeaderName, HeaderValue);
 
 /// Disables caching, because replies contain secrets, and content sniffing.
-static ALWAYS: [Header; 2] = [
+static DEFAULT_HEADERS: [Header; 2] = [
     (X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
     (CACHE_CONTROL, HeaderValue::from_static("no-store")),
 ];
 /// By default, HTML replies may load only inline images (QR codes).
-static PAGE: [Header; 3] = [
+static HTML_HEADERS: [Header; 3] = [
     (
         CONTENT_SECURITY_POLICY,
         HeaderValue::from_static(
@@ -88,7 +88,7 @@ pub struct Reply {
     pub status: StatusCode,
     pub headers: HeaderMap,
     pub body: Bytes,
-    pub ending: ReplyOutcome,
+    pub outcome: ReplyOutcome,
     /// Replaces `body` if the reply is too long to be held in memory.
     stream: Option<Body>,
 }
@@ -106,7 +106,7 @@ impl Reply {
     pub fn new(content_type: HeaderValue, body: impl Into<Bytes>) -> Self {
         let mut headers = HeaderMap::with_capacity(6);
         headers.insert(CONTENT_TYPE, content_type);
-        Self { status: StatusCode::OK, headers, body: body.into(), ending: ReplyOutcome::Ok, stream: None }
+        Self { status: StatusCode::OK, headers, body: body.into(), outcome: ReplyOutcome::Ok, stream: None }
     }
 
     /// Creates a reply with a streamed body.
@@ -118,12 +118,12 @@ impl Reply {
     }
 
     /// Creates a reply from a writer function. A long body is streamed from a blocking thread.
-    pub fn written<W>(content_type: HeaderValue, is_long: bool, write: W) -> Self
+    pub fn from_writer<W>(content_type: HeaderValue, is_long: bool, write: W) -> Self
     where
         W: FnOnce(&mut dyn io::Write) -> io::Result<()> + Send + 'static,
     {
         if is_long {
-            return Self::streamed(content_type, Pieces::written(write));
+            return Self::streamed(content_type, ChunkedBody::from_writer(write));
         }
         let mut body = Vec::with_capacity(512);
         if write(&mut body).is_err() {
@@ -149,7 +149,7 @@ impl Reply {
     }
 
     pub fn empty(status: StatusCode, ending: ReplyOutcome) -> Self {
-        Self { status, headers: HeaderMap::new(), body: Bytes::new(), ending, stream: None }
+        Self { status, headers: HeaderMap::new(), body: Bytes::new(), outcome: ending, stream: None }
     }
 
     /// Returns an empty 503: the request failed or its outcome is unknown. It must never look like a rejection.
@@ -173,18 +173,20 @@ impl Reply {
     }
 
     #[must_use]
-    pub const fn ending(mut self, ending: ReplyOutcome) -> Self {
-        self.ending = ending;
+    pub const fn outcome(mut self, ending: ReplyOutcome) -> Self {
+        self.outcome = ending;
         self
     }
 
     /// Adds security headers without overwriting existing ones.
     #[must_use]
-    pub(crate) fn secured(mut self, https: bool) -> Self {
+    pub(crate) fn with_security_headers(mut self, https: bool) -> Self {
         let is_page =
             self.headers.get(CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().starts_with(b"text/html"));
         let transport = https.then_some(&STRICT_TRANSPORT);
-        for (name, value) in ALWAYS.iter().chain(transport).chain(PAGE.iter().filter(|_| is_page)) {
+        for (name, value) in
+            DEFAULT_HEADERS.iter().chain(transport).chain(HTML_HEADERS.iter().filter(|_| is_page))
+        {
             self.headers.entry(name).or_insert_with(|| value.clone());
         }
         self
@@ -246,11 +248,11 @@ pub fn success<V: Serialize, D: Serialize>(value: V, id: u64, detail: Option<D>)
 }
 
 /// Returns a cached [`success`] envelope with `id` 0 and no detail. Nearly all logins use it.
-pub fn yes_or_no(is_yes: bool) -> Reply {
+pub fn login_result(accepted: bool) -> Reply {
     static BODIES: LazyLock<[Bytes; 2]> =
         LazyLock::new(|| [true, false].map(|value| success(value, 0, NO_DETAIL).body));
     let [yes, no] = &*BODIES;
-    Reply::new(JSON, Bytes::from_static(if is_yes { yes } else { no }))
+    Reply::new(JSON, Bytes::from_static(if accepted { yes } else { no }))
 }
 
 /// Builds the success envelope with `id` 1 and no detail, which most endpoints use.
@@ -260,14 +262,14 @@ pub fn value<V: Serialize>(value: V) -> Reply {
 
 /// Like [`value`], for a value that contains a potentially long list.
 pub fn list<V: Serialize + Send + 'static>(is_long: bool, value: V) -> Reply {
-    Reply::written(JSON, is_long, move |out| {
+    Reply::from_writer(JSON, is_long, move |out| {
         json::write_pretty(out, &Envelope::new(Success { status: true, value }, 1, NO_DETAIL))
     })
 }
 
 pub fn failure(code: i32, message: &str, id: u64) -> Reply {
     envelope(Failed { status: false, error: ErrorBody { code, message } }, id, NO_DETAIL)
-        .ending(ReplyOutcome::Refused)
+        .outcome(ReplyOutcome::Refused)
 }
 
 /// A JSON object that preserves field order.
@@ -295,7 +297,7 @@ impl<V: JsonSchema> JsonSchema for Members<V> {
 }
 
 /// Returns the envelope text before and after `result.value`, for streamed values.
-pub fn around_value() -> (String, String) {
+pub fn envelope_parts() -> (String, String) {
     let before = format!("{{\"jsonrpc\": \"{API_VERSION}\", \"result\": {{\"status\": true, \"value\": ");
     let after =
         format!("}}, \"version\": \"{PRODUCT}\", \"versionNumber\": \"{VERSION_NUMBER}\", \"id\": 1}}");
@@ -303,8 +305,8 @@ pub fn around_value() -> (String, String) {
 }
 
 /// Builds LinOTP's envelope with `status` and `value` both false and no error object.
-pub fn third_shape() -> Reply {
-    envelope(Success { status: false, value: false }, 0, NO_DETAIL).ending(ReplyOutcome::Rejected)
+pub fn false_status() -> Reply {
+    envelope(Success { status: false, value: false }, 0, NO_DETAIL).outcome(ReplyOutcome::Rejected)
 }
 
 #[cfg(test)]
@@ -316,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn success_envelope_is_written_as_linotp_does() {
+    fn success_envelope_matches_linotp() {
         let reply = success(true, 0, NO_DETAIL);
         assert_eq!(reply.headers.get(CONTENT_TYPE).unwrap(), "application/json");
         let expected = concat!(
@@ -331,7 +333,7 @@ mod tests {
 
     #[test]
     fn pages_cannot_be_framed_and_nothing_is_cached() {
-        let json = value(true).secured(false);
+        let json = value(true).with_security_headers(false);
         assert_eq!(
             (&json.headers["x-content-type-options"], &json.headers["cache-control"]),
             (&"nosniff".parse().unwrap(), &"no-store".parse().unwrap())
@@ -340,8 +342,9 @@ mod tests {
             !json.headers.contains_key("x-frame-options")
                 && !json.headers.contains_key("strict-transport-security")
         );
-        let cached =
-            Reply::html("x").header(CACHE_CONTROL, HeaderValue::from_static("max-age=60")).secured(true);
+        let cached = Reply::html("x")
+            .header(CACHE_CONTROL, HeaderValue::from_static("max-age=60"))
+            .with_security_headers(true);
         assert_eq!(cached.headers["cache-control"], "max-age=60");
         assert!(
             cached.headers.contains_key("x-frame-options")
@@ -372,8 +375,8 @@ mod tests {
     }
 
     #[test]
-    fn third_shape_has_no_error_object() {
-        let value: serde_json::Value = serde_json::from_slice(&third_shape().body).unwrap();
+    fn false_status_has_no_error_object() {
+        let value: serde_json::Value = serde_json::from_slice(&false_status().body).unwrap();
         assert_eq!(value["result"], serde_json::json!({"status": false, "value": false}));
         assert_eq!(value["id"], 0);
     }

@@ -19,13 +19,13 @@ pub struct RequestId(pub String);
 
 impl RequestId {
     /// Uses the client's ID if it is safe to log, otherwise generates one.
-    pub fn of(headers: &HeaderMap) -> Self {
+    pub fn from_headers(headers: &HeaderMap) -> Self {
         let given = headers.get(HEADER).and_then(|value| value.to_str().ok());
-        given.filter(|text| is_sane(text)).map_or_else(Self::fresh, |text| Self(text.to_owned()))
+        given.filter(|text| is_sane(text)).map_or_else(Self::generate, |text| Self(text.to_owned()))
     }
 
     /// Generates 64 pseudorandom bits, which hide the request count. IDs only need to be unique over a few days.
-    pub fn fresh() -> Self {
+    pub fn generate() -> Self {
         static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
         static COUNT: AtomicU64 = AtomicU64::new(0);
         Self(HEXLOWER.encode(&KEY.hash_one(COUNT.fetch_add(1, Ordering::Relaxed)).to_be_bytes()))
@@ -45,26 +45,30 @@ fn is_sane(text: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn of(value: &str) -> String {
+    fn id_for(value: &str) -> String {
         let mut headers = HeaderMap::new();
         headers.insert(HEADER, HeaderValue::from_str(value).unwrap());
-        RequestId::of(&headers).0
+        RequestId::from_headers(&headers).0
     }
 
     #[test]
-    fn a_sane_id_is_taken_over() {
+    fn valid_id_is_kept() {
         for id in ["a", "4bf92f3577b34da6a3ce929d0e0e4736", "web-01:7.x_Y", &"x".repeat(64)] {
-            assert_eq!(of(id), id);
+            assert_eq!(id_for(id), id);
         }
     }
 
     #[test]
-    fn any_other_is_replaced_by_a_new_one() {
+    fn invalid_id_is_replaced() {
         for id in ["", "a b", "a\"b", "a,b", "<x>", "a;b", &"x".repeat(65)] {
-            let made = of(id);
-            assert!(made.len() == 16 && made.bytes().all(|byte| byte.is_ascii_hexdigit()), "{id}: {made}");
+            let generated = id_for(id);
+            assert!(
+                generated.len() == 16 && generated.bytes().all(|byte| byte.is_ascii_hexdigit()),
+                "{id}: {generated}"
+            );
         }
-        let (one, other) = (RequestId::of(&HeaderMap::new()), RequestId::of(&HeaderMap::new()));
+        let (one, other) =
+            (RequestId::from_headers(&HeaderMap::new()), RequestId::from_headers(&HeaderMap::new()));
         assert_ne!(one, other);
     }
 }

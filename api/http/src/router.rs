@@ -17,14 +17,14 @@ use tower::service_fn;
 use crate::call::Call;
 use crate::csrf;
 use crate::describe::{Content, Doc};
-use crate::dispatch::{Routes, routed};
+use crate::dispatch::{Routes, serve_route};
 use crate::endpoint::{Access, Endpoint, Methods, RequestClass};
 use crate::error::Failure;
 use crate::pipeline::{Handler, Route};
 use crate::rate_limit;
 use crate::reply::{Reply, ReplyOutcome, plain_page};
 use crate::request_id::{self, RequestId};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// Erases the handler's type, so that the pipeline is compiled once rather than per endpoint.
 fn boxed<H, F>(handler: H) -> Handler
@@ -37,14 +37,14 @@ where
 
 /// A route table under construction.
 pub struct RouteTable {
-    pub shared: Arc<Shared>,
+    pub shared: Arc<SharedState>,
     router: Router,
-    lines: Vec<RouteSpec>,
+    specs: Vec<RouteSpec>,
 }
 
 impl RouteTable {
-    pub fn new(shared: &Arc<Shared>) -> Self {
-        Self { shared: shared.clone(), router: Router::new(), lines: Vec::new() }
+    pub fn new(shared: &Arc<SharedState>) -> Self {
+        Self { shared: shared.clone(), router: Router::new(), specs: Vec::new() }
     }
 
     pub fn add<H, F>(
@@ -59,8 +59,8 @@ impl RouteTable {
         H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
         F: Future<Output = Result<Reply, Failure>> + Send + 'static,
     {
-        self.add_line(
-            RouteSpec { path, methods, access, takes: RequestClass::Form, doc },
+        self.add_route(
+            RouteSpec { path, methods, access, class: RequestClass::Form, doc },
             boxed(handler),
             false,
         )
@@ -79,8 +79,8 @@ impl RouteTable {
         H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
         F: Future<Output = Result<Reply, Failure>> + Send + 'static,
     {
-        self.add_line(
-            RouteSpec { path, methods, access, takes: RequestClass::File, doc },
+        self.add_route(
+            RouteSpec { path, methods, access, class: RequestClass::File, doc },
             boxed(handler),
             false,
         )
@@ -99,8 +99,8 @@ impl RouteTable {
         H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
         F: Future<Output = Result<Reply, Failure>> + Send + 'static,
     {
-        self.add_line(
-            RouteSpec { path, methods, access, takes: RequestClass::Listing, doc },
+        self.add_route(
+            RouteSpec { path, methods, access, class: RequestClass::Listing, doc },
             boxed(handler),
             false,
         )
@@ -112,8 +112,8 @@ impl RouteTable {
         H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
         F: Future<Output = Result<Reply, Failure>> + Send + 'static,
     {
-        let line = RouteSpec { path, methods, access, takes: RequestClass::Listing, doc: &PAGE };
-        self.add_line(line, boxed(move |call| handler(csrf::strip_forged_action(call))), true)
+        let spec = RouteSpec { path, methods, access, class: RequestClass::Listing, doc: &PAGE };
+        self.add_route(spec, boxed(move |call| handler(csrf::strip_forged_action(call))), true)
     }
 
     /// Adds a UI page that accepts files.
@@ -128,44 +128,45 @@ impl RouteTable {
         H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
         F: Future<Output = Result<Reply, Failure>> + Send + 'static,
     {
-        let line = RouteSpec { path, methods, access, takes: RequestClass::File, doc: &PAGE };
-        self.add_line(line, boxed(move |call| handler(csrf::strip_forged_action(call))), true)
+        let spec = RouteSpec { path, methods, access, class: RequestClass::File, doc: &PAGE };
+        self.add_route(spec, boxed(move |call| handler(csrf::strip_forged_action(call))), true)
     }
 
-    fn add_line(mut self, line: RouteSpec, handler: Handler, is_page: bool) -> Self {
-        let RouteSpec { path, methods, access, takes, doc } = line;
+    fn add_route(mut self, spec: RouteSpec, handler: Handler, is_page: bool) -> Self {
+        let RouteSpec { path, methods, access, class: takes, doc } = spec;
         if self.shared.settings.is_disabled(path) {
             return self;
         }
         let metrics = self.shared.metrics.endpoint(path);
-        let (guarded, has_pattern) = (rate_limit::guards(path), path.contains('{'));
-        let endpoint = Endpoint { methods, access, takes, doc, guarded, is_page, has_pattern, metrics };
+        let (guarded, has_pattern) = (rate_limit::allows_guessing(path), path.contains('{'));
+        let endpoint =
+            Endpoint { methods, access, class: takes, doc, guarded, is_page, has_pattern, metrics };
         let route = Arc::new(Route { shared: self.shared.clone(), endpoint, handler });
-        let service = service_fn(move |request| routed(route.clone(), request).map(Ok::<_, Infallible>));
+        let service = service_fn(move |request| serve_route(route.clone(), request).map(Ok::<_, Infallible>));
         self.router = self.router.route(path, any_service(service));
         if let Some(bare) = path.strip_suffix('/').filter(|bare| !bare.is_empty()) {
-            self.router = self.router.route(bare, any(async |uri: Uri| to_collection(&uri)));
+            self.router = self.router.route(bare, any(async |uri: Uri| redirect_to_collection(&uri)));
         }
         if !is_page {
-            self.lines.push(line);
+            self.specs.push(spec);
         }
         self
     }
 
     /// Returns the endpoints added so far, without pages.
-    pub fn lines(&self) -> &[RouteSpec] {
-        &self.lines
+    pub fn specs(&self) -> &[RouteSpec] {
+        &self.specs
     }
 
     pub fn finish(self) -> Routes {
         let unknown = Arc::new(self.shared.metrics.endpoint("unknown"));
         let https = self.shared.settings.https;
         let router = self.router.fallback(move |request: Request<Body>| {
-            let (unknown, id) = (unknown.clone(), RequestId::of(request.headers()));
+            let (unknown, id) = (unknown.clone(), RequestId::from_headers(request.headers()));
             async move {
                 unknown.observe(ReplyOutcome::Refused, Duration::ZERO);
                 let page = plain_page(StatusCode::NOT_FOUND, "The requested URL was not found.");
-                page.secured(https).header(request_id::HEADER, id.header()).into_response()
+                page.with_security_headers(https).header(request_id::HEADER, id.header()).into_response()
             }
         });
         router.into()
@@ -173,7 +174,7 @@ impl RouteTable {
 }
 
 /// Redirects with 308 to add a collection's trailing slash.
-fn to_collection(uri: &Uri) -> Response {
+fn redirect_to_collection(uri: &Uri) -> Response {
     let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
     match HeaderValue::from_str(&format!("{}/{query}", uri.path())) {
         Ok(location) => Reply::empty(StatusCode::PERMANENT_REDIRECT, ReplyOutcome::Ok)
@@ -188,10 +189,10 @@ pub struct RouteSpec {
     pub path: &'static str,
     pub methods: Methods,
     pub access: Access,
-    pub takes: RequestClass,
+    pub class: RequestClass,
     pub doc: &'static Doc,
 }
 
 /// The placeholder description for pages, which accept any form field.
 pub(crate) const PAGE: Doc =
-    Doc::new("A web page.", &[Content::Other("text/html")]).others("form fields");
+    Doc::new("A web page.", &[Content::Other("text/html")]).extra_params("form fields");

@@ -70,9 +70,9 @@ struct Certificates {
 
 impl ResolvesServerCert for Certificates {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        let asked = hello.server_name().unwrap_or_default();
+        let requested = hello.server_name().unwrap_or_default();
         let internal = self.internal.as_ref();
-        match internal.filter(|(hosts, _)| hosts.iter().any(|host| host.eq_ignore_ascii_case(asked))) {
+        match internal.filter(|(hosts, _)| hosts.iter().any(|host| host.eq_ignore_ascii_case(requested))) {
             Some((_, key)) => Some(key.clone()),
             None => Some(self.public.read().unwrap_or_else(PoisonError::into_inner).clone()),
         }
@@ -114,7 +114,7 @@ pub enum TlsError {
     Unusable(#[from] rustls::Error),
     /// There is no usable CA for client certificates.
     #[error("failed to load the client CA certificates")]
-    Authorities(#[from] VerifierBuilderError),
+    ClientCa(#[from] VerifierBuilderError),
 }
 
 impl Tls {
@@ -138,10 +138,10 @@ impl Tls {
     }
 
     /// Returns an acceptor with the same certificates that requires a client certificate from one of these CAs.
-    pub fn for_clients_of(&self, authorities: RootCertStore) -> Result<TlsAcceptor, TlsError> {
+    pub fn with_client_auth(&self, client_cas: RootCertStore) -> Result<TlsAcceptor, TlsError> {
         let provider = self.acceptor.config().crypto_provider();
         let verifier =
-            WebPkiClientVerifier::builder_with_provider(Arc::new(authorities), provider.clone()).build()?;
+            WebPkiClientVerifier::builder_with_provider(Arc::new(client_cas), provider.clone()).build()?;
         let config = ServerConfig::builder_with_provider(provider.clone())
             .with_safe_default_protocol_versions()?
             .with_client_cert_verifier(verifier)
@@ -162,11 +162,11 @@ impl Tls {
 
 /// The server's shutdown state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Serving {
+pub enum ServerState {
     /// Accepts new connections and keeps them alive.
     Normal,
     /// Accepts new connections, but closes each one after a reply so that clients move to other nodes.
-    Leaving,
+    Draining,
     /// Accepts no new connections and finishes in-flight requests.
     Stopped,
 }
@@ -176,19 +176,19 @@ pub async fn serve(
     listener: TcpListener,
     tls: Option<Tls>,
     routes: Routes,
-    serving: watch::Receiver<Serving>,
+    serving: watch::Receiver<ServerState>,
 ) {
-    serve_behind(&[], DRAIN_TIMEOUT, listener, tls, routes, serving).await;
+    serve_with_proxies(&[], DRAIN_TIMEOUT, listener, tls, routes, serving).await;
 }
 
 /// Like [`serve`], but expects a PROXY protocol header from `proxies` and takes a custom drain timeout.
-pub fn serve_behind(
+pub fn serve_with_proxies(
     proxies: &[Network],
     drain_timeout: Duration,
     listener: TcpListener,
     tls: Option<Tls>,
     routes: Routes,
-    serving: watch::Receiver<Serving>,
+    serving: watch::Receiver<ServerState>,
 ) -> BoxFuture<'_, ()> {
     // Boxed, so that hyper is compiled in this crate and not in the caller's, which is optimised less.
     Box::pin(run(proxies, drain_timeout, listener, tls, routes, serving))
@@ -200,14 +200,14 @@ async fn run(
     listener: TcpListener,
     tls: Option<Tls>,
     routes: Routes,
-    serving: watch::Receiver<Serving>,
+    serving: watch::Receiver<ServerState>,
 ) {
     let (close, closing) = watch::channel(false);
-    let limit = ConnectionLimit::of_this_process();
+    let limit = ConnectionLimit::from_rlimit();
     let mut connections = JoinSet::new();
-    let start = |connections: &mut JoinSet<()>, (stream, peer, place): Accepted| {
+    let start = |connections: &mut JoinSet<()>, (stream, peer, permit): Accepted| {
         let (tls, routes) = (tls.clone(), routes.clone());
-        let phase = Phase {
+        let control = ConnectionControl {
             serving: serving.clone(),
             closing: closing.clone(),
             limit: limit.clone(),
@@ -215,14 +215,15 @@ async fn run(
         };
         let proxied = proxies.iter().any(|network| network.contains(peer.ip()));
         connections.spawn(async move {
-            if let Some((stream, peer)) = client(stream, peer, proxied).await {
-                connection(stream, peer, tls, routes, phase).await;
+            if let Some((stream, peer)) = resolve_client(stream, peer, proxied).await {
+                connection(stream, peer, tls, routes, control).await;
             }
-            drop(place);
+            drop(permit);
         });
     };
     let mut stopping = serving.clone();
-    let mut stop = std::pin::pin!(async { drop(stopping.wait_for(|now| *now == Serving::Stopped).await) });
+    let mut stop =
+        std::pin::pin!(async { drop(stopping.wait_for(|now| *now == ServerState::Stopped).await) });
     loop {
         tokio::select! {
             () = &mut stop => break,
@@ -234,8 +235,8 @@ async fn run(
         }
     }
     for (stream, peer) in stop_listening(listener) {
-        if let Some(place) = limit.free_place() {
-            start(&mut connections, (stream, peer, place));
+        if let Some(permit) = limit.try_acquire() {
+            start(&mut connections, (stream, peer, permit));
         }
     }
     let mut drained = std::pin::pin!(async { while connections.join_next().await.is_some() {} });
@@ -250,8 +251,8 @@ async fn run(
 
 /// Shutdown signals and limits for a connection.
 #[derive(Clone)]
-struct Phase {
-    serving: watch::Receiver<Serving>,
+struct ConnectionControl {
+    serving: watch::Receiver<ServerState>,
     closing: watch::Receiver<bool>,
     limit: ConnectionLimit,
     head_timeout: Duration,
@@ -260,9 +261,9 @@ struct Phase {
 type Accepted = (TcpStream, SocketAddr, OwnedSemaphorePermit);
 
 async fn accept(listener: &TcpListener, limit: &ConnectionLimit) -> Option<Accepted> {
-    let place = limit.place().await?;
+    let permit = limit.acquire().await?;
     match listener.accept().await {
-        Ok((stream, peer)) => Some((stream, canonical(peer), place)),
+        Ok((stream, peer)) => Some((stream, canonical(peer), permit)),
         Err(error) => {
             tracing::warn!(%error, "failed to accept a connection");
             None
@@ -297,8 +298,8 @@ pub fn canonical(peer: SocketAddr) -> SocketAddr {
 fn refuse_handshakes(listener: &std::net::TcpListener) {
     /// `BPF_RET | BPF_K` of `linux/bpf_common.h`: keep this many bytes of the packet.
     const RETURN: u16 = 0x06;
-    let nothing = socket2::SockFilter::new(RETURN, 0, 0, 0);
-    if let Err(error) = socket2::SockRef::from(listener).attach_filter(&[nothing]) {
+    let drop_all = socket2::SockFilter::new(RETURN, 0, 0, 0);
+    if let Err(error) = socket2::SockRef::from(listener).attach_filter(&[drop_all]) {
         tracing::debug!(%error, "failed to block new handshakes before closing the listener");
     }
 }
@@ -307,7 +308,11 @@ fn refuse_handshakes(listener: &std::net::TcpListener) {
 fn refuse_handshakes(_listener: &std::net::TcpListener) {}
 
 /// Determines the client address from the socket or the PROXY header.
-async fn client(mut stream: TcpStream, peer: SocketAddr, proxied: bool) -> Option<(TcpStream, SocketAddr)> {
+async fn resolve_client(
+    mut stream: TcpStream,
+    peer: SocketAddr,
+    proxied: bool,
+) -> Option<(TcpStream, SocketAddr)> {
     if !proxied {
         return Some((stream, peer));
     }
@@ -322,35 +327,41 @@ async fn client(mut stream: TcpStream, peer: SocketAddr, proxied: bool) -> Optio
     }
 }
 
-async fn connection(stream: TcpStream, peer: SocketAddr, tls: Option<Tls>, routes: Routes, phase: Phase) {
+async fn connection(
+    stream: TcpStream,
+    peer: SocketAddr,
+    tls: Option<Tls>,
+    routes: Routes,
+    control: ConnectionControl,
+) {
     // Replies are small and written at once; waiting for more would only delay them.
     if stream.set_nodelay(true).is_err() {
         return;
     }
     match tls {
-        None => http(stream, peer, routes, phase).await,
+        None => http(stream, peer, routes, control).await,
         Some(tls) => match tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.acceptor.accept(stream)).await {
-            Ok(Ok(stream)) => http(stream, peer, routes, phase).await,
+            Ok(Ok(stream)) => http(stream, peer, routes, control).await,
             Ok(Err(error)) => tracing::debug!(%error, "TLS handshake failed"),
             Err(_) => tracing::debug!("TLS handshake timed out"),
         },
     }
 }
 
-async fn http<S>(stream: S, peer: SocketAddr, routes: Routes, phase: Phase)
+async fn http<S>(stream: S, peer: SocketAddr, routes: Routes, control: ConnectionControl)
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
-    let Phase { serving, mut closing, limit, head_timeout } = phase;
+    let ConnectionControl { serving, mut closing, limit, head_timeout } = control;
     let activity = Activity::new();
     let (activity, serving) = (&activity, &serving);
     let service = service_fn(|request: http::Request<Incoming>| {
         activity.request_began();
-        let reply = routes.answer(peer, request.map(axum::body::Body::new));
+        let reply = routes.handle(peer, request.map(axum::body::Body::new));
         async move {
             let mut reply = reply.await;
             activity.request_ended();
-            if *serving.borrow() != Serving::Normal {
+            if *serving.borrow() != ServerState::Normal {
                 reply.headers_mut().insert(CONNECTION, CLOSE);
             }
             Ok::<_, Infallible>(reply)
@@ -366,15 +377,15 @@ where
         .writev(false);
     let mut connection = std::pin::pin!(server.serve_connection(TokioIo::new(stream), service));
     // In its own `FuturesUnordered`, this is polled only when woken, not on every poll of the connection.
-    let mut asked_to_end = FuturesUnordered::from_iter([async {
+    let mut shutdown = FuturesUnordered::from_iter([async {
         tokio::select! {
             _ = closing.wait_for(|close| *close) => true,
             // A used connection may still be sending its last reply.
-            () = limit.wants_place_of(activity) => activity.was_used(),
-            () = activity.silent_for(head_timeout) => activity.was_used(),
+            () = limit.wait_for_eviction(activity) => activity.was_used(),
+            () = activity.idle_for(head_timeout) => activity.was_used(),
         }
     }]);
-    let result = match select(connection.as_mut(), asked_to_end.next()).await {
+    let result = match select(connection.as_mut(), shutdown.next()).await {
         Either::Left((result, _)) => result,
         Either::Right((Some(false), _)) => return,
         Either::Right((_, mut connection)) => {
@@ -398,10 +409,14 @@ mod tests {
 
     /// Reads until the server closes the connection. The handler takes longer than the head timeout.
     async fn until_closed(sent: &str) -> String {
-        let (_serve, serving) = watch::channel(Serving::Normal);
+        let (_serve, serving) = watch::channel(ServerState::Normal);
         let (_close, closing) = watch::channel(false);
-        let phase =
-            Phase { serving, closing, limit: ConnectionLimit::of_this_process(), head_timeout: LIMIT };
+        let phase = ConnectionControl {
+            serving,
+            closing,
+            limit: ConnectionLimit::from_rlimit(),
+            head_timeout: LIMIT,
+        };
         let routes = axum::Router::new().fallback(async || sleep(LIMIT * 2).await).into();
         let (mut client, stream) = duplex(4096);
         client.write_all(sent.as_bytes()).await.unwrap();
@@ -412,7 +427,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_connection_without_a_whole_head_is_closed_and_one_with_a_slow_reply_is_not() {
+    async fn head_timeout_closes_incomplete_requests_but_not_slow_replies() {
         let (whole, half) = ("GET / HTTP/1.1\r\nHost: a\r\n\r\n", "GET / HTTP/1.1\r\nHo");
         for (sent, replies) in
             [("", 0), (half, 0), (whole, 1), (&[whole, half].concat(), 1), (&whole.repeat(2), 2)]

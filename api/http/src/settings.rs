@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::auth::cookie::CookieRules;
+use crate::auth::cookie::CookieOptions;
 use crate::auth::lifetime::Lifetime;
 use crate::client_address::Network;
 use crate::paths::PRIVACYIDEA;
@@ -93,8 +93,8 @@ impl ApiSettings {
         self.disabled_controllers.iter().any(|disabled| disabled == controller)
     }
 
-    pub const fn cookies(&self) -> CookieRules {
-        CookieRules { secure: self.cookie_secure, session: self.cookie_session }
+    pub const fn cookies(&self) -> CookieOptions {
+        CookieOptions { secure: self.cookie_secure, session: self.cookie_session }
     }
 
     pub const fn lifetime(&self) -> Lifetime {

@@ -24,7 +24,7 @@ const MEMORY_FOR_IMPORTS: usize = 2 * 1024 * 1024 * 1024;
 /// How long an import waits for another one to end.
 const IMPORT_TIMEOUT: Duration = Duration::from_secs(5);
 
-pub struct Shared {
+pub struct SharedState {
     pub node: Node,
     pub settings: ApiSettings,
     pub metrics: Metrics,
@@ -34,16 +34,16 @@ pub struct Shared {
     /// Limits concurrent token imports, each of which holds its parsed file in memory.
     pub(crate) imports: Arc<Semaphore>,
     /// Rate limits failed logins.
-    pub refusals: FailureLimiter,
+    pub failures: FailureLimiter,
     /// Rate limits log writes without a verified credential.
     pub(crate) writes: WriteLimiter,
     /// Cached resolver checks of administrators.
-    pub watch: MembershipCache,
+    pub membership: MembershipCache,
     pub(crate) error_pages: ErrorPages,
     extensions: Mutex<Extensions>,
 }
 
-impl Shared {
+impl SharedState {
     /// Creates the state of one node's front ends.
     ///
     /// # Errors
@@ -57,9 +57,9 @@ impl Shared {
         let imports = if memory < MEMORY_FOR_IMPORTS { 1 } else { IMPORTS_MAX };
         Ok(Self {
             node,
-            refusals: FailureLimiter::new(settings.limits.clone()),
+            failures: FailureLimiter::new(settings.limits.clone()),
             writes: WriteLimiter::new(settings.limits.clone()),
-            watch: MembershipCache::new(settings.membership_age),
+            membership: MembershipCache::new(settings.membership_age),
             settings,
             metrics: Metrics::new()?,
             started: Instant::now(),

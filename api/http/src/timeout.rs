@@ -12,9 +12,9 @@ use tokio::time::{Instant, timeout_at};
 pub struct RequestTimeout(AtomicU64);
 
 impl RequestTimeout {
-    pub(crate) fn grant(&self, longest: Duration) {
-        let longest = u64::try_from(longest.as_millis()).unwrap_or(u64::MAX);
-        self.0.fetch_add(longest, Ordering::Relaxed);
+    pub(crate) fn extend(&self, extra: Duration) {
+        let extra = u64::try_from(extra.as_millis()).unwrap_or(u64::MAX);
+        self.0.fetch_add(extra, Ordering::Relaxed);
     }
 
     /// Awaits the future. On timeout, returns the total limit including extensions.
@@ -22,18 +22,18 @@ impl RequestTimeout {
         &self,
         begin: Instant,
         limit: Duration,
-        mut answered: Pin<&mut impl Future<Output = T>>,
+        mut future: Pin<&mut impl Future<Output = T>>,
     ) -> Result<T, Duration> {
-        let mut whole = limit;
+        let mut total = limit;
         loop {
-            if let Ok(reply) = timeout_at(begin + whole, answered.as_mut()).await {
+            if let Ok(reply) = timeout_at(begin + total, future.as_mut()).await {
                 return Ok(reply);
             }
             let granted = limit.saturating_add(Duration::from_millis(self.0.load(Ordering::Relaxed)));
-            if granted <= whole {
-                return Err(whole);
+            if granted <= total {
+                return Err(total);
             }
-            whole = granted;
+            total = granted;
         }
     }
 }
@@ -50,16 +50,16 @@ mod tests {
     const LIMIT: Duration = Duration::from_millis(20);
 
     #[tokio::test(start_paused = true)]
-    async fn a_request_has_its_limit_and_the_time_that_a_person_needs() {
+    async fn timeout_includes_extensions() {
         let timeout = RequestTimeout::default();
         assert_eq!(timeout.wait(Instant::now(), LIMIT, pin!(pending::<()>())).await, Err(LIMIT));
-        let asks = async {
-            timeout.grant(LIMIT * 10_000);
+        let waits_for_user = async {
+            timeout.extend(LIMIT * 10_000);
             sleep(LIMIT * 3).await;
         };
-        assert_eq!(timeout.wait(Instant::now(), LIMIT, pin!(asks)).await, Ok(()));
+        assert_eq!(timeout.wait(Instant::now(), LIMIT, pin!(waits_for_user)).await, Ok(()));
         let timeout = RequestTimeout::default();
-        timeout.grant(LIMIT);
+        timeout.extend(LIMIT);
         assert_eq!(timeout.wait(Instant::now(), LIMIT, pin!(pending::<()>())).await, Err(LIMIT * 2));
     }
 }

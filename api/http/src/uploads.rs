@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_node::apart;
+use tessera_node::run_blocking;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
@@ -15,11 +15,11 @@ const MIB: usize = 1024 * 1024;
 /// The maximum total size of concurrent uploads.
 const BYTES_MAX: usize = 2 * FILE_BYTES_MAX;
 /// Uploads may use 1/16 of memory: a file is copied once, and its parsed contents may be several times larger.
-const MEMORY_PART: usize = 16;
+const MEMORY_DIVISOR: usize = 16;
 /// The minimum budget, however little memory there is.
 const BYTES_MIN: usize = 16 * MIB;
 /// How long an upload waits for memory.
-const PATIENCE: Duration = Duration::from_secs(8);
+const RESERVE_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// This node's upload memory budget.
 #[derive(Debug)]
@@ -35,14 +35,14 @@ pub struct Uploads {
 pub struct Reservation {
     free: Arc<Semaphore>,
     timeout: Duration,
-    taken: Vec<OwnedSemaphorePermit>,
+    permits: Vec<OwnedSemaphorePermit>,
 }
 
 impl Uploads {
     /// Sizes the budget for a process limited to `memory` bytes.
     pub fn new(memory: usize) -> Self {
-        let bytes = (memory / MEMORY_PART).clamp(BYTES_MIN, BYTES_MAX);
-        Self { free: Arc::new(Semaphore::new(bytes / MIB)), bytes, timeout: PATIENCE }
+        let bytes = (memory / MEMORY_DIVISOR).clamp(BYTES_MIN, BYTES_MAX);
+        Self { free: Arc::new(Semaphore::new(bytes / MIB)), bytes, timeout: RESERVE_TIMEOUT }
     }
 
     /// Returns the maximum upload size in bytes.
@@ -51,8 +51,8 @@ impl Uploads {
     }
 
     /// Creates an empty reservation.
-    pub(crate) fn room(&self) -> Reservation {
-        Reservation { free: Arc::clone(&self.free), timeout: self.timeout, taken: Vec::new() }
+    pub(crate) fn reserve(&self) -> Reservation {
+        Reservation { free: Arc::clone(&self.free), timeout: self.timeout, permits: Vec::new() }
     }
 }
 
@@ -62,17 +62,17 @@ impl Reservation {
     ///
     /// The first MiB is free, as for every request. Returns false on timeout.
     pub(crate) async fn grow(&mut self, length: usize) -> bool {
-        while self.taken.len() < length.div_ceil(MIB).saturating_sub(1) {
+        while self.permits.len() < length.div_ceil(MIB).saturating_sub(1) {
             let Ok(Ok(permit)) = timeout(self.timeout, Arc::clone(&self.free).acquire_owned()).await else {
                 return false;
             };
-            self.taken.push(permit);
+            self.permits.push(permit);
         }
         true
     }
 
-    pub(crate) fn give_back(&mut self) {
-        self.taken.clear();
+    pub(crate) fn release(&mut self) {
+        self.permits.clear();
     }
 }
 
@@ -106,7 +106,7 @@ impl BodyBuffer {
         self.last.extend_from_slice(data);
     }
 
-    pub fn whole(self) -> Vec<u8> {
+    pub fn into_vec(self) -> Vec<u8> {
         if self.full.is_empty() {
             return self.last;
         }
@@ -119,20 +119,20 @@ impl BodyBuffer {
 }
 
 /// Runs `work` inline for small inputs, and without blocking other requests for large ones.
-pub fn by_length<T>(length: usize, work: impl FnOnce() -> T) -> T {
-    if length > BODY_BYTES_MAX { apart(work) } else { work() }
+pub fn offload_if_large<T>(length: usize, work: impl FnOnce() -> T) -> T {
+    if length > BODY_BYTES_MAX { run_blocking(work) } else { work() }
 }
 
 /// Returns the process's memory limit: the cgroup limit or physical memory, whichever is lower.
 pub(crate) fn memory_max() -> usize {
     let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
-    let limits = groups.lines().flat_map(|line| limits_of(Path::new("/sys/fs/cgroup"), line));
+    let limits = groups.lines().flat_map(|line| cgroup_limits(Path::new("/sys/fs/cgroup"), line));
     limits.chain(machine_memory()).min().unwrap_or(usize::MAX)
 }
 
 /// Reads the limits of a cgroup and its ancestors, given a line in cgroups(7) format. In a container the cgroup's own
 /// path may not exist, and its limit is then at the root.
-fn limits_of(root: &Path, line: &str) -> Vec<usize> {
+fn cgroup_limits(root: &Path, line: &str) -> Vec<usize> {
     let mut parts = line.splitn(3, ':').skip(1);
     let (Some(controllers), Some(path)) = (parts.next(), parts.next()) else { return Vec::new() };
     let (top, file) = match controllers {
@@ -141,8 +141,10 @@ fn limits_of(root: &Path, line: &str) -> Vec<usize> {
         _ => return Vec::new(),
     };
     let group = top.join(path.trim_start_matches('/'));
-    let groups = group.ancestors().take_while(|folder| folder.starts_with(&top));
-    groups.filter_map(|folder| fs::read_to_string(folder.join(file)).ok()?.trim().parse().ok()).collect()
+    let groups = group.ancestors().take_while(|directory| directory.starts_with(&top));
+    groups
+        .filter_map(|directory| fs::read_to_string(directory.join(file)).ok()?.trim().parse().ok())
+        .collect()
 }
 
 fn machine_memory() -> Option<usize> {
@@ -159,7 +161,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_limit_of_a_container_counts_in_both_versions_of_cgroups() {
+    fn reads_cgroup_v1_and_v2_limits() {
         let root = tempfile::tempdir().unwrap();
         let put = |path: &str, text: &str| {
             let file = root.path().join(path);
@@ -169,7 +171,7 @@ mod tests {
         put("pods/one/memory.max", "max\n");
         put("pods/memory.max", "1073741824\n");
         put("memory/memory.limit_in_bytes", "536870912\n");
-        let limits = |line| limits_of(root.path(), line);
+        let limits = |line| cgroup_limits(root.path(), line);
         assert_eq!(limits("0::/pods/one"), [1 << 30]);
         assert_eq!(limits("4:memory:/not/seen/from/here"), [1 << 29]);
         assert!(limits("3:cpu,cpuacct:/").is_empty() && limits("").is_empty());
@@ -177,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn a_body_takes_memory_as_it_arrives_and_not_as_it_is_announced() {
+    fn buffer_grows_with_received_not_announced_bytes() {
         let sent: Vec<u8> = (0..=250).cycle().take(3 * MIB + 5).collect();
         for (length, step) in
             [(0, 1), (9, 1), (MIB, MIB), (MIB + 1, 4096), (3 * MIB + 5, 65_000), (3 * MIB, 3 * MIB)]
@@ -189,7 +191,7 @@ mod tests {
                 assert!(taken < body.len() + MIB, "{taken} for {}", body.len());
             }
             assert_eq!(body.len(), length);
-            assert!(body.whole() == sent[..length], "{length} in steps of {step}");
+            assert!(body.into_vec() == sent[..length], "{length} in steps of {step}");
         }
     }
 
@@ -197,7 +199,7 @@ mod tests {
     async fn files_wait_for_each_other_when_memory_is_short() {
         let uploads = Uploads { timeout: Duration::from_millis(50), ..Uploads::new(1 << 30) };
         assert_eq!(uploads.file_max(), 64 * MIB);
-        let (mut one, mut other) = (uploads.room(), uploads.room());
+        let (mut one, mut other) = (uploads.reserve(), uploads.reserve());
         assert!(one.grow(50 * MIB).await && other.grow(14 * MIB).await);
         assert!(!other.grow(50 * MIB).await);
         drop(one);

@@ -2,9 +2,9 @@
 
 use http::Method;
 use http::request::Parts;
-use tessera_core::decide::selfservice::session::Presented;
-use tessera_core::decide::stored::sessions::Door;
-use tessera_core::secret::{SecretText, equal, hmac_sha256};
+use tessera_core::decide::selfservice::session::SessionCredential;
+use tessera_core::decide::stored::sessions::SessionKind;
+use tessera_core::secret::{SecretText, constant_time_eq, hmac_sha256};
 
 use crate::auth::cookie;
 use crate::params::Params;
@@ -16,37 +16,37 @@ pub const AUTH_COOKIE: &str = "userauthcookie";
 
 /// A request's self-service cookie.
 pub struct UserCookie {
-    pub presented: Presented,
+    pub credentials: SessionCredential,
     /// Whether the request passed the CSRF check, via `session` or the form token. Page views need neither.
-    pub(crate) is_repeated: bool,
+    pub(crate) passes_csrf: bool,
 }
 
 impl UserCookie {
     pub fn read(settings: &ApiSettings, parts: &Parts, params: &Params) -> Option<Self> {
         let (path, headers, control) = (parts.uri.path(), &parts.headers, params.control());
-        let is = |sent: &Option<String>, expected: &str| {
-            sent.as_ref().is_some_and(|sent| equal(sent.as_bytes(), expected.as_bytes()))
+        let equals = |sent: &Option<String>, expected: &str| {
+            sent.as_ref().is_some_and(|sent| constant_time_eq(sent.as_bytes(), expected.as_bytes()))
         };
-        let (door, secret, is_repeated) = if path.starts_with("/userservice/") {
+        let (kind, secret, passes_csrf) = if path.starts_with("/userservice/") {
             let secret =
                 cookie::read(headers, LOGIN_COOKIE).or_else(|| cookie::read(headers, AUTH_COOKIE))?;
-            (Door::Userservice, secret, is(&control.session, secret))
+            (SessionKind::Userservice, secret, equals(&control.session, secret))
         } else if path.starts_with("/selfservice/") {
             let secret = cookie::read(headers, portal_cookie_name(settings))?;
             (
-                Door::Portal,
+                SessionKind::Portal,
                 secret,
-                parts.method != Method::POST || is(&control.csrf_token, &form_secret(secret)),
+                parts.method != Method::POST || equals(&control.csrf_token, &form_secret(secret)),
             )
         } else {
             return None;
         };
-        Some(Self { presented: Presented { door, secret: SecretText::from(secret) }, is_repeated })
+        Some(Self { credentials: SessionCredential { kind, secret: SecretText::from(secret) }, passes_csrf })
     }
 
     /// Returns the CSRF token for this session's forms.
     pub fn csrf(&self) -> String {
-        form_secret(self.presented.secret.expose())
+        form_secret(self.credentials.secret.expose())
     }
 }
 

@@ -11,9 +11,9 @@ use tessera_api_http::error::Failure;
 use tessera_core::audit::search::{Column, Pattern, Query};
 use tessera_core::decide::admins::audit::ViewAudit;
 use tessera_core::decision::Refusal;
-use tessera_core::typed::spellings;
-use tessera_node::Turns;
-use tessera_node::audit::{SearchError, SearchResult, Trail};
+use tessera_core::user_input::unicode_forms;
+use tessera_node::ListPermits;
+use tessera_node::audit::{AuditLogReader, SearchError, SearchResult};
 
 /// Strips the quotes that administrator names are displayed with.
 fn unquoted(pattern: &str) -> &str {
@@ -23,14 +23,14 @@ fn unquoted(pattern: &str) -> &str {
 /// Builds a pattern for each spelling of `text`. Usernames are stored normalised, but old rows hold them as typed.
 pub fn patterns(column: Column, text: &str, pattern: fn(&str) -> Pattern) -> Vec<Pattern> {
     let text = if column == Column::Administrator { unquoted(text) } else { text };
-    spellings(text).iter().map(|text| pattern(text)).collect()
+    unicode_forms(text).iter().map(|text| pattern(text)).collect()
 }
 
 /// Searches the audit log and audits the search. Permissions are checked afterwards, so that one row records the
 /// outcome.
-pub async fn find(call: &Call, query: Query) -> Result<(Trail, SearchResult, Turns), Failure> {
-    let trail = call.shared.node.trail().await?;
-    let ((found, turns), problem) = match trail.list(query).await {
+pub async fn find(call: &Call, query: Query) -> Result<(AuditLogReader, SearchResult, ListPermits), Failure> {
+    let audit_log = call.shared.node.audit_log().await?;
+    let ((found, permits), problem) = match audit_log.list(query).await {
         Ok(found) => (found, None),
         Err(SearchError::Run(error)) => return Err(Failure::Run(error)),
         Err(SearchError::History(error)) => {
@@ -39,7 +39,7 @@ pub async fn find(call: &Call, query: Query) -> Result<(Trail, SearchResult, Tur
         }
     };
     match call.run(ViewAudit { problem }).await {
-        Ok(()) => Ok((trail, found, turns)),
+        Ok(()) => Ok((audit_log, found, permits)),
         Err(Failure::Refused { refusal: refusal @ Refusal::Other(_), .. }) => {
             Err(Failure::Refused { refusal, id: 0 })
         }
@@ -47,7 +47,7 @@ pub async fn find(call: &Call, query: Query) -> Result<(Trail, SearchResult, Tur
     }
 }
 
-pub fn unreadable(error: SearchError) -> Failure {
+pub fn search_failure(error: SearchError) -> Failure {
     match error {
         SearchError::Run(error) => Failure::Run(error),
         SearchError::History(error) => {

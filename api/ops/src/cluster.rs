@@ -6,8 +6,8 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::cluster::membership::{Ordered, Retire};
-use tessera_core::decide::cluster::rotation::SwitchKey;
+use tessera_core::decide::cluster::key_rotation::SwitchKey;
+use tessera_core::decide::cluster::membership::{AuditClusterCommand, RetireNode};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::KeyId;
 
@@ -19,16 +19,16 @@ pub fn node_param(call: &Call) -> Result<u64, Failure> {
 /// Switches to the requested key. Returns the old and new key IDs.
 pub async fn rotate_key(call: &Call) -> Result<(KeyId, KeyId), Failure> {
     let node = &call.shared.node;
-    let wanted: Option<u32> = call.params.number("key")?;
-    let to = wanted.map_or_else(|| node.newest_key(), KeyId);
-    node.everyone_holds(to).await.map_err(|problem| Failure::Unread(Refusal::Other(problem)))?;
+    let requested: Option<u32> = call.params.number("key")?;
+    let to = requested.map_or_else(|| node.newest_key(), KeyId);
+    node.check_key_on_all_nodes(to).await.map_err(|problem| Failure::Unaudited(Refusal::Other(problem)))?;
     Ok((call.run(SwitchKey { to }).await?, to))
 }
 
 /// Removes a member. Returns false if it was already removed.
 pub async fn remove_node(call: &Call, node: u64) -> Result<bool, Failure> {
     call.shared.node.may_remove(node).await.map_err(refused)?;
-    call.run(Retire { node }).await
+    call.run(RetireNode { node }).await
 }
 
 /// Starts removing this node.
@@ -42,10 +42,10 @@ pub async fn leave_cluster(call: &Call) -> Result<(), Failure> {
 /// Transfers leadership to a member and returns how long it took.
 pub async fn transfer_leadership(call: &Call, node: u64) -> Result<Duration, Failure> {
     call.shared.node.may_lead(node).await.map_err(refused)?;
-    call.run(Ordered { what: format!("leadership handed over to node {node}") }).await?;
-    let begun = Instant::now();
-    call.shared.node.store().hand_over_to(node).await.map_err(refused)?;
-    Ok(begun.elapsed())
+    call.run(AuditClusterCommand { description: format!("leadership handed over to node {node}") }).await?;
+    let started = Instant::now();
+    call.shared.node.store().request_leadership_transfer(node).await.map_err(refused)?;
+    Ok(started.elapsed())
 }
 
 /// Wraps a reason in a refusal that will be audited.

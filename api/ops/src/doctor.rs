@@ -10,7 +10,7 @@ use serde::Serialize;
 use tessera_api_http::language::Language;
 use tessera_core::decide::system::doctor::{Finding, Severity};
 
-use self::policy::Risky;
+use self::policy::RiskyPolicy;
 
 /// The kind of object that a finding is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -50,7 +50,7 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
         Finding::PassOnUserNotFound => access::pass_on_user_not_found(language),
         Finding::PassOnUserNoToken => access::pass_on_user_no_token(language),
         Finding::Policy { name, risk, actions, is_whole_policy, shared } => {
-            let policy = Risky { name, actions, is_whole_policy: *is_whole_policy };
+            let policy = RiskyPolicy { name, actions, is_whole_policy: *is_whole_policy };
             policy.describe(language, risk, shared.as_ref())
         }
         Finding::AdminMfaMissing { administrators, new_policy } => {
@@ -80,7 +80,7 @@ fn names(objects: &[impl ToString]) -> Vec<String> {
 }
 
 /// Quotes a name for the shell. Users paste these commands, so names must not allow injection.
-fn shell_word(name: &str) -> String {
+fn shell_quote(name: &str) -> String {
     let is_plain = name.chars().all(|letter| letter.is_ascii_alphanumeric() || "_-.@".contains(letter));
     if is_plain { name.to_owned() } else { format!("'{}'", name.replace('\'', r"'\''")) }
 }
@@ -90,11 +90,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_cannot_add_to_a_command() {
+    fn names_cannot_inject_commands() {
         for (name, word) in
             [("eve@example.org", "eve@example.org"), ("a; b", "'a; b'"), ("$(a)'", r"'$(a)'\'''")]
         {
-            assert_eq!(shell_word(name), word);
+            assert_eq!(shell_quote(name), word);
         }
     }
 }

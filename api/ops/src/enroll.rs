@@ -4,23 +4,23 @@ use std::iter;
 
 use tessera_api_http::call::Call;
 use tessera_api_http::params::{Params, invalid};
-use tessera_core::decide::tokens::enroll::Enrolled;
+use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
-use tessera_core::token::init::{CardPins, Init, OcraParams, SeedSource, Shown, UpstreamParams};
-use tessera_core::token::ocra2::callback::CallbackWish;
+use tessera_core::token::init::{CardPins, EnrollmentDetail, Init, OcraParams, SeedSource, UpstreamParams};
+use tessera_core::token::ocra2::callback::CallbackParams;
 
 /// Flattens the enrollment details into name-value pairs.
-pub fn texts(enrolled: &Enrolled) -> Vec<(String, String)> {
+pub fn detail_pairs(enrolled: &EnrolledToken) -> Vec<(String, String)> {
     let url = enrolled.otpauth_url.as_ref();
-    let of_all = [("otpkey", enrolled.seed_text.as_ref()), ("enrollment_url", url), ("googleurl", url)];
-    let of_type = enrolled.detail.iter().map(|(name, shown)| match shown {
-        Shown::Text(text) | Shown::Code(text) => (*name, text.expose()),
-        Shown::Json(text) | Shown::Pairing(_, _, text) => (*name, text.as_str()),
+    let common = [("otpkey", enrolled.seed_text.as_ref()), ("enrollment_url", url), ("googleurl", url)];
+    let type_specific = enrolled.detail.iter().map(|(name, detail)| match detail {
+        EnrollmentDetail::Text(text) | EnrollmentDetail::Code(text) => (*name, text.expose()),
+        EnrollmentDetail::Json(text) | EnrollmentDetail::Pairing(_, _, text) => (*name, text.as_str()),
     });
-    let of_all = of_all.into_iter().filter_map(|(name, text)| Some((name, text?.expose())));
-    let shown = of_all.chain(of_type).map(|(name, text)| (name.to_owned(), text.to_owned()));
-    iter::once(("serial".to_owned(), enrolled.serial.to_string())).chain(shown).collect()
+    let common = common.into_iter().filter_map(|(name, text)| Some((name, text?.expose())));
+    let detail = common.chain(type_specific).map(|(name, text)| (name.to_owned(), text.to_owned()));
+    iter::once(("serial".to_owned(), enrolled.serial.to_string())).chain(detail).collect()
 }
 
 pub fn read(call: &mut Call) -> Result<Init, Refusal> {
@@ -36,7 +36,7 @@ pub fn read(call: &mut Call) -> Result<Init, Refusal> {
         token_type: params.owned("type"),
         serial: params.owned("serial"),
         prefix: params.owned("prefix"),
-        seed: SeedSource { given, generate: generate(params)? },
+        seed: SeedSource { given, generate: parse_genkey(params)? },
         otplen: params.number("otplen")?,
         hashlib: params.owned("hashlib"),
         pin,
@@ -59,7 +59,7 @@ pub fn read(call: &mut Call) -> Result<Init, Refusal> {
             shared_secret: params.has("sharedsecret"),
             activation_code,
             message: params.owned("message"),
-            callback: CallbackWish {
+            callback: CallbackParams {
                 suppressed: params.has("no_callback"),
                 id: params.owned("callback.id"),
                 user: params.owned("callback.user"),
@@ -101,8 +101,8 @@ fn radius(params: &Params) -> Result<UpstreamParams, Refusal> {
     })
 }
 
-pub fn generate(params: &Params) -> Result<bool, Refusal> {
-    match params.filled("genkey").map(str::trim) {
+pub fn parse_genkey(params: &Params) -> Result<bool, Refusal> {
+    match params.non_empty("genkey").map(str::trim) {
         None | Some("0") => Ok(false),
         Some("1") => Ok(true),
         Some(_) => Err(invalid("genkey", "expected 0 or 1")),

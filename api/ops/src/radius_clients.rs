@@ -6,11 +6,11 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_core::decide::login::radius::{ACTION, RadiusAnswer, RadiusLogin};
-use tessera_core::decide::system::gateway::{SetGateway, TryGateway};
+use tessera_core::decide::system::radius_clients::{SetRadiusClient, TestRadiusClient};
 use tessera_core::decision::Refusal;
 
-pub fn read(params: &mut Params) -> Result<SetGateway, Refusal> {
-    Ok(SetGateway {
+pub fn read(params: &mut Params) -> Result<SetRadiusClient, Refusal> {
+    Ok(SetRadiusClient {
         name: params.required("name")?.to_owned(),
         is_new: params.flag("new")?,
         addresses: params.text("address").map(str::to_owned),
@@ -34,13 +34,13 @@ pub struct RadiusTestResult {
 
 pub async fn run_test(call: &mut Call) -> Result<RadiusTestResult, Failure> {
     let login = RadiusLogin {
-        gateway: call.params.required("name")?.to_owned(),
+        radius_client: call.params.required("name")?.to_owned(),
         user: call.params.required("user")?.to_owned(),
         password: Some(call.params.take_secret("pass").ok_or(Refusal::MissingParameter("pass"))?),
         state: call.params.owned("state"),
         ..RadiusLogin::default()
     };
-    let (verdict, reason) = call.run_as(ACTION, TryGateway(login)).await?;
+    let (verdict, reason) = call.run_as(ACTION, TestRadiusClient(login)).await?;
     let (reply, attributes) = match verdict.into() {
         RadiusAnswer::Accept(attributes) => {
             ("Access-Accept", attributes.into_iter().map(Into::into).collect())

@@ -11,7 +11,7 @@ use tessera_api_http::params::{Params, invalid};
 use tessera_core::audit::ReportRowV1;
 use tessera_core::calendar::DateTime;
 use tessera_core::decide::reports::count::TokenStatus;
-use tessera_core::decide::reports::reporting::{DeleteReports, Deleted, ViewReports};
+use tessera_core::decide::reports::reporting::{DeleteReports, DeletionWatermarks, ViewReports};
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::Action;
 use tessera_core::time::UnixMillis;
@@ -22,12 +22,12 @@ use self::stored::Reports;
 pub const DAY_MS: u64 = 86_400_000;
 
 fn realms(params: &Params) -> String {
-    params.filled("realms").unwrap_or("*").to_owned()
+    params.non_empty("realms").unwrap_or("*").to_owned()
 }
 
 /// Parses a `YYYY-MM-DD` parameter as midnight UTC.
-pub fn day(params: &Params, name: &str) -> Result<Option<UnixMillis>, Refusal> {
-    let Some(text) = params.filled(name) else { return Ok(None) };
+pub fn date_param(params: &Params, name: &str) -> Result<Option<UnixMillis>, Refusal> {
+    let Some(text) = params.non_empty(name) else { return Ok(None) };
     let mut parts = text.trim().splitn(3, '-').map(|part| part.parse().ok());
     let mut next = || parts.next().flatten();
     let date = match (next(), next(), next()) {
@@ -40,23 +40,23 @@ pub fn day(params: &Params, name: &str) -> Result<Option<UnixMillis>, Refusal> {
 }
 
 /// Returns the realms that the caller may see and their undeleted reports.
-pub async fn visible(
+pub async fn visible_reports(
     call: &Call,
     action: &'static Action<bool>,
     statuses: &BTreeSet<TokenStatus>,
 ) -> Result<(Vec<RealmName>, Reports), Failure> {
     let reports = Reports::find(call, statuses).await?;
     let (realms, deleted) = call.run(ViewReports { action, realms: realms(&call.params) }).await?;
-    let shown = realms.clone();
+    let allowed = realms.clone();
     let is_visible = move |number, report: &ReportRowV1| {
-        shown.iter().any(|realm| realm.as_str() == &*report.realm) && !is_deleted(&deleted, number, report)
+        allowed.iter().any(|realm| realm.as_str() == &*report.realm) && !is_deleted(&deleted, number, report)
     };
-    Ok((realms, reports.only(is_visible)))
+    Ok((realms, reports.with_filter(is_visible)))
 }
 
-fn is_deleted(deleted: &Deleted, number: u64, report: &ReportRowV1) -> bool {
-    let place = (RealmName::from(&*report.realm), report.status.clone());
-    deleted.deleted.get(&place).is_some_and(|last| number <= *last)
+fn is_deleted(deleted: &DeletionWatermarks, number: u64, report: &ReportRowV1) -> bool {
+    let key = (RealmName::from(&*report.realm), report.status.clone());
+    deleted.deleted.get(&key).is_some_and(|last| number <= *last)
 }
 
 /// Deletes the reports for these states that are older than `before`, and returns the count.
@@ -67,11 +67,11 @@ pub async fn remove(
     before: UnixMillis,
 ) -> Result<u64, Failure> {
     let mut rows: BTreeMap<(RealmName, Box<str>), Vec<u64>> = BTreeMap::new();
-    let look = |number, report: ReportRowV1| {
+    let collect = |number, report: ReportRowV1| {
         if report.at < before {
             rows.entry((RealmName::from(&*report.realm), report.status)).or_default().push(number);
         }
     };
-    Reports::find(call, statuses).await?.each(look).await?;
+    Reports::find(call, statuses).await?.for_each(collect).await?;
     call.run(DeleteReports { action, realms: realms(&call.params), rows }).await
 }

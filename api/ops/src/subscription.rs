@@ -4,11 +4,11 @@ use tessera_api_http::params::{Params, invalid};
 use tessera_core::decision::Refusal;
 
 /// Reads the license from an upload or a text parameter.
-pub fn licence_of(params: &Params) -> Result<Option<String>, Refusal> {
+pub fn read_license(params: &Params) -> Result<Option<String>, Refusal> {
     match params.file("license") {
-        Some(bytes) => String::from_utf8(bytes.to_vec())
-            .map(Some)
-            .map_err(|_| invalid("license", "not valid UTF-8")),
+        Some(bytes) => {
+            String::from_utf8(bytes.to_vec()).map(Some).map_err(|_| invalid("license", "not valid UTF-8"))
+        }
         None => Ok(params.owned("license")),
     }
 }

@@ -4,26 +4,26 @@ pub mod preview;
 
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::error::UNNUMBERED;
+use tessera_api_http::error::GENERIC_CODE;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Lines, Reply, xml_failure, xml_success};
-use tessera_api_http::uploads::by_length;
-use tessera_core::decide::tokens::import::{Fate, RowReport};
+use tessera_api_http::uploads::offload_if_large;
+use tessera_core::decide::tokens::import::{ImportOutcome, RowReport};
 use tessera_core::decision::Refusal;
 use tessera_core::import::format::{Format, Options};
-use tessera_core::import::owners::Owners;
+use tessera_core::import::owners::OwnerMode;
 use tessera_core::import::pskc::Protection;
-use tessera_core::import::{ImportError, Parsed, Skipped, etoken};
+use tessera_core::import::{ImportError, ParsedTokens, SkippedRow, etoken};
 use tessera_core::secret::SecretText;
-use tessera_core::text_file::decoded;
+use tessera_core::text_file::decode_text;
 use tessera_core::user::RealmName;
-use tessera_node::{ImportJob, ImportStopped, Node, TokenFile};
+use tessera_node::{ImportJob, ImportJobError, Node, TokenFile};
 use tokio::sync::OwnedSemaphorePermit;
 
 /// The maximum number of failed rows listed in the summary.
 const NAMED_FAILURES_MAX: usize = 20;
 
-pub enum Form {
+pub enum ImportReplyFormat {
     /// A plain form field was sent: JSON.
     Json,
     /// A file with this name was uploaded: XML.
@@ -32,11 +32,11 @@ pub enum Form {
     Lines,
 }
 
-impl Form {
+impl ImportReplyFormat {
     pub fn failure(&self, message: &str) -> Reply {
         match self {
-            Self::Xml(_) => xml_failure(UNNUMBERED, message),
-            Self::Json | Self::Lines => reply::failure(UNNUMBERED, message, 1),
+            Self::Xml(_) => xml_failure(GENERIC_CODE, message),
+            Self::Json | Self::Lines => reply::failure(GENERIC_CODE, message, 1),
         }
     }
 }
@@ -47,14 +47,14 @@ pub struct ImportOptions {
     pub options: Options,
     /// The target realm.
     pub realm: Option<RealmName>,
-    pub owners: Owners,
+    pub owners: OwnerMode,
     pub enable: bool,
 }
 
 pub struct ParsedFile {
     pub job: ImportJob,
     /// Rows that are not tokens.
-    pub skipped: Vec<Skipped>,
+    pub skipped: Vec<SkippedRow>,
     /// Tokens that failed to parse.
     pub failed: Vec<ImportError>,
     /// Whether the file contains users or PINs, even if they are ignored.
@@ -62,9 +62,14 @@ pub struct ParsedFile {
 }
 
 /// Parses a token file.
-pub async fn open(node: &Node, options: ImportOptions, text: SecretText) -> Result<ParsedFile, ImportError> {
+pub async fn parse_file(
+    node: &Node,
+    options: ImportOptions,
+    text: SecretText,
+) -> Result<ParsedFile, ImportError> {
     let ImportOptions { format, options, realm, owners, enable } = options;
-    let Parsed { mut rows, skipped, failed } = node.read_tokens(TokenFile { format, text, options }).await?;
+    let ParsedTokens { mut rows, skipped, failed } =
+        node.read_tokens(TokenFile { format, text, options }).await?;
     let has_owners = rows.iter().any(|row| row.token.holder.is_some());
     owners.apply(&mut rows);
     Ok(ParsedFile { job: ImportJob { rows, realm, enable }, skipped, failed, has_owners })
@@ -73,19 +78,21 @@ pub async fn open(node: &Node, options: ImportOptions, text: SecretText) -> Resu
 /// Runs the import in a spawned task and streams one line per batch.
 pub fn stream_progress(
     call: &Call,
-    opened: ParsedFile,
+    parsed: ParsedFile,
     dry_run: bool,
     permit: OwnedSemaphorePermit,
 ) -> Reply {
-    let ParsedFile { job, skipped, failed, .. } = opened;
-    let places: Vec<Value> =
-        skipped.iter().map(|skipped| json!({ "line": skipped.place, "reason": skipped.reason })).collect();
-    let mut read = json!({ "total": job.rows.len(), "skipped": places, "failed": failures(&failed) });
-    if let Some(members) = read.as_object_mut().filter(|_| dry_run) {
-        members.insert("first".to_owned(), preview::first_of(&job.rows).into());
+    let ParsedFile { job, skipped, failed, .. } = parsed;
+    let skipped_rows: Vec<Value> = skipped
+        .iter()
+        .map(|skipped| json!({ "line": skipped.line_number, "reason": skipped.reason }))
+        .collect();
+    let mut header = json!({ "total": job.rows.len(), "skipped": skipped_rows, "failed": failures(&failed) });
+    if let Some(members) = header.as_object_mut().filter(|_| dry_run) {
+        members.insert("first".to_owned(), preview::first_rows(&job.rows).into());
     }
     let (sender, lines) = Lines::channel();
-    sender.send(&read);
+    sender.send(&header);
     let import = Import { node: call.shared.node.clone(), job, dry_run, caller: call.caller.clone(), permit };
     tokio::spawn(async move {
         let end = import.run(&mut |reports| sender.send(&json!({ "rows": rows_of(&reports) }))).await;
@@ -107,54 +114,55 @@ pub struct Import {
 }
 
 impl Import {
-    pub async fn run(self, report: &mut (dyn FnMut(Vec<RowReport>) + Send)) -> Result<(), ImportStopped> {
+    pub async fn run(self, report: &mut (dyn FnMut(Vec<RowReport>) + Send)) -> Result<(), ImportJobError> {
         let Self { node, job, dry_run, caller, permit } = self;
-        let end = if dry_run {
-            node.try_import(&job, &caller, report).await
+        let result = if dry_run {
+            node.dry_run_import(&job, &caller, report).await
         } else {
             node.import(job, &caller, report).await
         };
         drop(permit);
-        end
+        result
     }
 }
 
 /// An error in the import parameters.
 pub enum ReadError {
     /// Always reported as JSON.
-    Plain(Refusal),
+    Json(Refusal),
     /// Reported in the request's reply format.
-    InForm(String),
+    Formatted(String),
 }
 
 impl ReadError {
     pub fn into_text(self) -> String {
         match self {
-            Self::Plain(refusal) => refusal.to_string(),
-            Self::InForm(text) => text,
+            Self::Json(refusal) => refusal.to_string(),
+            Self::Formatted(text) => text,
         }
     }
 }
 
 /// Decodes the file using the `encoding` parameter.
-pub fn text(params: &Params, content: Vec<u8>) -> Result<SecretText, ReadError> {
-    let text = by_length(content.len(), || decoded(content, params.text("encoding").unwrap_or_default()));
-    text.map(SecretText::new).map_err(|problem| ReadError::InForm(problem.to_string()))
+pub fn decode_file(params: &Params, content: Vec<u8>) -> Result<SecretText, ReadError> {
+    let text =
+        offload_if_large(content.len(), || decode_text(content, params.text("encoding").unwrap_or_default()));
+    text.map(SecretText::new).map_err(|problem| ReadError::Formatted(problem.to_string()))
 }
 
 /// Reads the import options for this format.
 pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, ReadError> {
     let protection = if format == Format::Pskc { protection(params)? } else { Protection::Plain };
-    let owners = match params.filled("owners") {
-        None => Owners::default(),
-        Some(name) => Owners::find(name).ok_or_else(|| {
-            let known = Owners::ALL.map(Owners::name).join(", ");
-            ReadError::InForm(format!("owners must be one of {known}"))
+    let owners = match params.non_empty("owners") {
+        None => OwnerMode::default(),
+        Some(name) => OwnerMode::find(name).ok_or_else(|| {
+            let known = OwnerMode::ALL.map(OwnerMode::name).join(", ");
+            ReadError::Formatted(format!("owners must be one of {known}"))
         })?,
     };
     let start_date = params.text("startdate").unwrap_or_default();
-    if etoken::start_of(start_date).is_none() {
-        return Err(ReadError::InForm("invalid start date; use the format 2013-03-12".to_owned()));
+    if etoken::parse_start_date(start_date).is_none() {
+        return Err(ReadError::Formatted("invalid start date; use the format 2013-03-12".to_owned()));
     }
     let options = Options {
         hashlib: params.text("aladdin_hashlib").unwrap_or_default().to_owned(),
@@ -162,8 +170,9 @@ pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, Rea
         checks_serials: params.has("pskc_checkserial"),
         start_date: start_date.to_owned(),
     };
-    let realm = params.filled("realm").or_else(|| params.filled("targetrealm")).map(RealmName::folded);
-    let enable = params.flag("enable").map_err(ReadError::Plain)?.unwrap_or(true);
+    let realm =
+        params.non_empty("realm").or_else(|| params.non_empty("targetrealm")).map(RealmName::normalized);
+    let enable = params.flag("enable").map_err(ReadError::Json)?.unwrap_or(true);
     Ok(ImportOptions { format, options, realm, owners, enable })
 }
 
@@ -172,7 +181,7 @@ fn protection(params: &mut Params) -> Result<Protection, ReadError> {
     let kind = params.text("pskc_type").map(str::to_owned);
     let password = params.take_secret("pskc_password");
     let key = params.take_secret("pskc_preshared");
-    let missing = |name: &str| ReadError::Plain(Refusal::Other(format!("Missing parameter: '{name}'")));
+    let missing = |name: &str| ReadError::Json(Refusal::Other(format!("Missing parameter: '{name}'")));
     let kind = kind.ok_or_else(|| missing("pskc_type"))?;
     let password = password.ok_or_else(|| missing("pskc_password"))?;
     let key = key.ok_or_else(|| missing("pskc_preshared"))?;
@@ -180,7 +189,7 @@ fn protection(params: &mut Params) -> Result<Protection, ReadError> {
         "plain" => Ok(Protection::Plain),
         "key" => Ok(Protection::Key(key)),
         "password" => Ok(Protection::Password(password)),
-        _ => Err(ReadError::InForm("pskc_type must be one of plain, key, password".to_owned())),
+        _ => Err(ReadError::Formatted("pskc_type must be one of plain, key, password".to_owned())),
     }
 }
 
@@ -194,69 +203,71 @@ pub struct Summary {
     pub replaced: usize,
     pub failed: Vec<ImportError>,
     /// The first tokens, in a dry run.
-    pub first: Vec<Value>,
+    pub preview: Vec<Value>,
 }
 
 impl Summary {
     pub fn add(&mut self, reports: Vec<RowReport>) {
-        for RowReport { place, fate, .. } in reports {
+        for RowReport { line: place, outcome: fate, .. } in reports {
             match fate {
-                Fate::Created => self.imported += 1,
-                Fate::Replaced => {
+                ImportOutcome::Created => self.imported += 1,
+                ImportOutcome::Replaced => {
                     self.imported += 1;
                     self.replaced += 1;
                 }
-                Fate::Unchanged => {
+                ImportOutcome::Unchanged => {
                     self.imported += 1;
                     self.unchanged += 1;
                 }
-                Fate::Failed(problem) => self.failed.push(ImportError { place, problem }),
+                ImportOutcome::Failed(problem) => {
+                    self.failed.push(ImportError { line_number: place, problem })
+                }
             }
         }
     }
 
-    pub fn reply(&self, form: &Form, dry_run: bool) -> Reply {
+    pub fn reply(&self, form: &ImportReplyFormat, dry_run: bool) -> Reply {
         let verb = if dry_run { "can be" } else { "were" };
-        let name = if let Form::Xml(name) = form { format!(" '{name}'") } else { String::new() };
-        let mut sentence = format!("{} tokens {verb} imported from the file{name}", self.imported);
+        let name = if let ImportReplyFormat::Xml(name) = form { format!(" '{name}'") } else { String::new() };
+        let mut message = format!("{} tokens {verb} imported from the file{name}", self.imported);
         if self.unchanged > 0 {
-            sentence.push_str(&format!("; {} already existed and are unchanged", self.unchanged));
+            message.push_str(&format!("; {} already existed and are unchanged", self.unchanged));
         }
         if !self.failed.is_empty() {
             let named: Vec<String> =
                 self.failed.iter().take(NAMED_FAILURES_MAX).map(ToString::to_string).collect();
-            sentence.push_str(&format!("; {} {verb} not: {}", self.failed.len(), named.join("; ")));
+            message.push_str(&format!("; {} {verb} not: {}", self.failed.len(), named.join("; ")));
         }
         let mut options = vec![("imported", self.imported.to_string())];
         if !self.failed.is_empty() {
             options.push(("failed", self.failed.len().to_string()));
         }
         match form {
-            Form::Xml(_) => xml_success(&sentence, &options),
-            Form::Json | Form::Lines => {
+            ImportReplyFormat::Xml(_) => xml_success(&message, &options),
+            ImportReplyFormat::Json | ImportReplyFormat::Lines => {
                 let mut detail = json!({ "imported": self.imported, "failed": failures(&self.failed) });
                 if let Some(members) = detail.as_object_mut().filter(|_| dry_run) {
-                    members.insert("first".to_owned(), self.first.clone().into());
+                    members.insert("first".to_owned(), self.preview.clone().into());
                 }
-                reply::success(sentence, 1, Some(detail))
+                reply::success(message, 1, Some(detail))
             }
         }
     }
 }
 
 fn failures(failed: &[ImportError]) -> Vec<Value> {
-    failed.iter().map(|error| json!({ "line": error.place, "reason": error.problem })).collect()
+    failed.iter().map(|error| json!({ "line": error.line_number, "reason": error.problem })).collect()
 }
 
 fn rows_of(reports: &[RowReport]) -> Vec<Value> {
     let row = |report: &RowReport| {
-        let (outcome, reason) = match &report.fate {
-            Fate::Created => ("created", None),
-            Fate::Replaced => ("replaced", None),
-            Fate::Unchanged => ("unchanged", None),
-            Fate::Failed(problem) => ("failed", Some(problem)),
+        let (outcome, reason) = match &report.outcome {
+            ImportOutcome::Created => ("created", None),
+            ImportOutcome::Replaced => ("replaced", None),
+            ImportOutcome::Unchanged => ("unchanged", None),
+            ImportOutcome::Failed(problem) => ("failed", Some(problem)),
         };
-        let mut row = json!({ "line": report.place, "serial": report.serial, "outcome": outcome });
+        let mut row = json!({ "line": report.line, "serial": report.serial, "outcome": outcome });
         if let (Some(members), Some(reason)) = (row.as_object_mut(), reason) {
             members.insert("reason".to_owned(), reason.as_str().into());
         }

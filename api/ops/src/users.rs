@@ -6,11 +6,11 @@ use tessera_core::decide::tokens::show::ROWS_MAX;
 use tessera_core::decide::users::userlist::ListedUser;
 
 /// Sorts users by a string key. The sort is stable.
-pub fn sort(users: &mut [ListedUser], descending: bool, text: impl Fn(&ListedUser) -> String) {
+pub fn sort(users: &mut [ListedUser], descending: bool, key: impl Fn(&ListedUser) -> String) {
     if descending {
-        users.sort_by_cached_key(|user| Reverse(text(user)));
+        users.sort_by_cached_key(|user| Reverse(key(user)));
     } else {
-        users.sort_by_cached_key(text);
+        users.sort_by_cached_key(key);
     }
 }
 

@@ -8,60 +8,60 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tessera_api_http::metrics::EndpointMetrics;
 use tessera_api_http::metrics::drop_reason::DropReason;
-use tessera_api_http::state::Shared;
+use tessera_api_http::state::SharedState;
 use tessera_core::algo::radius::dictionary::{EAP_MESSAGE, PROXY_STATE};
 use tessera_core::algo::radius::{ACCESS_REQUEST, Authenticator, Packet, STATUS_SERVER, Signature};
-use tessera_core::gateway::{Gateway, closest};
-use tessera_core::user::{GatewayName, RealmName};
+use tessera_core::radius_client::{RadiusClientEntry, longest_prefix_match};
+use tessera_core::user::{RadiusClientName, RealmName};
 use zeroize::Zeroizing;
 
 /// The maximum number of concurrent requests, including those waiting for a phone.
-const OPEN_MAX: usize = 4096;
+const IN_FLIGHT_MAX: usize = 4096;
 
 /// The key for detecting retransmissions (RFC 5080 section 2.2.2).
-type Identity = (SocketAddr, u8, Authenticator);
+type PacketKey = (SocketAddr, u8, Authenticator);
 
 /// State shared by all requests.
 pub(crate) struct Server {
-    pub(crate) shared: Arc<Shared>,
+    pub(crate) shared: Arc<SharedState>,
     pub(crate) metrics: EndpointMetrics,
-    open: Mutex<BTreeSet<Identity>>,
+    in_flight: Mutex<BTreeSet<PacketKey>>,
     is_stopped: AtomicBool,
 }
 
 /// A request from a known RADIUS client. Retransmissions are ignored until it is dropped.
-pub(crate) struct Admitted {
+pub(crate) struct AdmittedRequest {
     pub(crate) server: Arc<Server>,
     pub(crate) peer: SocketAddr,
-    pub(crate) gateway: GatewayName,
+    pub(crate) client: RadiusClientName,
     pub(crate) realm: Option<RealmName>,
     pub(crate) secret: Zeroizing<Vec<u8>>,
     pub(crate) bytes: Zeroizing<Vec<u8>>,
-    identity: Identity,
+    identity: PacketKey,
 }
 
-impl Drop for Admitted {
+impl Drop for AdmittedRequest {
     fn drop(&mut self) {
-        self.server.open().remove(&self.identity);
+        self.server.in_flight().remove(&self.identity);
     }
 }
 
 impl Server {
-    pub(crate) fn new(shared: Arc<Shared>) -> Self {
+    pub(crate) fn new(shared: Arc<SharedState>) -> Self {
         Self {
             metrics: shared.metrics.endpoint("radius"),
             shared,
-            open: Mutex::default(),
+            in_flight: Mutex::default(),
             is_stopped: false.into(),
         }
     }
 
-    fn open(&self) -> MutexGuard<'_, BTreeSet<Identity>> {
-        self.open.lock().unwrap_or_else(PoisonError::into_inner)
+    fn in_flight(&self) -> MutexGuard<'_, BTreeSet<PacketKey>> {
+        self.in_flight.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn has_open_requests(&self) -> bool {
-        !self.open().is_empty()
+        !self.in_flight().is_empty()
     }
 
     /// Stops admitting requests.
@@ -69,7 +69,7 @@ impl Server {
         self.is_stopped.store(true, Ordering::Relaxed);
     }
 
-    pub(crate) fn count(&self, reason: DropReason, peer: SocketAddr) {
+    pub(crate) fn record_drop(&self, reason: DropReason, peer: SocketAddr) {
         self.shared.metrics.drops.count(reason, peer.ip(), self.shared.node.store().now());
     }
 
@@ -78,47 +78,48 @@ impl Server {
         self: &Arc<Self>,
         bytes: &[u8],
         peer: SocketAddr,
-        fits: impl Fn(&Gateway) -> bool,
-    ) -> Result<Admitted, DropReason> {
+        is_eligible: impl Fn(&RadiusClientEntry) -> bool,
+    ) -> Result<AdmittedRequest, DropReason> {
         let configuration = self.shared.node.configuration();
-        let gateway = closest(&configuration.gateways, peer.ip(), fits).ok_or(DropReason::Stranger);
+        let client = longest_prefix_match(&configuration.radius_clients, peer.ip(), is_eligible)
+            .ok_or(DropReason::UnknownClient);
         // A single loop receives all packets, so a packet that caused a panic could take down every node.
-        let check = |gateway| catch_unwind(AssertUnwindSafe(|| self.check(bytes, peer, gateway)));
-        gateway
-            .and_then(|gateway| check(gateway).unwrap_or(Err(DropReason::Malformed)))
-            .inspect_err(|reason| self.count(*reason, peer))
+        let check = |client| catch_unwind(AssertUnwindSafe(|| self.check(bytes, peer, client)));
+        client
+            .and_then(|client| check(client).unwrap_or(Err(DropReason::Malformed)))
+            .inspect_err(|reason| self.record_drop(*reason, peer))
     }
 
     fn check(
         self: &Arc<Self>,
         bytes: &[u8],
         peer: SocketAddr,
-        gateway: &Gateway,
-    ) -> Result<Admitted, DropReason> {
+        client: &RadiusClientEntry,
+    ) -> Result<AdmittedRequest, DropReason> {
         let packet = Packet::read(bytes).ok_or(DropReason::Malformed)?;
         if !matches!(packet.code, ACCESS_REQUEST | STATUS_SERVER) {
-            return Err(DropReason::NoLogin);
+            return Err(DropReason::UnsupportedCode);
         }
-        let secret = gateway.secret(&self.shared.node.keyring()).map_err(|_| DropReason::Busy)?;
+        let secret = client.secret(&self.shared.node.keyring()).map_err(|_| DropReason::Busy)?;
         match packet.signature(&packet.authenticator, &secret) {
-            Signature::Right => {}
-            Signature::Absent if may_be_unsigned(gateway, &packet) => {}
+            Signature::Valid => {}
+            Signature::Absent if may_be_unsigned(client, &packet) => {}
             Signature::Absent => return Err(DropReason::Unsigned),
-            Signature::Wrong => return Err(DropReason::WrongSecret),
+            Signature::Invalid => return Err(DropReason::WrongSecret),
         }
         let identity = (peer, packet.identifier, packet.authenticator);
-        let mut open = self.open();
-        if open.len() >= OPEN_MAX || self.is_stopped.load(Ordering::Relaxed) {
+        let mut open = self.in_flight();
+        if open.len() >= IN_FLIGHT_MAX || self.is_stopped.load(Ordering::Relaxed) {
             return Err(DropReason::Busy);
         }
         if !open.insert(identity) {
             return Err(DropReason::Duplicate);
         }
-        let (gateway, realm) = (gateway.name.clone(), gateway.record.realm.clone());
-        Ok(Admitted {
+        let (client, realm) = (client.name.clone(), client.record.realm.clone());
+        Ok(AdmittedRequest {
             server: self.clone(),
             peer,
-            gateway,
+            client,
             realm,
             secret,
             bytes: bytes.to_vec().into(),
@@ -131,8 +132,8 @@ impl Server {
 ///
 /// The RFCs require signing EAP and Status-Server, and Proxy-State lets an attacker inject chosen bytes into a reply
 /// (CVE-2024-3596).
-fn may_be_unsigned(gateway: &Gateway, packet: &Packet<'_>) -> bool {
+fn may_be_unsigned(client: &RadiusClientEntry, packet: &Packet<'_>) -> bool {
     let is_plain =
         packet.code == ACCESS_REQUEST && packet.get(PROXY_STATE).or(packet.get(EAP_MESSAGE)).is_none();
-    gateway.certificate().is_some() || (gateway.record.allows_unsigned && is_plain)
+    client.certificate().is_some() || (client.record.allows_unsigned && is_plain)
 }

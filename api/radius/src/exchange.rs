@@ -12,7 +12,7 @@ use tessera_core::algo::radius::dictionary::{
     USER_PASSWORD,
 };
 use tessera_core::algo::radius::{
-    ACCESS_ACCEPT, ACCESS_CHALLENGE, ACCESS_REJECT, Draft, Packet, STATUS_SERVER, VALUE_MAX,
+    ACCESS_ACCEPT, ACCESS_CHALLENGE, ACCESS_REJECT, Packet, PacketBuilder, STATUS_SERVER, VALUE_MAX,
 };
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::radius::{ACTION, RadiusAnswer, RadiusLogin};
@@ -21,12 +21,12 @@ use tessera_core::facts::Caller;
 use tessera_core::secret::SecretText;
 use tessera_node::RunError;
 
-use crate::admission::Admitted;
+use crate::admission::AdmittedRequest;
 
 /// Code of an EAP packet (RFC 3748 section 4.2).
 const EAP_FAILURE: u8 = 4;
 
-impl Admitted {
+impl AdmittedRequest {
     /// Returns the encoded reply, or `None` if the cluster is unavailable.
     pub(crate) async fn reply(&self) -> Option<Vec<u8>> {
         let (packet, shared) = (Packet::read(&self.bytes)?, &self.server.shared);
@@ -34,62 +34,61 @@ impl Admitted {
             shared.node.readiness().ok()?;
             return self.write(&packet, &RadiusAnswer::Accept(Vec::new()));
         }
-        let (begin, _open) = (Instant::now(), shared.metrics.open());
-        let answer = self.guarded(self.read(&packet)).await;
-        self.server.metrics.observe(ending(&answer), begin.elapsed());
+        let (begin, _in_flight) = (Instant::now(), shared.metrics.track_in_flight());
+        let answer = self.answer_with_limits(self.read(&packet)).await;
+        self.server.metrics.observe(outcome(&answer), begin.elapsed());
         let reply = self.write(&packet, &answer.ok()?);
         if reply.is_none() {
-            tracing::warn!(gateway = %self.gateway, "dropped a reply that exceeds the RADIUS size limit");
+            tracing::warn!(gateway = %self.client, "dropped a reply that exceeds the RADIUS size limit");
         }
         reply
     }
 
     fn read(&self, packet: &Packet<'_>) -> RadiusLogin {
-        let filled = |kind| packet.get(kind).filter(|value| !value.is_empty()).map(text);
+        let non_empty = |kind| packet.get(kind).filter(|value| !value.is_empty()).map(text);
         // Port and identifier may differ between nodes. Hashing the attributes protects clients with weak
         // authenticators.
-        let mut key = Sha256::new().chain_update(packet.authenticator).chain_update(self.gateway.as_str());
+        let mut key = Sha256::new().chain_update(packet.authenticator).chain_update(self.client.as_str());
         for value in [USER_NAME, USER_PASSWORD, STATE].map(|kind| packet.get(kind).unwrap_or_default()) {
             key.update(u8::try_from(value.len()).unwrap_or(u8::MAX).to_be_bytes());
             key.update(value);
         }
         RadiusLogin {
-            gateway: self.gateway.to_string(),
-            user: filled(USER_NAME).unwrap_or_default(),
+            radius_client: self.client.to_string(),
+            user: non_empty(USER_NAME).unwrap_or_default(),
             password: packet.password(&self.secret).map(|password| SecretText::new(text(&password))),
-            state: filled(STATE),
-            station: filled(CALLING_STATION_ID),
-            repeat_key: Some(HEXLOWER.encode(&key.finalize())),
+            state: non_empty(STATE),
+            station: non_empty(CALLING_STATION_ID),
+            idempotency_key: Some(HEXLOWER.encode(&key.finalize())),
         }
     }
 
     /// Applies the rate limits. A throttled user gets an Access-Reject, because a dropped packet would make the client
     /// mark this server as down for all users.
-    async fn guarded(&self, login: RadiusLogin) -> Result<RadiusAnswer, RunError> {
+    async fn answer_with_limits(&self, login: RadiusLogin) -> Result<RadiusAnswer, RunError> {
         let shared = &self.server.shared;
         let user = UserParams {
             realm: self.realm.as_ref().map(ToString::to_string),
             ..UserParams::login(&login.user)
         };
         let client = self.peer.ip().to_string();
-        let networks = shared.refusals.client(&client);
-        let concerned =
-            shared.refusals.behind_gateway(&networks, &user, &shared.node.configuration().settings);
-        if guard::rate_limited(shared, &concerned).is_some() {
+        let networks = shared.failures.client_keys(&client);
+        let keys = shared.failures.radius_keys(&networks, &user, &shared.node.configuration().settings);
+        if guard::rate_limited(shared, &keys).is_some() {
             return Ok(RadiusAnswer::Reject);
         }
-        let findings = LimitState::new(networks, &concerned);
-        let refusal_time =
-            RejectionDelay::of_user(login.password.as_ref().map_or(0, |typed| typed.expose().len()));
+        let limit_state = LimitState::new(networks, &keys);
+        let rejection_delay =
+            RejectionDelay::for_user(login.password.as_ref().map_or(0, |typed| typed.expose().len()));
         let caller = Caller {
             client,
             action: ACTION.to_owned(),
-            request_id: RequestId::fresh().0,
+            request_id: RequestId::generate().0,
             ..Caller::default()
         };
-        let answer = self.answer(login, &caller, &findings).await;
-        guard::settle(shared, concerned, &findings, ending(&answer));
-        refusal_time.wait(shared, &findings, ending(&answer)).await;
+        let answer = self.answer(login, &caller, &limit_state).await;
+        guard::record_outcome(shared, keys, &limit_state, outcome(&answer));
+        rejection_delay.wait(shared, &limit_state, outcome(&answer)).await;
         answer
     }
 
@@ -97,14 +96,14 @@ impl Admitted {
         &self,
         login: RadiusLogin,
         caller: &Caller,
-        findings: &LimitState,
+        limit_state: &LimitState,
     ) -> Result<RadiusAnswer, RunError> {
-        let verdict = self.decide(login.clone(), caller, findings).await?;
-        let Some((asked, seconds)) = verdict.awaited() else { return Ok(verdict.into()) };
-        let challenge = &asked.transaction_id;
+        let verdict = self.decide(login.clone(), caller, limit_state).await?;
+        let Some((token, seconds)) = verdict.awaited_push() else { return Ok(verdict.into()) };
+        let challenge = &token.transaction_id;
         // Commit rejections too: a retransmission may be waiting on another node and must get the same result.
         self.server.shared.node.is_confirmed(challenge, Duration::from_secs(seconds)).await?;
-        let last = self.decide(login.after_phone(challenge), caller, findings).await?;
+        let last = self.decide(login.into_push_follow_up(challenge), caller, limit_state).await?;
         Ok(Verdict { challenge: None, ..last }.into())
     }
 
@@ -112,9 +111,9 @@ impl Admitted {
         &self,
         request: RadiusLogin,
         caller: &Caller,
-        findings: &LimitState,
+        limit_state: &LimitState,
     ) -> Result<Verdict, RunError> {
-        Ok(guarded::run(&self.server.shared, findings, request, caller).await?.unwrap_or_default())
+        Ok(guarded::run(&self.server.shared, limit_state, request, caller).await?.unwrap_or_default())
     }
 
     fn write(&self, request: &Packet<'_>, answer: &RadiusAnswer) -> Option<Vec<u8>> {
@@ -123,7 +122,7 @@ impl Admitted {
             RadiusAnswer::Reject => ACCESS_REJECT,
             RadiusAnswer::Challenge { .. } => ACCESS_CHALLENGE,
         };
-        let mut reply = Draft::new(code, request.identifier, request.authenticator, &self.secret);
+        let mut reply = PacketBuilder::new(code, request.identifier, request.authenticator, &self.secret);
         match answer {
             RadiusAnswer::Accept(attributes) => {
                 for (name, text) in attributes {
@@ -140,8 +139,8 @@ impl Admitted {
                 reply.add(STATE, state.as_bytes()).ok()?;
                 let mut rest = prompt.as_str();
                 while !rest.is_empty() {
-                    let (piece, tail) = rest.split_at(rest.floor_char_boundary(VALUE_MAX));
-                    reply.add(REPLY_MESSAGE, piece.as_bytes()).ok()?;
+                    let (chunk, tail) = rest.split_at(rest.floor_char_boundary(VALUE_MAX));
+                    reply.add(REPLY_MESSAGE, chunk.as_bytes()).ok()?;
                     rest = tail;
                 }
             }
@@ -151,7 +150,7 @@ impl Admitted {
     }
 }
 
-const fn ending(answer: &Result<RadiusAnswer, RunError>) -> ReplyOutcome {
+const fn outcome(answer: &Result<RadiusAnswer, RunError>) -> ReplyOutcome {
     match answer {
         Ok(RadiusAnswer::Accept(_)) => ReplyOutcome::Ok,
         Ok(RadiusAnswer::Reject | RadiusAnswer::Challenge { .. }) => ReplyOutcome::Rejected,

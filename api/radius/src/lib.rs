@@ -15,8 +15,8 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use rustls::RootCertStore;
-use tessera_api_http::server::{Serving, Tls, TlsError};
-use tessera_api_http::state::Shared;
+use tessera_api_http::server::{ServerState, Tls, TlsError};
+use tessera_api_http::state::SharedState;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -42,7 +42,7 @@ impl std::fmt::Debug for Radius {
 }
 
 impl Radius {
-    pub fn new(shared: Arc<Shared>) -> Self {
+    pub fn new(shared: Arc<SharedState>) -> Self {
         Self { server: Arc::new(Server::new(shared)), udp: None, tls: None }
     }
 
@@ -57,25 +57,29 @@ impl Radius {
     pub fn listen_tls(
         &mut self,
         listener: TcpListener,
-        own: &Tls,
-        authorities: RootCertStore,
+        server_tls: &Tls,
+        client_cas: RootCertStore,
     ) -> Result<(), TlsError> {
-        self.tls = Some((listener, own.for_clients_of(authorities)?));
+        self.tls = Some((listener, server_tls.with_client_auth(client_cas)?));
         Ok(())
     }
 
     /// Serves until stopped, then waits up to `drain_timeout` for in-flight requests.
-    pub fn serve(self, drain_timeout: Duration, serving: watch::Receiver<Serving>) -> BoxFuture<'static, ()> {
+    pub fn serve(
+        self,
+        drain_timeout: Duration,
+        serving: watch::Receiver<ServerState>,
+    ) -> BoxFuture<'static, ()> {
         // Boxed, so that the server is compiled in this crate and not in the caller's, which is optimised less.
         Box::pin(self.run(drain_timeout, serving))
     }
 
-    async fn run(self, drain_timeout: Duration, mut serving: watch::Receiver<Serving>) {
+    async fn run(self, drain_timeout: Duration, mut serving: watch::Receiver<ServerState>) {
         let Self { server, udp, tls } = self;
         tokio::select! {
             Some(()) = async { udp::serve(&server, Arc::new(udp?)).await; Some(()) } => {}
             Some(()) = async { tls::serve(&server, tls?).await; Some(()) } => {}
-            () = async { drop(serving.wait_for(|now| *now == Serving::Stopped).await) } => {}
+            () = async { drop(serving.wait_for(|now| *now == ServerState::Stopped).await) } => {}
         }
         server.stop();
         let drained = async {

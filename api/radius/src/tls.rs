@@ -11,7 +11,7 @@ use socket2::{SockRef, TcpKeepalive};
 use tessera_api_http::metrics::drop_reason::DropReason;
 use tessera_api_http::server::{ACCEPT_PAUSE, canonical};
 use tessera_core::algo::radius::{HEADER, PACKET_MAX};
-use tessera_core::gateway::{Gateway, closest};
+use tessera_core::radius_client::{RadiusClientEntry, longest_prefix_match};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, mpsc};
@@ -24,39 +24,39 @@ use crate::admission::Server;
 
 const CONNECTIONS_MAX: usize = 1024;
 /// Concurrent requests per connection: one for each RADIUS identifier.
-const OPEN_MAX: usize = 256;
+const IN_FLIGHT_MAX: usize = 256;
 /// Applies to the handshake, to reading the rest of a packet, and to writing a reply.
-const PATIENCE: Duration = Duration::from_secs(10);
+const IO_TIMEOUT: Duration = Duration::from_secs(10);
 /// Clients keep connections open indefinitely. TCP keepalive probes start after this time to detect dead ones.
 const KEEPALIVE: Duration = Duration::from_secs(60);
 
 /// Never returns.
 pub(crate) async fn serve(server: &Arc<Server>, (listener, acceptor): (TcpListener, TlsAcceptor)) {
-    let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+    let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
         let Ok((stream, peer)) = listener.accept().await else {
             sleep(ACCEPT_PAUSE).await;
             continue;
         };
         let (server, acceptor, peer) = (server.clone(), acceptor.clone(), canonical(peer));
-        if closest(&server.shared.node.configuration().gateways, peer.ip(), |gateway| {
-            gateway.certificate().is_some()
+        if longest_prefix_match(&server.shared.node.configuration().radius_clients, peer.ip(), |client| {
+            client.certificate().is_some()
         })
         .is_none()
         {
-            server.count(DropReason::Stranger, peer);
+            server.record_drop(DropReason::UnknownClient, peer);
             continue;
         }
-        let Ok(place) = places.clone().try_acquire_owned() else {
-            server.count(DropReason::Busy, peer);
+        let Ok(permit) = permits.clone().try_acquire_owned() else {
+            server.record_drop(DropReason::Busy, peer);
             continue;
         };
         tokio::spawn(async move {
             match handshake(&acceptor, stream).await {
                 Some((stream, certificate)) => connection(&server, stream, peer, &certificate).await,
-                None => server.count(DropReason::Handshake, peer),
+                None => server.record_drop(DropReason::Handshake, peer),
             }
-            drop(place);
+            drop(permit);
         });
     }
 }
@@ -67,7 +67,7 @@ async fn handshake(
 ) -> Option<(TlsStream<TcpStream>, CertificateDer<'static>)> {
     stream.set_nodelay(true).ok()?;
     SockRef::from(&stream).set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEPALIVE)).ok()?;
-    let stream = timeout(PATIENCE, acceptor.accept(stream)).await.ok()?.ok()?;
+    let stream = timeout(IO_TIMEOUT, acceptor.accept(stream)).await.ok()?.ok()?;
     let certificate = stream.get_ref().1.peer_certificates()?.first()?.clone().into_owned();
     Some((stream, certificate))
 }
@@ -80,21 +80,21 @@ async fn connection(
 ) {
     let Ok(certificate) = ParsedCertificate::try_from(certificate) else { return };
     // Checked per packet, so that removing a client takes effect immediately.
-    let fits = |gateway: &Gateway| {
-        let name = gateway.certificate().and_then(|name| ServerName::try_from(name).ok());
+    let is_eligible = |client: &RadiusClientEntry| {
+        let name = client.certificate().and_then(|name| ServerName::try_from(name).ok());
         name.is_some_and(|name| verify_server_name(&certificate, &name).is_ok())
     };
     let (mut incoming, mut outgoing) = tokio::io::split(stream);
-    let (replies, mut finished) = mpsc::channel::<Vec<u8>>(OPEN_MAX);
+    let (replies, mut finished) = mpsc::channel::<Vec<u8>>(IN_FLIGHT_MAX);
     let reading = async {
-        while let (Ok(place), Some(packet)) =
+        while let (Ok(permit), Some(packet)) =
             (replies.clone().reserve_owned().await, read(&mut incoming).await)
         {
-            match server.admit(&packet, peer, fits) {
+            match server.admit(&packet, peer, is_eligible) {
                 Ok(request) => {
-                    tokio::spawn(async move { request.reply().await.map(|reply| place.send(reply)) });
+                    tokio::spawn(async move { request.reply().await.map(|reply| permit.send(reply)) });
                 }
-                Err(DropReason::Duplicate | DropReason::Busy | DropReason::NoLogin) => {}
+                Err(DropReason::Duplicate | DropReason::Busy | DropReason::UnsupportedCode) => {}
                 // Nothing after it can be trusted (RFC 6613 section 2.6.4).
                 Err(_) => break,
             }
@@ -105,10 +105,10 @@ async fn connection(
     };
     let writing = async {
         while let Some(reply) = finished.recv().await {
-            timeout(PATIENCE, outgoing.write_all(&reply)).await.ok()?.ok()?;
-            timeout(PATIENCE, outgoing.flush()).await.ok()?.ok()?;
+            timeout(IO_TIMEOUT, outgoing.write_all(&reply)).await.ok()?.ok()?;
+            timeout(IO_TIMEOUT, outgoing.flush()).await.ok()?.ok()?;
         }
-        timeout(PATIENCE, outgoing.shutdown()).await.ok()?.ok()
+        timeout(IO_TIMEOUT, outgoing.shutdown()).await.ok()?.ok()
     };
     tokio::select! {
         () = reading => {}
@@ -123,7 +123,7 @@ async fn read(stream: &mut (impl AsyncRead + Unpin)) -> Option<Zeroizing<Vec<u8>
     let mut packet = Zeroizing::new(head.to_vec());
     if (HEADER..=PACKET_MAX).contains(&length) {
         packet.resize(length, 0);
-        timeout(PATIENCE, stream.read_exact(packet.get_mut(head.len()..)?)).await.ok()?.ok()?;
+        timeout(IO_TIMEOUT, stream.read_exact(packet.get_mut(head.len()..)?)).await.ok()?.ok()?;
     }
     Some(packet)
 }

@@ -93,8 +93,7 @@ pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>) {
             continue;
         };
         let bytes = packet.get(..length).unwrap_or_default();
-        let Ok(request) =
-            server.admit(bytes, canonical(route.peer), |gateway| gateway.certificate().is_none())
+        let Ok(request) = server.admit(bytes, canonical(route.peer), |client| client.certificate().is_none())
         else {
             continue;
         };

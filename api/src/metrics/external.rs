@@ -7,9 +7,9 @@ use tessera_core::secret::hmac_sha256;
 use super::store::{MetricType, family, sample, single};
 
 /// Writes the metrics. Resolver names are hashed unless `show_names` is set.
-pub(crate) fn write(text: &mut String, call: &Call, named: bool) {
+pub(crate) fn write(text: &mut String, call: &Call, show_names: bool) {
     let node = &call.shared.node;
-    let outlook = node.outlook();
+    let outlook = node.connector_status();
     let help = "External servers that this node is temporarily skipping after a failure.";
     single(text, "connector_blocked_servers", MetricType::Gauge, help, outlook.blocked_servers);
     let name = "passwd_file_hash";
@@ -23,7 +23,7 @@ pub(crate) fn write(text: &mut String, call: &Call, named: bool) {
     let Ok(Some(key)) = signing_key(&*node.store().view(), &node.keyring()) else { return };
     for (resolver, hash) in outlook.files {
         let [a, b, c, d, ..] = hmac_sha256(&key, &[b"resolver", resolver.as_bytes()]);
-        let shown = if named { resolver } else { format!("{:08x}", u32::from_be_bytes([a, b, c, d])) };
-        sample(text, name, &[("resolver", &shown)], hash);
+        let label = if show_names { resolver } else { format!("{:08x}", u32::from_be_bytes([a, b, c, d])) };
+        sample(text, name, &[("resolver", &label)], hash);
     }
 }

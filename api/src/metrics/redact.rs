@@ -10,7 +10,7 @@ use std::fmt::Write as _;
 use std::hash::BuildHasher as _;
 
 /// Metrics that count per-login operations.
-const LEFT_OUT: [&str; 3] =
+const OMITTED: [&str; 3] =
     ["tessera_connector_question_seconds", "tessera_key_uses_total", "tessera_raft_records"];
 /// Only failures are shown.
 const QUESTIONS: &str = "tessera_connector_questions_total";
@@ -20,21 +20,21 @@ const LOGINS: &str = "tessera_otp_results_total";
 const REQUESTS: &str = "tessera_node_requests_total";
 const MILLION: u128 = 1_000_000;
 /// The rounding step for byte counts: a few hundred logins' worth.
-const BYTES: u128 = 65_536;
+const BYTE_STEP: u128 = 65_536;
 
 /// Rounds values at unpredictable thresholds.
 #[derive(Debug, Default)]
-pub(crate) struct Blur(RandomState);
+pub(crate) struct RandomRounding(RandomState);
 
-impl Blur {
+impl RandomRounding {
     /// Rounds to a multiple of `step`. Each step has its own random threshold.
     ///
     /// With fixed thresholds, an attacker could fill a step to its last byte and see whether one login crosses it.
-    fn coarse(&self, name: &str, value: u128, step: u128) -> u128 {
+    fn round(&self, name: &str, value: u128, step: u128) -> u128 {
         let number = value.checked_div(step).unwrap_or_default();
-        let (reached, drawn) = (number.saturating_mul(step), self.0.hash_one((name, number)));
-        let limit = u128::from(drawn).checked_rem(step).unwrap_or_default();
-        if value.saturating_sub(reached) > limit { reached.saturating_add(step) } else { reached }
+        let (floor, random) = (number.saturating_mul(step), self.0.hash_one((name, number)));
+        let limit = u128::from(random).checked_rem(step).unwrap_or_default();
+        if value.saturating_sub(floor) > limit { floor.saturating_add(step) } else { floor }
     }
 }
 
@@ -46,18 +46,18 @@ fn millionths(text: &str) -> Option<u128> {
 }
 
 /// Redacts metrics in the Prometheus text format.
-pub(crate) fn redact(text: &str, blur: &Blur) -> String {
+pub(crate) fn redact(text: &str, rounding: &RandomRounding) -> String {
     let mut out = String::with_capacity(text.len());
     let mut sums: BTreeMap<String, u64> = BTreeMap::new();
     for line in text.lines() {
         let named = line.strip_prefix("# HELP ").or_else(|| line.strip_prefix("# TYPE ")).unwrap_or(line);
         let name = named.split(['{', ' ']).next().unwrap_or_default();
-        if LEFT_OUT.iter().any(|family| belongs(name, family)) {
+        if OMITTED.iter().any(|family| in_family(name, family)) {
             continue;
         }
         let sample = line.rsplit_once(' ').filter(|_| !line.starts_with('#'));
         let (series, value) = sample.unwrap_or_default();
-        if let Some(series) = summed(name, series) {
+        if let Some(series) = aggregate_series(name, series) {
             let sum = sums.entry(series).or_default();
             *sum = sum.saturating_add(value.parse().unwrap_or_default());
             continue;
@@ -66,8 +66,8 @@ pub(crate) fn redact(text: &str, blur: &Blur) -> String {
         // Writing to a String cannot fail.
         let _ = match step(name).zip(millionths(value)) {
             Some((step, value)) => {
-                let shown = blur.coarse(series, value, step.saturating_mul(MILLION));
-                writeln!(out, "{series} {}", shown.checked_div(MILLION).unwrap_or_default())
+                let rounded = rounding.round(series, value, step.saturating_mul(MILLION));
+                writeln!(out, "{series} {}", rounded.checked_div(MILLION).unwrap_or_default())
             }
             None if name == QUESTIONS && label(series, "result") == "answered" => Ok(()),
             None => writeln!(out, "{line}"),
@@ -78,7 +78,7 @@ pub(crate) fn redact(text: &str, blur: &Blur) -> String {
 }
 
 /// Returns the series that a sample is aggregated into, or `None` for comments and unchanged samples.
-fn summed(name: &str, series: &str) -> Option<String> {
+fn aggregate_series(name: &str, series: &str) -> Option<String> {
     let result = label(series, "result");
     match (name, result) {
         (_, "") => None,
@@ -97,14 +97,14 @@ fn write_sums(out: &mut String, sums: &mut BTreeMap<String, u64>) {
 }
 
 /// Returns true if `name` is the family itself or one of its histogram series.
-fn belongs(name: &str, family: &str) -> bool {
+fn in_family(name: &str, family: &str) -> bool {
     name.strip_prefix(family).is_some_and(|rest| matches!(rest, "" | "_bucket" | "_sum" | "_count"))
 }
 
 /// Returns the rounding step for metrics that would reveal a login's size or exact duration.
 fn step(name: &str) -> Option<u128> {
     if name.ends_with("_bytes_total") || name.ends_with("_bytes") {
-        Some(BYTES)
+        Some(BYTE_STEP)
     } else {
         name.ends_with("_seconds_sum").then_some(1)
     }
@@ -136,9 +136,9 @@ mod tests {
         tessera_raft_quorum 1\ntessera_node_clock_offset_seconds -0.25\n";
 
     #[test]
-    fn what_depends_on_a_login_is_added_up_or_left_out() {
+    fn login_dependent_metrics_are_summed_or_omitted() {
         assert_eq!(
-            redact(TEXT, &Blur::default()),
+            redact(TEXT, &RandomRounding::default()),
             "# HELP tessera_otp_results_total Answers.\n# TYPE tessera_otp_results_total counter\n\
              tessera_otp_results_total{result=\"rejected\",type=\"any\"} 7\n\
              # TYPE tessera_node_requests_total counter\n\
@@ -150,25 +150,25 @@ mod tests {
     }
 
     #[test]
-    fn coarse_counters_grow_in_steps_whose_places_cannot_be_foreseen() {
-        let places = [Blur::default(), Blur::default()].map(|blur| {
-            let (mut before, mut places) = (0, Vec::new());
+    fn rounding_thresholds_are_unpredictable() {
+        let thresholds = [RandomRounding::default(), RandomRounding::default()].map(|rounding| {
+            let (mut before, mut thresholds) = (0, Vec::new());
             for value in 0..100_000 {
-                let shown = blur.coarse("bytes", value, 1000);
-                assert!(shown >= before && shown % 1000 == 0 && shown.abs_diff(value) <= 1000);
-                if shown > before {
-                    places.push(value);
+                let rounded = rounding.round("bytes", value, 1000);
+                assert!(rounded >= before && rounded % 1000 == 0 && rounded.abs_diff(value) <= 1000);
+                if rounded > before {
+                    thresholds.push(value);
                 }
-                before = shown;
+                before = rounded;
             }
-            assert!((99..=101).contains(&places.len()), "{} steps", places.len());
-            places
+            assert!((99..=101).contains(&thresholds.len()), "{} steps", thresholds.len());
+            thresholds
         });
-        assert_ne!(places[0], places[1]);
+        assert_ne!(thresholds[0], thresholds[1]);
     }
 
     #[test]
-    fn decimal_numbers_are_read_to_the_millionth() {
+    fn decimals_parse_as_millionths() {
         for (text, value) in
             [("1", Some(1_000_000)), ("0.25", Some(250_000)), ("12.3456789", Some(12_345_678))]
         {
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_and_times_are_coarse() {
+    fn sizes_and_durations_are_rounded() {
         for (name, coarse) in [
             ("tessera_raft_batch_bytes_total", true),
             ("tessera_raft_log_written_bytes_total", true),

@@ -44,8 +44,8 @@ type Line = (&'static str, MetricType, &'static str, u64);
 pub(crate) fn write(text: &mut String, call: &Call) {
     let node = &call.shared.node;
     let store = node.store();
-    let (numbers, status) = (store.metrics(), store.status());
-    let groups = [raft(&numbers, &status), log(&numbers), history(&numbers), consistency(&numbers, &status)];
+    let (metrics, status) = (store.metrics(), store.status());
+    let groups = [raft(&metrics, &status), log(&metrics), history(&metrics), consistency(&metrics, &status)];
     for (name, kind, help, value) in groups.into_iter().flatten() {
         single(text, name, kind, help, value);
     }
@@ -73,14 +73,14 @@ pub(crate) fn write(text: &mut String, call: &Call) {
     ] {
         histogram(text, name, help, unit, values);
     }
-    forwarding(text, &numbers);
+    forwarding(text, &metrics);
     followers(text, &status, |id| store.lag(id));
     keys(text, call);
     family(text, "build_info", MetricType::Gauge, "Always 1; the labels give the version.");
     sample(text, "build_info", &[("version", &env!("CARGO_PKG_VERSION"))], 1);
 }
 
-fn raft(numbers: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
+fn raft(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
     use MetricType::{Counter, Gauge, Micros};
     let lag = status.last_log_index.saturating_sub(status.applied_index);
     vec![
@@ -88,138 +88,123 @@ fn raft(numbers: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
         ("raft_leader", Gauge, "1 on the leader.", u64::from(status.leader == Some(status.node_id))),
         ("raft_quorum", Gauge, "1 while this node can reach a quorum.", u64::from(status.quorum)),
         ("raft_lag_entries", Gauge, "Log entries not yet applied on this node.", lag),
-        ("raft_applied_index", Gauge, "Index of the last entry applied.", numbers.applied_index),
-        ("raft_batches_total", Counter, "Log entries proposed as leader.", numbers.batches),
-        ("raft_batch_commands_total", Counter, "Commands in proposed entries.", numbers.batch_commands),
-        ("raft_batch_bytes_total", Counter, "Bytes in proposed entries.", numbers.batch_bytes),
-        ("raft_queued_commands", Gauge, "Commands waiting to be proposed.", numbers.queued),
-        ("raft_refused_total", Counter, "Commands rejected because the queue was full.", numbers.refused),
+        ("raft_applied_index", Gauge, "Index of the last entry applied.", metrics.applied_index),
+        ("raft_batches_total", Counter, "Log entries proposed as leader.", metrics.batches),
+        ("raft_batch_commands_total", Counter, "Commands in proposed entries.", metrics.batch_commands),
+        ("raft_batch_bytes_total", Counter, "Bytes in proposed entries.", metrics.batch_bytes),
+        ("raft_queued_commands", Gauge, "Commands waiting to be proposed.", metrics.queued),
+        ("raft_refused_total", Counter, "Commands rejected because the queue was full.", metrics.refused),
         (
             "raft_unknown_total",
             Counter,
             "Commands proposed as leader whose outcome is unknown.",
-            numbers.unknown,
+            metrics.unknown,
         ),
         (
             "raft_batch_last_seconds",
             Micros,
             "Time from proposing the last entry to its results.",
-            numbers.batch_last_micros,
+            metrics.batch_last_micros,
         ),
         (
             "raft_batch_max_seconds",
             Micros,
             "Longest time from proposal to results since the last scrape.",
-            numbers.batch_max_micros,
+            metrics.batch_max_micros,
         ),
-        ("raft_commits_total", Counter, "Commits requested on this node.", numbers.commits),
-        ("raft_conflicts_total", Counter, "Commits rejected due to a write conflict.", numbers.conflicts),
+        ("raft_commits_total", Counter, "Commits requested on this node.", metrics.commits),
+        ("raft_conflicts_total", Counter, "Commits rejected due to a write conflict.", metrics.conflicts),
         (
             "raft_duplicates_total",
             Counter,
             "Retried commits that had already been applied.",
-            numbers.duplicates,
+            metrics.duplicates,
         ),
-        ("raft_commit_failures_total", Counter, "Commits without an outcome.", numbers.commit_failures),
-        ("raft_records", Gauge, "Records in the state.", numbers.records),
+        ("raft_commit_failures_total", Counter, "Commits without an outcome.", metrics.commit_failures),
+        ("raft_records", Gauge, "Records in the state.", metrics.records),
     ]
 }
 
-fn log(numbers: &StoreMetrics) -> Vec<Line> {
+fn log(metrics: &StoreMetrics) -> Vec<Line> {
     use MetricType::{Counter, Gauge, Micros};
     vec![
-        (
-            "raft_sync_last_seconds",
-            Micros,
-            "Duration of the last log sync.",
-            numbers.sync_last_micros,
-        ),
-        ("raft_sync_max_seconds", Micros, "Longest log sync since the last scrape.", numbers.sync_max_micros),
-        ("raft_syncs_total", Counter, "Log syncs.", numbers.syncs),
-        (
-            "raft_log_written_bytes_total",
-            Counter,
-            "Bytes written to the log.",
-            numbers.log_bytes_written,
-        ),
-        ("raft_log_entries", Gauge, "Live log entries.", numbers.log_entries),
-        ("raft_log_bytes", Gauge, "Size of the live log entries.", numbers.log_bytes),
+        ("raft_sync_last_seconds", Micros, "Duration of the last log sync.", metrics.sync_last_micros),
+        ("raft_sync_max_seconds", Micros, "Longest log sync since the last scrape.", metrics.sync_max_micros),
+        ("raft_syncs_total", Counter, "Log syncs.", metrics.syncs),
+        ("raft_log_written_bytes_total", Counter, "Bytes written to the log.", metrics.log_bytes_written),
+        ("raft_log_entries", Gauge, "Live log entries.", metrics.log_entries),
+        ("raft_log_bytes", Gauge, "Size of the live log entries.", metrics.log_bytes),
         (
             "raft_snapshot_index",
             Gauge,
             "Index of the last entry in the newest snapshot.",
-            numbers.snapshot_index,
+            metrics.snapshot_index,
         ),
-        ("raft_snapshots_total", Counter, "Snapshots taken on this node.", numbers.snapshots_made),
+        ("raft_snapshots_total", Counter, "Snapshots taken on this node.", metrics.snapshots_built),
         (
             "raft_snapshots_received_total",
             Counter,
             "Snapshots received from the leader.",
-            numbers.snapshots_received,
+            metrics.snapshots_received,
         ),
         (
             "raft_snapshot_last_seconds",
             Micros,
             "Duration of this node's last snapshot.",
-            numbers.snapshot_micros,
+            metrics.snapshot_micros,
         ),
-        ("raft_snapshot_bytes", Gauge, "Size of this node's last snapshot.", numbers.snapshot_bytes),
+        ("raft_snapshot_bytes", Gauge, "Size of this node's last snapshot.", metrics.snapshot_bytes),
     ]
 }
 
-fn history(numbers: &StoreMetrics) -> Vec<Line> {
+fn history(metrics: &StoreMetrics) -> Vec<Line> {
     use MetricType::{Counter, Gauge};
     vec![
-        ("raft_history_rows", Gauge, "Number of the newest audit log row.", numbers.history_rows),
-        (
-            "raft_history_removed_rows",
-            Gauge,
-            "Audit log rows removed by retention.",
-            numbers.history_anchor,
-        ),
+        ("raft_history_rows", Gauge, "Number of the newest audit log row.", metrics.history_rows),
+        ("raft_history_removed_rows", Gauge, "Audit log rows removed by retention.", metrics.history_anchor),
         (
             "raft_history_complete_rows",
             Gauge,
             "Row number up to which this node's audit log has no gaps.",
-            numbers.history_complete,
+            metrics.history_complete,
         ),
         (
             "raft_history_contradictions_total",
             Counter,
             "Audit log rows that did not match the hash chain. Alert if nonzero.",
-            numbers.history_contradictions,
+            metrics.history_chain_mismatches,
         ),
         (
             "raft_history_failures_total",
             Counter,
             "Failed audit log writes; the rows are fetched from another node.",
-            numbers.history_failures,
+            metrics.history_failures,
         ),
     ]
 }
 
-fn consistency(numbers: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
+fn consistency(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
     use MetricType::{Counter, Gauge, Micros};
     vec![
         (
             "raft_checkpoint_index",
             Gauge,
             "Index of the newest checkpoint with a digest on this node.",
-            numbers.checkpoint_index,
+            metrics.checkpoint_index,
         ),
         (
             "raft_checkpoint_digest_seconds",
             Micros,
             "Time to compute the latest checkpoint digest, including pauses.",
-            numbers.digest_micros,
+            metrics.digest_micros,
         ),
         (
             "raft_diverged_nodes",
             Gauge,
             "Nodes whose state differed from this node's when last compared. Alert if nonzero.",
-            numbers.diverged_nodes,
+            metrics.diverged_nodes,
         ),
-        ("raft_divergences_total", Counter, "Comparisons that found a difference.", numbers.divergences),
+        ("raft_divergences_total", Counter, "Comparisons that found a difference.", metrics.divergences),
         (
             "raft_format_level",
             Gauge,
@@ -235,13 +220,13 @@ fn consistency(numbers: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
     ]
 }
 
-fn forwarding(text: &mut String, numbers: &StoreMetrics) {
+fn forwarding(text: &mut String, metrics: &StoreMetrics) {
     let name = "raft_forwarded_total";
     family(text, name, MetricType::Counter, "Commands forwarded to the leader, by result.");
     for (result, value) in [
-        ("answered", numbers.forwarded),
-        ("refused", numbers.forward_refused),
-        ("unknown", numbers.forward_unknown),
+        ("answered", metrics.forwarded),
+        ("refused", metrics.forward_refused),
+        ("unknown", metrics.forward_unknown),
     ] {
         sample(text, name, &[("result", &result)], value);
     }
@@ -250,12 +235,7 @@ fn forwarding(text: &mut String, numbers: &StoreMetrics) {
 /// Writes follower lag, which only the leader knows.
 fn followers(text: &mut String, status: &LocalStatus, lag: impl Fn(u64) -> Option<u64>) {
     let name = "raft_follower_lag_entries";
-    family(
-        text,
-        name,
-        MetricType::Gauge,
-        "Log entries not yet replicated to each member, on the leader.",
-    );
+    family(text, name, MetricType::Gauge, "Log entries not yet replicated to each member, on the leader.");
     if status.leader != Some(status.node_id) {
         return;
     }

@@ -3,10 +3,10 @@
 use http::header::{CONTENT_TYPE, COOKIE};
 use http::{Request, StatusCode};
 
-use crate::server::{ADMIN, Admin, Answer, PASSWORD, SEED, Server};
+use crate::server::{ADMIN, Admin, PASSWORD, SEED, Server, TestResponse};
 
 /// Submits a form like a browser, with the CSRF token in a field rather than a header.
-async fn form(server: &Server, admin: &Admin<'_>, path: &str, fields: &str) -> Answer {
+async fn form(server: &Server, admin: &Admin<'_>, path: &str, fields: &str) -> TestResponse {
     let request = Request::post(path)
         .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
         .header("sec-fetch-site", "same-origin")
@@ -15,22 +15,22 @@ async fn form(server: &Server, admin: &Admin<'_>, path: &str, fields: &str) -> A
     server.send(request.body(body.into()).unwrap()).await
 }
 
-fn leads_to(answer: &Answer) -> &str {
+fn redirect_target(answer: &TestResponse) -> &str {
     assert_eq!(answer.status, StatusCode::SEE_OTHER, "{}", answer.text());
     answer.headers["location"].to_str().unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn strangers_are_sent_to_the_sign_in_and_back() {
+async fn anonymous_users_are_redirected_to_sign_in_and_back() {
     let server = Server::start().await;
     assert_eq!(server.get("/").await.headers["location"], "/manage/");
     let asked = server.get("/manage/tokens?q=a%20b").await;
-    assert_eq!(leads_to(&asked), "/manage/login?next=%2Fmanage%2Ftokens%3Fq%3Da%2520b");
+    assert_eq!(redirect_target(&asked), "/manage/login?next=%2Fmanage%2Ftokens%3Fq%3Da%2520b");
     let password = PASSWORD.replace(' ', "+");
     for (next, expected) in [("/manage/tokens", "/manage/tokens"), ("https://evil.example/", "/manage/")] {
         let fields = format!("username={ADMIN}&password={password}&next={next}");
         let welcome = server.post("/manage/login", &fields).await;
-        assert_eq!(leads_to(&welcome), expected);
+        assert_eq!(redirect_target(&welcome), expected);
         assert!(welcome.cookie("access_token_cookie").is_some());
     }
     let wrong = server.post("/manage/login", &format!("username={ADMIN}&password=wrong")).await;
@@ -41,7 +41,7 @@ async fn strangers_are_sent_to_the_sign_in_and_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_form_needs_its_secret_and_has_to_be_on_a_page_of_ours() {
+async fn forms_need_a_csrf_token_and_the_same_origin() {
     let server = Server::start().await;
     let admin = server.admin().await;
     admin.enroll("A1", "").await;
@@ -53,12 +53,12 @@ async fn a_form_needs_its_secret_and_has_to_be_on_a_page_of_ours() {
         server.send(request.body(fields.into()).unwrap())
     };
     let without = bare("same-origin", "action=remove".to_owned()).await;
-    assert!(leads_to(&without).starts_with("/manage/login"));
+    assert!(redirect_target(&without).starts_with("/manage/login"));
     let elsewhere = bare("cross-site", format!("action=remove&csrf_token={}", admin.csrf)).await;
     assert_eq!(elsewhere.status, StatusCode::FORBIDDEN);
     assert_eq!(admin.get("/manage/tokens/A1").await.status, StatusCode::OK, "the token is still there");
     let removed = form(&server, &admin, "/manage/tokens/A1", "action=remove").await;
-    assert_eq!(leads_to(&removed), "/manage/tokens?did=remove&about=A1");
+    assert_eq!(redirect_target(&removed), "/manage/tokens?did=remove&about=A1");
     assert_eq!(admin.get("/manage/tokens/A1").await.status, StatusCode::NOT_FOUND);
 }
 
@@ -67,12 +67,15 @@ async fn signing_out_ends_the_session() {
     let server = Server::start().await;
     let admin = server.admin().await;
     let left = form(&server, &admin, "/manage/logout", "").await;
-    assert_eq!((leads_to(&left), left.cookie("access_token_cookie").as_deref()), ("/manage/login", Some("")));
-    assert!(leads_to(&admin.get("/manage/tokens").await).starts_with("/manage/login"));
+    assert_eq!(
+        (redirect_target(&left), left.cookie("access_token_cookie").as_deref()),
+        ("/manage/login", Some(""))
+    );
+    assert!(redirect_target(&admin.get("/manage/tokens").await).starts_with("/manage/login"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn pages_may_load_nothing_from_elsewhere_and_are_never_kept() {
+async fn pages_have_a_strict_csp_and_are_not_cached() {
     let server = Server::start().await;
     let admin = server.admin().await;
     let page = admin.get("/manage/tokens").await;
@@ -90,7 +93,7 @@ async fn pages_may_load_nothing_from_elsewhere_and_are_never_kept() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn users_text_stays_text() {
+async fn user_input_is_escaped() {
     let server = Server::start().await;
     let admin = server.admin().await;
     let nasty = "%3Cscript%3Ealert(1)%3C%2Fscript%3E%22%27%26";
@@ -108,7 +111,7 @@ async fn users_text_stays_text() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_new_token_counts_from_its_first_code_and_shows_its_seed_once() {
+async fn new_token_shows_its_seed_once_and_activates_on_first_code() {
     let server = Server::start().await;
     let admin = server.admin().await;
     server.realm(&admin).await;
@@ -130,13 +133,16 @@ async fn a_new_token_counts_from_its_first_code_and_shows_its_seed_once() {
     let known = create(&format!("serial=NEW1&otpkey={SEED}")).await;
     assert!(known.contains("code") && !known.contains("GEZD") && !known.contains(SEED), "{known}");
     assert!(admin.get("/manage/users/myrealm/alice").await.text().contains("waits for its first right code"));
-    assert_eq!(leads_to(&first("NEW1", "755224").await), "/manage/users/myrealm/alice?did=create&about=NEW1");
+    assert_eq!(
+        redirect_target(&first("NEW1", "755224").await),
+        "/manage/users/myrealm/alice?did=create&about=NEW1"
+    );
     let person = admin.get("/manage/users/myrealm/alice").await.text();
     assert!(person.contains("Alice can log in") && !person.contains("GEZD"), "{person}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_locked_out_user_is_seen_and_unlocked() {
+async fn locked_out_user_can_be_found_and_unlocked() {
     let server = Server::start().await;
     let admin = server.admin().await;
     server.realm(&admin).await;
@@ -144,22 +150,22 @@ async fn a_locked_out_user_is_seen_and_unlocked() {
     for _ in 0..10 {
         server.post("/validate/check", "user=alice&pass=1234000000").await;
     }
-    assert_eq!(leads_to(&admin.get("/manage/tokens?q=alice").await), "/manage/users/myrealm/alice");
+    assert_eq!(redirect_target(&admin.get("/manage/tokens?q=alice").await), "/manage/users/myrealm/alice");
     let person = admin.get("/manage/users/myrealm/alice").await.text();
     assert!(
         person.contains("Alice cannot log in") && person.contains("locked after too many wrong codes"),
         "{person}"
     );
     let unlocked = form(&server, &admin, "/manage/users/myrealm/alice", "action=unlock").await;
-    assert_eq!(leads_to(&unlocked), "/manage/users/myrealm/alice?did=unlock&about=alice");
+    assert_eq!(redirect_target(&unlocked), "/manage/users/myrealm/alice?did=unlock&about=alice");
     // RFC 4226, appendix D.
     assert_eq!(server.post("/validate/check", "user=alice&pass=1234755224").await.value(), true);
-    let trail = admin.get("/audit/search?action=admin/reset&outform=json").await.text();
-    assert!(trail.contains("admin/reset"), "the audit log records the action, not the page");
+    let audit_log = admin.get("/audit/search?action=admin/reset&outform=json").await.text();
+    assert!(audit_log.contains("admin/reset"), "the audit log records the action, not the page");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn administrators_show_their_own_token_if_a_policy_asks_for_it() {
+async fn administrators_need_an_otp_if_a_policy_requires_it() {
     let server = Server::start().await;
     let admin = server.admin().await;
     let policy = "name=mfa&scope=authentication&action=mfa_login&realm=linotp_admins&user=*&client=*";
@@ -183,8 +189,10 @@ async fn administrators_show_their_own_token_if_a_policy_asks_for_it() {
     };
     assert!(second("755224").await.text().contains("That code was not right"), "the OTP was already used");
     let welcome = second("287082").await;
-    assert_eq!(leads_to(&welcome), "/manage/tokens");
+    assert_eq!(redirect_target(&welcome), "/manage/tokens");
     // The first-step token must not work as a session.
     let request = Request::get("/manage/tokens").header(COOKIE, format!("access_token_cookie={proof}"));
-    assert!(leads_to(&server.send(request.body("".into()).unwrap()).await).starts_with("/manage/login"));
+    assert!(
+        redirect_target(&server.send(request.body("".into()).unwrap()).await).starts_with("/manage/login")
+    );
 }

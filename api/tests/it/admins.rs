@@ -5,10 +5,10 @@ use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use http::{Request, StatusCode};
 use serde_json::json;
 
-use crate::server::{ADMIN, Admin, Answer, Server};
+use crate::server::{ADMIN, Admin, Server, TestResponse};
 
 /// Sends a request with only an API key.
-async fn with_key(server: &Server, key: &str, method: &str, path: &str, form: &str) -> Answer {
+async fn with_key(server: &Server, key: &str, method: &str, path: &str, form: &str) -> TestResponse {
     let request = Request::builder()
         .method(method)
         .uri(path)
@@ -22,7 +22,7 @@ async fn login(server: &Server, user: &str, password: &str) -> StatusCode {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn sessions_end_with_the_password_or_the_administrator() {
+async fn sessions_end_on_password_change_or_removal() {
     let server = Server::start().await;
     let admin = server.admin().await;
     assert_eq!(admin.post("/admins/add", "username=eve&password=first+password").await.value(), true);
@@ -50,13 +50,13 @@ async fn create(admin: &Admin<'_>, name: &str, scope: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_key_does_what_its_scopes_cover() {
+async fn api_key_is_limited_to_its_scopes() {
     let server = Server::start().await;
     let admin = server.admin().await;
     let key = create(&admin, "deploy", "admin,system:read").await;
-    let enrol = "type=hmac&serial=K1&genkey=1";
+    let enroll = "type=hmac&serial=K1&genkey=1";
     for (method, path, form, status) in [
-        ("POST", "/admin/init", enrol, StatusCode::OK),
+        ("POST", "/admin/init", enroll, StatusCode::OK),
         ("GET", "/admin/show", "", StatusCode::OK),
         ("GET", "/system/getConfig", "", StatusCode::OK),
         ("POST", "/system/getConfig", "", StatusCode::OK),

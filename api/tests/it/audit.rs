@@ -7,20 +7,20 @@ mod trail;
 
 use serde_json::Value;
 
-use crate::everywhere::Trio;
 use crate::server::Admin;
+use crate::test_cluster::TestCluster;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_call_at_leader_and_follower() {
-    let cluster = Trio::start().await;
-    cluster.everywhere(search::rows_are_found_by_their_columns).await;
-    cluster.everywhere(search::pages_have_rows_of_cells_and_no_envelope).await;
-    cluster.everywhere(search::csv_begins_with_the_names_and_ends_with_an_empty_line).await;
-    cluster.everywhere(search::what_cannot_be_searched_is_an_error).await;
-    cluster.everywhere(auditlog::records_have_all_their_members).await;
-    cluster.everywhere(auditlog::records_are_filtered_and_sorted).await;
-    cluster.everywhere(trail::an_export_is_chained_and_signed).await;
-    cluster.everywhere(rows::every_call_leaves_one_row).await;
+async fn all_cases_on_leader_and_follower() {
+    let cluster = TestCluster::start().await;
+    cluster.on_both_roles(search::rows_are_found_by_their_columns).await;
+    cluster.on_both_roles(search::pages_have_rows_of_cells_and_no_envelope).await;
+    cluster.on_both_roles(search::csv_has_a_header_and_a_trailing_empty_line).await;
+    cluster.on_both_roles(search::invalid_or_unauthorized_searches_fail).await;
+    cluster.on_both_roles(auditlog::records_have_all_fields).await;
+    cluster.on_both_roles(auditlog::records_are_filtered_and_sorted).await;
+    cluster.on_both_roles(trail::an_export_is_chained_and_signed).await;
+    cluster.on_both_roles(rows::every_call_writes_one_row).await;
 }
 
 /// Sets a policy for `user`, which denies the scope to all other administrators.

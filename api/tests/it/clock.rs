@@ -2,7 +2,7 @@
 
 use std::sync::mpsc;
 
-use crate::server::PATIENCE;
+use crate::server::TEST_TIMEOUT;
 
 /// Pauses the runtime's timers until dropped, for at most `TEST_TIMEOUT`. Requires a single-threaded runtime.
 pub(crate) struct StoppedClock {
@@ -13,7 +13,7 @@ impl StoppedClock {
     pub(crate) fn new() -> Self {
         let (running, dropped) = mpsc::channel();
         // An idle runtime advances its paused clock to the next timer, except while a blocking task runs.
-        tokio::task::spawn_blocking(move || dropped.recv_timeout(PATIENCE));
+        tokio::task::spawn_blocking(move || dropped.recv_timeout(TEST_TIMEOUT));
         tokio::time::pause();
         Self { _running: running }
     }

@@ -6,10 +6,10 @@ mod keys;
 use http::StatusCode;
 use serde_json::json;
 
-use crate::server::{PATIENCE, Server};
+use crate::server::{Server, TEST_TIMEOUT};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_call_needs_an_administrator_and_the_csrf_value() {
+async fn every_call_needs_an_administrator_and_a_csrf_token() {
     let server = Server::start().await;
     let admin = server.admin().await;
     for path in ["token", "remove", "leave", "transfer", "snapshot"] {
@@ -23,7 +23,7 @@ async fn every_call_needs_an_administrator_and_the_csrf_value() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn ids_are_given_once_and_tokens_shown_once() {
+async fn node_ids_are_unique_and_tokens_are_shown_once() {
     let server = Server::start().await;
     let admin = server.admin().await;
     let before = server.node.store().now().seconds();
@@ -47,7 +47,7 @@ async fn ids_are_given_once_and_tokens_shown_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_wrong_moves_are_refused_in_a_sentence() {
+async fn invalid_membership_changes_are_explained() {
     let server = Server::start().await;
     let admin = server.admin().await;
     for (path, form, expected) in [
@@ -65,13 +65,13 @@ async fn the_wrong_moves_are_refused_in_a_sentence() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_snapshot_is_made_on_request() {
+async fn snapshot_is_taken_on_request() {
     let server = Server::start().await;
     let admin = server.admin().await;
     assert_eq!(admin.post("/cluster/snapshot", "").await.value(), json!([{ "node": 1, "problem": null }]));
-    let begun = admin.post("/cluster/snapshot", "node=4").await.value();
-    assert_eq!(begun[0]["problem"], "node 4 is not a member");
-    let deadline = std::time::Instant::now() + PATIENCE;
+    let started = admin.post("/cluster/snapshot", "node=4").await.value();
+    assert_eq!(started[0]["problem"], "node 4 is not a member");
+    let deadline = std::time::Instant::now() + TEST_TIMEOUT;
     while admin.get("/cluster/status").await.value()["nodes"][0]["snapshot"] == json!(0) {
         assert!(std::time::Instant::now() < deadline, "there is no snapshot");
         tokio::task::yield_now().await;
@@ -79,7 +79,7 @@ async fn a_snapshot_is_made_on_request() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_status_says_how_many_may_fail() {
+async fn status_reports_fault_tolerance() {
     let server = Server::start().await;
     let status = server.admin().await.get("/cluster/status").await.value();
     assert_eq!((&status["tolerates"], &status["expected"]), (&json!(0), &json!([])));

@@ -25,7 +25,7 @@ const LINOTP: [&str; 14] = [
 ];
 
 /// Tessera's additions under LinOTP's paths.
-const OURS: [&str; 14] = [
+const EXTENSIONS: [&str; 14] = [
     "/admin/endsessions",
     "/admin/invite",
     "/admin/verify",
@@ -43,29 +43,29 @@ const OURS: [&str; 14] = [
 ];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_table_of_endpoints_is_true() {
+async fn endpoint_table_matches_the_routes() {
     let server = Server::with_everything().await;
     let document = server.get("/openapi.json").await.json();
-    let is_linotps = |path: &str| LINOTP.iter().any(|first| path.split('/').nth(1) == Some(first));
+    let is_linotp = |path: &str| LINOTP.iter().any(|first| path.split('/').nth(1) == Some(first));
     let served: BTreeSet<&str> = document["paths"]
         .as_object()
         .unwrap()
         .keys()
         .map(String::as_str)
-        .filter(|path| is_linotps(path) && !OURS.contains(path))
+        .filter(|path| is_linotp(path) && !EXTENSIONS.contains(path))
         .collect();
     let rows = TABLE.lines().filter_map(|line| {
         let (path, rest) = line.strip_prefix("| `/")?.split_once("` | ")?;
         Some((format!("/{path}"), rest.split(" | ").next()?))
     });
-    let mut promised = BTreeSet::new();
+    let mut documented = BTreeSet::new();
     for (path, state) in rows {
         assert!(["same", "corrected", "absent"].contains(&state), "{path}: {state}");
         if state != "absent" {
-            promised.insert(path);
+            documented.insert(path);
         }
     }
-    let promised: BTreeSet<&str> = promised.iter().map(String::as_str).collect();
-    assert!(promised.len() > 60, "the table was not found");
-    assert_eq!(served, promised, "served endpoints differ from docs/compatibility.md");
+    let documented: BTreeSet<&str> = documented.iter().map(String::as_str).collect();
+    assert!(documented.len() > 60, "the table was not found");
+    assert_eq!(served, documented, "served endpoints differ from docs/compatibility.md");
 }

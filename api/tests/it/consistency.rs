@@ -55,7 +55,7 @@ async fn verified(admin: &Admin<'_>) -> serde_json::Value {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_audit_trail_is_verified_up_to_the_replicated_head() {
+async fn audit_log_is_verified_up_to_the_replicated_head() {
     let server = Server::start().await;
     let admin = server.admin().await;
     for _ in 0..5 {
@@ -74,7 +74,7 @@ async fn the_audit_trail_is_verified_up_to_the_replicated_head() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_audit_trail_is_kept_to_its_limit_and_can_still_be_verified() {
+async fn trimmed_audit_log_still_verifies() {
     let server = Server::start().await;
     let admin = server.admin().await;
     for _ in 0..30 {
@@ -103,7 +103,7 @@ async fn the_audit_trail_is_kept_to_its_limit_and_can_still_be_verified() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_request_id_is_in_the_reply_and_in_the_audit_trail() {
+async fn request_id_is_in_the_reply_and_the_audit_log() {
     let server = Server::start().await;
     let send = async |id: Option<&str>| {
         let mut request = http::Request::get("/validate/ok");
@@ -120,8 +120,8 @@ async fn a_request_id_is_in_the_reply_and_in_the_audit_trail() {
         id
     };
     assert_eq!(send(Some("gateway-7.42")).await, "gateway-7.42");
-    let (made, replaced) = (send(None).await, send(Some("two words")).await);
-    assert!(made.len() == 16 && replaced.len() == 16 && made != replaced);
+    let (generated, replaced) = (send(None).await, send(Some("two words")).await);
+    assert!(generated.len() == 16 && replaced.len() == 16 && generated != replaced);
     for path in ["/nothing/here", "/healthz"] {
         assert!(server.get(path).await.headers.contains_key("x-request-id"), "{path}");
     }

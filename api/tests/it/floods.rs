@@ -7,12 +7,12 @@ use axum::body::Body;
 use futures::future::join_all;
 use http::header::{CONTENT_TYPE, COOKIE};
 use http::{Request, StatusCode};
-use tessera_api::{Api, ApiSettings, Limits, Serving, services};
+use tessera_api::{Api, ApiSettings, Limits, ServerState, services};
 use tessera_core::algo::radius::dictionary::USER_NAME;
-use tessera_core::algo::radius::{ACCESS_REJECT, ACCESS_REQUEST, Draft};
+use tessera_core::algo::radius::{ACCESS_REJECT, ACCESS_REQUEST, PacketBuilder};
 use tokio::sync::watch;
 
-use crate::server::{Admin, Answer, OTPS, PATIENCE, Server};
+use crate::server::{Admin, OTPS, Server, TEST_TIMEOUT, TestResponse};
 
 /// `openssl passwd -5 -salt tessera demo`.
 const HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";
@@ -30,8 +30,8 @@ fn settings(client_refusals: u64, user_refusals: u64) -> ApiSettings {
 }
 
 /// Alice has the token `H1`, and Bob none. Both have the password `demo`.
-async fn site(server: &Server) -> Admin<'_> {
-    let file = server.folder.path().join("passwd");
+async fn set_up(server: &Server) -> Admin<'_> {
+    let file = server.dir.path().join("passwd");
     let users = std::fs::read_to_string(&file).unwrap().replace(":x:", &format!(":{HASH}:"));
     std::fs::write(file, users).unwrap();
     let admin = server.admin().await;
@@ -48,7 +48,7 @@ async fn policy(admin: &Admin<'_>, scope: &str, action: &str) {
         .value();
 }
 
-async fn post(server: &Server, from: Ipv4Addr, path: &str, form: &str, cookie: &str) -> Answer {
+async fn post(server: &Server, from: Ipv4Addr, path: &str, form: &str, cookie: &str) -> TestResponse {
     let request = Request::post(path).header(CONTENT_TYPE, "application/x-www-form-urlencoded");
     server.send_from(from, request.header(COOKIE, cookie).body(Body::from(form.to_owned())).unwrap()).await
 }
@@ -70,9 +70,9 @@ impl<'a> Meter<'a> {
     }
 
     #[track_caller]
-    fn expect_at_most(&self, each_minute: u64, what: &str) {
+    fn expect_at_most(&self, per_minute: u64, what: &str) {
         // The node's own jobs commit now and then.
-        let allowed = each_minute + (self.began.elapsed().as_secs() + 1) * (each_minute + 60) / 60 + 2;
+        let allowed = per_minute + (self.began.elapsed().as_secs() + 1) * (per_minute + 60) / 60 + 2;
         let written = Self::commits(self.server) - self.before;
         assert!(written <= allowed, "{what}: {written} transactions, {allowed} allowed");
     }
@@ -80,20 +80,20 @@ impl<'a> Meter<'a> {
 
 /// The permissions table lists every route; a separate test ensures that.
 #[tokio::test(flavor = "multi_thread")]
-async fn no_route_writes_without_limit_for_a_client_without_credentials() {
+async fn every_route_limits_unauthenticated_writes() {
     let server = Server::with(settings(2, 2)).await;
-    site(&server).await;
+    set_up(&server).await;
     let lines = include_str!("rights/table.txt").lines().filter(|line| line.starts_with(['G', 'P']));
     for (number, line) in (0x0a00_0001_u32..).zip(lines) {
         let columns: Vec<&str> = line.split_whitespace().collect();
         let (method, path, sent) = (columns[0], columns[1].replace(['{', '}'], ""), columns[3]);
         let meter = Meter::start(&server);
         // Send the table's parameters, no parameters, and a fake session with invalid UTF-8.
-        let invented =
-            ("session=x&csrf_token=x&key=x&serial=%FF", "user_selfservice=x; access_token_cookie=x");
+        let fake = ("session=x&csrf_token=x&key=x&serial=%FF", "user_selfservice=x; access_token_cookie=x");
         // These two delay each rejection by half a second.
-        let at_once = if matches!(path.as_str(), "/userservice/auth" | "/userservice/login") { 6 } else { 1 };
-        for forms in [(sent, ""), ("", ""), invented].repeat(12).chunks(at_once) {
+        let concurrency =
+            if matches!(path.as_str(), "/userservice/auth" | "/userservice/login") { 6 } else { 1 };
+        for forms in [(sent, ""), ("", ""), fake].repeat(12).chunks(concurrency) {
             let requests = forms.iter().filter_map(|(form, cookie)| {
                 let request = Request::builder().method(method).uri(format!("{path}?{form}"));
                 request.header(COOKIE, *cookie).body(Body::empty()).ok()
@@ -105,9 +105,9 @@ async fn no_route_writes_without_limit_for_a_client_without_credentials() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_flood_holds_up_no_probe_and_no_login_and_hides_no_failure() {
+async fn flood_neither_blocks_logins_nor_hides_failures() {
     let server = Server::with(settings(10, 60)).await;
-    let admin = site(&server).await;
+    let admin = set_up(&server).await;
     let meter = Meter::start(&server);
     for _ in 0..50 {
         assert_eq!(post(&server, CLIENT, "/validate/ok", "", "").await.value(), true);
@@ -125,9 +125,9 @@ async fn a_flood_holds_up_no_probe_and_no_login_and_hides_no_failure() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn verified_logins_have_no_limit_and_waived_ones_are_answered_beyond_it() {
+async fn verified_logins_are_unlimited_and_waived_logins_skip_auditing() {
     let server = Server::with(settings(2, 2)).await;
-    let admin = site(&server).await;
+    let admin = set_up(&server).await;
     admin.post("/admin/init", "type=spass&user=alice&pin=secret").await.value();
     policy(&admin, "authentication", "passOnNoToken").await;
     let log_in = async |form: &str| {
@@ -144,9 +144,9 @@ async fn verified_logins_have_no_limit_and_waived_ones_are_answered_beyond_it() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_session_opened_by_a_password_writes_within_the_limit_of_its_user() {
+async fn password_only_session_is_subject_to_the_user_write_limit() {
     let server = Server::with(settings(600, 60)).await;
-    let admin = site(&server).await;
+    let admin = set_up(&server).await;
     let cases = [
         ("mfa_login", "/userservice/usertokenlist"),
         ("mfa_login", "/userservice/login"),
@@ -171,9 +171,9 @@ async fn a_session_opened_by_a_password_writes_within_the_limit_of_its_user() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_password_alone_gets_a_limited_number_of_challenges_and_sessions_from_the_portal() {
+async fn portal_limits_password_only_challenges_and_sessions() {
     let server = Server::with(settings(600, 60)).await;
-    let admin = site(&server).await;
+    let admin = set_up(&server).await;
     admin.post("/admin/init", "type=sms&serial=S1&user=alice&phone=12345").await.value();
     policy(&admin, "selfservice", "mfa_login").await;
     let sign_in =
@@ -200,10 +200,10 @@ async fn a_password_alone_gets_a_limited_number_of_challenges_and_sessions_from_
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn invented_names_at_a_radius_client_write_within_a_limit() {
+async fn unknown_radius_users_are_subject_to_the_write_limit() {
     const SECRET: &str = "sixteen-letters!";
     let server = Server::start().await;
-    let admin = site(&server).await;
+    let admin = set_up(&server).await;
     admin
         .post("/system/setRadiusClient", &format!("name=vpn&address=127.0.0.1&secret={SECRET}"))
         .await
@@ -211,22 +211,22 @@ async fn invented_names_at_a_radius_client_write_within_a_limit() {
     let mut settings = settings(2, 2);
     settings.limits.trusted.clear();
     let (_, mut radius) = services(Api { node: server.node.clone(), settings }).unwrap();
-    let gateway = tokio::net::UdpSocket::bind("127.0.0.1:0").await.unwrap();
-    gateway.connect(radius.listen(UdpSocket::bind("127.0.0.1:0").unwrap()).unwrap()).await.unwrap();
-    let (phase, serving) = watch::channel(Serving::Normal);
+    let client = tokio::net::UdpSocket::bind("127.0.0.1:0").await.unwrap();
+    client.connect(radius.listen(UdpSocket::bind("127.0.0.1:0").unwrap()).unwrap()).await.unwrap();
+    let (phase, serving) = watch::channel(ServerState::Normal);
     let served = tokio::spawn(radius.serve(Duration::from_secs(10), serving));
     let meter = Meter::start(&server);
     for number in 0..100 {
-        let mut request = Draft::new(ACCESS_REQUEST, number, [number; 16], SECRET.as_bytes());
+        let mut request = PacketBuilder::new(ACCESS_REQUEST, number, [number; 16], SECRET.as_bytes());
         request.add(USER_NAME, format!("user{number}").as_bytes()).unwrap();
         request.add_password(b"000000").unwrap();
-        gateway.send(&request.finish()).await.unwrap();
+        client.send(&request.finish()).await.unwrap();
         let mut reply = [0; 2];
-        tokio::time::timeout(PATIENCE, gateway.recv(&mut reply)).await.unwrap().unwrap();
+        tokio::time::timeout(TEST_TIMEOUT, client.recv(&mut reply)).await.unwrap().unwrap();
         assert_eq!(reply, [ACCESS_REJECT, number]);
     }
     meter.expect_at_most(4, "RADIUS");
-    phase.send_replace(Serving::Stopped);
+    phase.send_replace(ServerState::Stopped);
     served.await.unwrap();
 }
 
@@ -239,26 +239,26 @@ async fn expect_no_more_guesses(server: &Server, allowed: u64, guess: [&str; 2],
             checked += u64::from([path, form] == guess && answer.status != StatusCode::TOO_MANY_REQUESTS);
         }
     }
-    let most = allowed + 1 + (began.elapsed().as_secs() + 1) * (allowed + 1) / 60;
-    assert!(checked <= most, "{checked} guesses at {guess:?} with {between:?}");
+    let limit = allowed + 1 + (began.elapsed().as_secs() + 1) * (allowed + 1) / 60;
+    assert!(checked <= limit, "{checked} guesses at {guess:?} with {between:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_request_that_verifies_no_credential_takes_no_refusal_back() {
+async fn unverified_requests_earn_no_refund() {
     let server = Server::with(settings(0, 3)).await;
     let guess = ["/manage/login", "username=admin&password=wrong"];
     expect_no_more_guesses(&server, 3, guess, ["/manage/login", "username=admin"]).await;
 
     let server = Server::with(settings(3, 0)).await;
-    policy(&site(&server).await, "authentication", "passOnNoToken").await;
+    policy(&set_up(&server).await, "authentication", "passOnNoToken").await;
     let guess = ["/validate/check", "user=alice&pass=#"];
     expect_no_more_guesses(&server, 3, guess, ["/validate/check", "user=bob&pass=1"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_credential_takes_refusals_back_only_for_its_owner() {
+async fn login_refunds_only_its_own_users_failures() {
     let server = Server::with(settings(3, 3)).await;
-    site(&server).await.post("/admin/init", "type=spass&user=bob&pin=secret").await.value();
+    set_up(&server).await.post("/admin/init", "type=spass&user=bob&pin=secret").await.value();
     let own = ["/validate/check", "user=bob&pass=secret"];
     for _ in 0..10 {
         assert_eq!(post(&server, CLIENT, own[0], "user=bob&pass=typo", "").await.value(), false);
@@ -275,9 +275,9 @@ async fn a_credential_takes_refusals_back_only_for_its_owner() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn challenges_do_not_hold_up_a_login_server() {
+async fn challenges_do_not_throttle_a_login_server() {
     let server = Server::with(settings(3, 60)).await;
-    let admin = site(&server).await;
+    let admin = set_up(&server).await;
     admin.enroll("H2", "user=bob&pin=secret").await;
     policy(&admin, "authentication", "challenge_response=hmac").await;
     for _ in 0..6 {
@@ -287,9 +287,9 @@ async fn challenges_do_not_hold_up_a_login_server() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn where_passwords_are_checked_a_refusal_takes_as_long_for_an_unknown_user() {
+async fn rejection_time_does_not_reveal_unknown_users() {
     let server = Server::start().await;
-    let admin = site(&server).await;
+    let admin = set_up(&server).await;
     for action in ["passthru", "otppin=1"] {
         policy(&admin, "authentication", action).await;
         for (user, length, least) in [("nobody", 8, 100), ("alice", 8, 100), ("nobody", 500, 300)] {

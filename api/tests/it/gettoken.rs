@@ -24,7 +24,7 @@ async fn allow(admin: &Admin<'_>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn otps_are_not_told_unless_the_node_and_the_configuration_say_so() {
+async fn gettoken_must_be_enabled_on_the_node_and_in_the_config() {
     let server = Server::start().await;
     let admin = server.admin().await;
     assert_eq!(admin.get("/gettoken/getotp?serial=H1").await.status, StatusCode::NOT_FOUND);
@@ -46,9 +46,9 @@ async fn otps_are_not_told_unless_the_node_and_the_configuration_say_so() {
 
     let answer = admin.get("/gettoken/getotp?serial=H1").await;
     assert_eq!(answer.headers["cache-control"], "no-store");
-    let told =
+    let entry =
         json!({"result": true, "otpval": OTPS[0], "pin": "geheim", "pass": format!("geheim{}", OTPS[0])});
-    assert_eq!((answer.value(), answer.json()["id"].clone()), (told, json!(0)));
+    assert_eq!((answer.value(), answer.json()["id"].clone()), (entry, json!(0)));
     let several = admin.post("/gettoken/getotp", "user=bob").await.value();
     assert_eq!(
         several,
@@ -61,7 +61,7 @@ async fn otps_are_not_told_unless_the_node_and_the_configuration_say_so() {
     assert_eq!(listed, json!({"type": "HMAC", "otp": otp, "result": true, "serial": "H1"}));
     let listed = admin.get("/gettoken/getmultiotp?serial=T1&count=2").await.value();
     assert_eq!((&listed["shift"], &listed["timeStepping"]), (&json!(0), &json!(60)));
-    for (step, told) in listed["otp"].as_object().unwrap() {
+    for (step, entry) in listed["otp"].as_object().unwrap() {
         let seconds = step.parse::<u64>().unwrap() * 60;
         let time =
             tessera_core::calendar::DateTime::of(tessera_core::time::UnixMillis::from_seconds(seconds));
@@ -69,8 +69,8 @@ async fn otps_are_not_told_unless_the_node_and_the_configuration_say_so() {
             "{:04}-{:02}-{:02} {:02}:{:02}:00",
             time.year, time.month, time.day, time.hour, time.minute
         );
-        assert_eq!(told["time"], Value::from(minute));
-        assert_eq!(told["otpval"].as_str().unwrap().len(), 6);
+        assert_eq!(entry["time"], Value::from(minute));
+        assert_eq!(entry["otpval"].as_str().unwrap().len(), 6);
     }
     let page = admin.get("/gettoken/getmultiotp?serial=H1&count=2&view=1").await;
     assert_eq!(page.headers["content-type"], "text/html; charset=utf-8");

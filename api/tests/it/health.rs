@@ -37,7 +37,7 @@ async fn requests_are_counted() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_state_of_the_cluster_is_for_administrators() {
+async fn cluster_status_requires_an_administrator() {
     let server = Server::start().await;
     assert_eq!(server.get("/cluster/status").await.status, StatusCode::UNAUTHORIZED);
     let status = server.admin().await.get("/cluster/status").await.value();

@@ -2,8 +2,8 @@
 
 use std::process::{Command, Output, Stdio};
 
-use tessera_api::{Pem, Serving, Tls, serve};
-use tessera_node::tls::{self, Issued};
+use tessera_api::{Pem, ServerState, Tls, serve};
+use tessera_node::tls::{self, IssuedCertificate};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
@@ -19,20 +19,20 @@ async fn run(program: &'static str, arguments: Vec<String>) -> Output {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "servers: needs curl and openssl"]
-async fn logins_work_over_tls_and_over_nothing_else_on_that_port() {
+async fn tls_port_accepts_only_tls() {
     require("curl", &["--version"]);
     require("openssl", &["version"]);
     let server = Server::start().await;
     let admin = server.admin().await;
     server.realm(&admin).await;
     admin.enroll("H1", "user=alice&pin=mypin").await;
-    let file = |name: &str| server.folder.path().join(name).to_str().unwrap().to_owned();
+    let file = |name: &str| server.dir.path().join(name).to_str().unwrap().to_owned();
     let pem = |name: &str| std::fs::read(file(name)).unwrap();
     let own = (pem("node.crt"), pem("node.key"));
     let tls = Tls::new(Pem { certificates: &own.0, private_key: &own.1 }, None).unwrap();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
-    let (_phase, phases) = watch::channel(Serving::Normal);
+    let (_phase, phases) = watch::channel(ServerState::Normal);
     let _serving = tokio::spawn(serve(listener, Some(tls), server.router.clone(), phases));
 
     let url = format!("https://localhost:{port}/validate/check");
@@ -67,19 +67,19 @@ async fn logins_work_over_tls_and_over_nothing_else_on_that_port() {
 const CLUSTER: &str = "0f8b6d5e-3c1a-4b7e-9a51-7d6d2f2c1b10";
 
 /// Returns a new CA, and a certificate it issued for one host.
-fn issued(host: &str) -> (Issued, Issued) {
+fn issued(host: &str) -> (IssuedCertificate, IssuedCertificate) {
     let ca = tls::new_ca(CLUSTER).unwrap();
     let certificate = tls::new_node(&ca, CLUSTER, 1, &[host.to_owned()]).unwrap();
     (ca, certificate)
 }
 
-fn parts(issued: &Issued) -> Pem<'_> {
+fn parts(issued: &IssuedCertificate) -> Pem<'_> {
     Pem { certificates: issued.certificate_pem.as_bytes(), private_key: issued.private_key_pem.as_bytes() }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "servers: needs curl"]
-async fn the_name_a_client_asks_for_chooses_the_certificate_and_a_renewed_one_is_used() {
+async fn sni_selects_the_certificate_and_renewal_applies() {
     require("curl", &["--version"]);
     let server = Server::start().await;
     let (internal, public, renewed) =
@@ -88,12 +88,12 @@ async fn the_name_a_client_asks_for_chooses_the_certificate_and_a_renewed_one_is
     let tls = Tls::new(parts(&public.1), Some((hosts, parts(&internal.1)))).unwrap();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
-    let (_phase, phases) = watch::channel(Serving::Normal);
+    let (_phase, phases) = watch::channel(ServerState::Normal);
     let _serving = tokio::spawn(serve(listener, Some(tls.clone()), server.router.clone(), phases));
 
     // Whether a client that trusts only this CA accepts the certificate for the host.
-    let trusts = async |ca: &Issued, host: &str| {
-        let file = server.folder.path().join("trusted.pem");
+    let trusts = async |ca: &IssuedCertificate, host: &str| {
+        let file = server.dir.path().join("trusted.pem");
         std::fs::write(&file, &ca.certificate_pem).unwrap();
         let resolve = format!("{host}:{port}:127.0.0.1");
         let url = format!("https://{host}:{port}/healthz");

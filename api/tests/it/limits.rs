@@ -15,7 +15,7 @@ fn limited(client_refusals: u64, user_refusals: u64) -> ApiSettings {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_guesses_has_to_wait() {
+async fn repeated_guesses_are_throttled() {
     let server = Server::with(limited(0, 3)).await;
     let admin = server.admin().await;
     server.realm(&admin).await;
@@ -36,7 +36,7 @@ async fn who_guesses_has_to_wait() {
 
 /// Wildcards can match one token in many ways, so the limit must apply to the resolved token.
 #[tokio::test(flavor = "multi_thread")]
-async fn another_spelling_gives_no_further_guesses() {
+async fn other_spellings_allow_no_extra_guesses() {
     let server = Server::with(limited(0, 3)).await;
     let admin = server.admin().await;
     server.realm(&admin).await;
@@ -57,7 +57,7 @@ async fn another_spelling_gives_no_further_guesses() {
 
 /// An attacker guesses alice's token by serial while she logs in by name through another server.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_login_that_has_to_wait_costs_neither_an_otp_nor_the_server_it_comes_from() {
+async fn throttled_login_keeps_its_otp_and_does_not_block_its_server() {
     let server = Server::with(limited(5, 3)).await;
     let admin = server.admin().await;
     server.realm(&admin).await;
@@ -81,7 +81,7 @@ async fn a_login_that_has_to_wait_costs_neither_an_otp_nor_the_server_it_comes_f
 
 /// A portal may pass its user's address, but that does not make the portal itself trusted.
 #[tokio::test(flavor = "multi_thread")]
-async fn nobody_escapes_the_limits_by_naming_a_trusted_address() {
+async fn passing_a_trusted_address_does_not_bypass_limits() {
     let limits = Limits { user_refusals: 3, ..Limits::default() };
     let server = Server::with(ApiSettings { limits, ..ApiSettings::default() }).await;
     let portal = Ipv4Addr::new(192, 0, 2, 7);
@@ -112,7 +112,7 @@ async fn the_old_password_cannot_be_guessed_with_a_session() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_defaults_do_not_hold_up_a_server_on_the_same_machine() {
+async fn localhost_is_not_throttled_by_default() {
     let server = Server::start().await;
     for _ in 0..700 {
         assert_eq!(server.get("/validate/simplecheck?user=nobody&pass=1").await.text(), ":-(");
@@ -120,7 +120,7 @@ async fn the_defaults_do_not_hold_up_a_server_on_the_same_machine() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_reply_has_the_headers_browsers_heed() {
+async fn every_reply_has_security_headers() {
     let server = Server::with(ApiSettings { https: true, ..ApiSettings::default() }).await;
     for path in ["/validate/ok", "/nothing", "/admin/login", "/admin/show", "/validate/simplecheck"] {
         let answer = server.get(path).await;

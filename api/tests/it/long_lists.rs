@@ -26,8 +26,8 @@ struct List {
     /// The number of the first page.
     first: usize,
     /// The markers before the first row and after the last.
-    around: (&'static str, &'static str),
-    between: &'static str,
+    markers: (&'static str, &'static str),
+    separator: &'static str,
 }
 
 const LISTS: [List; 7] = [
@@ -35,57 +35,57 @@ const LISTS: [List; 7] = [
         whole: "/admin/show?user_fields=phone,email",
         page: "/admin/show?user_fields=phone,email&pagesize=900&page=",
         first: 1,
-        around: ("\"data\": [", "\n         ],\n         \"resultset\""),
-        between: ",",
+        markers: ("\"data\": [", "\n         ],\n         \"resultset\""),
+        separator: ",",
     },
     List {
         whole: "/admin/show?outform=csv&sortby=Userid&sortdir=desc",
         page: "/admin/show?outform=csv&sortby=Userid&sortdir=desc&pagesize=900&page=",
         first: 1,
-        around: ("'User.description'; \n", ""),
-        between: "",
+        markers: ("'User.description'; \n", ""),
+        separator: "",
     },
     List {
         whole: "/manage/tokenview_flexi?rp=100000",
         page: "/manage/tokenview_flexi?rp=900&page=",
         first: 1,
-        around: ("\"rows\": [", "\n         ]\n      }\n   },\n   \"version\""),
-        between: ",",
+        markers: ("\"rows\": [", "\n         ]\n      }\n   },\n   \"version\""),
+        separator: ",",
     },
     List {
         whole: "/api/v2/tokens/?pageSize=0",
         page: "/api/v2/tokens/?pageSize=900&page=",
         first: 0,
-        around: ("\"pageRecords\": [", "\n         ]\n      }\n   },\n   \"version\""),
-        between: ",",
+        markers: ("\"pageRecords\": [", "\n         ]\n      }\n   },\n   \"version\""),
+        separator: ",",
     },
     List {
         whole: "/admin/userlist?realm=many&username=*",
         page: "/admin/userlist?realm=many&username=*&rp=900&page=",
         first: 0,
-        around: ("\"value\": [ ", " ], \"queried\""),
-        between: ", ",
+        markers: ("\"value\": [ ", " ], \"queried\""),
+        separator: ", ",
     },
     List {
         whole: "/manage/userview_flexi?realm=many&rp=100000&sortname=surname&sortorder=desc",
         page: "/manage/userview_flexi?realm=many&rp=900&sortname=surname&sortorder=desc&page=",
         first: 1,
-        around: ("\"rows\": [", "\n         ]\n      }\n   },\n   \"version\""),
-        between: ",",
+        markers: ("\"rows\": [", "\n         ]\n      }\n   },\n   \"version\""),
+        separator: ",",
     },
     List {
         whole: "/api/v2/resolvers/many/users?pageSize=0",
         page: "/api/v2/resolvers/many/users?pageSize=900&page=",
         first: 0,
-        around: ("\"pageRecords\": [", "\n         ]\n      }\n   },\n   \"version\""),
-        between: ",",
+        markers: ("\"pageRecords\": [", "\n         ]\n      }\n   },\n   \"version\""),
+        separator: ",",
     },
 ];
 
 /// Creates users, a token for every second user, and some unassigned tokens.
 async fn fill(admin: &Admin<'_>) -> tempfile::TempDir {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("passwd");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("passwd");
     let mut users = String::new();
     for number in 0..USERS {
         let name = number * 37 % USERS;
@@ -111,15 +111,15 @@ async fn fill(admin: &Admin<'_>) -> tempfile::TempDir {
         assert_eq!(admin.post("/admin/assign", &form).await.value(), true);
     };
     futures::stream::iter((0..USERS / 2).map(assign)).buffer_unordered(16).collect::<Vec<()>>().await;
-    folder
+    dir
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_long_list_is_the_same_text_as_its_pages() {
+async fn long_list_matches_its_pages() {
     let server = Server::start().await;
     let admin = server.admin().await;
     let _folder = fill(&admin).await;
-    for List { whole, page, first, around: (before, after), between: comma } in LISTS {
+    for List { whole, page, first, markers: (before, after), separator: comma } in LISTS {
         let answer = admin.get(whole).await;
         assert_eq!(answer.status, StatusCode::OK, "{whole}");
         assert!(!answer.headers.contains_key(CONTENT_LENGTH), "{whole} was not streamed");
@@ -142,7 +142,7 @@ async fn a_long_list_is_the_same_text_as_its_pages() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_refused_is_refused_before_the_first_byte() {
+async fn errors_are_reported_before_streaming_starts() {
     let server = Server::start().await;
     let admin = server.admin().await;
     admin.enroll("T1", "").await;

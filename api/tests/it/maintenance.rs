@@ -3,17 +3,17 @@
 use http::StatusCode;
 use serde_json::json;
 
-use crate::everywhere::Trio;
 use crate::server::Server;
+use crate::test_cluster::TestCluster;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_call_at_leader_and_follower() {
-    let cluster = Trio::start().await;
-    cluster.everywhere(the_store_answers).await;
-    cluster.everywhere(log_levels_are_kept).await;
+async fn all_cases_on_leader_and_follower() {
+    let cluster = TestCluster::start().await;
+    cluster.on_both_roles(store_is_available).await;
+    cluster.on_both_roles(log_levels_are_stored).await;
 }
 
-async fn the_store_answers(server: &Server) {
+async fn store_is_available(server: &Server) {
     assert_eq!(server.get("/maintenance/check_status").await.status, StatusCode::UNAUTHORIZED);
     let answer = server.admin().await.get("/maintenance/check_status").await;
     let (value, json) = (answer.value(), answer.json());
@@ -21,7 +21,7 @@ async fn the_store_answers(server: &Server) {
     assert!(json["detail"]["config"]["entries"].as_u64() > Some(10), "{json}");
 }
 
-async fn log_levels_are_kept(server: &Server) {
+async fn log_levels_are_stored(server: &Server) {
     let admin = server.admin().await;
     let set = async |form: &str| admin.post("/maintenance/setLogLevel", form).await;
     assert_eq!(set("loggerName=tessera_raft&level=10").await.value(), true);

@@ -38,7 +38,7 @@ pub(crate) async fn tokenview_flexi(server: &Server) {
         assert_eq!(page["total"], total, "{query}");
     }
     // Owners are found in any realm, even if the username looks like an email address.
-    let file = server.folder.path().join("branch");
+    let file = server.dir.path().join("branch");
     std::fs::write(&file, "renate:x:1:1:\neve@example.com:x:2:1:\n").unwrap();
     let form = format!("name=branchres&type=passwdresolver&fileName={}", file.display());
     assert_eq!(admin.post("/system/setResolver", &form).await.value(), true);
@@ -60,8 +60,8 @@ pub(crate) async fn tokenview_flexi(server: &Server) {
     }
     let second = "/manage/tokenview_flexi?page=2&rp=1&sortname=TokenSerialnumber&sortorder=desc";
     assert_eq!(admin.get(second).await.value()["rows"][0]["id"], "H1");
-    let behind = admin.get("/manage/tokenview_flexi?page=3&rp=1").await.value();
-    assert_eq!(behind, json!({"page": 3, "total": 2, "rows": []}), "the last row of a page was deleted");
+    let past_end = admin.get("/manage/tokenview_flexi?page=3&rp=1").await.value();
+    assert_eq!(past_end, json!({"page": 3, "total": 2, "rows": []}), "the last row of a page was deleted");
     let info = admin.get("/manage/tokeninfo?serial=H1").await;
     assert!(
         info.text().contains(

@@ -11,14 +11,14 @@ use http::header::AUTHORIZATION;
 use http::{Request, StatusCode};
 use serde_json::Value;
 
-use crate::server::{Admin, Answer, PATIENCE, Server};
+use crate::server::{Admin, Server, TEST_TIMEOUT, TestResponse};
 use crate::tools::{python, require};
 
 /// An address outside all private networks (RFC 5737).
-const STRANGER: Ipv4Addr = Ipv4Addr::new(203, 0, 113, 5);
+const EXTERNAL_IP: Ipv4Addr = Ipv4Addr::new(203, 0, 113, 5);
 
 /// Families without samples on a single node, and their labels.
-const ELSEWHERE: [(&str, &[&str]); 1] = [("tessera_raft_follower_lag_entries", &["node"])];
+const MULTI_NODE_ONLY: [(&str, &[&str]); 1] = [("tessera_raft_follower_lag_entries", &["node"])];
 
 const BEGIN: &str = "<!-- metrics: written by the test `api/tests/it/monitoring.rs` -->\n";
 const END: &str = "<!-- end of metrics -->";
@@ -83,13 +83,13 @@ async fn key(admin: &Admin<'_>, scope: &str) -> String {
     new["key"].as_str().unwrap().to_owned()
 }
 
-async fn read_with_key(server: &Server, key: &str) -> Answer {
+async fn read_with_key(server: &Server, key: &str) -> TestResponse {
     let request = Request::get("/metrics").header(AUTHORIZATION, format!("Bearer {key}"));
-    server.send_from(STRANGER, request.body(Body::empty()).unwrap()).await
+    server.send_from(EXTERNAL_IP, request.body(Body::empty()).unwrap()).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn metrics_are_for_known_addresses_and_keys() {
+async fn metrics_require_an_allowed_address_or_key() {
     let server = Server::start().await;
     let admin = server.admin().await;
     let get = |proxy: bool| {
@@ -98,14 +98,14 @@ async fn metrics_are_for_known_addresses_and_keys() {
         request.body(Body::empty()).unwrap()
     };
     assert_eq!(server.send_from(Ipv4Addr::LOCALHOST, get(false)).await.status, StatusCode::OK);
-    assert_eq!(server.send_from(STRANGER, get(false)).await.status, StatusCode::FORBIDDEN);
-    assert_eq!(server.send_from(STRANGER, get(true)).await.status, StatusCode::FORBIDDEN);
+    assert_eq!(server.send_from(EXTERNAL_IP, get(false)).await.status, StatusCode::FORBIDDEN);
+    assert_eq!(server.send_from(EXTERNAL_IP, get(true)).await.status, StatusCode::FORBIDDEN);
     let behind_a_proxy = server.send_from(Ipv4Addr::LOCALHOST, get(true)).await;
     assert_eq!(behind_a_proxy.status, StatusCode::FORBIDDEN, "the client behind the proxy is unknown");
-    let form = format!("mayOverwriteClient={STRANGER}");
+    let form = format!("mayOverwriteClient={EXTERNAL_IP}");
     admin.post("/system/setConfig", &form).await.value();
     let renamed = Request::get("/metrics?client=127.0.0.1").body(Body::empty()).unwrap();
-    let renamed = server.send_from(STRANGER, renamed).await;
+    let renamed = server.send_from(EXTERNAL_IP, renamed).await;
     assert_eq!(renamed.status, StatusCode::FORBIDDEN, "the client parameter must not grant access");
     for (key, status) in [
         (key(&admin, "monitoring").await, StatusCode::OK),
@@ -117,12 +117,12 @@ async fn metrics_are_for_known_addresses_and_keys() {
 }
 
 /// Updated shortly after the reply, so it is excluded from comparisons.
-const LATE: &str = "tessera_raft_history_complete_rows";
+const LAGGING_METRIC: &str = "tessera_raft_history_complete_rows";
 /// Sizes are rounded to this step at random thresholds. Free disk space also depends on other processes.
 const STEP: u64 = 65_536;
 
 /// Waits until Raft has published its position in the log, which it does after the answer.
-async fn published(server: &Server) {
+async fn wait_for_raft_metrics(server: &Server) {
     let (store, began) = (server.node.store(), Instant::now());
     loop {
         let (numbers, status) = (store.metrics(), store.status());
@@ -132,15 +132,15 @@ async fn published(server: &Server) {
         {
             return;
         }
-        assert!(began.elapsed() < PATIENCE, "{numbers:?} {status:?}");
+        assert!(began.elapsed() < TEST_TIMEOUT, "{numbers:?} {status:?}");
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
 }
 
 /// Returns how a login changes the metrics, ignoring durations and sizes.
-async fn traces(server: &Server, form: &str) -> BTreeMap<String, String> {
+async fn metric_deltas(server: &Server, form: &str) -> BTreeMap<String, String> {
     let read = async || -> BTreeMap<String, String> {
-        published(server).await;
+        wait_for_raft_metrics(server).await;
         let text = server.get("/metrics").await.text();
         let mut samples = BTreeMap::new();
         for (name, value) in
@@ -148,7 +148,7 @@ async fn traces(server: &Server, form: &str) -> BTreeMap<String, String> {
         {
             if name.ends_with("_bytes") || name.ends_with("_bytes_total") {
                 assert_eq!(value.parse::<u64>().unwrap() % STEP, 0, "{name} shows the size of a login");
-            } else if !name.contains("_seconds") && name != LATE {
+            } else if !name.contains("_seconds") && name != LAGGING_METRIC {
                 samples.insert(name.to_owned(), value.to_owned());
             }
         }
@@ -166,7 +166,7 @@ async fn traces(server: &Server, form: &str) -> BTreeMap<String, String> {
 
 /// Right or wrong PIN, no token, no such user: the metrics look the same.
 #[tokio::test(flavor = "multi_thread")]
-async fn metrics_do_not_tell_one_refused_login_from_another() {
+async fn metrics_do_not_distinguish_failed_logins() {
     let server = Server::start().await;
     let admin = server.admin().await;
     server.realm(&admin).await;
@@ -178,10 +178,10 @@ async fn metrics_do_not_tell_one_refused_login_from_another() {
         "user=bob&pass=1234000000",
         "user=eve&pass=1",
     ];
-    let first = traces(&server, logins[0]).await;
+    let first = metric_deltas(&server, logins[0]).await;
     assert!(!first.is_empty());
     for login in &logins[1..] {
-        assert_eq!(traces(&server, login).await, first, "{login}");
+        assert_eq!(metric_deltas(&server, login).await, first, "{login}");
     }
 }
 
@@ -192,7 +192,7 @@ async fn families() -> BTreeMap<String, Family> {
     admin.enroll("H1", "user=alice").await;
     server.post("/validate/check", "user=alice&pass=755224").await;
     let mut families = parse(&read_with_key(&server, &key(&admin, "monitoring").await).await.text());
-    for (name, labels) in ELSEWHERE {
+    for (name, labels) in MULTI_NODE_ONLY {
         let family = families.get_mut(name).unwrap();
         assert!(family.labels.is_empty(), "{name} has samples here: take it off the list");
         family.labels = labels.iter().map(|label| (*label).to_owned()).collect();
@@ -211,7 +211,7 @@ fn table(families: &BTreeMap<String, Family>) -> String {
 }
 
 /// Returns the metrics named in a Prometheus expression.
-fn named(expression: &str) -> BTreeSet<&str> {
+fn metric_names(expression: &str) -> BTreeSet<&str> {
     let is_name = |c: char| c.is_ascii_alphanumeric() || c == '_';
     // `tessera_0.1.0-1_amd64.deb` is a file.
     let is_metric = |word: &&str| {
@@ -221,7 +221,7 @@ fn named(expression: &str) -> BTreeSet<&str> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn names_and_table_of_the_metrics_are_right() {
+async fn metric_names_are_valid_and_documented() {
     let families = families().await;
     for (name, family) in &families {
         assert!(name.starts_with("tessera_"), "{name}");
@@ -248,7 +248,7 @@ async fn dashboard_and_alerts_use_metrics_that_exist() {
     let families = families().await;
     let exists = |name: &str| families.contains_key(name);
     let check = |place: &str, expression: &str| {
-        for name in named(expression) {
+        for name in metric_names(expression) {
             assert!(exists(family_of(name, &exists)), "{place}: there is no metric {name}");
         }
     };
@@ -260,7 +260,7 @@ async fn dashboard_and_alerts_use_metrics_that_exist() {
         assert!(ids.insert(panel["id"].as_u64().unwrap()), "{title} has the id of another panel");
         for target in panel["targets"].as_array().unwrap() {
             let expression = target["expr"].as_str().unwrap();
-            assert!(!named(expression).is_empty(), "{title}: {expression}");
+            assert!(!metric_names(expression).is_empty(), "{title}: {expression}");
             check(title, expression);
         }
     }
@@ -279,7 +279,7 @@ async fn dashboard_and_alerts_use_metrics_that_exist() {
         assert!(alerts.contains(name), "no alert for {name}");
     }
     assert!(read("docs/operations.md").contains("\n## Nodes that differ\n"), "the alerts name this section");
-    for name in named(&read("docs/operations.md")) {
+    for name in metric_names(&read("docs/operations.md")) {
         assert!(exists(family_of(name, &exists)), "docs/operations.md: there is no metric {name}");
     }
 }
@@ -306,7 +306,7 @@ fn alert_rules_are_complete() {
 
 #[test]
 #[ignore = "servers: needs Python with PyYAML"]
-fn the_files_for_prometheus_are_yaml() {
+fn prometheus_files_are_valid_yaml() {
     require(python(), &["-c", "import yaml"]);
     for file in ["alerts.yml", "prometheus.example.yml"] {
         let path = root().join("deploy/monitoring").join(file);

@@ -3,16 +3,16 @@
 use serde_json::{Value, json};
 
 use crate::audit::set_policy;
-use crate::everywhere::Trio;
 use crate::server::{Admin, Server};
+use crate::test_cluster::TestCluster;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_call_at_leader_and_follower() {
-    let cluster = Trio::start().await;
-    cluster.everywhere(tokens_are_counted_by_state_and_realm).await;
-    cluster.everywhere(users_are_counted_by_resolver).await;
-    cluster.everywhere(the_configuration_is_counted).await;
-    cluster.everywhere(rights_limit_what_is_shown).await;
+async fn all_cases_on_leader_and_follower() {
+    let cluster = TestCluster::start().await;
+    cluster.on_both_roles(tokens_are_counted_by_state_and_realm).await;
+    cluster.on_both_roles(users_are_counted_by_resolver).await;
+    cluster.on_both_roles(the_configuration_is_counted).await;
+    cluster.on_both_roles(permissions_limit_the_results).await;
 }
 
 /// Creates three tokens in myrealm (one disabled, one unassigned) and one without a realm.
@@ -77,7 +77,7 @@ async fn the_configuration_is_counted(server: &Server) {
     assert_eq!(admin.get("/monitoring/license").await.value(), none);
 }
 
-async fn rights_limit_what_is_shown(server: &Server) {
+async fn permissions_limit_the_results(server: &Server) {
     let admin = server.admin().await;
     fill(server, &admin).await;
     let form =

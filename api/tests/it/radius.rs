@@ -5,12 +5,12 @@ use std::net::UdpSocket;
 use std::time::Duration;
 
 use http::StatusCode;
-use tessera_api::{Api, ApiSettings, Limits, Serving, services};
+use tessera_api::{Api, ApiSettings, Limits, ServerState, services};
 use tessera_core::algo::radius::dictionary::USER_NAME;
-use tessera_core::algo::radius::{ACCESS_ACCEPT, ACCESS_REJECT, ACCESS_REQUEST, Draft};
+use tessera_core::algo::radius::{ACCESS_ACCEPT, ACCESS_REJECT, ACCESS_REQUEST, PacketBuilder};
 use tokio::sync::watch;
 
-use crate::server::{OTPS, PATIENCE, Server};
+use crate::server::{OTPS, Server, TEST_TIMEOUT};
 
 const SECRET: &str = "sixteen-letters!";
 
@@ -20,7 +20,7 @@ fn limited() -> ApiSettings {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn guessing_through_a_gateway_holds_up_the_user_and_not_the_gateway() {
+async fn radius_guessing_throttles_the_user_not_the_client() {
     let server = Server::start().await;
     let admin = server.admin().await;
     server.realm(&admin).await;
@@ -31,29 +31,29 @@ async fn guessing_through_a_gateway_holds_up_the_user_and_not_the_gateway() {
         .await
         .value();
     let (_, mut radius) = services(Api { node: server.node.clone(), settings: limited() }).unwrap();
-    let gateway = tokio::net::UdpSocket::bind("127.0.0.1:0").await.unwrap();
-    gateway.connect(radius.listen(UdpSocket::bind("127.0.0.1:0").unwrap()).unwrap()).await.unwrap();
-    let (phase, serving) = watch::channel(Serving::Normal);
+    let client = tokio::net::UdpSocket::bind("127.0.0.1:0").await.unwrap();
+    client.connect(radius.listen(UdpSocket::bind("127.0.0.1:0").unwrap()).unwrap()).await.unwrap();
+    let (phase, serving) = watch::channel(ServerState::Normal);
     let served = tokio::spawn(radius.serve(Duration::from_secs(10), serving));
 
     let guesses = [("alice", "000000", ACCESS_REJECT); 5];
     let right = [("alice", OTPS[0], ACCESS_REJECT), ("bob", OTPS[0], ACCESS_ACCEPT)];
     for (number, (user, otp, code)) in (0..).zip(guesses.into_iter().chain(right)) {
-        let mut request = Draft::new(ACCESS_REQUEST, number, [number; 16], SECRET.as_bytes());
+        let mut request = PacketBuilder::new(ACCESS_REQUEST, number, [number; 16], SECRET.as_bytes());
         request.add(USER_NAME, user.as_bytes()).unwrap();
         request.add_password(otp.as_bytes()).unwrap();
-        gateway.send(&request.finish()).await.unwrap();
+        client.send(&request.finish()).await.unwrap();
         let mut reply = [0; 2];
-        tokio::time::timeout(PATIENCE, gateway.recv(&mut reply)).await.unwrap().unwrap();
+        tokio::time::timeout(TEST_TIMEOUT, client.recv(&mut reply)).await.unwrap().unwrap();
         assert_eq!(reply, [code, number]);
     }
     assert_eq!(admin.get("/admin/show?serial=H1").await.value()["data"][0]["LinOtp.FailCount"], 3);
-    phase.send_replace(Serving::Stopped);
+    phase.send_replace(ServerState::Stopped);
     served.await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn all_ways_in_share_the_limit_and_calls_without_a_secret_give_nothing_back() {
+async fn login_endpoints_share_a_limit_and_polls_earn_no_refund() {
     let server = Server::with(limited()).await;
     let admin = server.admin().await;
     server.realm(&admin).await;
@@ -61,11 +61,11 @@ async fn all_ways_in_share_the_limit_and_calls_without_a_secret_give_nothing_bac
         .post("/system/setPolicy", "name=p&scope=enrollment&realm=*&user=*&action=fido2_rp_id=example.org")
         .await
         .value();
-    let ways = ["/privacyidea/validate/check", "/privacyidea/auth", "/admin/getsession"];
-    for is_held_up in [false, true] {
-        for path in ways {
+    let login_paths = ["/privacyidea/validate/check", "/privacyidea/auth", "/admin/getsession"];
+    for is_throttled in [false, true] {
+        for path in login_paths {
             let status = server.post(path, "user=alice&username=admin").await.status;
-            assert_eq!(status == StatusCode::TOO_MANY_REQUESTS, is_held_up, "{path}");
+            assert_eq!(status == StatusCode::TOO_MANY_REQUESTS, is_throttled, "{path}");
             for free in ["/validate/initialize", "/privacyidea/validate/polltransaction"] {
                 assert_eq!(server.get(free).await.value(), false);
             }
@@ -74,7 +74,7 @@ async fn all_ways_in_share_the_limit_and_calls_without_a_secret_give_nothing_bac
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_calls_of_others_are_off_by_default_and_with_their_controller() {
+async fn compatibility_apis_are_off_by_default_and_follow_their_controller() {
     let without_admin = ApiSettings { disabled_controllers: vec!["admin".to_owned()], ..limited() };
     for (settings, checks) in [(ApiSettings::default(), false), (without_admin, true)] {
         let server = Server::with(settings).await;

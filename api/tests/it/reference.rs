@@ -4,7 +4,7 @@ use std::panic::AssertUnwindSafe;
 
 use futures::FutureExt as _;
 
-use crate::everywhere::Trio;
+use crate::test_cluster::TestCluster;
 use crate::{admin, api_v2, manage, system};
 
 /// Runs every case, even after one has failed, and returns the names of those that did.
@@ -12,7 +12,7 @@ macro_rules! failed {
     ($cluster:ident: $($case:path),+ $(,)?) => {{
         let mut failed = Vec::new();
         $(
-            if AssertUnwindSafe($cluster.everywhere($case)).catch_unwind().await.is_err() {
+            if AssertUnwindSafe($cluster.on_both_roles($case)).catch_unwind().await.is_err() {
                 $cluster.restore().await;
                 failed.push(stringify!($case));
             }
@@ -22,36 +22,36 @@ macro_rules! failed {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_call_at_leader_and_follower() {
-    let cluster = Trio::start().await;
+async fn all_cases_on_leader_and_follower() {
+    let cluster = TestCluster::start().await;
     let failed = failed! { cluster:
         admin::find::tokens_are_found_by_an_otp,
         admin::find::free_serials_are_proposed,
-        admin::find::look_ups_of_other_types_and_tokens_have_their_answers,
+        admin::find::totp_lookup_handles_other_types_and_unknown_tokens,
         admin::find::pin_and_owner_are_copied,
-        admin::init::enrolment_shows_seed_and_url,
-        admin::init::generated_tokens_get_a_serial_of_their_type,
-        admin::init::each_refusal_has_its_number,
-        admin::init::qr_parameter_changes_the_form,
+        admin::init::enrollment_returns_seed_and_url,
+        admin::init::generated_serials_have_the_type_prefix,
+        admin::init::errors_have_linotp_codes,
+        admin::init::qr_parameter_selects_the_reply_format,
         admin::lifecycle::tokens_are_removed,
         admin::lifecycle::tokens_are_disabled_and_enabled,
         admin::lifecycle::tokens_are_assigned_and_unassigned,
         admin::lifecycle::fail_counters_are_reset,
         admin::lifecycle::tokens_are_resynchronised,
-        admin::loadtokens::an_uploaded_file_is_answered_in_xml_and_its_tokens_work,
-        admin::loadtokens::a_bad_row_stops_everything_unless_it_may_not,
-        admin::loadtokens::a_dry_run_changes_nothing_and_a_report_has_a_line_for_each_batch,
-        admin::loadtokens::a_plain_field_is_answered_in_json,
+        admin::loadtokens::upload_imports_tokens_and_replies_in_xml,
+        admin::loadtokens::bad_row_aborts_only_a_strict_import,
+        admin::loadtokens::dry_run_streams_batches_without_importing,
+        admin::loadtokens::plain_field_gets_a_json_reply,
         admin::loadtokens::refusals_are_json_or_xml,
         admin::loadtokens::a_large_file_needs_a_session,
-        admin::set::properties_are_set_by_names_in_any_case,
-        admin::set::each_refusal_has_its_number,
+        admin::set::property_names_are_case_insensitive,
+        admin::set::errors_have_linotp_codes,
         admin::show::tokens_are_listed_in_pages,
         admin::show::tokens_are_listed_as_csv,
         admin::show::users_are_listed_on_one_line,
-        admin::types::detail_of_an_enrolment_depends_on_the_type,
-        admin::types::refusals_say_what_is_missing,
-        admin::types::values_of_each_type_log_in,
+        admin::types::enrollment_detail_depends_on_the_type,
+        admin::types::errors_name_the_missing_parameter,
+        admin::types::each_token_type_can_log_in,
         admin::types::device_pin_of_motp_can_be_changed,
         admin::types::lost_token_is_replaced_by_a_password,
         admin::validity::set_validity,
@@ -59,19 +59,19 @@ async fn every_call_at_leader_and_follower() {
         admin::owner::tokenrealm,
         admin::owner::unpair,
         admin::check_status::checkstatus,
-        admin::why::a_user_learns_why,
+        admin::why::explains_why_a_user_cannot_log_in,
         system::configuration_is_set_read_and_deleted,
-        system::key_errors_limits_httperror,
+        system::errors_setting_restricts_httperror,
         system::realms_are_listed_with_their_resolvers,
         system::realms_are_changed_and_deleted,
         system::resolvers_are_shown_and_deleted,
         system::policy::policies_are_set_shown_checked_and_deleted,
-        system::policy::faulty_policies_are_refused_with_their_numbers,
-        system::policy::administrators_without_the_right_get_410,
-        system::policy::policies_go_through_a_file,
+        system::policy::invalid_policies_return_linotp_codes,
+        system::policy::missing_permission_returns_410,
+        system::policy::policies_round_trip_through_a_file,
         system::policy::definitions_have_type_description_and_values,
         system::policy::logins_follow_policies,
-        system::policy::clients_are_told_that_a_challenge_was_created,
+        system::policy::detail_on_fail_reports_challenge_created,
         system::policy::policies_are_explained,
         system::policy::a_draft_is_explained_and_not_stored,
         system::support::support,

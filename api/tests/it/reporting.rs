@@ -4,16 +4,16 @@ use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use serde_json::{Value, json};
 
 use crate::audit::set_policy;
-use crate::everywhere::Trio;
 use crate::server::{Admin, Server};
+use crate::test_cluster::TestCluster;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_call_at_leader_and_follower() {
-    let cluster = Trio::start().await;
-    cluster.everywhere(numbers_are_reported_when_they_change).await;
-    cluster.everywhere(periods_have_the_last_number_before_them).await;
-    cluster.everywhere(reports_are_deleted).await;
-    cluster.everywhere(rights_and_parameters_are_checked).await;
+async fn all_cases_on_leader_and_follower() {
+    let cluster = TestCluster::start().await;
+    cluster.on_both_roles(counts_are_reported_when_they_change).await;
+    cluster.on_both_roles(period_falls_back_to_the_previous_count).await;
+    cluster.on_both_roles(reports_are_deleted).await;
+    cluster.on_both_roles(rights_and_parameters_are_checked).await;
 }
 
 /// Deletes reports left by earlier cases, then enrolls two tokens and removes one.
@@ -26,7 +26,7 @@ async fn fill(server: &Server, admin: &Admin<'_>) {
     assert_eq!(admin.post("/admin/remove", "serial=R2").await.value(), 1);
 }
 
-async fn numbers_are_reported_when_they_change(server: &Server) {
+async fn counts_are_reported_when_they_change(server: &Server) {
     let admin = server.admin().await;
     fill(server, &admin).await;
     let reply = admin.get("/reporting/show?realms=myrealm&status=total&page=1&pagesize=2").await;
@@ -40,9 +40,9 @@ async fn numbers_are_reported_when_they_change(server: &Server) {
     let newest =
         admin.get("/reporting/show?status=*&sortdir=desc&sortby=count&page=1&pagesize=1").await.json();
     assert_eq!(newest["result"]["value"][0]["count"], 2);
-    let most =
+    let peak =
         admin.get("/reporting/maximum?realms=myrealm&status=total,assigned%26active,inactive").await.value();
-    assert_eq!(most, json!({"myrealm": {"total": 2, "active&assigned": 1, "inactive": -1}}));
+    assert_eq!(peak, json!({"myrealm": {"total": 2, "active&assigned": 1, "inactive": -1}}));
     let csv = admin.get("/reporting/show?outform=csv&status=total").await;
     assert_eq!(csv.headers[CONTENT_TYPE], "text/csv; charset=utf-8");
     assert_eq!(csv.headers[CONTENT_DISPOSITION], "attachment; filename=linotp-reports.csv");
@@ -52,16 +52,16 @@ async fn numbers_are_reported_when_they_change(server: &Server) {
     assert!(rows.contains("\"token_remove\",\"myrealm\",\"total\",\"\",1,"), "{rows}");
 }
 
-async fn periods_have_the_last_number_before_them(server: &Server) {
+async fn period_falls_back_to_the_previous_count(server: &Server) {
     let admin = server.admin().await;
     fill(server, &admin).await;
-    let most = async |query: &str| {
+    let peak = async |query: &str| {
         let value = admin.get(&format!("/reporting/period?realms=myrealm&{query}")).await.value();
         value["realms"][0]["maxtokencount"]["total"].clone()
     };
-    assert_eq!(most("").await, 2);
-    assert_eq!(most("from=9998-01-01&to=9999-01-01").await, 1, "the last one before the period");
-    assert_eq!(most("to=2000-01-01").await, Value::Null);
+    assert_eq!(peak("").await, 2);
+    assert_eq!(peak("from=9998-01-01&to=9999-01-01").await, 1, "the last one before the period");
+    assert_eq!(peak("to=2000-01-01").await, Value::Null);
     let period = admin.get("/reporting/period?from=2026-11-21&to=2026-11-22").await.value()["period"].clone();
     assert_eq!(period, json!({"from": "2026-11-21T00:00:00", "to": "2026-11-22T00:00:00"}));
 }

@@ -15,7 +15,7 @@ use tessera_core::decide::admins::api_key::SCOPES;
 use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;
 
-use crate::server::{ADMIN, Admin, Answer, PATIENCE, SEED, Server};
+use crate::server::{ADMIN, Admin, SEED, Server, TEST_TIMEOUT, TestResponse};
 
 const TABLE: &str = include_str!("rights/table.txt");
 
@@ -72,20 +72,20 @@ const TOKENS: [(&str, &str, &str, &str); 3] = [
 const SECRETS: [&str; 2] = ["theirs", "bert"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
+enum CallerKind {
     /// No valid credentials.
-    Stranger,
+    Anonymous,
     /// The first administrator, without the CSRF token.
     WithoutCsrf,
     /// An administrator with a session.
-    Person,
+    Session,
     /// An API key for one scope.
-    Program { scope: &'static str, reads: bool },
+    ApiKey { scope: &'static str, reads: bool },
 }
 
 struct Caller {
     name: String,
-    kind: Kind,
+    kind: CallerKind,
     headers: Vec<(http::HeaderName, String)>,
 }
 
@@ -98,23 +98,23 @@ impl Caller {
 /// A line of the table.
 #[derive(Debug)]
 struct Line {
-    posts: bool,
+    is_post: bool,
     path: &'static str,
     key: &'static str,
-    sent: &'static str,
-    who: BTreeSet<&'static str>,
+    params: &'static str,
+    allowed: BTreeSet<&'static str>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum End {
+enum Outcome {
     /// 401.
-    Unknown,
+    Unauthenticated,
     /// The API key lacks the scope.
     OutOfScope,
     /// A permission is missing.
-    Refused,
+    Forbidden,
     /// Anything else, including a parameter error.
-    Answered,
+    Allowed,
 }
 
 impl Line {
@@ -128,30 +128,36 @@ impl Line {
         let (method, path, key, sent) = (next(), next(), next(), next());
         assert!(matches!(method, "GET" | "POST"), "{line}");
         let who = columns.collect();
-        Self { posts: method == "POST", path, key, sent: if sent == "-" { "" } else { sent }, who }
+        Self {
+            is_post: method == "POST",
+            path,
+            key,
+            params: if sent == "-" { "" } else { sent },
+            allowed: who,
+        }
     }
 
     /// Returns the expected outcome for this caller, and whether they may see data from `theirs`.
-    fn expected(&self, caller: &Caller) -> (End, bool) {
-        let is_listed = |name: &str| self.who.contains(name);
+    fn expected(&self, caller: &Caller) -> (Outcome, bool) {
+        let is_listed = |name: &str| self.allowed.contains(name);
         let person = |name: &str| match name {
-            _ if is_listed("administrators") || is_listed(name) => (End::Answered, true),
-            _ if is_listed(&format!("({name})")) => (End::Answered, false),
-            _ => (End::Refused, false),
+            _ if is_listed("administrators") || is_listed(name) => (Outcome::Allowed, true),
+            _ if is_listed(&format!("({name})")) => (Outcome::Allowed, false),
+            _ => (Outcome::Forbidden, false),
         };
         match caller.kind {
-            _ if is_listed("everybody") => (End::Answered, true),
-            _ if is_listed("local") && !caller.has_key() => (End::Answered, true),
-            _ if is_listed("users") => (End::Unknown, false),
-            Kind::Stranger => (End::Unknown, false),
-            Kind::WithoutCsrf if self.posts => (End::Unknown, false),
-            Kind::WithoutCsrf => person(ADMIN),
-            Kind::Person => person(&caller.name),
-            Kind::Program { .. } if is_page(self.path) => (End::Unknown, false),
-            Kind::Program { scope, reads } if scope != self.key || (reads && self.posts) => {
-                (End::OutOfScope, false)
+            _ if is_listed("everybody") => (Outcome::Allowed, true),
+            _ if is_listed("local") && !caller.has_key() => (Outcome::Allowed, true),
+            _ if is_listed("users") => (Outcome::Unauthenticated, false),
+            CallerKind::Anonymous => (Outcome::Unauthenticated, false),
+            CallerKind::WithoutCsrf if self.is_post => (Outcome::Unauthenticated, false),
+            CallerKind::WithoutCsrf => person(ADMIN),
+            CallerKind::Session => person(&caller.name),
+            CallerKind::ApiKey { .. } if is_page(self.path) => (Outcome::Unauthenticated, false),
+            CallerKind::ApiKey { scope, reads } if scope != self.key || (reads && self.is_post) => {
+                (Outcome::OutOfScope, false)
             }
-            Kind::Program { .. } => person("keys"),
+            CallerKind::ApiKey { .. } => person("keys"),
         }
     }
 
@@ -159,7 +165,7 @@ impl Line {
     fn request(&self, caller: &Caller) -> Request<Body> {
         let mut path = self.path.to_owned();
         let mut sent = Vec::new();
-        for pair in self.sent.split('&').filter(|pair| !pair.is_empty()) {
+        for pair in self.params.split('&').filter(|pair| !pair.is_empty()) {
             let (name, value) = pair.split_once('=').unwrap();
             let place = format!("{{{name}}}");
             if path.contains(&place) {
@@ -172,11 +178,11 @@ impl Line {
         let csrf = caller
             .headers
             .iter()
-            .find(|(name, _)| name == "x-csrf-token" && self.posts && is_page(self.path));
+            .find(|(name, _)| name == "x-csrf-token" && self.is_post && is_page(self.path));
         let field = csrf.map(|(_, value)| format!("csrf_token={value}"));
         sent.extend(field.as_deref());
         let sent = sent.join("&");
-        let mut request = if self.posts {
+        let mut request = if self.is_post {
             Request::post(path).header(CONTENT_TYPE, "application/x-www-form-urlencoded")
         } else {
             Request::get(format!("{path}?{sent}"))
@@ -184,7 +190,7 @@ impl Line {
         for (name, value) in &caller.headers {
             request = request.header(name, value);
         }
-        request.body(if self.posts { Body::from(sent) } else { Body::empty() }).unwrap()
+        request.body(if self.is_post { Body::from(sent) } else { Body::empty() }).unwrap()
     }
 
     /// Makes the call and returns what went wrong.
@@ -192,21 +198,22 @@ impl Line {
         let mut answer = server.send(self.request(caller)).await;
         let began = std::time::Instant::now();
         // The node may be busy, as with simultaneous imports.
-        while answer.status == StatusCode::SERVICE_UNAVAILABLE && began.elapsed() < PATIENCE {
+        while answer.status == StatusCode::SERVICE_UNAVAILABLE && began.elapsed() < TEST_TIMEOUT {
             tokio::time::sleep(std::time::Duration::from_millis(10)).await;
             answer = server.send(self.request(caller)).await;
         }
-        let (expected, hears) = self.expected(caller);
-        let (got, text) = (end(&answer, self.posts), answer.text());
+        let (expected, may_see) = self.expected(caller);
+        let (got, text) = (classify(&answer, self.is_post), answer.text());
         let text = text.to_lowercase();
-        let told = |secret: &&&str| text.contains(**secret) && !self.sent.to_lowercase().contains(**secret);
-        let leak = SECRETS.iter().find(told).filter(|_| !hears);
+        let is_leaked =
+            |secret: &&&str| text.contains(**secret) && !self.params.to_lowercase().contains(**secret);
+        let leak = SECRETS.iter().find(is_leaked).filter(|_| !may_see);
         if got == expected && leak.is_none() && !answer.status.is_server_error() {
             return None;
         }
         let mut problem = String::new();
-        let method = if self.posts { "POST" } else { "GET" };
-        write!(problem, "{method} {} {} as {}: ", self.path, self.sent, caller.name).unwrap();
+        let method = if self.is_post { "POST" } else { "GET" };
+        write!(problem, "{method} {} {} as {}: ", self.path, self.params, caller.name).unwrap();
         write!(problem, "expected {expected:?}, got {got:?} ({})", answer.status).unwrap();
         if let Some(secret) = leak {
             write!(problem, ", and it leaks '{secret}'").unwrap();
@@ -221,36 +228,36 @@ impl Line {
     }
 }
 
-fn end(answer: &Answer, posts: bool) -> End {
+fn classify(answer: &TestResponse, posts: bool) -> Outcome {
     let text = answer.text();
     // A failed login is also a 401, but the call itself was allowed.
     if answer.status == StatusCode::UNAUTHORIZED
         && (text.contains("Not authenticated") || text.contains("No valid session"))
     {
-        return End::Unknown;
+        return Outcome::Unauthenticated;
     }
-    let leads_to = answer.headers.get("location").and_then(|to| to.to_str().ok()).unwrap_or_default();
+    let location = answer.headers.get("location").and_then(|to| to.to_str().ok()).unwrap_or_default();
     if answer.status == StatusCode::SEE_OTHER
-        && ["/manage/login", "/selfservice/login"].iter().any(|page| leads_to.starts_with(page))
+        && ["/manage/login", "/selfservice/login"].iter().any(|page| location.starts_with(page))
     {
-        return End::Unknown;
+        return Outcome::Unauthenticated;
     }
     // Some pages show the denial next to the form.
     let is_page = text.starts_with("<!DOCTYPE html>");
     if is_page && (text.contains("You may not do this") || posts && text.contains("do not have the right")) {
-        return End::Refused;
+        return Outcome::Forbidden;
     }
     let reply: Value = serde_json::from_str(&text).unwrap_or_default();
     let error = &reply["result"]["error"];
     let message = error["message"].as_str().unwrap_or_default();
     if answer.status == StatusCode::FORBIDDEN && message.contains("the scopes of the API key") {
-        return End::OutOfScope;
+        return Outcome::OutOfScope;
     }
     // Imports report denials without the error code.
     if error["code"] == 410 || message.contains("do not have the right") {
-        End::Refused
+        Outcome::Forbidden
     } else {
-        End::Answered
+        Outcome::Allowed
     }
 }
 
@@ -270,12 +277,12 @@ async fn callers(server: &Server, admin: &Admin<'_>) -> Vec<Caller> {
     let (gone, gone_csrf) = session(server, ADMIN).await;
     let (bare, _) = session(server, ADMIN).await;
     let mut callers = vec![
-        caller("nobody", Kind::Stranger, Vec::new()),
-        caller("made-up key", Kind::Stranger, vec![(AUTHORIZATION, "Bearer tsk.admin.x".to_owned())]),
-        caller("session without CSRF token", Kind::WithoutCsrf, vec![(COOKIE, bare)]),
+        caller("nobody", CallerKind::Anonymous, Vec::new()),
+        caller("made-up key", CallerKind::Anonymous, vec![(AUTHORIZATION, "Bearer tsk.admin.x".to_owned())]),
+        caller("session without CSRF token", CallerKind::WithoutCsrf, vec![(COOKIE, bare)]),
         caller(
             "ended session",
-            Kind::Stranger,
+            CallerKind::Anonymous,
             vec![(COOKIE, gone.clone()), (csrf_header.clone(), gone_csrf)],
         ),
     ];
@@ -284,9 +291,9 @@ async fn callers(server: &Server, admin: &Admin<'_>) -> Vec<Caller> {
     for scope in SCOPES {
         for (suffix, reads) in [("", false), (":read", true)] {
             let form = format!("name=key_{scope}_{reads}&scope={scope}{suffix}");
-            let made = admin.post("/admins/keys/create", &form).await.value();
-            let key = format!("Bearer {}", made["key"].as_str().unwrap());
-            let kind = Kind::Program { scope, reads };
+            let created = admin.post("/admins/keys/create", &form).await.value();
+            let key = format!("Bearer {}", created["key"].as_str().unwrap());
+            let kind = CallerKind::ApiKey { scope, reads };
             callers.push(caller(&format!("key for {scope}{suffix}"), kind, vec![(AUTHORIZATION, key)]));
         }
     }
@@ -302,7 +309,7 @@ async fn callers(server: &Server, admin: &Admin<'_>) -> Vec<Caller> {
             assert!(admin.post("/system/setPolicy", &form).await.value().is_object());
         }
         let (cookie, csrf) = session(server, name).await;
-        callers.push(caller(name, Kind::Person, vec![(COOKIE, cookie), (csrf_header.clone(), csrf)]));
+        callers.push(caller(name, CallerKind::Session, vec![(COOKIE, cookie), (csrf_header.clone(), csrf)]));
     }
     callers
 }
@@ -310,7 +317,7 @@ async fn callers(server: &Server, admin: &Admin<'_>) -> Vec<Caller> {
 /// Creates the realms and their users.
 async fn realms(server: &Server, admin: &Admin<'_>) {
     for (realm, user, id) in [("ours", "anna", 1001), ("theirs", "bert", 2001), ("others", "otto", 3001)] {
-        let file = server.folder.path().join(realm);
+        let file = server.dir.path().join(realm);
         std::fs::write(&file, format!("{user}:x:{id}:{id}:{user}:/:/\n")).unwrap();
         let form = format!("name=res{realm}&type=passwdresolver&fileName={}", file.display());
         assert_eq!(admin.post("/system/setResolver", &form).await.value(), true);
@@ -332,7 +339,7 @@ async fn tokens(admin: &Admin<'_>) {
     }
 }
 
-fn stored(server: &Server) -> Vec<Option<Record>> {
+fn token_records(server: &Server) -> Vec<Option<Record>> {
     let state = server.node.store().view();
     let keys =
         TOKENS.iter().flat_map(|(serial, ..)| [Key::Token((*serial).into()), Key::Usage((*serial).into())]);
@@ -340,7 +347,7 @@ fn stored(server: &Server) -> Vec<Option<Record>> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn everybody_may_do_what_the_table_says_and_nothing_else() {
+async fn access_matches_the_table() {
     let server = Server::with_everything().await;
     let admin = server.admin().await;
     realms(&server, &admin).await;
@@ -349,37 +356,41 @@ async fn everybody_may_do_what_the_table_says_and_nothing_else() {
     let mut problems = Vec::new();
     for line in Line::all() {
         let (answered, refused): (Vec<&Caller>, Vec<&Caller>) =
-            callers.iter().partition(|caller| line.expected(caller).0 == End::Answered);
+            callers.iter().partition(|caller| line.expected(caller).0 == Outcome::Allowed);
         // Run these concurrently, because none may change anything.
-        let before = stored(&server);
+        let before = token_records(&server);
         problems.extend(join_all(refused.iter().map(|caller| line.check(&server, caller))).await);
-        if stored(&server) != before {
-            problems
-                .push(Some(format!("{} {}: a denied call changed a token", line.path, line.sent)));
+        if token_records(&server) != before {
+            problems.push(Some(format!("{} {}: a denied call changed a token", line.path, line.params)));
         }
-        if line.who.contains("everybody") {
+        if line.allowed.contains("everybody") {
             problems.extend(join_all(answered.iter().map(|caller| line.check(&server, caller))).await);
         } else {
             for caller in answered {
                 problems.push(line.check(&server, caller).await);
             }
         }
-        if line.posts && ["/admin/", "/manage/"].iter().any(|place| line.path.starts_with(place)) {
+        if line.is_post && ["/admin/", "/manage/"].iter().any(|prefix| line.path.starts_with(prefix)) {
             tokens(&admin).await;
         }
     }
     let problems: Vec<String> = problems.into_iter().flatten().collect();
-    assert!(problems.is_empty(), "{} calls had unexpected outcomes:\n{}", problems.len(), problems.join("\n"));
+    assert!(
+        problems.is_empty(),
+        "{} calls had unexpected outcomes:\n{}",
+        problems.len(),
+        problems.join("\n")
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_table_has_every_call_of_the_interface_and_no_other() {
+async fn table_lists_exactly_the_served_routes() {
     let server = Server::with_everything().await;
     let document = server.get("/openapi.json").await.json();
     let described = document["paths"].as_object().unwrap();
     let mut listed: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for line in Line::all() {
-        listed.entry(line.path).or_default().insert(if line.posts { "post" } else { "get" });
+        listed.entry(line.path).or_default().insert(if line.is_post { "post" } else { "get" });
     }
     let missing: Vec<&String> = described.keys().filter(|path| !listed.contains_key(path.as_str())).collect();
     assert!(missing.is_empty(), "missing from table.txt: {missing:?}");
@@ -400,12 +411,12 @@ async fn the_table_has_every_call_of_the_interface_and_no_other() {
 fn the_table_names_known_callers() {
     let known: BTreeSet<&str> = ADMINISTRATORS.iter().map(|(name, _)| *name).collect();
     for line in Line::all() {
-        for name in &line.who {
+        for name in &line.allowed {
             let name = name.trim_matches(['(', ')']);
             let is_group = ["everybody", "users", "local", "administrators", "keys"].contains(&name);
             assert!(is_group || known.contains(name), "{}: unknown caller '{name}'", line.path);
         }
-        assert!(!line.who.is_empty(), "{}: no callers listed", line.path);
+        assert!(!line.allowed.is_empty(), "{}: no callers listed", line.path);
         assert!(line.key == "-" || SCOPES.contains(&line.key), "{}: scope '{}'", line.path, line.key);
     }
 }

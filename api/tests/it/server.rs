@@ -20,23 +20,23 @@ pub(crate) const OTPS: [&str; 4] = ["755224", "287082", "359152", "969429"];
 
 const CLUSTER: &str = "6a4f5b0e-2c53-4d2f-9a0d-6f6c1f0d1a01";
 /// How long a test waits for a condition. It only guards against hanging.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+pub(crate) const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A node that runs until this is dropped.
 pub(crate) struct Server {
     pub(crate) router: Routes,
     pub(crate) node: Node,
-    pub(crate) folder: tempfile::TempDir,
+    pub(crate) dir: tempfile::TempDir,
 }
 
 #[derive(Debug)]
-pub(crate) struct Answer {
+pub(crate) struct TestResponse {
     pub(crate) status: StatusCode,
     pub(crate) headers: HeaderMap,
     pub(crate) body: Bytes,
 }
 
-impl Answer {
+impl TestResponse {
     pub(crate) fn json(&self) -> Value {
         serde_json::from_slice(&self.body).unwrap_or_else(|_| panic!("invalid JSON: {}", self.text()))
     }
@@ -75,18 +75,18 @@ impl Answer {
 }
 
 /// The cluster key and CA shared by a cluster's nodes.
-pub(crate) struct Place {
+pub(crate) struct ClusterSecrets {
     key: ClusterKeys,
-    ca: tls::Issued,
+    ca: tls::IssuedCertificate,
 }
 
-impl Place {
+impl ClusterSecrets {
     pub(crate) fn new() -> Self {
         Self { key: ClusterKeys::generate().unwrap(), ca: tls::new_ca(CLUSTER).unwrap() }
     }
 
     /// Creates a directory with the files that a node needs.
-    pub(crate) fn folder(&self, id: u64) -> tempfile::TempDir {
+    pub(crate) fn node_dir(&self, id: u64) -> tempfile::TempDir {
         let folder = tempfile::tempdir().unwrap();
         let path = |name: &str| folder.path().join(name);
         self.key.create(&path("cluster.key")).unwrap();
@@ -151,47 +151,47 @@ impl Server {
     }
 
     pub(crate) async fn with(settings: ApiSettings) -> Self {
-        let folder = Place::new().folder(1);
-        let config = NodeConfig::parse(&Place::config(1, 0, 1), folder.path(), []);
+        let folder = ClusterSecrets::new().node_dir(1);
+        let config = NodeConfig::parse(&ClusterSecrets::config(1, 0, 1), folder.path(), []);
         let config = config.unwrap_or_else(|problems| panic!("{problems:?}"));
-        let server = Self::begin(folder, config, settings).await;
+        let server = Self::spawn(folder, config, settings).await;
         server.ready().await;
         server
     }
 
     /// Starts a node without waiting for it to be ready.
-    pub(crate) async fn begin(folder: tempfile::TempDir, config: NodeConfig, settings: ApiSettings) -> Self {
+    pub(crate) async fn spawn(folder: tempfile::TempDir, config: NodeConfig, settings: ApiSettings) -> Self {
         let node = Node::start(config).await.unwrap();
         let router = router(Api { node: node.clone(), settings }).unwrap();
-        Self { router, node, folder }
+        Self { router, node, dir: folder }
     }
 
     /// Waits until the node can serve.
     pub(crate) async fn ready(&self) {
         let begin = Instant::now();
         while let Err(problem) = self.node.readiness() {
-            assert!(begin.elapsed() < PATIENCE, "the node is not ready: {problem}");
+            assert!(begin.elapsed() < TEST_TIMEOUT, "the node is not ready: {problem}");
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     }
 
-    pub(crate) async fn send(&self, request: Request<Body>) -> Answer {
+    pub(crate) async fn send(&self, request: Request<Body>) -> TestResponse {
         self.send_from(Ipv4Addr::LOCALHOST, request).await
     }
 
     /// Sends a request from this address.
-    pub(crate) async fn send_from(&self, client: Ipv4Addr, request: Request<Body>) -> Answer {
+    pub(crate) async fn send_from(&self, client: Ipv4Addr, request: Request<Body>) -> TestResponse {
         let peer = SocketAddr::from((client, 4711));
-        let (parts, body) = self.router.answer(peer, request).await.into_parts();
+        let (parts, body) = self.router.handle(peer, request).await.into_parts();
         let body = body.collect().await.unwrap().to_bytes();
-        Answer { status: parts.status, headers: parts.headers, body }
+        TestResponse { status: parts.status, headers: parts.headers, body }
     }
 
-    pub(crate) async fn get(&self, path: &str) -> Answer {
+    pub(crate) async fn get(&self, path: &str) -> TestResponse {
         self.send(Request::get(path).body(Body::empty()).unwrap()).await
     }
 
-    pub(crate) async fn post(&self, path: &str, form: &str) -> Answer {
+    pub(crate) async fn post(&self, path: &str, form: &str) -> TestResponse {
         self.send(form_request(path).body(Body::from(form.to_owned())).unwrap()).await
     }
 
@@ -212,7 +212,7 @@ impl Server {
 
     /// Creates the default realm `myrealm` with the users of the passwd file.
     pub(crate) async fn realm(&self, admin: &Admin<'_>) {
-        let file = self.folder.path().join("passwd");
+        let file = self.dir.path().join("passwd");
         let form = format!("name=pwres&type=passwdresolver&fileName={}", file.display());
         assert_eq!(admin.post("/system/setResolver", &form).await.value(), true);
         let form = "realm=MyRealm&resolvers=useridresolver.PasswdIdResolver.IdResolver.pwres";
@@ -247,19 +247,19 @@ impl Admin<'_> {
         format!("access_token_cookie={}; csrf_access_token={}", self.token, self.csrf)
     }
 
-    pub(crate) async fn get(&self, path: &str) -> Answer {
+    pub(crate) async fn get(&self, path: &str) -> TestResponse {
         let request = Request::get(path).header(COOKIE, self.cookie());
         self.server.send(request.body(Body::empty()).unwrap()).await
     }
 
-    pub(crate) async fn post(&self, path: &str, form: &str) -> Answer {
+    pub(crate) async fn post(&self, path: &str, form: &str) -> TestResponse {
         let request = form_request(path).header(COOKIE, self.cookie()).header("X-CSRF-TOKEN", &self.csrf);
         self.server.send(request.body(Body::from(form.to_owned())).unwrap()).await
     }
 
     /// Enrolls an HOTP token with the seed of RFC 4226.
-    pub(crate) async fn enroll(&self, serial: &str, more: &str) {
-        let form = format!("type=hmac&serial={serial}&otpkey={SEED}&{more}");
+    pub(crate) async fn enroll(&self, serial: &str, extra: &str) {
+        let form = format!("type=hmac&serial={serial}&otpkey={SEED}&{extra}");
         assert_eq!(self.post("/admin/init", &form).await.value(), true);
     }
 }

@@ -26,7 +26,7 @@ const FORMS: &[(&str, &str)] = &[
 ];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn oversized_texts_are_refused() {
+async fn oversized_strings_are_rejected() {
     let server = Server::start().await;
     let admin = server.admin().await;
     server.realm(&admin).await;
@@ -44,7 +44,7 @@ async fn oversized_texts_are_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_description_brings_no_control_characters_into_csv() {
+async fn csv_replaces_control_characters() {
     let server = Server::start().await;
     let admin = server.admin().await;
     admin.enroll("H1", "description=a%1B%5B2Jb").await;

@@ -186,7 +186,7 @@ fn cycles_are_found_through_braces_and_super() {
 }
 
 #[test]
-fn core_is_linked_with_nothing_outside_its_list() {
+fn core_uses_only_allowed_dependencies() {
     let mut used = tree("tessera-core", "99");
     assert!(used.remove("tessera-core"), "the tree is empty");
     used.retain(|name| !CORE_MAY_USE.split_whitespace().any(|allowed| allowed == name));
@@ -212,7 +212,7 @@ fn calls_and_web_do_not_depend_on_each_other() {
 }
 
 #[test]
-fn client_depends_on_no_other_crate_of_ours() {
+fn client_has_no_workspace_dependencies() {
     let used = tree("tessera-client", "99");
     let ours: Vec<&String> = used.iter().filter(|name| name.starts_with("tessera-")).collect();
     assert_eq!(ours, ["tessera-client"]);

@@ -36,7 +36,7 @@ pub(crate) async fn configuration_is_set_read_and_deleted(server: &Server) {
     assert_eq!(admin.post("/system/setDefault", "x=1").await.error().0, 77);
 }
 
-pub(crate) async fn key_errors_limits_httperror(server: &Server) {
+pub(crate) async fn errors_setting_restricts_httperror(server: &Server) {
     let admin = server.admin().await;
     assert_eq!(admin.post("/system/delConfig", "httperror=404").await.status, 404);
     admin.post("/system/setConfig", "key=errors&value=233,567").await.value();

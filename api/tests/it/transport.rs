@@ -11,7 +11,7 @@ use axum::extract::ConnectInfo;
 use axum::routing::get;
 use http::header::{ALLOW, CONTENT_TYPE};
 use http::{Method, Request, StatusCode};
-use tessera_api::{BODY_BYTES_MAX, Serving, serve, serve_behind};
+use tessera_api::{BODY_BYTES_MAX, ServerState, serve, serve_with_proxies};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, watch};
@@ -60,10 +60,10 @@ async fn bodies_are_checked() {
 }
 
 /// Serves on a reserved port until the returned sender stops the server or is dropped.
-async fn listen(server: &Server) -> (SocketAddr, watch::Sender<Serving>, JoinHandle<()>) {
+async fn listen(server: &Server) -> (SocketAddr, watch::Sender<ServerState>, JoinHandle<()>) {
     // No other test may get the port after the server has closed it.
     let listener = TcpListener::bind(("127.0.0.1", free_ports(1))).await.unwrap();
-    let (address, (phase, phases)) = (listener.local_addr().unwrap(), watch::channel(Serving::Normal));
+    let (address, (phase, phases)) = (listener.local_addr().unwrap(), watch::channel(ServerState::Normal));
     (address, phase, tokio::spawn(serve(listener, None, server.router.clone(), phases)))
 }
 
@@ -88,7 +88,7 @@ async fn connections_are_kept_until_the_server_stops() {
         let reply = exchange(&mut stream, "GET /validate/ok HTTP/1.1\r\nHost: localhost\r\n\r\n").await;
         assert!(reply.starts_with("HTTP/1.1 200 OK\r\n"), "{reply}");
     }
-    phase.send_replace(Serving::Stopped);
+    phase.send_replace(ServerState::Stopped);
     serving.await.unwrap();
     let mut rest = Vec::new();
     assert_eq!(stream.read_to_end(&mut rest).await.unwrap(), 0);
@@ -97,7 +97,7 @@ async fn connections_are_kept_until_the_server_stops() {
 
 /// RFC 9110 section 9.3.2.
 #[tokio::test(flavor = "multi_thread")]
-async fn head_and_get_are_answered_with_the_same_fields() {
+async fn head_and_get_return_the_same_headers() {
     let server = Server::start().await;
     let (address, _phase, _serving) = listen(&server).await;
     let ask = async |method: &str, path: &str| {
@@ -118,7 +118,7 @@ async fn head_and_get_are_answered_with_the_same_fields() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_head_that_cannot_be_read_is_answered_with_the_reason() {
+async fn malformed_request_head_gets_an_error_status() {
     let server = Server::start().await;
     let (address, _phase, _serving) = listen(&server).await;
     let more = |headers| "X-More: 1\r\n".repeat(headers);
@@ -133,16 +133,16 @@ async fn a_head_that_cannot_be_read_is_answered_with_the_reason() {
 }
 
 #[tokio::test]
-async fn a_server_that_is_leaving_serves_everybody_and_sends_them_away() {
+async fn draining_server_replies_and_closes_connections() {
     const REQUEST: &str = "GET /validate/ok HTTP/1.1\r\nHost: localhost\r\n\r\n";
     let server = Server::start().await;
     let (address, phase, serving) = listen(&server).await;
     let mut kept = TcpStream::connect(address).await.unwrap();
-    let mut silent = TcpStream::connect(address).await.unwrap();
+    let mut idle = TcpStream::connect(address).await.unwrap();
     let reply = exchange(&mut kept, REQUEST).await;
     assert!(!reply.to_lowercase().contains("connection: close"), "{reply}");
 
-    phase.send_replace(Serving::Leaving);
+    phase.send_replace(ServerState::Draining);
     let mut new = TcpStream::connect(address).await.unwrap();
     for stream in [&mut kept, &mut new] {
         let reply = exchange(stream, REQUEST).await;
@@ -153,8 +153,8 @@ async fn a_server_that_is_leaving_serves_everybody_and_sends_them_away() {
 
     // A stopped server waits only briefly for such a request.
     let clock = StoppedClock::new();
-    phase.send_replace(Serving::Stopped);
-    let reply = exchange(&mut silent, REQUEST).await;
+    phase.send_replace(ServerState::Stopped);
+    let reply = exchange(&mut idle, REQUEST).await;
     drop(clock);
     assert!(reply.starts_with("HTTP/1.1 200 OK\r\n"), "a late request must be served: {reply}");
     serving.await.unwrap();
@@ -163,7 +163,7 @@ async fn a_server_that_is_leaving_serves_everybody_and_sends_them_away() {
 
 /// Clients send the whole request before they read the reply; closing the connection earlier would lose it.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_body_of_ten_megabytes_gets_its_answer() {
+async fn oversized_body_still_gets_a_413() {
     let server = Server::start().await;
     let (address, _phase, _serving) = listen(&server).await;
     let head = "POST /validate/check HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10000000\r\n";
@@ -175,51 +175,52 @@ async fn a_body_of_ten_megabytes_gets_its_answer() {
     sender.read_exact(&mut reply).await.unwrap();
     assert_eq!(&reply, b"HTTP/1.1 413");
 
-    let mut asker = TcpStream::connect(address).await.unwrap();
-    asker.write_all(format!("{head}Expect: 100-continue\r\n\r\n").as_bytes()).await.unwrap();
-    asker.read_exact(&mut reply).await.unwrap();
+    let mut expecting_continue = TcpStream::connect(address).await.unwrap();
+    expecting_continue.write_all(format!("{head}Expect: 100-continue\r\n\r\n").as_bytes()).await.unwrap();
+    expecting_continue.read_exact(&mut reply).await.unwrap();
     assert_eq!(&reply, b"HTTP/1.1 413", "without having sent the body");
 }
 
 /// Policies, limits and the audit log get the address from here.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "servers: needs IPv6 on the loopback interface"]
-async fn clients_of_a_socket_for_both_families_keep_their_addresses() {
+async fn dual_stack_socket_reports_canonical_addresses() {
     let listener = TcpListener::bind("[::]:0").await.expect("this test of `./test servers` needs IPv6");
     let port = listener.local_addr().unwrap().port();
-    let told = get(|ConnectInfo(peer): ConnectInfo<SocketAddr>| async move { format!("{{{}}}", peer.ip()) });
-    let (phase, phases) = watch::channel(Serving::Normal);
-    let serving = tokio::spawn(serve(listener, None, Router::new().route("/", told).into(), phases));
+    let echo_peer =
+        get(|ConnectInfo(peer): ConnectInfo<SocketAddr>| async move { format!("{{{}}}", peer.ip()) });
+    let (phase, phases) = watch::channel(ServerState::Normal);
+    let serving = tokio::spawn(serve(listener, None, Router::new().route("/", echo_peer).into(), phases));
     for (address, expected) in [("127.0.0.1", "{127.0.0.1}"), ("::1", "{::1}")] {
         let mut stream = TcpStream::connect((address, port)).await.expect(address);
         let reply = exchange(&mut stream, "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n").await;
         assert!(reply.ends_with(expected), "{reply}");
     }
-    phase.send_replace(Serving::Stopped);
+    phase.send_replace(ServerState::Stopped);
     serving.await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn open_requests_are_waited_for_as_long_as_they_may_take() {
-    for (patience, finished) in [(Duration::from_millis(50), false), (Duration::from_secs(60), true)] {
+async fn shutdown_waits_up_to_the_drain_timeout() {
+    for (drain_timeout, finished) in [(Duration::from_millis(50), false), (Duration::from_secs(60), true)] {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let (begun, end) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
-        let (begins, ends) = (begun.clone(), end.clone());
+        let (started, end) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
+        let (begins, ends) = (started.clone(), end.clone());
         let slow = get(|| async move {
             begins.notify_one();
             ends.notified().await;
             "{}"
         });
-        let (phase, phases) = watch::channel(Serving::Normal);
+        let (phase, phases) = watch::channel(ServerState::Normal);
         let router = Router::new().route("/", slow).into();
         let serving = tokio::spawn(async move {
-            serve_behind(&[], patience, listener, None, router, phases).await;
+            serve_with_proxies(&[], drain_timeout, listener, None, router, phases).await;
         });
         let mut stream = TcpStream::connect(address).await.unwrap();
         stream.write_all(b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n").await.unwrap();
-        begun.notified().await;
-        phase.send_replace(Serving::Stopped);
+        started.notified().await;
+        phase.send_replace(ServerState::Stopped);
         if finished {
             end.notify_one();
         }

@@ -13,9 +13,9 @@ mod login;
 mod pages;
 
 use self::browser::Browser;
-use crate::everywhere::Trio;
+use crate::test_cluster::TestCluster;
 
-async fn everywhere(cluster: &Trio, case: impl AsyncFn(&Browser<'_>)) {
+async fn run_case(cluster: &TestCluster, case: impl AsyncFn(&Browser<'_>)) {
     for nodes in
         [vec![cluster.leader().await], vec![cluster.follower().await], cluster.servers.iter().collect()]
     {
@@ -26,28 +26,28 @@ async fn everywhere(cluster: &Trio, case: impl AsyncFn(&Browser<'_>)) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn signing_in() {
-    let cluster = Trio::start().await;
-    everywhere(&cluster, login::the_password_begins_a_session_and_logout_ends_it).await;
-    everywhere(&cluster, login::the_second_factor_takes_three_steps_or_one).await;
-    everywhere(&cluster, login::older_portals_send_everything_at_once).await;
-    everywhere(&cluster, login::the_context_tells_what_policies_say).await;
+    let cluster = TestCluster::start().await;
+    run_case(&cluster, login::login_starts_a_session_and_logout_ends_it).await;
+    run_case(&cluster, login::the_second_factor_takes_three_steps_or_one).await;
+    run_case(&cluster, login::older_portals_send_everything_at_once).await;
+    run_case(&cluster, login::context_reflects_policies).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn changing_tokens() {
-    let cluster = Trio::start().await;
-    everywhere(&cluster, change::each_change_needs_its_right_and_a_token_of_ones_own).await;
-    everywhere(&cluster, change::a_change_needs_a_second_factor_unless_a_policy_waives_it).await;
-    everywhere(&cluster, change::tokens_are_taken_from_stock).await;
-    everywhere(&cluster, change::tokens_are_listed_and_tried_and_leave_a_history).await;
+    let cluster = TestCluster::start().await;
+    run_case(&cluster, change::each_change_needs_permission_and_ownership).await;
+    run_case(&cluster, change::a_change_needs_a_second_factor_unless_a_policy_waives_it).await;
+    run_case(&cluster, change::users_can_claim_unassigned_tokens).await;
+    run_case(&cluster, change::tokens_are_listed_verified_and_audited).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn enrolling() {
-    let cluster = Trio::start().await;
-    everywhere(&cluster, enroll::each_type_has_its_reply).await;
-    everywhere(&cluster, enroll::pins_and_limits_have_their_numbers).await;
-    everywhere(&cluster, devices::a_phone_is_paired_and_signs_in_by_a_poll).await;
-    everywhere(&cluster, devices::a_passkey_is_made_and_used).await;
-    everywhere(&cluster, devices::an_ocra_app_is_rolled_out).await;
+    let cluster = TestCluster::start().await;
+    run_case(&cluster, enroll::reply_depends_on_the_token_type).await;
+    run_case(&cluster, enroll::pin_and_limit_errors_have_linotp_codes).await;
+    run_case(&cluster, devices::paired_phone_signs_in_by_polling).await;
+    run_case(&cluster, devices::passkey_is_registered_and_used).await;
+    run_case(&cluster, devices::an_ocra_app_is_rolled_out).await;
 }

@@ -1,8 +1,8 @@
 mod check;
 mod check_s;
 mod check_t;
+mod idempotency;
 mod lock;
-mod repeat;
 mod resolvers;
 mod samlcheck;
 mod simplecheck;

@@ -31,7 +31,7 @@ impl Asset {
         Self { path, media_type, version: format!("{:08x}", crc32fast::hash(text.as_bytes())), text, gzip }
     }
 
-    pub(crate) fn address(&self) -> String {
+    pub(crate) fn url(&self) -> String {
         format!("{}?v={}", self.path, self.version)
     }
 }

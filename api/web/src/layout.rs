@@ -15,15 +15,16 @@ pub(crate) enum Section {
     Users,
     Policies,
     Audit,
-    Stores,
+    Resolvers,
     Messages,
     Settings,
     Cluster,
 }
 
 impl Section {
-    pub(crate) const DAILY: [Self; 4] = [Self::Tokens, Self::Users, Self::Policies, Self::Audit];
-    pub(crate) const SET_UP: [Self; 4] = [Self::Stores, Self::Messages, Self::Settings, Self::Cluster];
+    pub(crate) const PRIMARY: [Self; 4] = [Self::Tokens, Self::Users, Self::Policies, Self::Audit];
+    pub(crate) const CONFIGURATION: [Self; 4] =
+        [Self::Resolvers, Self::Messages, Self::Settings, Self::Cluster];
 
     const fn icon(self) -> Icon {
         match self {
@@ -31,7 +32,7 @@ impl Section {
             Self::Users => Icon::People,
             Self::Policies => Icon::Shield,
             Self::Audit => Icon::Lines,
-            Self::Stores => Icon::Store,
+            Self::Resolvers => Icon::Database,
             Self::Messages => Icon::Message,
             Self::Settings => Icon::Sliders,
             Self::Cluster => Icon::Cluster,
@@ -45,7 +46,7 @@ impl Section {
             Self::Users => "in-users",
             Self::Policies => "in-policies",
             Self::Audit => "in-audit",
-            Self::Stores => "in-stores",
+            Self::Resolvers => "in-stores",
             Self::Messages => "in-messages",
             Self::Settings => "in-settings",
             Self::Cluster => "in-cluster",
@@ -59,20 +60,20 @@ impl Section {
             Self::Users => "u",
             Self::Policies => "p",
             Self::Audit => "a",
-            Self::Stores => "s",
+            Self::Resolvers => "s",
             Self::Messages => "m",
             Self::Settings => "e",
             Self::Cluster => "c",
         }
     }
 
-    pub(crate) const fn address(self) -> &'static str {
+    pub(crate) const fn url(self) -> &'static str {
         match self {
             Self::Tokens => "/manage/tokens",
             Self::Users => "/manage/users",
             Self::Policies => "/manage/policies",
             Self::Audit => "/manage/audit",
-            Self::Stores => "/manage/stores",
+            Self::Resolvers => "/manage/stores",
             Self::Messages => "/manage/messages",
             Self::Settings => "/manage/settings",
             Self::Cluster => "/manage/cluster",
@@ -85,7 +86,7 @@ impl Section {
             Self::Users => language.say("Users", "Benutzer"),
             Self::Policies => language.say("Policies", "Richtlinien"),
             Self::Audit => language.say("Audit log", "Audit-Log"),
-            Self::Stores => language.say("Resolvers", "Resolver"),
+            Self::Resolvers => language.say("Resolvers", "Resolver"),
             Self::Messages => language.say("Messages", "Nachrichten"),
             Self::Settings => language.say("Settings", "Einstellungen"),
             Self::Cluster => language.say("Cluster", "Cluster"),
@@ -102,7 +103,7 @@ pub(crate) struct Health {
 }
 
 impl Health {
-    fn show(self, language: Language) -> Markup {
+    fn render(self, language: Language) -> Markup {
         let Self { nodes, tolerates, has_warnings } = self;
         let text = match (nodes, tolerates) {
             (1, Some(_)) => language.say("1 node", "1 Knoten").to_owned(),
@@ -113,17 +114,21 @@ impl Health {
                 say!(language, "{nodes} nodes, tolerates 1 failure", "{nodes} Knoten, verkraftet 1 Ausfall")
             }
             (_, Some(spare)) => {
-                say!(language, "{nodes} nodes, tolerates {spare} failures", "{nodes} Knoten, verkraftet {spare} Ausfälle")
+                say!(
+                    language,
+                    "{nodes} nodes, tolerates {spare} failures",
+                    "{nodes} Knoten, verkraftet {spare} Ausfälle"
+                )
             }
             (_, None) => language.say("No quorum", "Kein Quorum").to_owned(),
         };
-        let look = match tolerates {
-            None => StatusStyle::Stop,
+        let style = match tolerates {
+            None => StatusStyle::Error,
             Some(_) if has_warnings => StatusStyle::Warn,
             Some(0) if nodes > 1 => StatusStyle::Warn,
-            Some(_) => StatusStyle::Well,
+            Some(_) => StatusStyle::Healthy,
         };
-        look.state(&text)
+        style.badge(&text)
     }
 }
 
@@ -138,8 +143,8 @@ pub(crate) struct Notice<'a> {
 #[derive(Clone, Debug)]
 pub(crate) struct AdminLayout<'a> {
     pub(crate) language: Language,
-    pub(crate) place: Section,
-    pub(crate) places: &'a [Section],
+    pub(crate) section: Section,
+    pub(crate) visible_sections: &'a [Section],
     pub(crate) administrator: &'a str,
     pub(crate) csrf: &'a str,
     /// `None` if the administrator may not view the cluster.
@@ -159,22 +164,22 @@ pub(crate) fn document(language: Language, title: &str, site: &str, class: &str,
                 meta name="color-scheme" content="light dark";
                 title { (title) " – " (site) }
                 link rel="icon" href="data:,";
-                link rel="stylesheet" href=(STYLES.address());
+                link rel="stylesheet" href=(STYLES.url());
                 // Block rendering until the page is parsed, to avoid layout shifts on slow devices.
                 link rel="expect" href="#page-end" blocking="render";
-                script type="module" src=(SCRIPTS.address()) {}
+                script type="module" src=(SCRIPTS.url()) {}
             }
-            body class=(class) { (skip(language)) (body) template #page-end {} }
+            body class=(class) { (skip_link(language)) (body) template #page-end {} }
         }
     };
     page.into_string()
 }
 
-fn skip(language: Language) -> Markup {
+fn skip_link(language: Language) -> Markup {
     html! { a.skip href="#main" { (language.say("Skip to content", "Zum Inhalt")) } }
 }
 
-pub(crate) fn mark() -> Markup {
+pub(crate) fn logo() -> Markup {
     html! {
         svg viewBox="0 0 22 22" aria-hidden="true" {
             @for (class, x, y) in [("t2", "1", "1"), ("t1", "12", "1"), ("t3", "1", "12"), ("t2", "12", "12")] {
@@ -188,12 +193,12 @@ impl AdminLayout<'_> {
     pub(crate) fn page(&self, title: &str, content: &Markup) -> String {
         let language = self.language;
         let main = html! {
-            main.sheet.(self.place.class()) #main tabindex="-1" {
+            main.sheet.(self.section.class()) #main tabindex="-1" {
                 (self.notice())
                 (content)
             }
         };
-        document(language, title, "Tessera", "desk", &html! { (self.side()) (main) (self.shortcuts()) })
+        document(language, title, "Tessera", "desk", &html! { (self.sidebar()) (main) (self.shortcuts()) })
     }
 
     /// Renders the shortcut list that `?` opens.
@@ -218,7 +223,7 @@ impl AdminLayout<'_> {
                 h2 { (language.say("Keyboard shortcuts", "Tastenkürzel")) }
                 dl.facts {
                     @for key in everywhere { (line(key)) }
-                    @for place in self.places { dt { kbd { "g" } " " kbd { (place.key()) } } dd { (place.name(language)) } }
+                    @for place in self.visible_sections { dt { kbd { "g" } " " kbd { (place.key()) } } dd { (place.name(language)) } }
                 }
                 h3 { (language.say("In lists", "In Listen")) }
                 dl.facts { @for key in in_lists { (line(key)) } }
@@ -240,53 +245,53 @@ impl AdminLayout<'_> {
         }
     }
 
-    fn side(&self) -> Markup {
+    fn sidebar(&self) -> Markup {
         let language = self.language;
         let links = |places: &[Section]| {
             html! {
-                @for place in places.iter().filter(|place| self.places.contains(place)) {
-                    a href=(place.address()) data-key=(place.key()) aria-current=[(*place == self.place).then_some("page")] {
+                @for place in places.iter().filter(|place| self.visible_sections.contains(place)) {
+                    a href=(place.url()) data-key=(place.key()) aria-current=[(*place == self.section).then_some("page")] {
                         (place.icon()) (place.name(language))
                     }
                 }
             }
         };
-        let sets_up = Section::SET_UP.iter().any(|place| self.places.contains(place));
+        let sets_up = Section::CONFIGURATION.iter().any(|place| self.visible_sections.contains(place));
         html! {
             header.side {
-                a.brand href="/manage/" { (mark()) "Tessera" }
+                a.brand href="/manage/" { (logo()) "Tessera" }
                 button.button.round.menu-button type="button" popovertarget="menu"
                     aria-label=(language.say("Menu", "Menü")) { (Icon::Menu) }
                 div.menu #menu popover {
                     nav aria-label=(language.say("Main", "Hauptmenü")) {
-                        div { (links(&Section::DAILY)) }
+                        div { (links(&Section::PRIMARY)) }
                         @if sets_up {
                             div {
                                 h2 { (language.say("Configuration", "Konfiguration")) }
-                                (links(&Section::SET_UP))
+                                (links(&Section::CONFIGURATION))
                             }
                         }
                     }
-                    (self.foot())
+                    (self.footer())
                 }
             }
         }
     }
 
-    fn foot(&self) -> Markup {
+    fn footer(&self) -> Markup {
         let language = self.language;
         let other = if language == Language::English { Language::German } else { Language::English };
         html! {
             div.foot {
-                (alarm(language, self.serious_findings))
-                @if let Some(health) = self.health { a href="/manage/cluster" { (health.show(language)) } }
+                (findings_link(language, self.serious_findings))
+                @if let Some(health) = self.health { a href="/manage/cluster" { (health.render(language)) } }
                 form method="post" action="/manage/logout" {
                     (hidden("csrf_token", self.csrf))
                     span.soft { (self.administrator) " · " }
                     button.plain { (language.say("sign out", "abmelden")) }
                 }
                 (Form { action: "/manage/language", csrf: self.csrf }
-                    .around("", &html! { button.plain name="language" value=(other.code()) lang=(other.code()) { (other.name()) } }))
+                    .wrap("", &html! { button.plain name="language" value=(other.code()) lang=(other.code()) { (other.name()) } }))
             }
         }
     }
@@ -302,7 +307,7 @@ pub(crate) struct MinimalLayout<'a> {
 impl MinimalLayout<'_> {
     pub(crate) fn page(&self, title: &str, content: &Markup) -> String {
         let body = html! {
-            header { a.brand href=(self.home) { (mark()) (self.site) } }
+            header { a.brand href=(self.home) { (logo()) (self.site) } }
             main #main tabindex="-1" { (content) }
             footer {}
         };
@@ -311,10 +316,10 @@ impl MinimalLayout<'_> {
 }
 
 /// Renders a link to the doctor page if there are serious findings.
-fn alarm(language: Language, serious: usize) -> Markup {
+fn findings_link(language: Language, serious: usize) -> Markup {
     let text = match serious {
         1 => say!(language, "1 serious finding", "1 ernster Befund"),
         _ => say!(language, "{serious} serious findings", "{serious} ernste Befunde"),
     };
-    html! { @if serious > 0 { a href="/manage/doctor" { (StatusStyle::Stop.state(&text)) } } }
+    html! { @if serious > 0 { a href="/manage/doctor" { (StatusStyle::Error.badge(&text)) } } }
 }

@@ -12,10 +12,10 @@ use crate::components::timestamp::Day;
 const DAY: u64 = 86_400;
 
 /// Converts `at` to local time, with its date relative to `now`.
-pub(crate) fn when(zone: &Zone, now: UnixMillis, at: UnixMillis) -> Timestamp {
-    let (today, moment) = (zone.moment(now), zone.moment(at));
-    let yesterday = zone.moment(UnixMillis::from_seconds(now.seconds().saturating_sub(DAY)));
-    let date = |of: &tessera_core::zone::Moment| (of.year, of.month, of.day);
+pub(crate) fn localize(zone: &Zone, now: UnixMillis, at: UnixMillis) -> Timestamp {
+    let (today, moment) = (zone.wall_time(now), zone.wall_time(at));
+    let yesterday = zone.wall_time(UnixMillis::from_seconds(now.seconds().saturating_sub(DAY)));
+    let date = |of: &tessera_core::zone::WallTime| (of.year, of.month, of.day);
     let small = |number: u64| u8::try_from(number).unwrap_or_default();
     let (month, day) = (small(moment.month), small(moment.day));
     let seen = match date(&moment) {
@@ -30,7 +30,7 @@ pub(crate) fn when(zone: &Zone, now: UnixMillis, at: UnixMillis) -> Timestamp {
 /// Converts `at` using the node's clock and time zone.
 pub(crate) fn format_timestamp(call: &Call, at: UnixMillis) -> Timestamp {
     let node = &call.shared.node;
-    when(&node.configuration().zone, node.store().now(), at)
+    localize(&node.configuration().zone, node.store().now(), at)
 }
 
 /// Parses a `datetime-local` value (`2026-12-31T23:59`) as UTC and returns Unix seconds.
@@ -49,10 +49,10 @@ mod tests {
 
     /// 2026-12-17 23:30 UTC is half past midnight of the next day in Berlin.
     #[test]
-    fn days_begin_when_they_do_at_the_site() {
+    fn days_start_at_local_midnight() {
         let zone = Zone::parse("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
         let at = UnixMillis::from_seconds(1_797_550_200);
-        let seen = |now: u64| when(&zone, UnixMillis::from_seconds(now), at);
+        let seen = |now: u64| localize(&zone, UnixMillis::from_seconds(now), at);
         let soon = seen(1_797_550_200 + 3600);
         assert_eq!((soon.day, soon.hour, soon.minute), (Day::Today, 0, 30));
         assert!(soon.exact.starts_with("2026-12-17T23:30:00"), "{}", soon.exact);
@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn fields_for_date_and_time_are_read() {
+    fn parses_datetime_inputs() {
         // `date -u -d 2026-11-21T20:30 +%s`
         assert_eq!(utc_seconds("2026-11-21T20:30"), Some(1_795_293_000));
         for text in ["", "2026-11-21", "2026-13-01T00:00", "soon", "2026-11-21T25:00"] {

@@ -1,6 +1,6 @@
 //! The routes of all pages.
 
-use tessera_api_http::endpoint::{Access, DECIDED, Methods, SESSION, local, to};
+use tessera_api_http::endpoint::{Access, IN_HANDLER, Methods, SESSION, needs, needs_local};
 use tessera_api_http::router::RouteTable;
 use tessera_core::policy::catalogue::{access, cluster};
 
@@ -24,56 +24,71 @@ fn admin(table: RouteTable) -> RouteTable {
         .add_page("/manage/logout", Post, SESSION, admin::login::handler::logout)
         .add_page("/manage/language", Post, Open, admin::login::handler::language)
         .add_page("/manage/", Get, SESSION, admin::context::start)
-        .add_page("/manage/tokens", Any, DECIDED, admin::tokens::handler::list)
-        .add_page("/manage/tokens/new", Any, DECIDED, admin::enroll::handler::enroll)
-        .add_page("/manage/tokens/{serial}", Any, DECIDED, admin::tokens::handler::one)
-        .add_page("/manage/users", Get, DECIDED, admin::users::handler::list)
-        .add_page("/manage/users/{realm}/{login}", Any, DECIDED, admin::users::handler::one)
-        .add_page("/manage/audit", Get, to(&access::VIEW), admin::audit::handler::list)
-        .add_upload_page("/manage/tokens/import", Any, DECIDED, admin::token_import::handler::page)
-        .add_page("/manage/stores", Any, DECIDED, admin::resolvers::handler::list)
-        .add_page("/manage/stores/new", Any, DECIDED, admin::resolvers::edit::handler::new)
-        .add_page("/manage/stores/{name}", Any, DECIDED, admin::resolvers::edit::handler::one)
-        .add_page("/manage/realms/{name}", Any, DECIDED, admin::realms::handler::one)
-        .add_page("/manage/messages", Get, to(&access::READ), admin::providers::handler::list)
-        .add_page("/manage/messages/{type}/new", Any, DECIDED, admin::providers::handler::create)
-        .add_page("/manage/messages/{type}/{name}", Any, DECIDED, admin::providers::handler::one)
-        .add_page("/manage/reports", Any, DECIDED, admin::reports::handler::page)
-        .add_page("/manage/settings", Any, DECIDED, admin::settings::handler::settings)
-        .add_page("/manage/administrators", Any, DECIDED, admin::administrators::handler::administrators)
-        .add_page("/manage/keys", Any, DECIDED, admin::api_keys::handler::keys)
-        .add_page("/manage/subscription", Any, DECIDED, admin::subscription::handler::subscription)
-        .add_page("/manage/radius", Any, DECIDED, admin::radius_clients::handler::page)
-        .add_page("/manage/doctor", Get, to(&access::READ), admin::doctor::handler::page)
-        .add_page("/manage/cluster", Get, local(&cluster::READ), admin::cluster::handler::page)
-        .add_page("/manage/cluster/add", Get, local(&cluster::MEMBERS), admin::cluster::add::handler::page)
-        .add_page("/manage/cluster/token", Post, to(&cluster::MEMBERS), admin::cluster::add::handler::invite)
-        .add_page("/manage/cluster/remove", Post, to(&cluster::MEMBERS), admin::cluster::actions::remove)
-        .add_page("/manage/cluster/transfer", Post, to(&cluster::MEMBERS), admin::cluster::actions::transfer)
+        .add_page("/manage/tokens", Any, IN_HANDLER, admin::tokens::handler::list)
+        .add_page("/manage/tokens/new", Any, IN_HANDLER, admin::enroll::handler::enroll)
+        .add_page("/manage/tokens/{serial}", Any, IN_HANDLER, admin::tokens::handler::detail_page)
+        .add_page("/manage/users", Get, IN_HANDLER, admin::users::handler::list)
+        .add_page("/manage/users/{realm}/{login}", Any, IN_HANDLER, admin::users::handler::detail_page)
+        .add_page("/manage/audit", Get, needs(&access::VIEW), admin::audit::handler::list)
+        .add_upload_page("/manage/tokens/import", Any, IN_HANDLER, admin::token_import::handler::page)
+        .add_page("/manage/stores", Any, IN_HANDLER, admin::resolvers::handler::list)
+        .add_page("/manage/stores/new", Any, IN_HANDLER, admin::resolvers::edit::handler::new)
+        .add_page("/manage/stores/{name}", Any, IN_HANDLER, admin::resolvers::edit::handler::detail_page)
+        .add_page("/manage/realms/{name}", Any, IN_HANDLER, admin::realms::handler::detail_page)
+        .add_page("/manage/messages", Get, needs(&access::READ), admin::providers::handler::list)
+        .add_page("/manage/messages/{type}/new", Any, IN_HANDLER, admin::providers::handler::create)
+        .add_page("/manage/messages/{type}/{name}", Any, IN_HANDLER, admin::providers::handler::detail_page)
+        .add_page("/manage/reports", Any, IN_HANDLER, admin::reports::handler::page)
+        .add_page("/manage/settings", Any, IN_HANDLER, admin::settings::handler::settings)
+        .add_page("/manage/administrators", Any, IN_HANDLER, admin::administrators::handler::administrators)
+        .add_page("/manage/keys", Any, IN_HANDLER, admin::api_keys::handler::keys)
+        .add_page("/manage/subscription", Any, IN_HANDLER, admin::subscription::handler::subscription)
+        .add_page("/manage/radius", Any, IN_HANDLER, admin::radius_clients::handler::page)
+        .add_page("/manage/doctor", Get, needs(&access::READ), admin::doctor::handler::page)
+        .add_page("/manage/cluster", Get, needs_local(&cluster::READ), admin::cluster::handler::page)
+        .add_page(
+            "/manage/cluster/add",
+            Get,
+            needs_local(&cluster::MEMBERS),
+            admin::cluster::add::handler::page,
+        )
+        .add_page(
+            "/manage/cluster/token",
+            Post,
+            needs(&cluster::MEMBERS),
+            admin::cluster::add::handler::invite,
+        )
+        .add_page("/manage/cluster/remove", Post, needs(&cluster::MEMBERS), admin::cluster::actions::remove)
+        .add_page(
+            "/manage/cluster/transfer",
+            Post,
+            needs(&cluster::MEMBERS),
+            admin::cluster::actions::transfer,
+        )
         .add_page(
             "/manage/cluster/snapshot",
             Post,
-            to(&cluster::MAINTENANCE),
+            needs(&cluster::MAINTENANCE),
             admin::cluster::actions::snapshot,
         )
         .add_page(
             "/manage/cluster/compare",
             Post,
-            to(&cluster::MAINTENANCE),
+            needs(&cluster::MAINTENANCE),
             admin::cluster::actions::compare,
         )
-        .add_page("/manage/cluster/backup", Post, to(&cluster::BACKUP), admin::cluster::backup::download)
-        .add_page("/manage/cluster/keys", Get, to(&cluster::KEYS), admin::cluster::keys::handler::page)
+        .add_page("/manage/cluster/backup", Post, needs(&cluster::BACKUP), admin::cluster::backup::download)
+        .add_page("/manage/cluster/keys", Get, needs(&cluster::KEYS), admin::cluster::keys::handler::page)
         .add_page(
             "/manage/cluster/keys/rotate",
             Post,
-            to(&cluster::KEYS),
+            needs(&cluster::KEYS),
             admin::cluster::keys::handler::rotate,
         )
-        .add_page("/manage/policies", Get, to(&access::READ), admin::policies::handler::list)
-        .add_page("/manage/policies/new", Any, DECIDED, admin::policies::handler::new)
-        .add_page("/manage/policies/import", Any, DECIDED, admin::policies::import::handler::import)
-        .add_page("/manage/policies/{name}", Any, DECIDED, admin::policies::handler::one)
+        .add_page("/manage/policies", Get, needs(&access::READ), admin::policies::handler::list)
+        .add_page("/manage/policies/new", Any, IN_HANDLER, admin::policies::handler::new)
+        .add_page("/manage/policies/import", Any, IN_HANDLER, admin::policies::import::handler::import)
+        .add_page("/manage/policies/{name}", Any, IN_HANDLER, admin::policies::handler::detail_page)
 }
 
 /// Adds the portal (or LinOTP's self-service app, if configured) and the test login pages.
@@ -95,7 +110,7 @@ fn selfservice(mut table: RouteTable) -> RouteTable {
         .add_page("/selfservice/language", Post, Open, admin::login::handler::language)
         .add_page("/selfservice/logout", Post, User, selfservice::login::handler::logout)
         .add_page("/selfservice/try/{serial}", Any, User, selfservice::verify::verify)
-        .add_page("/selfservice/waiting", Get, User, selfservice::confirm::waiting);
+        .add_page("/selfservice/waiting", Get, User, selfservice::confirm::poll);
     if table.shared.settings.selfservice_dir.is_some() {
         let table = table.add_page("/selfservice/", Get, Open, selfservice::linotp_app::start).add_page(
             "/selfservice/login",
@@ -111,12 +126,12 @@ fn selfservice(mut table: RouteTable) -> RouteTable {
         .add_page("/selfservice/login", Any, Open, selfservice::login::handler::login)
         .add_page("/selfservice/confirm", Any, User, selfservice::confirm::confirm)
         .add_page("/selfservice/", Get, User, selfservice::home::handler::home)
-        .add_page("/selfservice/new", Get, User, selfservice::enroll::handler::choice)
-        .add_page("/selfservice/new/{type}", Any, User, selfservice::enroll::handler::one)
-        .add_page("/selfservice/tokens/{serial}", Any, User, selfservice::token::handler::one)
+        .add_page("/selfservice/new", Get, User, selfservice::enroll::handler::type_picker)
+        .add_page("/selfservice/new/{type}", Any, User, selfservice::enroll::handler::enroll_type)
+        .add_page("/selfservice/tokens/{serial}", Any, User, selfservice::token::handler::detail_page)
         .add_page("/selfservice/lost", Get, User, selfservice::recovery::handler::lost)
-        .add_page("/selfservice/moved", Get, User, selfservice::recovery::handler::moved)
-        .add_page("/selfservice/refused", Any, User, selfservice::recovery::handler::refused)
+        .add_page("/selfservice/moved", Get, User, selfservice::recovery::handler::new_phone)
+        .add_page("/selfservice/refused", Any, User, selfservice::recovery::handler::resync)
         .add_page("/selfservice/pin", Any, User, selfservice::recovery::handler::pin)
         .add_page("/selfservice/history", Get, User, selfservice::history::handler::page)
 }

@@ -6,26 +6,26 @@
 use std::process::ExitCode;
 
 use anyhow::{Context as _, Result, bail};
-use tessera_chaos_tests::scenario::{Figures, block_on, measure, messages, upgrade};
+use tessera_chaos_tests::scenario::{ScenarioReport, block_on, measure, messages, upgrade};
 
 const USAGE: &str = "usage: tessera-reliability failover|handover|rolling-restart|messages [TIMES]
        tessera-reliability upgrade-from OLD-PROGRAM";
 
 fn main() -> ExitCode {
     match run() {
-        Ok(figures) => {
-            say(&figures.to_string());
+        Ok(summary) => {
+            print_report(&summary.to_string());
             ExitCode::SUCCESS
         }
         Err(error) => {
             let causes: Vec<String> = error.chain().map(ToString::to_string).collect();
-            complain(&causes.join("\n"));
+            print_error(&causes.join("\n"));
             ExitCode::FAILURE
         }
     }
 }
 
-fn run() -> Result<Figures> {
+fn run() -> Result<ScenarioReport> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let (what, times) = match arguments.as_slice() {
         [command, program] if command == "upgrade-from" => return block_on(upgrade::run(program.as_ref())),
@@ -46,11 +46,11 @@ fn run() -> Result<Figures> {
 }
 
 #[expect(clippy::print_stdout, reason = "the report is this program's output")]
-fn say(text: &str) {
+fn print_report(text: &str) {
     println!("{text}");
 }
 
 #[expect(clippy::print_stderr, reason = "errors go to stderr")]
-fn complain(text: &str) {
+fn print_error(text: &str) {
     eprintln!("{text}");
 }

@@ -20,11 +20,11 @@ pub fn violations(record: &Record) -> Vec<String> {
             Outcome::Unanswered(_) | Outcome::NotSent if !excused => {
                 found.push(format!("not answered by a node that was up: {attempt}"));
             }
-            Outcome::Strange(_) => found.push(format!("unexpected response: {attempt}")),
+            Outcome::Unexpected(_) => found.push(format!("unexpected response: {attempt}")),
             Outcome::Unanswered(_)
             | Outcome::NotSent
             | Outcome::Accepted
-            | Outcome::Refused
+            | Outcome::Rejected
             | Outcome::Unavailable => {}
         }
     }
@@ -40,8 +40,8 @@ fn excuses(outage: &Outage, attempt: &Attempt) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::Outcome::{NotSent, Refused, Strange, Unanswered, Unavailable};
-    use crate::history::Sent::Right;
+    use crate::history::Outcome::{NotSent, Rejected, Unanswered, Unavailable, Unexpected};
+    use crate::history::SentOtp::Valid;
     use crate::invariant::histories::attempt;
 
     #[track_caller]
@@ -54,25 +54,25 @@ mod tests {
     }
 
     #[test]
-    fn a_dropped_request_at_a_surviving_node_is_found() {
-        check(&[attempt(90, 150, 1, Right(0), Unanswered("broken".into()))], 1);
-        check(&[attempt(90, 150, 1, Right(0), NotSent)], 1);
-        check(&[attempt(10, 50, 2, Right(0), Unanswered("broken".into()))], 1);
+    fn detects_dropped_request_on_live_node() {
+        check(&[attempt(90, 150, 1, Valid(0), Unanswered("broken".into()))], 1);
+        check(&[attempt(90, 150, 1, Valid(0), NotSent)], 1);
+        check(&[attempt(10, 50, 2, Valid(0), Unanswered("broken".into()))], 1);
     }
 
     #[test]
-    fn a_strange_answer_is_found_everywhere() {
-        check(&[attempt(90, 150, 2, Right(0), Strange("500".into()))], 1);
+    fn detects_unexpected_response_during_outage() {
+        check(&[attempt(90, 150, 2, Valid(0), Unexpected("500".into()))], 1);
     }
 
     #[test]
-    fn answers_and_requests_to_the_dead_node_are_right() {
+    fn allows_unanswered_requests_to_dead_node() {
         check(
             &[
-                attempt(90, 150, 1, Right(0), Unavailable),
-                attempt(90, 150, 3, Right(0), Refused),
-                attempt(90, 150, 2, Right(0), Unanswered("broken".into())),
-                attempt(150, 151, 2, Right(0), NotSent),
+                attempt(90, 150, 1, Valid(0), Unavailable),
+                attempt(90, 150, 3, Valid(0), Rejected),
+                attempt(90, 150, 2, Valid(0), Unanswered("broken".into())),
+                attempt(150, 151, 2, Valid(0), NotSent),
             ],
             0,
         );

@@ -10,11 +10,11 @@ use anyhow::Result;
 use serde_json::Value;
 use tessera_client::Method;
 
-use crate::site::Site;
+use crate::test_client::TestClient;
 use crate::wait;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Held {
+pub struct NodeDigest {
     pub node: u64,
     /// Position of the checkpoint in the log.
     pub checkpoint: u64,
@@ -23,23 +23,23 @@ pub struct Held {
 
 /// Waits until all nodes report the same checkpoint and compares them. Returns how many were compared; 0 if the program
 /// under test reports none.
-pub async fn check(sites: &[Site], nodes: usize) -> Result<usize> {
-    let held = wait::until("all nodes to report the same checkpoint", || async {
-        let status = sites.first()?.client().call(Method::Get, "/cluster/status", &[]).await.ok()?;
-        let nodes_shown = status.pointer("/result/value").unwrap_or(&status).get("nodes")?.as_array()?;
-        if nodes_shown.iter().all(|node| node.get("checkpoint").is_none()) {
+pub async fn check(node_clients: &[TestClient], nodes: usize) -> Result<usize> {
+    let digests = wait::until("all nodes to report the same checkpoint", || async {
+        let status = node_clients.first()?.client().call(Method::Get, "/cluster/status", &[]).await.ok()?;
+        let statuses = status.pointer("/result/value").unwrap_or(&status).get("nodes")?.as_array()?;
+        if statuses.iter().all(|node| node.get("checkpoint").is_none()) {
             return Some(Vec::new());
         }
-        let held: Vec<Held> = nodes_shown.iter().filter_map(reported).collect();
-        comparable(&held, nodes).then_some(held)
+        let digests: Vec<NodeDigest> = statuses.iter().filter_map(parse_digest).collect();
+        comparable(&digests, nodes).then_some(digests)
     })
     .await?;
-    super::none("equal_digests", &violations(&held))?;
-    Ok(held.len())
+    super::ensure_none("equal_digests", &violations(&digests))?;
+    Ok(digests.len())
 }
 
-fn reported(node: &Value) -> Option<Held> {
-    Some(Held {
+fn parse_digest(node: &Value) -> Option<NodeDigest> {
+    Some(NodeDigest {
         node: node.get("id")?.as_u64()?,
         checkpoint: node.get("checkpoint")?.as_u64()?,
         digest: node.get("digest")?.as_str()?.to_owned(),
@@ -47,10 +47,10 @@ fn reported(node: &Value) -> Option<Held> {
 }
 
 /// Reports every pair of nodes that differ at the same checkpoint.
-pub fn violations(held: &[Held]) -> Vec<String> {
-    let mut first: BTreeMap<u64, &Held> = BTreeMap::new();
+pub fn violations(digests: &[NodeDigest]) -> Vec<String> {
+    let mut first: BTreeMap<u64, &NodeDigest> = BTreeMap::new();
     let mut found = Vec::new();
-    for one in held {
+    for one in digests {
         let other = first.entry(one.checkpoint).or_insert(one);
         if other.digest != one.digest {
             found.push(format!(
@@ -63,26 +63,26 @@ pub fn violations(held: &[Held]) -> Vec<String> {
 }
 
 /// Returns true if all nodes can be compared, because they have the same checkpoint.
-fn comparable(held: &[Held], nodes: usize) -> bool {
-    let mut positions: Vec<u64> = held.iter().map(|held| held.checkpoint).collect();
+fn comparable(digests: &[NodeDigest], nodes: usize) -> bool {
+    let mut positions: Vec<u64> = digests.iter().map(|digests| digests.checkpoint).collect();
     positions.dedup();
-    positions.len() == 1 && held.len() == nodes
+    positions.len() == 1 && digests.len() == nodes
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn held(node: u64, checkpoint: u64, digest: &str) -> Held {
-        Held { node, checkpoint, digest: digest.into() }
+    fn node_digest(node: u64, checkpoint: u64, digest: &str) -> NodeDigest {
+        NodeDigest { node, checkpoint, digest: digest.into() }
     }
 
     #[test]
-    fn nodes_that_differ_at_the_same_checkpoint_are_found() {
-        let alike = [held(1, 7, "a"), held(2, 7, "a"), held(3, 6, "b")];
-        assert_eq!(violations(&alike), Vec::<String>::new());
-        assert!(!comparable(&alike, 3));
-        let different = [held(1, 7, "a"), held(2, 7, "a"), held(3, 7, "b")];
+    fn detects_different_digests_at_same_checkpoint() {
+        let matching = [node_digest(1, 7, "a"), node_digest(2, 7, "a"), node_digest(3, 6, "b")];
+        assert_eq!(violations(&matching), Vec::<String>::new());
+        assert!(!comparable(&matching, 3));
+        let different = [node_digest(1, 7, "a"), node_digest(2, 7, "a"), node_digest(3, 7, "b")];
         assert_eq!(violations(&different).len(), 1);
         assert!(comparable(&different, 3) && !comparable(&different, 4));
     }

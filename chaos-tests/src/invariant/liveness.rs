@@ -5,34 +5,34 @@
 
 use anyhow::{Result, bail};
 
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::history::Outcome;
-use crate::oracle::{Kind, Token};
-use crate::site::{Listing, Site};
+use crate::oracle::{Token, TokenKind};
+use crate::test_client::{Listing, TestClient};
 use crate::wait;
 
 /// Enrolls a token and logs in with it on every node, then checks that all nodes list the same tokens. Returns the
 /// list.
-pub async fn check(sites: &[Site], name: &str, choices: &mut Choices) -> Result<Listing> {
+pub async fn check(node_clients: &[TestClient], name: &str, rng: &mut SeededRng) -> Result<Listing> {
     let mut listings = Vec::new();
-    for (position, site) in sites.iter().enumerate() {
-        let token = Token::new(format!("ALIVE-{name}-{position}"), Kind::Hotp, choices);
-        wait::until("an enrollment after the faults", || async { site.enrol(&token).await.then_some(()) })
+    for (position, client) in node_clients.iter().enumerate() {
+        let token = Token::new(format!("ALIVE-{name}-{position}"), TokenKind::Hotp, rng);
+        wait::until("an enrollment after the faults", || async { client.enroll(&token).await.then_some(()) })
             .await?;
-        log_in(site, &token).await?;
+        log_in(client, &token).await?;
     }
-    for site in sites {
-        listings.push(site.tokens().await?);
+    for client in node_clients {
+        listings.push(client.tokens().await?);
     }
     let violations = differences(&listings);
-    super::none("liveness", &violations)?;
+    super::ensure_none("liveness", &violations)?;
     listings.into_iter().next().map_or_else(|| bail!("there are no nodes"), Ok)
 }
 
-async fn log_in(site: &Site, token: &Token) -> Result<()> {
+async fn log_in(client: &TestClient, token: &Token) -> Result<()> {
     let counter = std::cell::Cell::new(0);
     wait::until("a fresh login after the faults", || async {
-        let outcome = site.login(token, counter.get()).await;
+        let outcome = client.login(token, counter.get()).await;
         counter.set(counter.get().saturating_add(1));
         (outcome == Outcome::Accepted).then_some(())
     })
@@ -57,18 +57,18 @@ fn differences(listings: &[Listing]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::site::Shown;
+    use crate::test_client::TokenCounters;
 
     fn listing(rows: &[(&str, i64, i64)]) -> Listing {
         rows.iter()
             .map(|(serial, next_counter, fail_count)| {
-                ((*serial).to_owned(), Shown { next_counter: *next_counter, fail_count: *fail_count })
+                ((*serial).to_owned(), TokenCounters { next_counter: *next_counter, fail_count: *fail_count })
             })
             .collect()
     }
 
     #[test]
-    fn nodes_that_show_different_tokens_are_found() {
+    fn detects_differing_token_lists() {
         let one = listing(&[("A", 1, 0), ("B", 2, 1)]);
         assert_eq!(differences(&[one.clone(), one.clone(), one.clone()]), Vec::<String>::new());
         for (other, expected) in [

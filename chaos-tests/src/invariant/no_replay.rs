@@ -46,56 +46,56 @@ fn violations_of_token(accepted: &[(u64, &Attempt)]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::Outcome::{Accepted, Refused, Unavailable};
-    use crate::history::Sent::{Right, Wrong};
+    use crate::history::Outcome::{Accepted, Rejected, Unavailable};
+    use crate::history::SentOtp::{Valid, Wrong};
     use crate::invariant::histories::{attempt, record};
 
     #[test]
-    fn an_otp_accepted_at_two_nodes_is_found() {
-        let twice = [attempt(0, 9, 1, Right(4), Accepted), attempt(1, 8, 2, Right(4), Accepted)];
+    fn detects_otp_accepted_on_two_nodes() {
+        let twice = [attempt(0, 9, 1, Valid(4), Accepted), attempt(1, 8, 2, Valid(4), Accepted)];
         assert_eq!(violations(&record(&twice)).len(), 1);
     }
 
     #[test]
-    fn an_otp_accepted_again_much_later_is_found() {
+    fn detects_late_replay() {
         let again = [
-            attempt(0, 9, 1, Right(4), Accepted),
-            attempt(20, 30, 1, Right(5), Accepted),
-            attempt(90, 99, 2, Right(5), Accepted),
+            attempt(0, 9, 1, Valid(4), Accepted),
+            attempt(20, 30, 1, Valid(5), Accepted),
+            attempt(90, 99, 2, Valid(5), Accepted),
         ];
         assert_eq!(violations(&record(&again)).len(), 1);
     }
 
     #[test]
-    fn an_earlier_otp_accepted_later_is_found_unless_both_were_under_way_at_once() {
-        let later = [attempt(0, 9, 1, Right(5), Accepted), attempt(20, 30, 2, Right(4), Accepted)];
+    fn detects_out_of_order_otps_unless_concurrent() {
+        let later = [attempt(0, 9, 1, Valid(5), Accepted), attempt(20, 30, 2, Valid(4), Accepted)];
         assert_eq!(violations(&record(&later)).len(), 1);
-        let at_once = [attempt(0, 25, 1, Right(5), Accepted), attempt(20, 30, 2, Right(4), Accepted)];
+        let at_once = [attempt(0, 25, 1, Valid(5), Accepted), attempt(20, 30, 2, Valid(4), Accepted)];
         assert_eq!(violations(&record(&at_once)), Vec::<String>::new());
     }
 
     #[test]
-    fn accepted_digits_that_are_no_otp_are_found() {
+    fn detects_accepted_invalid_otp() {
         assert_eq!(violations(&record(&[attempt(0, 9, 1, Wrong, Accepted)])).len(), 1);
     }
 
     #[test]
-    fn one_acceptance_beside_refusals_and_unknown_outcomes_is_right() {
+    fn allows_a_single_acceptance() {
         let fine = [
-            attempt(0, 9, 1, Right(4), Unavailable),
-            attempt(0, 9, 2, Right(4), Refused),
-            attempt(10, 19, 3, Right(4), Accepted),
-            attempt(30, 39, 3, Right(4), Refused),
+            attempt(0, 9, 1, Valid(4), Unavailable),
+            attempt(0, 9, 2, Valid(4), Rejected),
+            attempt(10, 19, 3, Valid(4), Accepted),
+            attempt(30, 39, 3, Valid(4), Rejected),
         ];
         assert_eq!(violations(&record(&fine)), Vec::<String>::new());
     }
 
     #[test]
-    fn the_second_of_two_acceptances_after_an_unknown_outcome_is_found() {
+    fn detects_replay_after_unknown_outcome() {
         let twice = [
-            attempt(0, 9, 1, Right(4), Unavailable),
-            attempt(10, 19, 3, Right(4), Accepted),
-            attempt(30, 39, 2, Right(4), Accepted),
+            attempt(0, 9, 1, Valid(4), Unavailable),
+            attempt(10, 19, 3, Valid(4), Accepted),
+            attempt(30, 39, 2, Valid(4), Accepted),
         ];
         assert_eq!(violations(&record(&twice)).len(), 1);
     }

@@ -9,55 +9,56 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::history::{Attempt, Outcome, Record};
-use crate::oracle::Kind;
-use crate::site::{Listing, Shown};
+use crate::oracle::TokenKind;
+use crate::test_client::{Listing, TokenCounters};
 
 /// Reports mismatches between the history and `listing`, which must be fetched after all other requests.
 pub fn violations(record: &Record, listing: &Listing) -> Vec<String> {
-    let acknowledged = record.enrolments.iter().filter(|enrolment| enrolment.acknowledged);
+    let acknowledged = record.enrollments.iter().filter(|enrollment| enrollment.acknowledged);
     let mut found: Vec<String> = acknowledged
-        .filter(|enrolment| !listing.contains_key(&enrolment.serial))
-        .map(|enrolment| {
-            format!("the enrollment of {} was acknowledged, but the token is missing", enrolment.serial)
+        .filter(|enrollment| !listing.contains_key(&enrollment.serial))
+        .map(|enrollment| {
+            format!("the enrollment of {} was acknowledged, but the token is missing", enrollment.serial)
         })
         .collect();
     let mut by_token: BTreeMap<&str, Vec<&Attempt>> = BTreeMap::new();
-    for attempt in record.attempts.iter().filter(|attempt| attempt.kind == Kind::Hotp) {
+    for attempt in record.attempts.iter().filter(|attempt| attempt.kind == TokenKind::Hotp) {
         by_token.entry(&attempt.serial).or_default().push(attempt);
     }
     for (serial, attempts) in by_token {
-        if let Some(shown) = listing.get(serial) {
-            found.extend(wrong_counter(serial, &attempts, *shown));
-            found.extend(wrong_fail_counter(serial, &attempts, *shown));
+        if let Some(counters) = listing.get(serial) {
+            found.extend(wrong_counter(serial, &attempts, *counters));
+            found.extend(wrong_fail_counter(serial, &attempts, *counters));
         }
     }
     found
 }
 
-fn wrong_counter(serial: &str, attempts: &[&Attempt], shown: Shown) -> Option<String> {
+fn wrong_counter(serial: &str, attempts: &[&Attempt], counters: TokenCounters) -> Option<String> {
     let next = |attempt: &&&Attempt| attempt.counter().map(|counter| counter.saturating_add(1));
     let accepted = attempts.iter().filter(|attempt| attempt.outcome == Outcome::Accepted);
     let at_least = accepted.filter_map(|attempt| next(&attempt)).max().unwrap_or(0);
     let possible = attempts.iter().filter(|attempt| attempt.may_have_been_accepted());
     let at_most = possible.filter_map(|attempt| next(&attempt)).max().unwrap_or(0);
-    let right = u64::try_from(shown.next_counter).is_ok_and(|next| (at_least..=at_most).contains(&next));
-    (!right).then(|| {
-        format!("{serial}: the counter is {}, it must be {at_least} to {at_most}", shown.next_counter)
+    let in_range =
+        u64::try_from(counters.next_counter).is_ok_and(|next| (at_least..=at_most).contains(&next));
+    (!in_range).then(|| {
+        format!("{serial}: the counter is {}, it must be {at_least} to {at_most}", counters.next_counter)
     })
 }
 
-fn wrong_fail_counter(serial: &str, attempts: &[&Attempt], shown: Shown) -> Option<String> {
+fn wrong_fail_counter(serial: &str, attempts: &[&Attempt], counters: TokenCounters) -> Option<String> {
     // A success resets the fail counter. Rejections after the last possible success must be counted, and those before
     // the last definite success must not.
     let last_possible_success =
         attempts.iter().filter(|attempt| attempt.may_have_been_accepted()).map(|attempt| attempt.ended).max();
     let at_least = attempts
         .iter()
-        .filter(|attempt| attempt.outcome == Outcome::Refused)
+        .filter(|attempt| attempt.outcome == Outcome::Rejected)
         .filter(|attempt| {
             attempt
                 .counter()
-                .is_none_or(|counter| i64::try_from(counter.saturating_add(1)) != Ok(shown.next_counter))
+                .is_none_or(|counter| i64::try_from(counter.saturating_add(1)) != Ok(counters.next_counter))
         })
         .filter(|attempt| last_possible_success.is_none_or(|success| success < attempt.started))
         .count();
@@ -68,43 +69,44 @@ fn wrong_fail_counter(serial: &str, attempts: &[&Attempt], shown: Shown) -> Opti
         .max();
     let at_most = attempts
         .iter()
-        .filter(|attempt| attempt.outcome == Outcome::Refused || attempt.outcome.is_unknown())
+        .filter(|attempt| attempt.outcome == Outcome::Rejected || attempt.outcome.is_unknown())
         .filter(|attempt| last_success.is_none_or(|success| success <= attempt.ended))
         .count();
-    let right = usize::try_from(shown.fail_count).is_ok_and(|count| (at_least..=at_most).contains(&count));
-    (!right).then(|| {
-        format!("{serial}: the fail counter is {}, it must be {at_least} to {at_most}", shown.fail_count)
+    let in_range =
+        usize::try_from(counters.fail_count).is_ok_and(|count| (at_least..=at_most).contains(&count));
+    (!in_range).then(|| {
+        format!("{serial}: the fail counter is {}, it must be {at_least} to {at_most}", counters.fail_count)
     })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::Enrolment;
-    use crate::history::Outcome::{Accepted, Refused, Unavailable};
-    use crate::history::Sent::{Right, Wrong};
+    use crate::history::Enrollment;
+    use crate::history::Outcome::{Accepted, Rejected, Unavailable};
+    use crate::history::SentOtp::{Valid, Wrong};
     use crate::invariant::histories::{attempt, record};
 
     #[track_caller]
     fn check(attempts: &[Attempt], next_counter: i64, fail_count: i64, expected: usize) {
-        let listing = Listing::from([("T".to_owned(), Shown { next_counter, fail_count })]);
+        let listing = Listing::from([("T".to_owned(), TokenCounters { next_counter, fail_count })]);
         let found = violations(&record(attempts), &listing);
         assert_eq!(found.len(), expected, "{found:?}");
     }
 
     #[test]
-    fn an_acknowledged_enrolment_that_is_gone_is_found() {
-        let enrolment = |serial: &str, acknowledged| Enrolment { serial: serial.into(), acknowledged };
-        let enrolments = vec![enrolment("A", true), enrolment("B", false), enrolment("C", true)];
-        let record = Record { enrolments, ..Record::default() };
-        let listing = Listing::from([("A".to_owned(), Shown { next_counter: 0, fail_count: 0 })]);
+    fn detects_lost_enrollment() {
+        let enrollment = |serial: &str, acknowledged| Enrollment { serial: serial.into(), acknowledged };
+        let enrollments = vec![enrollment("A", true), enrollment("B", false), enrollment("C", true)];
+        let record = Record { enrollments, ..Record::default() };
+        let listing = Listing::from([("A".to_owned(), TokenCounters { next_counter: 0, fail_count: 0 })]);
         let found = violations(&record, &listing);
         assert!(found.len() == 1 && found[0].contains("of C "), "{found:?}");
     }
 
     #[test]
-    fn a_counter_behind_an_accepted_otp_is_found() {
-        let accepted = [attempt(0, 9, 1, Right(3), Accepted)];
+    fn detects_wrong_counter() {
+        let accepted = [attempt(0, 9, 1, Valid(3), Accepted)];
         check(&accepted, 4, 0, 0);
         check(&accepted, 3, 0, 1);
         check(&accepted, 5, 0, 1);
@@ -112,15 +114,15 @@ mod tests {
 
     #[test]
     fn an_otp_of_unknown_outcome_may_or_may_not_have_moved_the_counter() {
-        let unknown = [attempt(0, 9, 1, Right(3), Accepted), attempt(10, 19, 1, Right(4), Unavailable)];
+        let unknown = [attempt(0, 9, 1, Valid(3), Accepted), attempt(10, 19, 1, Valid(4), Unavailable)];
         check(&unknown, 4, 0, 0);
         check(&unknown, 5, 0, 0);
         check(&unknown, 6, 0, 1);
     }
 
     #[test]
-    fn a_forgotten_refusal_is_found() {
-        let refused = [attempt(0, 9, 1, Wrong, Refused), attempt(10, 19, 2, Wrong, Refused)];
+    fn detects_wrong_fail_counter() {
+        let refused = [attempt(0, 9, 1, Wrong, Rejected), attempt(10, 19, 2, Wrong, Rejected)];
         check(&refused, 0, 2, 0);
         check(&refused, 0, 1, 1);
         check(&refused, 0, 3, 1);
@@ -132,17 +134,17 @@ mod tests {
 
     #[test]
     fn only_the_last_accepted_otp_is_refused_without_being_counted() {
-        let accepted = attempt(0, 9, 1, Right(3), Accepted);
-        check(&[accepted.clone(), attempt(10, 19, 1, Right(3), Refused)], 4, 0, 0);
-        check(&[accepted, attempt(10, 19, 1, Right(2), Refused)], 4, 0, 1);
+        let accepted = attempt(0, 9, 1, Valid(3), Accepted);
+        check(&[accepted.clone(), attempt(10, 19, 1, Valid(3), Rejected)], 4, 0, 0);
+        check(&[accepted, attempt(10, 19, 1, Valid(2), Rejected)], 4, 0, 1);
     }
 
     #[test]
-    fn a_success_begins_a_new_count_of_refusals() {
+    fn success_resets_fail_counter() {
         let after_success = [
-            attempt(0, 9, 1, Wrong, Refused),
-            attempt(10, 19, 1, Right(0), Accepted),
-            attempt(20, 29, 1, Wrong, Refused),
+            attempt(0, 9, 1, Wrong, Rejected),
+            attempt(10, 19, 1, Valid(0), Accepted),
+            attempt(20, 29, 1, Wrong, Rejected),
         ];
         check(&after_success, 1, 1, 0);
         check(&after_success, 1, 0, 1);

@@ -10,22 +10,22 @@ use anyhow::{Context as _, Result, bail, ensure};
 use crate::cluster::Cluster;
 use crate::history::Outcome;
 use crate::oracle::Token;
-use crate::site::Site;
+use crate::test_client::TestClient;
 use crate::{http, wait};
 
 /// Longer than the cycle in which a leader without quorum pauses and resumes its heartbeats.
-const STEADY: Duration = Duration::from_secs(3);
+const STABLE_PERIOD: Duration = Duration::from_secs(3);
 
 /// Waits until a node is ready and accepts a login with the next of these unused tokens.
-pub async fn serves(
+pub async fn wait_until_serving(
     cluster: &mut Cluster,
-    site: &Site,
+    client: &TestClient,
     tokens: &mut impl Iterator<Item = Token>,
 ) -> Result<()> {
-    let node = site.node.context("expected a single-node client")?;
+    let node = client.node.context("expected a single-node client")?;
     for token in tokens {
         cluster.wait_ready(&[node]).await?;
-        let outcome = site.login(&token, 0).await;
+        let outcome = client.login(&token, 0).await;
         if outcome == Outcome::Accepted {
             return Ok(());
         }
@@ -35,16 +35,16 @@ pub async fn serves(
 }
 
 /// Waits until a node consistently reports not ready, and returns the reason it gives.
-pub async fn is_not_ready(cluster: &Cluster, node: u64) -> Result<String> {
-    let (begun, mut last_ready) = (Instant::now(), Instant::now());
+pub async fn wait_until_not_ready(cluster: &Cluster, node: u64) -> Result<String> {
+    let (started, mut last_ready) = (Instant::now(), Instant::now());
     loop {
         let answer = http::request(cluster.url(node)?, "/readyz", None).await?;
         if answer.status == 200 {
             last_ready = Instant::now();
-        } else if last_ready.elapsed() >= STEADY {
+        } else if last_ready.elapsed() >= STABLE_PERIOD {
             return Ok(String::from_utf8_lossy(&answer.body).trim().to_owned());
         }
-        ensure!(begun.elapsed() < wait::LIMIT, "node {node} reports ready but cannot serve logins");
+        ensure!(started.elapsed() < wait::TIMEOUT, "node {node} reports ready but cannot serve logins");
         wait::pause(Duration::from_millis(50)).await;
     }
 }

@@ -7,13 +7,13 @@ use anyhow::Result;
 use futures::stream::{self, StreamExt as _};
 
 use crate::cluster::{Cluster, Options};
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::history::{Outcome, Record};
 use crate::invariant;
 use crate::load::{self, Load};
-use crate::oracle::{Kind, Token};
-use crate::scenario::{self, Figures};
-use crate::site::Site;
+use crate::oracle::{Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
+use crate::test_client::TestClient;
 use crate::wait;
 
 const ROUNDS: usize = 3;
@@ -24,71 +24,71 @@ const REQUESTS_BEFORE_KILL: usize = 300;
 /// Logins that must have been accepted before the kill.
 const LOGINS_BEFORE_KILL: usize = 60;
 
-pub async fn run() -> Result<Figures> {
+pub async fn run() -> Result<ScenarioReport> {
     let options = Options { wan_timing: true, ..Options::default() };
     scenario::run_with("all_killed", 3, &options, scenario).await
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
-    let sites = cluster.sites().await?;
+async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
+    let node_clients = cluster.node_clients().await?;
     for round in 1..=ROUNDS {
-        let users = Token::several(&format!("USER{round}-"), 96, Kind::Hotp, choices);
-        let guessed = Token::several(&format!("GUESSED{round}-"), 12, Kind::Hotp, choices);
-        load::enrol_all(&sites, &users).await?;
-        load::enrol_all(&sites, &guessed).await?;
+        let users = Token::batch(&format!("USER{round}-"), 96, TokenKind::Hotp, rng);
+        let guessed = Token::batch(&format!("GUESSED{round}-"), 12, TokenKind::Hotp, rng);
+        load::enroll_all(&node_clients, &users).await?;
+        load::enroll_all(&node_clients, &guessed).await?;
         let mut clients = Load::default();
-        for own in users.chunks(8) {
-            clients.logins(own.to_vec(), &sites);
+        for chunk in users.chunks(8) {
+            clients.logins(chunk.to_vec(), &node_clients);
         }
-        for own in guessed.chunks(3) {
-            clients.guesses(own.to_vec(), &sites);
+        for chunk in guessed.chunks(3) {
+            clients.guesses(chunk.to_vec(), &node_clients);
         }
         for admin in 0..6 {
-            clients.enrolments(&format!("NEW{round}-{admin}-"), choices.bits(), &sites);
+            clients.enrollments(&format!("NEW{round}-{admin}-"), rng.next_u64(), &node_clients);
         }
         cluster.wait_accepted(LOGINS_BEFORE_KILL).await?;
         wait::until("requests to be answered", || async {
             (clients.done() >= REQUESTS_BEFORE_KILL).then_some(())
         })
         .await?;
-        wait::pause(Duration::from_millis(choices.between(0, 500))).await;
+        wait::pause(Duration::from_millis(rng.between(0, 500))).await;
         cluster.kill(&cluster.ids()).await?;
         clients.stop().await?;
         let before = cluster.history().record();
         cluster.restart(&cluster.ids()).await?;
-        check_after(cluster, &sites, &users, &before, round, choices).await?;
+        check_after(cluster, &node_clients, &users, &before, round, rng).await?;
     }
     let record = cluster.history().record();
-    figures.add("rounds", ROUNDS);
-    figures.add("acknowledged enrollments", record.enrolments.iter().filter(|one| one.acknowledged).count());
-    figures.add(
+    summary.add("rounds", ROUNDS);
+    summary.add("acknowledged enrollments", record.enrollments.iter().filter(|one| one.acknowledged).count());
+    summary.add(
         "enrollments of unknown outcome",
-        record.enrolments.iter().filter(|one| !one.acknowledged).count(),
+        record.enrollments.iter().filter(|one| !one.acknowledged).count(),
     );
-    figures.set_outcomes(&record);
+    summary.set_outcomes(&record);
     Ok(())
 }
 
 async fn check_after(
     cluster: &Cluster,
-    sites: &[Site],
+    node_clients: &[TestClient],
     users: &[Token],
     before: &Record,
     round: usize,
-    choices: &mut Choices,
+    rng: &mut SeededRng,
 ) -> Result<()> {
-    let listing = invariant::liveness::check(sites, &format!("round-{round}"), choices).await?;
+    let listing = invariant::liveness::check(node_clients, &format!("round-{round}"), rng).await?;
     let record = cluster.history().record();
-    invariant::none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;
+    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;
     // Send the last accepted OTP of every user again.
     let last = users.iter().filter_map(|token| {
         let accepted = before.attempts_of(&token.serial).filter(|one| one.outcome == Outcome::Accepted);
         Some((token, accepted.filter_map(crate::history::Attempt::counter).max()?))
     });
-    let replays: Vec<_> = last.zip(sites.iter().cycle()).collect();
+    let replays: Vec<_> = last.zip(node_clients.iter().cycle()).collect();
     stream::iter(replays)
-        .for_each_concurrent(16, |((token, counter), site)| async move {
-            site.login(token, counter).await;
+        .for_each_concurrent(16, |((token, counter), client)| async move {
+            client.login(token, counter).await;
         })
         .await;
     invariant::check_history(&cluster.history().record())

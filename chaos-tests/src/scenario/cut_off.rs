@@ -9,53 +9,54 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 
 use crate::cluster::{Cluster, Options};
-use crate::environment::Choices;
-use crate::fault::{Fault, Wounds};
+use crate::environment::SeededRng;
+use crate::fault::{ActiveFaults, Fault};
 use crate::invariant;
 use crate::load::{self, Load};
-use crate::oracle::{Kind, Token};
-use crate::scenario::{self, Figures};
+use crate::oracle::{Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
-const CUTS: [Fault; 4] = [Fault::LeaderAlone, Fault::LeaderUnheard, Fault::LeaderDeaf, Fault::Bridge];
+const CUTS: [Fault; 4] =
+    [Fault::LeaderIsolated, Fault::LeaderOutboundCut, Fault::LeaderInboundCut, Fault::Bridge];
 
 /// Logins that must be accepted during each cut.
 const LOGINS_EACH: usize = 30;
 
-pub async fn run(options: &Options) -> Result<Figures> {
+pub async fn run(options: &Options) -> Result<ScenarioReport> {
     scenario::run_with("cut_off", 3, options, scenario).await
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
-    let sites = cluster.sites().await?;
-    let tokens = Token::several("CUT", 48, Kind::Hotp, choices);
-    load::enrol_all(&sites, &tokens).await?;
+async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
+    let node_clients = cluster.node_clients().await?;
+    let tokens = Token::batch("CUT", 48, TokenKind::Hotp, rng);
+    load::enroll_all(&node_clients, &tokens).await?;
     let mut clients = Load::default();
-    for (own, site) in tokens.chunks(8).zip(sites.iter().cycle()) {
-        clients.logins(own.to_vec(), std::slice::from_ref(site));
+    for (chunk, client) in tokens.chunks(8).zip(node_clients.iter().cycle()) {
+        clients.logins(chunk.to_vec(), std::slice::from_ref(client));
     }
     for cut in CUTS {
         let leader = cluster.wait_leader().await?;
-        let mut wounds = Wounds::default();
-        cut.begin(cluster, choices, &mut wounds).await?;
-        let begun = cluster.history().now();
+        let mut active_faults = ActiveFaults::default();
+        cut.inject(cluster, rng, &mut active_faults).await?;
+        let started = cluster.history().now();
         let history = cluster.history().clone();
-        let served = || async { history.accepted_elsewhere_since(begun, leader).then_some(()) };
+        let served = || async { history.accepted_elsewhere_since(started, leader).then_some(()) };
         wait::until("a login on a node other than the old leader", served)
             .await
             .with_context(|| format!("fault: {}", cut.name()))?;
-        let took = cluster.history().now().saturating_sub(begun);
-        figures
+        let took = cluster.history().now().saturating_sub(started);
+        summary
             .add(&format!("{}: first login elsewhere after", cut.name()), format!("{} ms", took.as_millis()));
         wait::pause(Duration::from_secs(1)).await;
         cluster.wait_accepted(LOGINS_EACH).await?;
-        wounds.heal(cluster).await?;
+        active_faults.heal(cluster).await?;
     }
     clients.stop().await?;
     let record = cluster.history().record();
-    figures.set_outcomes(&record);
-    let listing = invariant::liveness::check(&sites, "cut", choices).await?;
+    summary.set_outcomes(&record);
+    let listing = invariant::liveness::check(&node_clients, "cut", rng).await?;
     let record = cluster.history().record();
     invariant::check_history(&record)?;
-    invariant::none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }

@@ -11,84 +11,86 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, ensure};
 
 use crate::cluster::Cluster;
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::invariant;
 use crate::load;
 use crate::operator;
-use crate::oracle::{Kind, Token};
-use crate::scenario::{self, Figures};
-use crate::site::Site;
+use crate::oracle::{Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
+use crate::test_client::TestClient;
 
 /// The error message must state the problem and the fix.
 const MESSAGE: [&str; 3] = ["corrupt", "wipe its data directory", "tessera cluster join"];
 
 /// The part of the log to corrupt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Part {
+pub enum LogPart {
     Middle,
     /// The last acknowledged record.
     Tail,
 }
 
-pub async fn run(part: Part) -> Result<Figures> {
-    let scenario = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
-        scenario(part, cluster, choices, figures).await
+pub async fn run(part: LogPart) -> Result<ScenarioReport> {
+    let scenario = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
+        scenario(part, cluster, rng, summary).await
     };
     scenario::run("damaged_directory", 3, scenario).await
 }
 
 async fn scenario(
-    part: Part,
+    part: LogPart,
     cluster: &mut Cluster,
-    choices: &mut Choices,
-    figures: &mut Figures,
+    rng: &mut SeededRng,
+    summary: &mut ScenarioReport,
 ) -> Result<()> {
-    let sites = cluster.sites().await?;
-    load::enrol_all(&sites, &Token::several("DAMAGE", 200, Kind::Hotp, choices)).await?;
-    let observer = cluster.site_of_all().await?;
+    let node_clients = cluster.node_clients().await?;
+    load::enroll_all(&node_clients, &Token::batch("DAMAGE", 200, TokenKind::Hotp, rng)).await?;
+    let observer = cluster.cluster_client().await?;
     let leader = cluster.leader(&observer).await?;
     let follower = cluster.ids().into_iter().find(|id| *id != leader).context("there is no follower")?;
     match part {
-        Part::Middle => cluster.kill(&[follower]).await?,
+        LogPart::Middle => cluster.kill(&[follower]).await?,
         // A kill may leave a last record that was never acknowledged, which the node rightly discards.
-        Part::Tail => cluster.terminate(follower).await?,
+        LogPart::Tail => cluster.terminate(follower).await?,
     }
 
     let segment = largest_segment(cluster.data_dir(follower)?)?;
-    let offset = damage(&segment, part)?;
-    figures.add("corrupted", format!("{} at byte {offset}", segment.file_name().unwrap_or_default().display()));
-    let (status, text) = cluster.launch_in_vain(follower).await?;
-    figures.add("exit status", status);
-    figures.add("message", text.lines().last().unwrap_or_default());
+    let offset = corrupt(&segment, part)?;
+    summary
+        .add("corrupted", format!("{} at byte {offset}", segment.file_name().unwrap_or_default().display()));
+    let (status, text) = cluster.launch_expecting_exit(follower).await?;
+    summary.add("exit status", status);
+    summary.add("message", text.lines().last().unwrap_or_default());
     ensure!(!status.success(), "expected a startup failure, but the node exited with {status}");
     for part in MESSAGE {
         ensure!(text.contains(part), "the message does not say {part:?}:\n{text}");
     }
     ensure!(!text.contains("panicked"), "the node panicked:\n{text}");
 
-    let others: Vec<Site> = sites.into_iter().filter(|site| site.node != Some(follower)).collect();
-    invariant::liveness::check(&others, "damage", choices).await?;
+    let others: Vec<TestClient> =
+        node_clients.into_iter().filter(|client| client.node != Some(follower)).collect();
+    invariant::liveness::check(&others, "damage", rng).await?;
 
     fs::remove_dir_all(cluster.data_dir(follower)?)?;
     let alive: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != follower).collect();
     let new = operator::replace(cluster, &alive, follower).await?;
-    figures.add("came back as node", new);
-    let sites = cluster.sites().await?;
-    let listing = invariant::liveness::check(&sites, "replaced", choices).await?;
-    invariant::equal_digests::check(&sites, 3).await?;
+    summary.add("came back as node", new);
+    let node_clients = cluster.node_clients().await?;
+    let listing = invariant::liveness::check(&node_clients, "replaced", rng).await?;
+    invariant::equal_digests::check(&node_clients, 3).await?;
     let record = cluster.history().record();
     invariant::check_history(&record)?;
-    invariant::none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }
 
 fn largest_segment(data_dir: &Path) -> Result<PathBuf> {
-    let mut folders = vec![data_dir.to_owned()];
+    let mut directories = vec![data_dir.to_owned()];
     let mut segments: Vec<(u64, PathBuf)> = Vec::new();
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(&folder)? {
+    while let Some(directory) = directories.pop() {
+        for entry in fs::read_dir(&directory)? {
             let path = entry?.path();
             if path.is_dir() {
-                folders.push(path);
+                directories.push(path);
             } else if path.extension().is_some_and(|end| end == "wal") {
                 segments.push((fs::metadata(&path)?.len(), path));
             }
@@ -99,14 +101,14 @@ fn largest_segment(data_dir: &Path) -> Result<PathBuf> {
 }
 
 /// Corrupts a few bytes in the used part of a segment and returns their offset.
-fn damage(segment: &Path, part: Part) -> Result<u64> {
+fn corrupt(segment: &Path, part: LogPart) -> Result<u64> {
     const CHANGED: usize = 8;
     let bytes = fs::read(segment)?;
     // The file is filled with zeros after the last record.
     let used = bytes.iter().rposition(|byte| *byte != 0).context("the segment is empty")?;
     let first = match part {
-        Part::Middle => used / 2,
-        Part::Tail => used.saturating_sub(CHANGED),
+        LogPart::Middle => used / 2,
+        LogPart::Tail => used.saturating_sub(CHANGED),
     };
     let changed: Vec<u8> = bytes.iter().skip(first).take(CHANGED).map(|byte| byte ^ 0x55).collect();
     let offset = u64::try_from(first)?;

@@ -8,13 +8,13 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 
 use crate::cluster::{Cluster, Options};
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::history::Outcome;
 use crate::invariant;
 use crate::load::{self, Load};
-use crate::oracle::{Kind, Token};
-use crate::scenario::{self, Figures};
-use crate::site::Site;
+use crate::oracle::{Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
+use crate::test_client::TestClient;
 use crate::wait;
 
 const FROZEN: Duration = Duration::from_secs(3);
@@ -22,26 +22,30 @@ const FROZEN: Duration = Duration::from_secs(3);
 /// Logins that must be accepted during each freeze.
 const LOGINS_EACH: usize = 50;
 
-pub async fn run() -> Result<Figures> {
+pub async fn run() -> Result<ScenarioReport> {
     let options = Options { wan_timing: true, ..Options::default() };
     scenario::run_with("frozen_follower", 3, &options, scenario).await
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
-    let sites = cluster.sites().await?;
-    let observer = cluster.site_of_all().await?;
+async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
+    let node_clients = cluster.node_clients().await?;
+    let observer = cluster.cluster_client().await?;
     let leader = cluster.leader(&observer).await?;
     let follower = cluster.ids().into_iter().find(|id| *id != leader).context("there is no follower")?;
-    let others: Vec<Site> = sites.iter().filter(|site| site.node != Some(follower)).cloned().collect();
-    let at_leader: Site =
-        sites.iter().find(|site| site.node == Some(leader)).cloned().context("no client of the leader")?;
+    let others: Vec<TestClient> =
+        node_clients.iter().filter(|client| client.node != Some(follower)).cloned().collect();
+    let at_leader: TestClient = node_clients
+        .iter()
+        .find(|client| client.node == Some(leader))
+        .cloned()
+        .context("no client of the leader")?;
     let term = term(&at_leader, leader).await?;
 
-    let tokens = Token::several("ICE", 64, Kind::Hotp, choices);
-    load::enrol_all(&sites, &tokens).await?;
+    let tokens = Token::batch("ICE", 64, TokenKind::Hotp, rng);
+    load::enroll_all(&node_clients, &tokens).await?;
     let mut clients = Load::default();
-    for own in tokens.chunks(8) {
-        clients.logins(own.to_vec(), &others);
+    for chunk in tokens.chunks(8) {
+        clients.logins(chunk.to_vec(), &others);
     }
     for _ in 0..2 {
         cluster.freeze(follower)?;
@@ -50,15 +54,17 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
         cluster.thaw(follower)?;
         cluster.wait_ready(&[follower]).await?;
         // It has caught up once it answers a request that needs a read barrier.
-        let thawed =
-            sites.iter().find(|site| site.node == Some(follower)).context("no client of the follower")?;
+        let thawed = node_clients
+            .iter()
+            .find(|client| client.node == Some(follower))
+            .context("no client of the follower")?;
         wait::until("the thawed node to list tokens", || async { thawed.tokens().await.ok() }).await?;
         wait::pause(Duration::from_secs(1)).await;
     }
     clients.stop().await?;
 
     let record = cluster.history().record();
-    figures.set_outcomes(&record);
+    summary.set_outcomes(&record);
     let accepted = record.count(&Outcome::Accepted);
     ensure!(
         accepted == record.attempts.len(),
@@ -69,15 +75,15 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     let now = self::term(&at_leader, leader).await?;
     ensure!(now == term, "the term went from {term} to {now}: there was an election");
     invariant::check_history(&record)?;
-    let listing = invariant::liveness::check(&sites, "ice", choices).await?;
-    invariant::none(
+    let listing = invariant::liveness::check(&node_clients, "ice", rng).await?;
+    invariant::ensure_none(
         "nothing_lost",
         &invariant::nothing_lost::violations(&cluster.history().record(), &listing),
     )
 }
 
-async fn term(site: &Site, leader: u64) -> Result<i64> {
-    let status = site.client().cluster_status().await?;
+async fn term(client: &TestClient, leader: u64) -> Result<i64> {
+    let status = client.client().cluster_status().await?;
     let node =
         status.nodes.iter().find(|node| node.id == leader.to_string()).context("the leader is not listed")?;
     node.term.context("the leader shows no term")

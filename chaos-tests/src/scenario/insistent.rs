@@ -6,12 +6,12 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 
 use crate::cluster::Cluster;
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::history::Outcome;
 use crate::invariant;
 use crate::load::{self, Load};
-use crate::oracle::{Kind, Token};
-use crate::scenario::{self, Figures};
+use crate::oracle::{Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
 const CONNECTIONS: usize = 32;
@@ -19,33 +19,33 @@ const TOKENS_EACH: usize = 4;
 const KILLS: usize = 4;
 
 /// Kills one leader after another.
-pub async fn run() -> Result<Figures> {
+pub async fn run() -> Result<ScenarioReport> {
     scenario::run("insistent", 3, scenario).await
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
-    let sites = cluster.sites().await?;
-    let everywhere = cluster.site_of_all().await?;
-    let tokens = Token::several("INS", CONNECTIONS * TOKENS_EACH, Kind::Hotp, choices);
-    load::enrol_all(&sites, &tokens).await?;
+async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
+    let node_clients = cluster.node_clients().await?;
+    let cluster_client = cluster.cluster_client().await?;
+    let tokens = Token::batch("INS", CONNECTIONS * TOKENS_EACH, TokenKind::Hotp, rng);
+    load::enroll_all(&node_clients, &tokens).await?;
     let mut clients = Load::default();
-    for own in tokens.chunks(TOKENS_EACH) {
-        clients.insistent_logins(own.to_vec(), std::slice::from_ref(&everywhere));
+    for chunk in tokens.chunks(TOKENS_EACH) {
+        clients.retrying_logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
     }
     for _ in 0..KILLS {
-        wait::pause(Duration::from_millis(choices.between(700, 1_500))).await;
-        let leader = cluster.leader(&everywhere).await?;
+        wait::pause(Duration::from_millis(rng.between(700, 1_500))).await;
+        let leader = cluster.leader(&cluster_client).await?;
         cluster.kill(&[leader]).await?;
-        wait::pause(Duration::from_millis(choices.between(500, 1_500))).await;
+        wait::pause(Duration::from_millis(rng.between(500, 1_500))).await;
         cluster.restart(&[leader]).await?;
     }
     clients.stop().await?;
     let record = cluster.history().record();
-    figures.set_outcomes(&record);
+    summary.set_outcomes(&record);
     let failed: Vec<_> = record.attempts.iter().filter(|a| a.outcome != Outcome::Accepted).collect();
     ensure!(failed.is_empty(), "{} logins failed, for example {:?}", failed.len(), failed.first());
     invariant::check_history(&record)?;
-    let listing = invariant::liveness::check(&sites, "insistent", choices).await?;
+    let listing = invariant::liveness::check(&node_clients, "insistent", rng).await?;
     let record = cluster.history().record();
-    invariant::none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }

@@ -6,10 +6,10 @@ use std::time::Duration;
 use anyhow::Result;
 
 use crate::cluster::Cluster;
-use crate::environment::{self, Choices};
+use crate::environment::{self, SeededRng};
 use crate::invariant;
 use crate::load::Load;
-use crate::scenario::{self, Figures};
+use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
 /// Default for `TESSERA_KILL_ROUNDS`.
@@ -18,22 +18,22 @@ const ROUNDS: u64 = 15;
 /// Administrators enrolling at once.
 const ADMINISTRATORS: u64 = 8;
 
-pub async fn run() -> Result<Figures> {
+pub async fn run() -> Result<ScenarioReport> {
     scenario::run("killed_while_writing", 1, scenario).await
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
+async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let rounds = environment::number("TESSERA_KILL_ROUNDS", ROUNDS);
-    let sites = cluster.sites().await?;
+    let node_clients = cluster.node_clients().await?;
     let node = cluster.ids();
     let mut slowest = Duration::ZERO;
     for round in 1..=rounds {
         let mut clients = Load::default();
         for admin in 0..ADMINISTRATORS {
-            clients.enrolments(&format!("W{round}-{admin}-"), choices.bits(), &sites);
+            clients.enrollments(&format!("W{round}-{admin}-"), rng.next_u64(), &node_clients);
         }
         wait::until("an enrollment", || async { (clients.done() > 0).then_some(()) }).await?;
-        wait::pause(Duration::from_millis(choices.between(0, 700))).await;
+        wait::pause(Duration::from_millis(rng.between(0, 700))).await;
         cluster.kill(&node).await?;
         clients.stop().await?;
         if round % 3 == 0 {
@@ -41,21 +41,21 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
             for id in &node {
                 cluster.launch(*id)?;
             }
-            wait::pause(Duration::from_millis(choices.between(1, 400))).await;
+            wait::pause(Duration::from_millis(rng.between(1, 400))).await;
             cluster.kill(&node).await?;
         }
-        let begun = cluster.history().now();
+        let started = cluster.history().now();
         cluster.restart(&node).await?;
-        slowest = slowest.max(cluster.history().now().saturating_sub(begun));
-        if let Some(site) = sites.first() {
-            let listing = site.tokens().await?;
+        slowest = slowest.max(cluster.history().now().saturating_sub(started));
+        if let Some(client) = node_clients.first() {
+            let listing = client.tokens().await?;
             let record = cluster.history().record();
-            invariant::none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;
+            invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;
         }
     }
     let record = cluster.history().record();
-    figures.add("rounds", rounds);
-    figures.add("acknowledged enrollments", record.enrolments.iter().filter(|one| one.acknowledged).count());
-    figures.add("slowest start", format!("{} ms", slowest.as_millis()));
-    invariant::liveness::check(&sites, "written", choices).await.map(|_| ())
+    summary.add("rounds", rounds);
+    summary.add("acknowledged enrollments", record.enrollments.iter().filter(|one| one.acknowledged).count());
+    summary.add("slowest start", format!("{} ms", slowest.as_millis()));
+    invariant::liveness::check(&node_clients, "written", rng).await.map(|_| ())
 }

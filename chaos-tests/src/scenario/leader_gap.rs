@@ -7,11 +7,11 @@ use std::time::Duration;
 use anyhow::Result;
 
 use crate::cluster::Cluster;
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::invariant;
 use crate::load::{self, Load};
-use crate::oracle::{Kind, Token};
-use crate::scenario::{self, Figures};
+use crate::oracle::{Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
 const CONNECTIONS: usize = 64;
@@ -19,22 +19,22 @@ const TOKENS_EACH: usize = 4;
 const KILLS: usize = 3;
 
 /// Kills three leaders in turn.
-pub async fn run() -> Result<Figures> {
+pub async fn run() -> Result<ScenarioReport> {
     scenario::run("leader_gap", 3, scenario).await
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
-    let sites = cluster.sites().await?;
-    let everywhere = cluster.site_of_all().await?;
-    let tokens = Token::several("GAP", CONNECTIONS * TOKENS_EACH, Kind::Hotp, choices);
-    load::enrol_all(&sites, &tokens).await?;
+async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
+    let node_clients = cluster.node_clients().await?;
+    let cluster_client = cluster.cluster_client().await?;
+    let tokens = Token::batch("GAP", CONNECTIONS * TOKENS_EACH, TokenKind::Hotp, rng);
+    load::enroll_all(&node_clients, &tokens).await?;
     let mut clients = Load::default();
-    for own in tokens.chunks(TOKENS_EACH) {
-        clients.logins(own.to_vec(), std::slice::from_ref(&everywhere));
+    for chunk in tokens.chunks(TOKENS_EACH) {
+        clients.logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
     }
     for kill in 1..=KILLS {
-        wait::pause(Duration::from_millis(choices.between(1_500, 2_000))).await;
-        let leader = cluster.leader(&everywhere).await?;
+        wait::pause(Duration::from_millis(rng.between(1_500, 2_000))).await;
+        let leader = cluster.leader(&cluster_client).await?;
         let killed_at = cluster.history().now();
         cluster.kill(&[leader]).await?;
         let history = cluster.history().clone();
@@ -45,10 +45,10 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
         wait::pause(Duration::from_secs(2)).await;
         let record = history.record();
         let gap = record.longest_gap(killed_at);
-        figures
+        summary
             .add(&format!("kill {kill}: longest time without a success"), format!("{} ms", gap.as_millis()));
         let slowest = record.slowest_login(killed_at);
-        figures.add(
+        summary.add(
             &format!("kill {kill}: slowest login that succeeded"),
             format!("{} ms", slowest.as_millis()),
         );
@@ -56,9 +56,9 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     }
     clients.stop().await?;
     let record = cluster.history().record();
-    figures.set_outcomes(&record);
+    summary.set_outcomes(&record);
     invariant::check_history(&record)?;
-    let listing = invariant::liveness::check(&sites, "gap", choices).await?;
+    let listing = invariant::liveness::check(&node_clients, "gap", rng).await?;
     let record = cluster.history().record();
-    invariant::none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }

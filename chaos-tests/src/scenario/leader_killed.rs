@@ -8,11 +8,11 @@ use std::time::Duration;
 use anyhow::Result;
 
 use crate::cluster::Cluster;
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::invariant;
 use crate::load::{self, Load};
-use crate::oracle::{Kind, Token};
-use crate::scenario::{self, Figures};
+use crate::oracle::{Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
 /// How many leaders are killed.
@@ -35,72 +35,72 @@ pub(super) enum Fault {
     Frozen,
 }
 
-pub async fn run() -> Result<Figures> {
+pub async fn run() -> Result<ScenarioReport> {
     run_with("leader_killed", Fault::Killed, KILLS).await
 }
 
-pub async fn run_freezing() -> Result<Figures> {
+pub async fn run_freezing() -> Result<ScenarioReport> {
     run_with("leader_frozen", Fault::Frozen, FREEZES).await
 }
 
-async fn run_with(name: &str, fault: Fault, rounds: usize) -> Result<Figures> {
-    let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
-        scenario(cluster, choices, figures, fault, rounds).await
+async fn run_with(name: &str, fault: Fault, rounds: usize) -> Result<ScenarioReport> {
+    let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
+        scenario(cluster, rng, summary, fault, rounds).await
     };
     scenario::run(name, 3, body).await
 }
 
 async fn scenario(
     cluster: &mut Cluster,
-    choices: &mut Choices,
-    figures: &mut Figures,
+    rng: &mut SeededRng,
+    summary: &mut ScenarioReport,
     fault: Fault,
     rounds: usize,
 ) -> Result<()> {
-    let sites = cluster.sites().await?;
-    let tokens = Token::several("STORM", CLIENTS * TOKENS_EACH, Kind::Hotp, choices);
-    load::enrol_all(&sites, &tokens).await?;
+    let node_clients = cluster.node_clients().await?;
+    let tokens = Token::batch("STORM", CLIENTS * TOKENS_EACH, TokenKind::Hotp, rng);
+    load::enroll_all(&node_clients, &tokens).await?;
     let mut clients = Load::default();
-    for own in tokens.chunks(TOKENS_EACH) {
-        clients.simultaneous_logins(own.to_vec(), &sites);
+    for chunk in tokens.chunks(TOKENS_EACH) {
+        clients.simultaneous_logins(chunk.to_vec(), &node_clients);
     }
-    break_leaders(cluster, choices, fault, rounds, LOGINS_BETWEEN).await?;
+    break_leaders(cluster, rng, fault, rounds, LOGINS_BETWEEN).await?;
     clients.stop().await?;
 
     let record = cluster.history().record();
-    figures.add(&format!("leaders {fault:?}"), rounds);
-    figures.set_outcomes(&record);
+    summary.add(&format!("leaders {fault:?}"), rounds);
+    summary.set_outcomes(&record);
     invariant::check_history(&record)?;
-    load::send_again(&sites, &tokens, &record, load::ALL, choices).await;
-    load::send_again(&sites, &tokens, &record, load::ALL, choices).await;
-    let listing = invariant::liveness::check(&sites, "storm", choices).await?;
+    load::replay_otps(&node_clients, &tokens, &record, load::ALL, rng).await;
+    load::replay_otps(&node_clients, &tokens, &record, load::ALL, rng).await;
+    let listing = invariant::liveness::check(&node_clients, "storm", rng).await?;
     let record = cluster.history().record();
     invariant::check_history(&record)?;
-    invariant::none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }
 
 /// Kills or freezes the leader `rounds` times, each time after `logins_between` more logins were accepted.
 pub(super) async fn break_leaders(
     cluster: &mut Cluster,
-    choices: &mut Choices,
+    rng: &mut SeededRng,
     fault: Fault,
     rounds: usize,
     logins_between: usize,
 ) -> Result<()> {
-    let observer = cluster.site_of_all().await?;
+    let observer = cluster.cluster_client().await?;
     for _ in 0..rounds {
-        wait::pause(Duration::from_millis(choices.between(1_200, 1_800))).await;
+        wait::pause(Duration::from_millis(rng.between(1_200, 1_800))).await;
         cluster.wait_accepted(logins_between).await?;
         let leader = cluster.leader(&observer).await?;
         match fault {
             Fault::Killed => {
                 cluster.kill(&[leader]).await?;
-                wait::pause(Duration::from_millis(choices.between(600, 1_200))).await;
+                wait::pause(Duration::from_millis(rng.between(600, 1_200))).await;
                 cluster.restart(&[leader]).await?;
             }
             Fault::Frozen => {
                 cluster.freeze(leader)?;
-                wait::pause(Duration::from_millis(choices.between(1_000, 2_500))).await;
+                wait::pause(Duration::from_millis(rng.between(1_000, 2_500))).await;
                 cluster.thaw(leader)?;
                 cluster.wait_ready(&[leader]).await?;
             }

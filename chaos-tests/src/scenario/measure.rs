@@ -9,62 +9,62 @@ use std::time::Duration;
 use anyhow::Result;
 
 use crate::cluster::{Cluster, Options};
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::history::{Outcome, Record};
-use crate::invariant::{self, no_wrong_no};
+use crate::invariant::{self, no_false_rejection};
 use crate::load::{self, Load};
-use crate::oracle::{Kind, Token};
-use crate::scenario::{self, Figures};
-use crate::site::Site;
+use crate::oracle::{Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
+use crate::test_client::TestClient;
 use crate::wait;
 
 const CLIENTS: usize = 16;
 const TOKENS_EACH: usize = 8;
 
 /// How long to observe after the leader stops. Any longer gap would be a bug.
-const WATCHED: Duration = Duration::from_millis(2_500);
+const OBSERVATION_PERIOD: Duration = Duration::from_millis(2_500);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Leaving {
+enum StopMode {
     /// SIGKILL.
     Killed,
     /// SIGTERM: the leader transfers leadership first.
-    Asked,
+    Graceful,
 }
 
 /// Measures downtime after killing the leader.
-pub async fn failover(times: usize) -> Result<Figures> {
-    let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
-        leaders_leave(cluster, choices, figures, Leaving::Killed, times).await
+pub async fn failover(times: usize) -> Result<ScenarioReport> {
+    let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
+        stop_leaders(cluster, rng, summary, StopMode::Killed, times).await
     };
     scenario::run_with("failover", 3, &options(), body).await
 }
 
 /// Measures downtime after stopping the leader gracefully.
-pub async fn handover(times: usize) -> Result<Figures> {
-    let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
-        leaders_leave(cluster, choices, figures, Leaving::Asked, times).await
+pub async fn handover(times: usize) -> Result<ScenarioReport> {
+    let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
+        stop_leaders(cluster, rng, summary, StopMode::Graceful, times).await
     };
     scenario::run_with("handover", 3, &options(), body).await
 }
 
 /// Measures downtime during rolling restarts.
-pub async fn rolling_restart(times: usize) -> Result<Figures> {
-    let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
-        let (clients, sites) = busy(cluster, choices).await?;
+pub async fn rolling_restart(times: usize) -> Result<ScenarioReport> {
+    let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
+        let (clients, node_clients) = start_load(cluster, rng).await?;
         let mut gaps = Vec::new();
         for _ in 0..times {
             for id in cluster.ids() {
-                let asked_at = cluster.history().now();
+                let stopped_at = cluster.history().now();
                 cluster.terminate(id).await?;
                 cluster.restart(&[id]).await?;
                 wait::pause(Duration::from_secs(1)).await;
-                gaps.push(cluster.history().record().longest_gap(asked_at));
+                gaps.push(cluster.history().record().longest_gap(stopped_at));
             }
         }
         clients.stop().await?;
-        add_gaps(figures, "longest time without a success around each restart", gaps);
-        finish(cluster, &sites, choices, figures).await
+        add_gaps(summary, "longest time without a success around each restart", gaps);
+        finish(cluster, &node_clients, rng, summary).await
     };
     scenario::run_with("rolling_restart", 3, &options(), body).await
 }
@@ -74,57 +74,57 @@ fn options() -> Options {
     Options { default_commit_timeout: true, ..Options::default() }
 }
 
-pub(super) async fn busy(cluster: &Cluster, choices: &mut Choices) -> Result<(Load, Vec<Site>)> {
-    let sites = cluster.sites().await?;
-    let everywhere = cluster.site_of_all().await?;
-    let tokens = Token::several("BUSY", CLIENTS * TOKENS_EACH, Kind::Hotp, choices);
-    load::enrol_all(&sites, &tokens).await?;
+pub(super) async fn start_load(cluster: &Cluster, rng: &mut SeededRng) -> Result<(Load, Vec<TestClient>)> {
+    let node_clients = cluster.node_clients().await?;
+    let cluster_client = cluster.cluster_client().await?;
+    let tokens = Token::batch("BUSY", CLIENTS * TOKENS_EACH, TokenKind::Hotp, rng);
+    load::enroll_all(&node_clients, &tokens).await?;
     let mut clients = Load::default();
-    for own in tokens.chunks(TOKENS_EACH) {
-        clients.logins(own.to_vec(), std::slice::from_ref(&everywhere));
+    for chunk in tokens.chunks(TOKENS_EACH) {
+        clients.logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
     }
-    Ok((clients, sites))
+    Ok((clients, node_clients))
 }
 
-async fn leaders_leave(
+async fn stop_leaders(
     cluster: &mut Cluster,
-    choices: &mut Choices,
-    figures: &mut Figures,
-    leaving: Leaving,
+    rng: &mut SeededRng,
+    summary: &mut ScenarioReport,
+    mode: StopMode,
     times: usize,
 ) -> Result<()> {
-    let (clients, sites) = busy(cluster, choices).await?;
-    let everywhere = cluster.site_of_all().await?;
+    let (clients, node_clients) = start_load(cluster, rng).await?;
+    let cluster_client = cluster.cluster_client().await?;
     let mut gaps = Vec::new();
     for time in 1..=times {
-        wait::pause(Duration::from_millis(choices.between(700, 1_200))).await;
-        let leader = cluster.leader(&everywhere).await?;
-        let gone_at = cluster.history().now();
-        match leaving {
-            Leaving::Killed => cluster.kill(&[leader]).await?,
-            Leaving::Asked => cluster.terminate(leader).await?,
+        wait::pause(Duration::from_millis(rng.between(700, 1_200))).await;
+        let leader = cluster.leader(&cluster_client).await?;
+        let stopped_at = cluster.history().now();
+        match mode {
+            StopMode::Killed => cluster.kill(&[leader]).await?,
+            StopMode::Graceful => cluster.terminate(leader).await?,
         }
         let history = cluster.history().clone();
-        let accepted = || async { history.accepted_since(gone_at).then_some(()) };
+        let accepted = || async { history.accepted_since(stopped_at).then_some(()) };
         wait::until("a success after the leader has gone", accepted).await?;
-        let watched = cluster.history().now().saturating_sub(gone_at);
-        wait::pause(WATCHED.saturating_sub(watched)).await;
-        let gap = history.record().longest_gap(gone_at);
+        let watched = cluster.history().now().saturating_sub(stopped_at);
+        wait::pause(OBSERVATION_PERIOD.saturating_sub(watched)).await;
+        let gap = history.record().longest_gap(stopped_at);
         scenario::progress(cluster, &format!("{time} of {times}: {} ms without a success", gap.as_millis()));
         gaps.push(gap);
         cluster.restart(&[leader]).await?;
     }
     clients.stop().await?;
-    add_gaps(figures, "longest time without a success after each stop", gaps);
-    finish(cluster, &sites, choices, figures).await
+    add_gaps(summary, "longest time without a success after each stop", gaps);
+    finish(cluster, &node_clients, rng, summary).await
 }
 
-fn add_gaps(figures: &mut Figures, name: &str, mut gaps: Vec<Duration>) {
+fn add_gaps(summary: &mut ScenarioReport, name: &str, mut gaps: Vec<Duration>) {
     gaps.sort_unstable();
     let at = |part: usize| gaps.get((gaps.len() * part / 100).min(gaps.len().saturating_sub(1)));
     let ms = |gap: Option<&Duration>| gap.map_or(0, Duration::as_millis);
-    figures.add("times", gaps.len());
-    figures.add(
+    summary.add("times", gaps.len());
+    summary.add(
         name,
         format!(
             "min {} ms, median {} ms, p90 {} ms, max {} ms",
@@ -138,22 +138,22 @@ fn add_gaps(figures: &mut Figures, name: &str, mut gaps: Vec<Duration>) {
 
 pub(super) async fn finish(
     cluster: &Cluster,
-    sites: &[Site],
-    choices: &mut Choices,
-    figures: &mut Figures,
+    node_clients: &[TestClient],
+    rng: &mut SeededRng,
+    summary: &mut ScenarioReport,
 ) -> Result<()> {
     let record = cluster.history().record();
-    figures.set_outcomes(&record);
-    figures.add("correct OTPs refused", no_wrong_no::violations(&record).len());
-    figures.add("requests with no definite result", without_verdict(&record));
-    let listing = invariant::liveness::check(sites, "measured", choices).await?;
+    summary.set_outcomes(&record);
+    summary.add("correct OTPs refused", no_false_rejection::violations(&record).len());
+    summary.add("requests with no definite result", count_indeterminate(&record));
+    let listing = invariant::liveness::check(node_clients, "measured", rng).await?;
     let record = cluster.history().record();
     invariant::check_history(&record)?;
-    invariant::none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }
 
 /// Counts logins by failover clients that were neither accepted nor rejected.
-fn without_verdict(record: &Record) -> usize {
+fn count_indeterminate(record: &Record) -> usize {
     let attempts = record.attempts.iter().filter(|attempt| attempt.node.is_none());
-    attempts.filter(|attempt| !matches!(attempt.outcome, Outcome::Accepted | Outcome::Refused)).count()
+    attempts.filter(|attempt| !matches!(attempt.outcome, Outcome::Accepted | Outcome::Rejected)).count()
 }

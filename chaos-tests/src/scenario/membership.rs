@@ -11,13 +11,13 @@ use std::time::Instant;
 use anyhow::{Context as _, Result, ensure};
 
 use crate::cluster::{Cluster, Options};
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::invariant;
 use crate::load::{self, Load};
-use crate::operator::{self, Way};
-use crate::oracle::{Kind, Token};
-use crate::scenario::{self, Figures};
-use crate::site::Site;
+use crate::operator::{self, JoinMethod};
+use crate::oracle::{Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
+use crate::test_client::TestClient;
 use crate::wait;
 
 /// Number of tokens per node.
@@ -25,7 +25,7 @@ const TOKENS_EACH: usize = 30;
 /// Logins between two steps, so that every step happens under load.
 const LOGINS_BETWEEN: usize = 30;
 
-pub async fn run() -> Result<Figures> {
+pub async fn run() -> Result<ScenarioReport> {
     let options = Options { wan_timing: true, ..Options::default() };
     scenario::run_with("membership", 1, &options, scenario).await
 }
@@ -35,72 +35,75 @@ struct Steps<'a> {
     cluster: &'a mut Cluster,
     load: Load,
     tokens: Vec<Token>,
-    observer: Site,
+    observer: TestClient,
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
-    let tokens = Token::several("GROW", 5 * TOKENS_EACH, Kind::Hotp, choices);
-    let sites = cluster.sites().await?;
-    load::enrol_all(&sites, &tokens).await?;
-    let observer = cluster.site_of_all().await?;
+async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
+    let tokens = Token::batch("GROW", 5 * TOKENS_EACH, TokenKind::Hotp, rng);
+    let node_clients = cluster.node_clients().await?;
+    load::enroll_all(&node_clients, &tokens).await?;
+    let observer = cluster.cluster_client().await?;
     let mut steps = Steps { cluster, load: Load::default(), tokens, observer };
-    steps.clients_of(1).await?;
+    steps.start_clients(1).await?;
     for id in 2..=5 {
         steps.grow(id).await?;
-        steps.under_load().await?;
+        steps.wait_for_logins().await?;
     }
-    steps.voters(&[1, 2, 3, 4, 5]).await?;
-    figures.add("refused", steps.wrong_move().await?);
-    steps.under_load().await?;
-    figures.add("hand-over", steps.hand_over(4).await?);
-    steps.under_load().await?;
-    steps.go(4, &["cluster", "remove", "4"], &[1, 2, 3]).await?;
-    steps.voters(&[1, 2, 3, 5]).await?;
-    steps.go(5, &["cluster", "leave"], &[5]).await?;
-    steps.voters(&[1, 2, 3]).await?;
-    steps.under_load().await?;
-    figures.add("wiped", steps.wiped().await?);
-    steps.voters(&[2, 3, 6]).await?;
-    steps.under_load().await?;
-    let printed = operator::succeed(steps.cluster, &[2, 3], &["cluster", "snapshot"]).await?;
-    ensure!(printed.lines().count() == 3, "expected snapshots on three nodes: {printed}");
+    steps.wait_for_voters(&[1, 2, 3, 4, 5]).await?;
+    summary.add("refused", steps.try_unsafe_removal().await?);
+    steps.wait_for_logins().await?;
+    summary.add("hand-over", steps.transfer_leadership(4).await?);
+    steps.wait_for_logins().await?;
+    steps.remove_node(4, &["cluster", "remove", "4"], &[1, 2, 3]).await?;
+    steps.wait_for_voters(&[1, 2, 3, 5]).await?;
+    steps.remove_node(5, &["cluster", "leave"], &[5]).await?;
+    steps.wait_for_voters(&[1, 2, 3]).await?;
+    steps.wait_for_logins().await?;
+    summary.add("wiped", steps.wipe_bootstrap_node().await?);
+    steps.wait_for_voters(&[2, 3, 6]).await?;
+    steps.wait_for_logins().await?;
+    let stdout = operator::run_ok(steps.cluster, &[2, 3], &["cluster", "snapshot"]).await?;
+    ensure!(stdout.lines().count() == 3, "expected snapshots on three nodes: {stdout}");
     steps.load.stop().await?;
 
     let record = steps.cluster.history().record();
-    figures.set_outcomes(&record);
+    summary.set_outcomes(&record);
     invariant::check_history(&record)?;
-    let sites = steps.cluster.sites().await?;
-    let listing = invariant::liveness::check(&sites, "grown", choices).await?;
+    let node_clients = steps.cluster.node_clients().await?;
+    let listing = invariant::liveness::check(&node_clients, "grown", rng).await?;
     let record = steps.cluster.history().record();
     invariant::check_history(&record)?;
-    invariant::none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }
 
 impl Steps<'_> {
     /// Starts clients that log in on the given node.
-    async fn clients_of(&mut self, id: u64) -> Result<()> {
-        let own = self.tokens.split_off(self.tokens.len().saturating_sub(TOKENS_EACH));
-        let sites = self.cluster.sites().await?;
-        let site = sites.into_iter().find(|site| site.node == Some(id)).context("no client for the node")?;
-        for part in own.chunks(TOKENS_EACH / 2) {
-            self.load.logins(part.to_vec(), std::slice::from_ref(&site));
+    async fn start_clients(&mut self, id: u64) -> Result<()> {
+        let chunk = self.tokens.split_off(self.tokens.len().saturating_sub(TOKENS_EACH));
+        let node_clients = self.cluster.node_clients().await?;
+        let client = node_clients
+            .into_iter()
+            .find(|client| client.node == Some(id))
+            .context("no client for the node")?;
+        for part in chunk.chunks(TOKENS_EACH / 2) {
+            self.load.logins(part.to_vec(), std::slice::from_ref(&client));
         }
         Ok(())
     }
 
     /// Waits for some more logins.
-    async fn under_load(&self) -> Result<()> {
+    async fn wait_for_logins(&self) -> Result<()> {
         self.cluster.wait_accepted(LOGINS_BETWEEN).await
     }
 
     /// Waits until the members are exactly `expected` and all of them are voters.
-    async fn voters(&mut self, expected: &[u64]) -> Result<()> {
-        let wanted: Vec<String> = expected.iter().map(ToString::to_string).collect();
-        let observer = self.cluster.site_of(expected).await?;
+    async fn wait_for_voters(&mut self, expected: &[u64]) -> Result<()> {
+        let expected_ids: Vec<String> = expected.iter().map(ToString::to_string).collect();
+        let observer = self.cluster.client_for(expected).await?;
         wait::until(&format!("voters {expected:?}"), || async {
             let status = observer.client().cluster_status().await.ok()?;
-            let fits = status.nodes.iter().map(|node| &node.id).eq(&wanted);
-            (fits && status.nodes.iter().all(|node| node.voter && node.reachable)).then_some(())
+            let ids_match = status.nodes.iter().map(|node| &node.id).eq(&expected_ids);
+            (ids_match && status.nodes.iter().all(|node| node.voter && node.reachable)).then_some(())
         })
         .await?;
         self.observer = observer;
@@ -109,25 +112,28 @@ impl Steps<'_> {
 
     /// Adds a node. Even IDs join with the CLI, odd IDs through their configuration file.
     async fn grow(&mut self, id: u64) -> Result<()> {
-        let token = operator::token(self.cluster, &[1], &["token"]).await?;
+        let token = operator::join_token(self.cluster, &[1], &["token"]).await?;
         ensure!(token.node == id, "expected a join token for node {id}, got one for node {}", token.node);
         let peer = self.peer(1).await?;
         let by_command = id.is_multiple_of(2);
-        let way =
-            if by_command { Way::Command } else { Way::Configuration { peer: &peer, token: &token.token } };
-        let config = operator::lay_out(self.cluster, id, &way).await?;
+        let method = if by_command {
+            JoinMethod::Command
+        } else {
+            JoinMethod::Configuration { peer: &peer, token: &token.token }
+        };
+        let config = operator::provision(self.cluster, id, &method).await?;
         self.cluster.launch(id)?;
         if by_command {
             self.join(&config.display().to_string(), &token.token, &[1]).await?;
         }
         self.cluster.wait_ready(&[id]).await?;
-        self.clients_of(id).await
+        self.start_clients(id).await
     }
 
-    async fn join(&self, config: &str, token: &str, at: &[u64]) -> Result<()> {
-        let limit = wait::LIMIT.as_secs().to_string();
+    async fn join(&self, config: &str, token: &str, nodes: &[u64]) -> Result<()> {
+        let limit = wait::TIMEOUT.as_secs().to_string();
         let arguments = ["cluster", "join", "--config", config, "--token", token, "--wait", &limit];
-        operator::succeed(self.cluster, at, &arguments).await.map(drop)
+        operator::run_ok(self.cluster, nodes, &arguments).await.map(drop)
     }
 
     /// Returns a member's cluster address.
@@ -139,72 +145,79 @@ impl Steps<'_> {
     }
 
     /// With two of five dead, removing a third one would leave no majority.
-    async fn wrong_move(&mut self) -> Result<String> {
+    async fn try_unsafe_removal(&mut self) -> Result<String> {
         let leader = self.cluster.leader(&self.observer).await?;
         let others: Vec<u64> = (1..=5).filter(|id| *id != leader).collect();
         let [first, second, third, ..] = others.as_slice() else { anyhow::bail!("expected five nodes") };
         self.cluster.kill(&[*first, *second]).await?;
-        let observer = self.cluster.site_of(&[leader, *third]).await?;
+        let observer = self.cluster.client_for(&[leader, *third]).await?;
         wait::until("two nodes to be reported unreachable", || async {
             let status = observer.client().cluster_status().await.ok()?;
             (status.nodes.iter().filter(|node| !node.reachable).count() == 2).then_some(())
         })
         .await?;
         let id = third.to_string();
-        let said = operator::refused(self.cluster, &[leader, *third], &["cluster", "remove", &id]).await?;
-        let expected =
-            [format!("removing node {third} would lose quorum"), format!("{first} and {second} do not respond")];
+        let stderr =
+            operator::run_expecting_error(self.cluster, &[leader, *third], &["cluster", "remove", &id])
+                .await?;
+        let expected = [
+            format!("removing node {third} would lose quorum"),
+            format!("{first} and {second} do not respond"),
+        ];
         for part in &expected {
-            ensure!(said.contains(part), "the error does not say {part:?}: {said}");
+            ensure!(stderr.contains(part), "the error does not say {part:?}: {stderr}");
         }
-        ensure!(said.contains("tessera cluster replace"), "the error does not say what to do: {said}");
+        ensure!(stderr.contains("tessera cluster replace"), "the error does not say what to do: {stderr}");
         self.cluster.restart(&[*first, *second]).await?;
-        self.voters(&[1, 2, 3, 4, 5]).await?;
-        Ok(said.trim().to_owned())
+        self.wait_for_voters(&[1, 2, 3, 4, 5]).await?;
+        Ok(stderr.trim().to_owned())
     }
 
-    async fn hand_over(&mut self, to: u64) -> Result<String> {
+    async fn transfer_leadership(&mut self, to: u64) -> Result<String> {
         let id = to.to_string();
-        let printed =
-            operator::succeed(self.cluster, &[1, 2, 3], &["cluster", "transfer-leadership", &id]).await?;
+        let stdout =
+            operator::run_ok(self.cluster, &[1, 2, 3], &["cluster", "transfer-leadership", &id]).await?;
         let leader = self.cluster.leader(&self.observer).await?;
         ensure!(leader == to, "expected leader {to}, got {leader}");
-        Ok(printed.trim().to_owned())
+        Ok(stdout.trim().to_owned())
     }
 
     /// Runs a command that removes a node and waits for the node to exit.
-    async fn go(&mut self, id: u64, arguments: &[&str], at: &[u64]) -> Result<()> {
+    async fn remove_node(&mut self, id: u64, arguments: &[&str], nodes: &[u64]) -> Result<()> {
         // The node will stop responding to its clients.
-        self.cluster.history().down(id);
-        operator::succeed(self.cluster, at, arguments).await?;
-        let status = self.cluster.ended(id).await?;
+        self.cluster.history().mark_down(id);
+        operator::run_ok(self.cluster, nodes, arguments).await?;
+        let status = self.cluster.wait_for_exit(id).await?;
         ensure!(status.success(), "the removed node {id} ended with {status}");
-        let noted = self.cluster.data_dir(id)?.join("removed");
-        ensure!(noted.exists(), "removed node {id} left no marker for `tessera cluster provision`");
-        self.cluster.forget(id);
+        let marker = self.cluster.data_dir(id)?.join("removed");
+        ensure!(marker.exists(), "removed node {id} left no marker for `tessera cluster provision`");
+        self.cluster.remove_node(id);
         Ok(())
     }
 
     /// Starts a node that must exit on its own. Retries while the killed process still holds its ports.
-    async fn refuses(&mut self, id: u64) -> Result<(ExitStatus, String)> {
+    async fn start_expecting_exit(&mut self, id: u64) -> Result<(ExitStatus, String)> {
         let started = Instant::now();
         loop {
-            let (status, text) = self.cluster.launch_in_vain(id).await?;
-            if !text.contains("Address already in use") || started.elapsed() > wait::LIMIT {
+            let (status, text) = self.cluster.launch_expecting_exit(id).await?;
+            if !text.contains("Address already in use") || started.elapsed() > wait::TIMEOUT {
                 return Ok((status, text));
             }
         }
     }
 
-    async fn wiped(&mut self) -> Result<String> {
+    async fn wipe_bootstrap_node(&mut self) -> Result<String> {
         self.cluster.kill(&[1]).await?;
         fs::remove_dir_all(self.cluster.data_dir(1)?)?;
-        let (status, text) = self.refuses(1).await?;
+        let (status, text) = self.start_expecting_exit(1).await?;
         ensure!(
             !status.success() && !text.contains("panicked"),
             "the wiped node ended with {status}:\n{text}"
         );
-        ensure!(text.contains("tessera cluster replace 1"), "the error does not explain how to rejoin:\n{text}");
+        ensure!(
+            text.contains("tessera cluster replace 1"),
+            "the error does not explain how to rejoin:\n{text}"
+        );
         ensure!(!text.contains("creating a new cluster"), "the wiped node made a second cluster:\n{text}");
         let new = operator::replace(self.cluster, &[2, 3], 1).await?;
         ensure!(new == 6, "expected the replacement to be node 6, got {new}");

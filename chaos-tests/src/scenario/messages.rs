@@ -10,11 +10,11 @@ use anyhow::{Context as _, Result, ensure};
 use tessera_client::{CheckRequest, InitRequest, Method, Secret, Verdict};
 
 use crate::cluster::Cluster;
-use crate::environment::{self, Choices};
-use crate::gateway::Gateway;
+use crate::environment::{self, SeededRng};
 use crate::http;
-use crate::scenario::{self, Figures};
-use crate::site::Site;
+use crate::scenario::{self, ScenarioReport};
+use crate::sms_gateway::SmsGateway;
+use crate::test_client::TestClient;
 use crate::wait;
 
 /// Default for `TESSERA_MESSAGE_ROUNDS`.
@@ -23,38 +23,38 @@ const ROUNDS: u64 = 20;
 const PIN: &str = "1234";
 
 /// Kills a node in each round.
-pub async fn run() -> Result<Figures> {
+pub async fn run() -> Result<ScenarioReport> {
     run_times(environment::number("TESSERA_MESSAGE_ROUNDS", ROUNDS)).await
 }
 
 /// Like [`run`], with this many rounds.
-pub async fn run_times(rounds: u64) -> Result<Figures> {
-    let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
-        scenario(cluster, choices, figures, rounds).await
+pub async fn run_times(rounds: u64) -> Result<ScenarioReport> {
+    let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
+        scenario(cluster, rng, summary, rounds).await
     };
     scenario::run("messages", 3, body).await
 }
 
 async fn scenario(
     cluster: &mut Cluster,
-    choices: &mut Choices,
-    figures: &mut Figures,
+    rng: &mut SeededRng,
+    summary: &mut ScenarioReport,
     rounds: u64,
 ) -> Result<()> {
-    let site = cluster.site_of_all().await?;
-    let gateway = Gateway::start(cluster.history().clone()).await?;
-    prepare(&site, &gateway, rounds).await?;
+    let client = cluster.cluster_client().await?;
+    let gateway = SmsGateway::start(cluster.history().clone()).await?;
+    prepare(&client, &gateway, rounds).await?;
     let mut leaders = 0_u64;
     for round in 0..rounds {
-        let leader = cluster.leader(&site).await?;
+        let leader = cluster.leader(&client).await?;
         let victim = if round % 2 == 0 {
             leaders = leaders.saturating_add(1);
             leader
         } else {
             let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != leader).collect();
-            *choices.pick(&others).context("there is only one node")?
+            *rng.pick(&others).context("there is only one node")?
         };
-        die_while_sending(cluster, &gateway, victim, round).await?;
+        kill_while_sending(cluster, &gateway, victim, round).await?;
     }
     let mut waits = Vec::new();
     let mut repeated = 0_u64;
@@ -70,16 +70,16 @@ async fn scenario(
         waits.push(second.at.saturating_sub(first.at));
         repeated = repeated.saturating_add(u64::from(!more.is_empty()));
         let login = CheckRequest::serial(serial(round), format!("{PIN}{}", first.text));
-        let verdict = site.client().check_s(&login).await.with_context(|| what.clone())?;
+        let verdict = client.client().check_s(&login).await.with_context(|| what.clone())?;
         ensure!(matches!(verdict, Verdict::Accepted { .. }), "login with {what} failed: {verdict:?}");
     }
     waits.sort();
-    figures.add("nodes killed while sending a message", format!("{rounds}, {leaders} of them leaders"));
-    figures.add("messages delivered with a working OTP", waits.len());
-    figures.add("resent twice because the leader was also killed", repeated);
+    summary.add("nodes killed while sending a message", format!("{rounds}, {leaders} of them leaders"));
+    summary.add("messages delivered with a working OTP", waits.len());
+    summary.add("resent twice because the leader was also killed", repeated);
     let millis = |wait: Option<&Duration>| wait.map_or(0, Duration::as_millis);
     let (median, worst) = (millis(waits.get(waits.len() / 2)), millis(waits.last()));
-    figures.add("from the first attempt to the next", format!("median {median} ms, worst {worst} ms"));
+    summary.add("from the first attempt to the next", format!("median {median} ms, worst {worst} ms"));
     Ok(())
 }
 
@@ -88,7 +88,7 @@ fn serial(round: u64) -> String {
 }
 
 /// Sets up the provider and one token per round, using the round as the phone number.
-async fn prepare(site: &Site, gateway: &Gateway, rounds: u64) -> Result<()> {
+async fn prepare(client: &TestClient, gateway: &SmsGateway, rounds: u64) -> Result<()> {
     let config = format!("{{\"URL\": \"{}\"}}", gateway.url());
     let provider = [
         ("type", "sms"),
@@ -97,7 +97,7 @@ async fn prepare(site: &Site, gateway: &Gateway, rounds: u64) -> Result<()> {
         ("timeout", "9"),
         ("config", config.as_str()),
     ];
-    site.client().call(Method::Post, "/system/setProvider", &provider).await?;
+    client.client().call(Method::Post, "/system/setProvider", &provider).await?;
     for round in 0..rounds {
         let request = InitRequest {
             token_type: "sms".to_owned(),
@@ -106,13 +106,18 @@ async fn prepare(site: &Site, gateway: &Gateway, rounds: u64) -> Result<()> {
             extra: vec![("phone".to_owned(), round.to_string())],
             ..InitRequest::default()
         };
-        site.client().init_token(&request).await?;
+        client.client().init_token(&request).await?;
     }
     Ok(())
 }
 
 /// Has a node send a message, kills it before the gateway answers, and restarts it.
-async fn die_while_sending(cluster: &mut Cluster, gateway: &Gateway, victim: u64, round: u64) -> Result<()> {
+async fn kill_while_sending(
+    cluster: &mut Cluster,
+    gateway: &SmsGateway,
+    victim: u64,
+    round: u64,
+) -> Result<()> {
     let url = cluster.url(victim)?.to_owned();
     let form = format!("serial={}&pass={PIN}", serial(round));
     let trigger = tokio::spawn(async move { http::request(&url, "/validate/check_s", Some(&form)).await });

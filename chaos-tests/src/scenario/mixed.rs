@@ -9,14 +9,14 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 
 use crate::cluster::{Cluster, Options};
-use crate::environment::{self, Choices};
-use crate::fault::{Fault, Wounds};
+use crate::environment::{self, SeededRng};
+use crate::fault::{ActiveFaults, Fault};
 use crate::history::{Outcome, Record};
-use crate::invariant::{self, answers_again, no_replay, nothing_lost, one_order};
+use crate::invariant::{self, linearizable, no_replay, nothing_lost, recovers};
 use crate::load::{self, Load};
-use crate::oracle::{Kind, Token};
-use crate::scenario::{self, Figures};
-use crate::site::Site;
+use crate::oracle::{Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
+use crate::test_client::TestClient;
 use crate::wait;
 
 /// The default rounds. The faults of a round are injected in order and healed together.
@@ -24,15 +24,15 @@ const SEQUENCE: [&[Fault]; 15] = [
     &[Fault::LeaderKilled],
     &[Fault::FollowerKilled, Fault::Snapshot],
     &[Fault::ClockStep, Fault::LeaderFrozen],
-    &[Fault::SlowDisks, Fault::LeaderUnheard],
+    &[Fault::SlowDisks, Fault::LeaderOutboundCut],
     &[Fault::SlowDisk, Fault::AllKilled],
-    &[Fault::NodeJoins, Fault::LeaderAlone],
+    &[Fault::NodeJoins, Fault::LeaderIsolated],
     &[Fault::Delay, Fault::FollowerFrozen],
-    &[Fault::AnswersLost],
-    &[Fault::ThinLines, Fault::OneWay],
+    &[Fault::ResponsesLost],
+    &[Fault::LowBandwidth, Fault::OneWay],
     &[Fault::DiskFull],
     &[Fault::DiskHangs],
-    &[Fault::LeaderDeaf],
+    &[Fault::LeaderInboundCut],
     &[Fault::MinorityCutOff, Fault::LeaderKilled],
     &[Fault::Loss, Fault::Bridge],
     &[Fault::RollingRestart],
@@ -45,13 +45,13 @@ const LOGINS_BETWEEN: usize = 50;
 const NODES: u64 = 3;
 
 /// Number of OTPs per token to replay at the end.
-const SENT_AGAIN: usize = 6;
+const REPLAYED_OTPS: usize = 6;
 
 /// Keeps so few log entries after a snapshot that a lagging node has to install the snapshot.
 const KEEP_ENTRIES: &str = "keep-entries 100";
 
 /// Runs all rounds.
-pub async fn run() -> Result<Figures> {
+pub async fn run() -> Result<ScenarioReport> {
     let nodes = u16::try_from(environment::number("TESSERA_CHAOS_NODES", NODES)).unwrap_or(3);
     let options = Options {
         faults: vec![KEEP_ENTRIES.to_owned()],
@@ -62,47 +62,47 @@ pub async fn run() -> Result<Figures> {
     scenario::run_with("mixed", nodes, &options, scenario).await
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
-    figures.add("nodes", cluster.ids().len());
-    figures.add("network", "loopback addresses, with a proxy on every link");
+async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
+    summary.add("nodes", cluster.ids().len());
+    summary.add("network", "loopback addresses, with a proxy on every link");
     let disk = if cluster.with_small_disk().is_some() { "a tmpfs, and a switch" } else { "a switch" };
-    figures.add("disk-full method", disk);
-    let sites = cluster.sites().await?;
-    let tokens = Tokens::new(choices);
-    tokens.enrol(&sites).await?;
-    let clients = tokens.clients(&sites, choices);
-    let result = break_things(cluster, choices).await;
+    summary.add("disk-full method", disk);
+    let node_clients = cluster.node_clients().await?;
+    let tokens = Tokens::new(rng);
+    tokens.enroll(&node_clients).await?;
+    let clients = tokens.clients(&node_clients, rng);
+    let result = inject_faults(cluster, rng).await;
     // Report the progress so far even if a node failed to recover.
-    add_figures(figures, &cluster.history().record());
+    add_statistics(summary, &cluster.history().record());
     result?;
     clients.stop().await?;
 
     scenario::progress(cluster, "the faults are over");
-    load::send_again(&sites, &tokens.all(), &cluster.history().record(), SENT_AGAIN, choices).await;
-    let listing = invariant::liveness::check(&sites, "mixed", choices).await?;
-    let compared = invariant::equal_digests::check(&sites, cluster.ids().len()).await?;
+    load::replay_otps(&node_clients, &tokens.all(), &cluster.history().record(), REPLAYED_OTPS, rng).await;
+    let listing = invariant::liveness::check(&node_clients, "mixed", rng).await?;
+    let compared = invariant::equal_digests::check(&node_clients, cluster.ids().len()).await?;
     let compared = if compared == 0 { "not reported".to_owned() } else { compared.to_string() };
-    figures.add("nodes with equal digests", compared);
+    summary.add("nodes with equal digests", compared);
     scenario::progress(cluster, "the nodes agree");
     let record = cluster.history().record();
-    let report = one_order::check(&record);
+    let report = linearizable::check(&record);
     let lost = nothing_lost::violations(&record, &listing);
-    add_figures(figures, &record);
-    figures.add("OTPs accepted twice", no_replay::violations(&record).len());
-    figures.add("fresh OTPs refused", invariant::no_wrong_no::violations(&record).len());
-    figures.add("acknowledged changes lost", lost.len());
-    figures.add(
+    add_statistics(summary, &record);
+    summary.add("OTPs accepted twice", no_replay::violations(&record).len());
+    summary.add("fresh OTPs refused", invariant::no_false_rejection::violations(&record).len());
+    summary.add("acknowledged changes lost", lost.len());
+    summary.add(
         "tokens with a linearizable history",
         format!(
             "{} of {}, {} undecided",
-            report.explained,
-            report.explained + report.violations.len() + report.undecided,
+            report.linearizable,
+            report.linearizable + report.violations.len() + report.undecided,
             report.undecided
         ),
     );
-    invariant::none("nothing_lost", &lost)?;
+    invariant::ensure_none("nothing_lost", &lost)?;
     invariant::check_history(&record)?;
-    ensure!(report.undecided * 20 <= report.explained, "too many histories could not be decided");
+    ensure!(report.undecided * 20 <= report.linearizable, "too many histories could not be decided");
     Ok(())
 }
 
@@ -115,16 +115,16 @@ struct Tokens {
     /// Tokens that an attacker tries to guess.
     guessed: Vec<Token>,
     /// Time-based tokens, sent to all nodes at once.
-    timed: Vec<Token>,
+    totp: Vec<Token>,
 }
 
 impl Tokens {
-    fn new(choices: &mut Choices) -> Self {
+    fn new(rng: &mut SeededRng) -> Self {
         Self {
-            contested: Token::several("CONTESTED", 160, Kind::Hotp, choices),
-            owned: Token::several("OWNED", 64, Kind::Hotp, choices),
-            guessed: Token::several("GUESSED", 12, Kind::Hotp, choices),
-            timed: Token::several("TIMED", 60, Kind::Totp, choices),
+            contested: Token::batch("CONTESTED", 160, TokenKind::Hotp, rng),
+            owned: Token::batch("OWNED", 64, TokenKind::Hotp, rng),
+            guessed: Token::batch("GUESSED", 12, TokenKind::Hotp, rng),
+            totp: Token::batch("TIMED", 60, TokenKind::Totp, rng),
         }
     }
 
@@ -132,82 +132,82 @@ impl Tokens {
         [&self.contested, &self.owned, &self.guessed].into_iter().flatten().cloned().collect()
     }
 
-    async fn enrol(&self, sites: &[Site]) -> Result<()> {
-        for tokens in [&self.contested, &self.owned, &self.guessed, &self.timed] {
-            load::enrol_all(sites, tokens).await?;
+    async fn enroll(&self, node_clients: &[TestClient]) -> Result<()> {
+        for tokens in [&self.contested, &self.owned, &self.guessed, &self.totp] {
+            load::enroll_all(node_clients, tokens).await?;
         }
         Ok(())
     }
 
-    fn clients(&self, sites: &[Site], choices: &mut Choices) -> Load {
+    fn clients(&self, node_clients: &[TestClient], rng: &mut SeededRng) -> Load {
         let mut clients = Load::default();
-        for own in self.contested.chunks(20) {
-            clients.simultaneous_logins(own.to_vec(), sites);
+        for chunk in self.contested.chunks(20) {
+            clients.simultaneous_logins(chunk.to_vec(), node_clients);
         }
-        for own in self.owned.chunks(8) {
-            clients.logins(own.to_vec(), sites);
+        for chunk in self.owned.chunks(8) {
+            clients.logins(chunk.to_vec(), node_clients);
         }
-        for own in self.guessed.chunks(4) {
-            clients.guesses(own.to_vec(), sites);
+        for chunk in self.guessed.chunks(4) {
+            clients.guesses(chunk.to_vec(), node_clients);
         }
-        clients.simultaneous_timed_logins(self.timed.clone(), sites);
+        clients.simultaneous_totp_logins(self.totp.clone(), node_clients);
         for admin in 0..2 {
-            clients.enrolments(&format!("NEW-{admin}-"), choices.bits(), sites);
+            clients.enrollments(&format!("NEW-{admin}-"), rng.next_u64(), node_clients);
         }
-        clients.looks(self.contested.clone(), sites);
-        clients.looks([self.owned.clone(), self.guessed.clone()].concat(), sites);
+        clients.token_reads(self.contested.clone(), node_clients);
+        clients.token_reads([self.owned.clone(), self.guessed.clone()].concat(), node_clients);
         clients
     }
 }
 
 /// Faults in random order, each once before any repeats.
-struct Deck {
+struct ShuffledFaults {
     all: Vec<Fault>,
     left: Vec<Fault>,
 }
 
-impl Deck {
+impl ShuffledFaults {
     fn of(all: &[Fault]) -> Self {
         Self { all: all.to_vec(), left: Vec::new() }
     }
 
-    fn next(&mut self, choices: &mut Choices) -> Option<Fault> {
+    fn next(&mut self, rng: &mut SeededRng) -> Option<Fault> {
         if self.left.is_empty() {
             self.left.clone_from(&self.all);
-            choices.shuffle(&mut self.left);
+            rng.shuffle(&mut self.left);
         }
         self.left.pop()
     }
 }
 
-async fn break_things(cluster: &mut Cluster, choices: &mut Choices) -> Result<()> {
+async fn inject_faults(cluster: &mut Cluster, rng: &mut SeededRng) -> Result<()> {
     cluster.wait_accepted(LOGINS_BETWEEN).await?;
     if let Some(seconds) = environment::optional_number("TESSERA_CHAOS_SECONDS") {
-        return random_rounds(cluster, choices, Duration::from_secs(seconds)).await;
+        return random_rounds(cluster, rng, Duration::from_secs(seconds)).await;
     }
     for faults in SEQUENCE {
-        let lasts = Duration::from_millis(choices.between(1_500, 2_500));
-        round(cluster, choices, faults, lasts).await?;
+        let fault_duration = Duration::from_millis(rng.between(1_500, 2_500));
+        round(cluster, rng, faults, fault_duration).await?;
     }
     Ok(())
 }
 
-async fn random_rounds(cluster: &mut Cluster, choices: &mut Choices, duration: Duration) -> Result<()> {
-    let begun = cluster.history().now();
-    let (mut hard, mut soft) = (Deck::of(&Fault::HARD), Deck::of(&Fault::SOFT));
-    while cluster.history().now().saturating_sub(begun) < duration {
-        wait::pause(Duration::from_millis(choices.between(500, 1_200))).await;
-        let Some(first) = hard.next(choices) else { continue };
-        let second = match choices.between(0, 3) {
+async fn random_rounds(cluster: &mut Cluster, rng: &mut SeededRng, duration: Duration) -> Result<()> {
+    let started = cluster.history().now();
+    let (mut hard, mut soft) = (ShuffledFaults::of(&Fault::HARD), ShuffledFaults::of(&Fault::SOFT));
+    while cluster.history().now().saturating_sub(started) < duration {
+        wait::pause(Duration::from_millis(rng.between(500, 1_200))).await;
+        let Some(first) = hard.next(rng) else { continue };
+        let second = match rng.between(0, 3) {
             0 => None,
-            1 | 2 => soft.next(choices),
+            1 | 2 => soft.next(rng),
             // A rolling restart waits for each node to be ready, which another hard fault may prevent.
             _ if first == Fault::RollingRestart => None,
-            _ => choices.pick(&Fault::HARD).copied().filter(|second| *second != Fault::RollingRestart),
+            _ => rng.pick(&Fault::HARD).copied().filter(|second| *second != Fault::RollingRestart),
         };
         let faults: Vec<Fault> = second.into_iter().chain([first]).collect();
-        let lasts = Duration::from_millis(choices.between(500, 3_500));
-        round(cluster, choices, &faults, lasts).await?;
+        let fault_duration = Duration::from_millis(rng.between(500, 3_500));
+        round(cluster, rng, &faults, fault_duration).await?;
     }
     Ok(())
 }
@@ -215,42 +215,42 @@ async fn random_rounds(cluster: &mut Cluster, choices: &mut Choices, duration: D
 /// Injects faults, heals them after `lasts`, and waits until the cluster accepts logins again.
 async fn round(
     cluster: &mut Cluster,
-    choices: &mut Choices,
+    rng: &mut SeededRng,
     faults: &[Fault],
-    lasts: Duration,
+    fault_duration: Duration,
 ) -> Result<()> {
-    let mut wounds = Wounds::default();
+    let mut active_faults = ActiveFaults::default();
     for fault in faults {
         scenario::progress(cluster, fault.name());
-        fault.begin(cluster, choices, &mut wounds).await?;
+        fault.inject(cluster, rng, &mut active_faults).await?;
     }
-    wait::pause(lasts).await;
-    wounds.heal(cluster).await?;
+    wait::pause(fault_duration).await;
+    active_faults.heal(cluster).await?;
     scenario::progress(cluster, "healed");
     cluster.wait_accepted(LOGINS_BETWEEN).await
 }
 
-fn add_figures(figures: &mut Figures, record: &Record) {
+fn add_statistics(summary: &mut ScenarioReport, record: &Record) {
     let total: usize = record.faults.values().sum();
     let kinds: Vec<String> = record.faults.iter().map(|(name, count)| format!("{count} {name}")).collect();
-    figures.set("faults injected", format!("{total}: {}", kinds.join(", ")));
+    summary.set("faults injected", format!("{total}: {}", kinds.join(", ")));
     let logins = record.attempts.len() - record.count(&Outcome::NotSent);
-    figures.set("requests sent", logins + record.enrolments.len() + record.readings.len());
-    figures.set(
+    summary.set("requests sent", logins + record.enrollments.len() + record.reads.len());
+    summary.set(
         "enrollments acknowledged",
-        record.enrolments.iter().filter(|enrolment| enrolment.acknowledged).count(),
+        record.enrollments.iter().filter(|enrollment| enrollment.acknowledged).count(),
     );
-    figures.set_outcomes(record);
-    let mut recoveries = answers_again::recoveries(record);
+    summary.set_outcomes(record);
+    let mut recoveries = recovers::recoveries(record);
     recoveries.sort_unstable();
-    let middle = recoveries.get(recoveries.len() / 2).copied().unwrap_or_default();
+    let median = recoveries.get(recoveries.len() / 2).copied().unwrap_or_default();
     let worst = recoveries.last().copied().unwrap_or_default();
-    figures.set(
+    summary.set(
         "time from quorum to first response",
         format!(
             "{} times, median {} ms, worst {} ms",
             recoveries.len(),
-            middle.as_millis(),
+            median.as_millis(),
             worst.as_millis()
         ),
     );

@@ -7,35 +7,38 @@ use anyhow::{Context as _, Result, ensure};
 use futures::future::join_all;
 
 use crate::cluster::{Cluster, Options};
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::history::Outcome;
 use crate::http;
 use crate::invariant;
 use crate::load;
-use crate::oracle::{Kind, Token};
-use crate::scenario::{self, Figures};
-use crate::site::Site;
+use crate::oracle::{Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
+use crate::test_client::TestClient;
 
 /// The server waits this long for a leader before it answers 503 (`commit_timeout`).
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
 
-pub async fn run() -> Result<Figures> {
+pub async fn run() -> Result<ScenarioReport> {
     let options = Options { default_commit_timeout: true, ..Options::default() };
     scenario::run_with("no_majority", 3, &options, scenario).await
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
-    let sites = cluster.sites().await?;
-    let tokens = Token::several("ALONE", 20, Kind::Hotp, choices);
-    load::enrol_all(&sites, &tokens).await?;
-    let observer = cluster.site_of_all().await?;
+async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
+    let node_clients = cluster.node_clients().await?;
+    let tokens = Token::batch("ALONE", 20, TokenKind::Hotp, rng);
+    load::enroll_all(&node_clients, &tokens).await?;
+    let observer = cluster.cluster_client().await?;
     let leader = cluster.leader(&observer).await?;
     let mut followers = cluster.ids().into_iter().filter(|id| *id != leader);
     let (survivor, other) = (
         followers.next().context("there is no follower")?,
         followers.next().context("expected a second follower")?,
     );
-    let site = sites.iter().find(|site| site.node == Some(survivor)).context("no client of the survivor")?;
+    let client = node_clients
+        .iter()
+        .find(|client| client.node == Some(survivor))
+        .context("no client of the survivor")?;
     cluster.kill(&[leader, other]).await?;
 
     let url = cluster.url(survivor)?.to_owned();
@@ -44,7 +47,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
         tokens.first().map(|token| token.serial.as_str()).unwrap_or_default()
     );
     let answer = http::request(&url, "/validate/check_s", Some(&form)).await?;
-    figures.add(
+    summary.add(
         "answer without a majority",
         format!("{} after {} ms", answer.status, answer.elapsed.as_millis()),
     );
@@ -56,30 +59,31 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     );
     let ready = http::request(&url, "/readyz", None).await?;
     ensure!(ready.status == 503, "the survivor reports ready: {}", ready.status);
-    let outcomes: Vec<Outcome> = join_all(tokens.iter().map(|token| site.login(token, 0))).await;
+    let outcomes: Vec<Outcome> = join_all(tokens.iter().map(|token| client.login(token, 0))).await;
     for outcome in &outcomes {
         ensure!(*outcome == Outcome::Unavailable, "a login without quorum returned {outcome:?}");
     }
 
     cluster.restart(&[other]).await?;
     cluster.wait_ready(&[survivor]).await?;
-    let two: Vec<Site> = sites.iter().filter(|site| site.node != Some(leader)).cloned().collect();
+    let two: Vec<TestClient> =
+        node_clients.iter().filter(|client| client.node != Some(leader)).cloned().collect();
     logins_work_again(&two, &tokens).await?;
     cluster.restart(&[leader]).await?;
-    let listing = invariant::liveness::check(&sites, "alone", choices).await?;
+    let listing = invariant::liveness::check(&node_clients, "alone", rng).await?;
     let record = cluster.history().record();
-    figures.set_outcomes(&record);
+    summary.set_outcomes(&record);
     invariant::check_history(&record)?;
     // The request on the raw connection is not in the history.
     let raw = tokens.first().map(|token| token.serial.clone());
     let mut record = record;
     record.attempts.retain(|attempt| Some(&attempt.serial) != raw.as_ref());
-    invariant::none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }
 
-async fn logins_work_again(sites: &[Site], tokens: &[Token]) -> Result<()> {
-    for (token, site) in tokens.iter().zip(sites.iter().cycle()) {
-        let outcome = site.login(token, 1).await;
+async fn logins_work_again(node_clients: &[TestClient], tokens: &[Token]) -> Result<()> {
+    for (token, client) in tokens.iter().zip(node_clients.iter().cycle()) {
+        let outcome = client.login(token, 1).await;
         ensure!(
             outcome == Outcome::Accepted,
             "after quorum was restored, the login with {} returned {outcome:?}",

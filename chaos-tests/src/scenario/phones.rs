@@ -7,43 +7,43 @@ use anyhow::Result;
 
 use super::leader_killed::{Fault, break_leaders};
 use crate::cluster::Cluster;
-use crate::environment::Choices;
-use crate::history::Sent;
+use crate::environment::SeededRng;
+use crate::history::SentOtp;
 use crate::invariant;
 use crate::load::Load;
 use crate::phone;
-use crate::scenario::{self, Figures};
+use crate::scenario::{self, ScenarioReport};
 
 /// How many leaders are killed.
 const KILLS: usize = 4;
-const PEOPLE: usize = 8;
+const PHONES: usize = 8;
 /// Logins that must be accepted before each kill.
 const LOGINS_BETWEEN: usize = 5;
 
-pub async fn run() -> Result<Figures> {
+pub async fn run() -> Result<ScenarioReport> {
     scenario::run("phones", 3, scenario).await
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
-    let sites = cluster.sites().await?;
-    let observer = cluster.site_of_all().await?;
-    let phones = phone::several(&observer, PEOPLE).await?;
+async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
+    let node_clients = cluster.node_clients().await?;
+    let observer = cluster.cluster_client().await?;
+    let phones = phone::enroll_phones(&observer, PHONES).await?;
     let mut clients = Load::default();
     for phone in phones {
-        clients.confirmed_logins(phone, &sites);
+        clients.push_logins(phone, &node_clients);
     }
-    break_leaders(cluster, choices, Fault::Killed, KILLS, LOGINS_BETWEEN).await?;
+    break_leaders(cluster, rng, Fault::Killed, KILLS, LOGINS_BETWEEN).await?;
     clients.stop().await?;
 
     let record = cluster.history().record();
-    figures.add("leaders killed", KILLS);
-    figures.set_outcomes(&record);
+    summary.add("leaders killed", KILLS);
+    summary.set_outcomes(&record);
     // Replay every transaction after all restarts.
-    let mut sent: Vec<(&str, Sent)> =
+    let mut sent: Vec<(&str, SentOtp)> =
         record.attempts.iter().map(|attempt| (attempt.serial.as_str(), attempt.sent)).collect();
     sent.dedup();
-    for ((login, sent), site) in sent.into_iter().zip(sites.iter().cycle()) {
-        site.go_on(login, sent).await;
+    for ((login, sent), client) in sent.into_iter().zip(node_clients.iter().cycle()) {
+        client.finish_push_login(login, sent).await;
     }
-    invariant::none("no_replay", &invariant::no_replay::violations(&cluster.history().record()))
+    invariant::ensure_none("no_replay", &invariant::no_replay::violations(&cluster.history().record()))
 }

@@ -10,13 +10,15 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 
 use crate::cluster::{Cluster, Options};
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::history::Record;
-use crate::invariant::{liveness, never_back, no_replay, no_wrong_no, nothing_lost, one_order};
+use crate::invariant::{
+    linearizable, liveness, monotonic_counters, no_false_rejection, no_replay, nothing_lost,
+};
 use crate::load::{self, Load};
-use crate::oracle::{Kind, Token};
-use crate::scenario::{self, Figures};
-use crate::site::{Listing, Site};
+use crate::oracle::{Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
+use crate::test_client::{Listing, TestClient};
 use crate::wait;
 
 /// Requests that must have been answered before something breaks.
@@ -41,46 +43,52 @@ pub enum Planted {
 }
 
 /// Number of violations per invariant.
-struct Found {
+struct ViolationCounts {
     no_replay: usize,
-    no_wrong_no: usize,
-    never_back: usize,
+    no_false_rejection: usize,
+    monotonic_counters: usize,
     nothing_lost: usize,
-    one_order: usize,
+    linearizable: usize,
 }
 
-impl Found {
-    fn of(record: &Record, listing: &Listing, figures: &mut Figures) -> Self {
-        let found = Self {
+impl ViolationCounts {
+    fn of(record: &Record, listing: &Listing, summary: &mut ScenarioReport) -> Self {
+        let counts = Self {
             no_replay: no_replay::violations(record).len(),
-            no_wrong_no: no_wrong_no::violations(record).len(),
-            never_back: never_back::violations(record).len(),
+            no_false_rejection: no_false_rejection::violations(record).len(),
+            monotonic_counters: monotonic_counters::violations(record).len(),
             nothing_lost: nothing_lost::violations(record, listing).len(),
-            one_order: one_order::check(record).violations.len(),
+            linearizable: linearizable::check(record).violations.len(),
         };
-        figures.set_outcomes(record);
-        figures.add("violations of no_replay", found.no_replay);
-        figures.add("violations of no_false_rejection", found.no_wrong_no);
-        figures.add("violations of monotonic_counters", found.never_back);
-        figures.add("violations of nothing_lost", found.nothing_lost);
-        figures.add("violations of linearizable", found.one_order);
-        found
+        summary.set_outcomes(record);
+        summary.add("violations of no_replay", counts.no_replay);
+        summary.add("violations of no_false_rejection", counts.no_false_rejection);
+        summary.add("violations of monotonic_counters", counts.monotonic_counters);
+        summary.add("violations of nothing_lost", counts.nothing_lost);
+        summary.add("violations of linearizable", counts.linearizable);
+        counts
     }
 
     fn total(&self) -> usize {
-        let Self { no_replay, no_wrong_no, never_back, nothing_lost, one_order } = self;
+        let Self {
+            no_replay,
+            no_false_rejection: no_wrong_no,
+            monotonic_counters: never_back,
+            nothing_lost,
+            linearizable: one_order,
+        } = self;
         no_replay + no_wrong_no + never_back + nothing_lost + one_order
     }
 }
 
 /// Checks that each of `detectors` found the planted defect, or that there are no violations if none was planted.
-fn judge(planted: Planted, found: &Found, finders: &[(&str, usize)]) -> Result<()> {
+fn check_detection(planted: Planted, counts: &ViolationCounts, detectors: &[(&str, usize)]) -> Result<()> {
     match planted {
         Planted::No => {
-            ensure!(found.total() == 0, "violations without a defect");
+            ensure!(counts.total() == 0, "violations without a defect");
         }
         Planted::Yes => {
-            for (name, count) in finders {
+            for (name, count) in detectors {
                 ensure!(*count > 0, "{name} did not detect the planted defect");
             }
         }
@@ -94,23 +102,27 @@ fn options(planted: Planted, defect: &str) -> Options {
 }
 
 /// Defect: transactions are applied despite stale reads. Exposed by sending the same OTPs to all nodes concurrently.
-pub async fn skipped_revision_check(planted: Planted) -> Result<Figures> {
-    let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
+pub async fn skipped_revision_check(planted: Planted) -> Result<ScenarioReport> {
+    let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         // Enable the defect only after bootstrap, or one of two concurrent node admissions would be lost.
         for id in cluster.ids().into_iter().filter(|_| planted == Planted::Yes) {
             cluster.set_fault(id, "skip-revision-check")?;
         }
-        let sites = cluster.sites().await?;
-        let tokens = Token::several("TWICE", 60, Kind::Hotp, choices);
-        load::enrol_all(&sites, &tokens).await?;
+        let node_clients = cluster.node_clients().await?;
+        let tokens = Token::batch("TWICE", 60, TokenKind::Hotp, rng);
+        load::enroll_all(&node_clients, &tokens).await?;
         for counter in 0..3 {
             for token in &tokens {
-                load::everywhere(&sites, token, counter).await;
+                load::login_on_all(&node_clients, token, counter).await;
             }
         }
-        let listing = sites.first().context("there are no nodes")?.tokens().await?;
-        let found = Found::of(&cluster.history().record(), &listing, figures);
-        judge(planted, &found, &[("no_replay", found.no_replay), ("linearizable", found.one_order)])
+        let listing = node_clients.first().context("there are no nodes")?.tokens().await?;
+        let counts = ViolationCounts::of(&cluster.history().record(), &listing, summary);
+        check_detection(
+            planted,
+            &counts,
+            &[("no_replay", counts.no_replay), ("linearizable", counts.linearizable)],
+        )
     };
     scenario::run("skipped_revision_check", 3, body).await
 }
@@ -119,20 +131,20 @@ pub async fn skipped_revision_check(planted: Planted) -> Result<Figures> {
 ///
 /// Only a majority is restarted. The third node may have applied entries that the others lost; Raft cannot recover from
 /// that, and the node would stop. With two nodes, the elected one has every entry that the other has.
-pub async fn reported_before_flush(planted: Planted) -> Result<Figures> {
-    let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
-        let mut sites = cluster.sites().await?;
+pub async fn reported_before_flush(planted: Planted) -> Result<ScenarioReport> {
+    let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
+        let mut node_clients = cluster.node_clients().await?;
         let (mut lost, mut kills) = (0, 0);
         while lost == 0 && kills < KILLS_MAX && (kills == 0 || planted == Planted::Yes) {
             kills += 1;
-            lost = kill_all_under_load(cluster, &mut sites, &format!("{kills}"), choices).await?;
+            lost = kill_all_under_load(cluster, &mut node_clients, &format!("{kills}"), rng).await?;
         }
-        let listing = sites.first().context("there are no nodes")?.tokens().await?;
-        let mut found = Found::of(&cluster.history().record(), &listing, figures);
-        found.nothing_lost = found.nothing_lost.saturating_add(lost);
-        figures.add("kills of all nodes", kills);
-        figures.add("acknowledged changes lost with the last kill", lost);
-        judge(planted, &found, &[("nothing_lost", lost)])
+        let listing = node_clients.first().context("there are no nodes")?.tokens().await?;
+        let mut counts = ViolationCounts::of(&cluster.history().record(), &listing, summary);
+        counts.nothing_lost = counts.nothing_lost.saturating_add(lost);
+        summary.add("kills of all nodes", kills);
+        summary.add("acknowledged changes lost with the last kill", lost);
+        check_detection(planted, &counts, &[("nothing_lost", lost)])
     };
     let options = options(planted, REPORTED_EARLY);
     scenario::run_with("reported_before_flush", 3, &options, body).await
@@ -142,68 +154,72 @@ pub async fn reported_before_flush(planted: Planted) -> Result<Figures> {
 /// client list is truncated to the restarted nodes.
 async fn kill_all_under_load(
     cluster: &mut Cluster,
-    sites: &mut Vec<Site>,
+    node_clients: &mut Vec<TestClient>,
     name: &str,
-    choices: &mut Choices,
+    rng: &mut SeededRng,
 ) -> Result<usize> {
-    let users = Token::several(&format!("LOST-{name}-"), 64, Kind::Hotp, choices);
-    load::enrol_all(sites, &users).await?;
+    let users = Token::batch(&format!("LOST-{name}-"), 64, TokenKind::Hotp, rng);
+    load::enroll_all(node_clients, &users).await?;
     let mut clients = Load::default();
-    for own in users.chunks(8) {
-        clients.logins(own.to_vec(), sites);
+    for chunk in users.chunks(8) {
+        clients.logins(chunk.to_vec(), node_clients);
     }
     for admin in 0..4 {
-        clients.enrolments(&format!("NEW-{name}-{admin}-"), choices.bits(), sites);
+        clients.enrollments(&format!("NEW-{name}-{admin}-"), rng.next_u64(), node_clients);
     }
-    enough(&clients).await?;
+    wait_for_requests(&clients).await?;
     cluster.kill(&cluster.running()).await?;
     clients.stop().await?;
     let before = cluster.history().record();
-    sites.truncate(cluster.ids().len() / 2 + 1);
-    cluster.restart(&sites.iter().filter_map(|site| site.node).collect::<Vec<_>>()).await?;
-    let listed = || async { sites.first()?.tokens().await.ok() };
+    node_clients.truncate(cluster.ids().len() / 2 + 1);
+    cluster.restart(&node_clients.iter().filter_map(|client| client.node).collect::<Vec<_>>()).await?;
+    let listed = || async { node_clients.first()?.tokens().await.ok() };
     let listing = wait::until("a list of tokens", listed).await?;
-    load::send_again(sites, &users, &before, load::ALL, choices).await;
+    load::replay_otps(node_clients, &users, &before, load::ALL, rng).await;
     Ok(nothing_lost::violations(&before, &listing).len())
 }
 
 /// Defect: the reply table is dropped. Exposed by losing the leader's responses, so that a follower proposes its
 /// transactions again.
-pub async fn dropped_reply_table(planted: Planted) -> Result<Figures> {
-    let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
-        let sites = cluster.sites().await?;
+pub async fn dropped_reply_table(planted: Planted) -> Result<ScenarioReport> {
+    let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
+        let node_clients = cluster.node_clients().await?;
         let leader = cluster.wait_leader().await?;
-        let follower =
-            sites.iter().find(|site| site.node != Some(leader)).context("there is no follower")?.clone();
+        let follower = node_clients
+            .iter()
+            .find(|client| client.node != Some(leader))
+            .context("there is no follower")?
+            .clone();
         let at = std::slice::from_ref(&follower);
-        let users = Token::several("AGAIN", 96, Kind::Hotp, choices);
-        load::enrol_all(&sites, &users).await?;
-        let guessed = Token::several("GUESSED", 16, Kind::Hotp, choices);
-        load::enrol_all(&sites, &guessed).await?;
+        let users = Token::batch("AGAIN", 96, TokenKind::Hotp, rng);
+        load::enroll_all(&node_clients, &users).await?;
+        let guessed = Token::batch("GUESSED", 16, TokenKind::Hotp, rng);
+        load::enroll_all(&node_clients, &guessed).await?;
         let mut clients = Load::default();
-        for own in users.chunks(6) {
-            clients.logins(own.to_vec(), at);
+        for chunk in users.chunks(6) {
+            clients.logins(chunk.to_vec(), at);
         }
-        for own in guessed.chunks(2) {
-            clients.guesses(own.to_vec(), at);
+        for chunk in guessed.chunks(2) {
+            clients.guesses(chunk.to_vec(), at);
         }
-        enough(&clients).await?;
+        wait_for_requests(&clients).await?;
         for _ in 0..ROUNDS {
-            lose_answers(cluster, leader, follower.node.unwrap_or_default()).await;
+            drop_responses(cluster, leader, follower.node.unwrap_or_default()).await;
             // The next round needs requests in flight.
             cluster.wait_accepted(1).await?;
         }
         clients.stop().await?;
-        let listing = liveness::check(&sites, "again", choices).await?;
-        let found = Found::of(&cluster.history().record(), &listing, figures);
-        let finders = [("no_false_rejection", found.no_wrong_no), ("linearizable", found.one_order)];
-        judge(planted, &found, &finders)
+        let listing = liveness::check(&node_clients, "again", rng).await?;
+        let counts = ViolationCounts::of(&cluster.history().record(), &listing, summary);
+        let detectors =
+            [("no_false_rejection", counts.no_false_rejection), ("linearizable", counts.linearizable)];
+        check_detection(planted, &counts, &detectors)
     };
     scenario::run_with("dropped_reply_table", 3, &options(planted, "drop-replies"), body).await
 }
 
 /// Drops the leader's responses to a follower, then resets the connections.
-async fn lose_answers(cluster: &Cluster, leader: u64, follower: u64) {
+async fn drop_responses(cluster: &Cluster, leader: u64, follower: u64) {
     let network = cluster.network();
     network.cut(leader, follower);
     wait::pause(Duration::from_millis(200)).await;
@@ -212,7 +228,7 @@ async fn lose_answers(cluster: &Cluster, leader: u64, follower: u64) {
     wait::pause(Duration::from_millis(400)).await;
 }
 
-async fn enough(clients: &Load) -> Result<()> {
+async fn wait_for_requests(clients: &Load) -> Result<()> {
     wait::until("requests to be answered", || async { (clients.done() >= REQUESTS_BEFORE).then_some(()) })
         .await
 }

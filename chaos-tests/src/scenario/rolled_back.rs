@@ -9,31 +9,31 @@ use std::path::Path;
 use anyhow::{Context as _, Result, ensure};
 
 use crate::cluster::Cluster;
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::invariant::{no_replay, nothing_lost};
 use crate::load;
-use crate::oracle::{Kind, Token};
-use crate::scenario::{self, Figures};
+use crate::oracle::{Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
 
-pub async fn run() -> Result<Figures> {
+pub async fn run() -> Result<ScenarioReport> {
     scenario::run("rolled_back", 1, scenario).await
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
-    let sites = cluster.sites().await?;
-    let site = sites.first().context("there are no nodes")?;
-    let early = Token::several("EARLY", 5, Kind::Hotp, choices);
-    load::enrol_all(&sites, &early).await?;
+async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
+    let node_clients = cluster.node_clients().await?;
+    let client = node_clients.first().context("there are no nodes")?;
+    let early = Token::batch("EARLY", 5, TokenKind::Hotp, rng);
+    load::enroll_all(&node_clients, &early).await?;
     let node = cluster.ids();
-    let data = cluster.data_dir(site.node.context("expected a single-node client")?)?.to_owned();
+    let data = cluster.data_dir(client.node.context("expected a single-node client")?)?.to_owned();
     let copy = data.with_extension("copy");
     cluster.kill(&node).await?;
-    copy_folder(&data, &copy)?;
+    copy_directory(&data, &copy)?;
     cluster.restart(&node).await?;
 
-    load::enrol_all(&sites, &Token::several("LATE", 5, Kind::Hotp, choices)).await?;
+    load::enroll_all(&node_clients, &Token::batch("LATE", 5, TokenKind::Hotp, rng)).await?;
     for token in &early {
-        site.login(token, 0).await;
+        client.login(token, 0).await;
     }
     cluster.kill(&node).await?;
     fs::remove_dir_all(&data)?;
@@ -42,27 +42,27 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
 
     let before = cluster.history().record();
     ensure!(no_replay::violations(&before).is_empty(), "replay detected before the rollback");
-    let listing = site.tokens().await?;
+    let listing = client.tokens().await?;
     let lost = nothing_lost::violations(&before, &listing);
     for token in &early {
-        site.login(token, 0).await;
+        client.login(token, 0).await;
     }
     let replayed = no_replay::violations(&cluster.history().record());
-    figures.add("losses found", lost.len());
-    figures.add("replays found", replayed.len());
+    summary.add("losses found", lost.len());
+    summary.add("replays found", replayed.len());
     // Five enrollments and five counters are lost, and five OTPs are replayed.
     ensure!(lost.len() == 10, "not every loss was found: {lost:?}");
     ensure!(replayed.len() == 5, "not every replay was found: {replayed:?}");
     Ok(())
 }
 
-fn copy_folder(from: &Path, to: &Path) -> Result<()> {
+fn copy_directory(from: &Path, to: &Path) -> Result<()> {
     fs::create_dir(to)?;
     for entry in fs::read_dir(from)? {
         let entry = entry?;
         let target = to.join(entry.file_name());
         if entry.file_type()?.is_dir() {
-            copy_folder(&entry.path(), &target)?;
+            copy_directory(&entry.path(), &target)?;
         } else {
             fs::copy(entry.path(), &target)?;
         }

@@ -10,76 +10,76 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 
 use crate::cluster::Cluster;
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::invariant;
 use crate::load::{self, Load};
-use crate::oracle::{Kind, Token};
-use crate::scenario::{self, Figures};
+use crate::oracle::{Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
 const CONNECTIONS: usize = 32;
 const TOKENS_EACH: usize = 4;
 
 /// Restarts the leader first, then the others.
-pub async fn run() -> Result<Figures> {
+pub async fn run() -> Result<ScenarioReport> {
     scenario::run("rolling_restart", 3, scenario).await
 }
 
 /// Restarts all nodes with a version that has the next format level.
-pub async fn run_upgrading() -> Result<Figures> {
-    let upgrade = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
-        let observer = cluster.site_of_all().await?;
+pub async fn run_upgrading() -> Result<ScenarioReport> {
+    let upgrade = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
+        let observer = cluster.cluster_client().await?;
         let level = async || anyhow::Ok(observer.client().cluster_status().await?.format_level);
         let old = level().await?.context("the cluster reports no format level")?;
         cluster.upgrade_to(old + 1);
-        scenario(cluster, choices, figures).await?;
+        scenario(cluster, rng, summary).await?;
         wait::until("the new format level", || async {
             (level().await.ok()? == Some(old + 1)).then_some(())
         })
         .await?;
-        figures.add("format level", format!("{old}, then {}", old + 1));
+        summary.add("format level", format!("{old}, then {}", old + 1));
         Ok(())
     };
     scenario::run("rolling_upgrade", 3, upgrade).await
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
-    let sites = cluster.sites().await?;
-    let everywhere = cluster.site_of_all().await?;
-    let tokens = Token::several("ROLL", CONNECTIONS * TOKENS_EACH, Kind::Hotp, choices);
-    load::enrol_all(&sites, &tokens).await?;
+async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
+    let node_clients = cluster.node_clients().await?;
+    let cluster_client = cluster.cluster_client().await?;
+    let tokens = Token::batch("ROLL", CONNECTIONS * TOKENS_EACH, TokenKind::Hotp, rng);
+    load::enroll_all(&node_clients, &tokens).await?;
     let mut clients = Load::default();
-    for own in tokens.chunks(TOKENS_EACH) {
-        clients.logins(own.to_vec(), std::slice::from_ref(&everywhere));
+    for chunk in tokens.chunks(TOKENS_EACH) {
+        clients.logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
     }
     wait::pause(Duration::from_secs(1)).await;
-    let leader = cluster.leader(&everywhere).await?;
+    let leader = cluster.leader(&cluster_client).await?;
     let mut order = cluster.ids();
     order.sort_by_key(|id| *id != leader);
     for id in order {
-        let role = if cluster.leader(&everywhere).await? == id { "leader" } else { "follower" };
-        let begun = cluster.history().now();
+        let role = if cluster.leader(&cluster_client).await? == id { "leader" } else { "follower" };
+        let started = cluster.history().now();
         cluster.terminate(id).await?;
         let stopped = cluster.history().now();
         cluster.restart(&[id]).await?;
         wait::pause(Duration::from_secs(1)).await;
         cluster.wait_accepted(1).await?;
-        let gap = cluster.history().record().longest_gap(begun);
-        figures.add(
+        let gap = cluster.history().record().longest_gap(started);
+        summary.add(
             &format!("restart of {role} {id}"),
             format!(
                 "stopped within {} ms, longest time without a success {} ms",
-                stopped.saturating_sub(begun).as_millis(),
+                stopped.saturating_sub(started).as_millis(),
                 gap.as_millis()
             ),
         );
     }
     clients.stop().await?;
     let record = cluster.history().record();
-    figures.set_outcomes(&record);
+    summary.set_outcomes(&record);
     invariant::all_accepted(&record)?;
     invariant::check_history(&record)?;
-    let listing = invariant::liveness::check(&sites, "roll", choices).await?;
+    let listing = invariant::liveness::check(&node_clients, "roll", rng).await?;
     let record = cluster.history().record();
-    invariant::none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }

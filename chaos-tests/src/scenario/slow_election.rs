@@ -8,10 +8,10 @@ use anyhow::{Context as _, Result, ensure};
 use futures::future::join_all;
 
 use crate::cluster::{Cluster, Options};
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::history::Outcome;
-use crate::oracle::{Kind, Token};
-use crate::scenario::{self, Figures};
+use crate::oracle::{Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
 use crate::{http, load, wait};
 
 /// Twice as long as a candidate usually waits for a vote.
@@ -19,7 +19,7 @@ const SLOW_DISK: &str = "sync-delay-ms 600";
 /// An election needs several sequential writes, so this delay makes it exceed the commit timeout.
 const VERY_SLOW_DISK: &str = "sync-delay-ms 2000";
 /// Longer than a node that is cut off stays ready.
-const WATCHED: Duration = Duration::from_millis(1_500);
+const OBSERVATION_PERIOD: Duration = Duration::from_millis(1_500);
 
 /// How long the election lasts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,11 +30,11 @@ pub enum Election {
     BeyondCommitTimeout,
 }
 
-pub async fn run(election: Election) -> Result<Figures> {
+pub async fn run(election: Election) -> Result<ScenarioReport> {
     let default_commit_timeout = election == Election::BeyondCommitTimeout;
     let options = Options { default_commit_timeout, ..Options::default() };
-    let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
-        scenario(election, cluster, choices, figures).await
+    let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
+        scenario(election, cluster, rng, summary).await
     };
     scenario::run_with("slow_election", 3, &options, body).await
 }
@@ -42,13 +42,13 @@ pub async fn run(election: Election) -> Result<Figures> {
 async fn scenario(
     election: Election,
     cluster: &mut Cluster,
-    choices: &mut Choices,
-    figures: &mut Figures,
+    rng: &mut SeededRng,
+    summary: &mut ScenarioReport,
 ) -> Result<()> {
-    let sites = cluster.sites().await?;
-    let tokens = Token::several("SLOW", 1, Kind::Hotp, choices);
-    load::enrol_all(&sites, &tokens).await?;
-    let observer = cluster.site_of_all().await?;
+    let node_clients = cluster.node_clients().await?;
+    let tokens = Token::batch("SLOW", 1, TokenKind::Hotp, rng);
+    load::enroll_all(&node_clients, &tokens).await?;
+    let observer = cluster.cluster_client().await?;
     let leader = cluster.leader(&observer).await?;
     let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != leader).collect();
     let urls: Vec<String> =
@@ -59,10 +59,10 @@ async fn scenario(
             if election == Election::WithinCommitTimeout { SLOW_DISK } else { VERY_SLOW_DISK },
         )?;
     }
-    let begun = Instant::now();
+    let started = Instant::now();
     cluster.kill(&[leader]).await?;
 
-    wait::pause(WATCHED).await;
+    wait::pause(OBSERVATION_PERIOD).await;
     match election {
         Election::WithinCommitTimeout => stays_ready(&urls).await?,
         Election::BeyondCommitTimeout => {
@@ -70,16 +70,16 @@ async fn scenario(
                 (ready_nodes(&urls).await.ok()? == 0).then_some(())
             })
             .await?;
-            figures.add("ready without a leader", format!("{} ms", begun.elapsed().as_millis()));
+            summary.add("ready without a leader", format!("{} ms", started.elapsed().as_millis()));
             others.iter().try_for_each(|id| cluster.clear_fault(*id, "sync-delay-ms"))?;
         }
     }
 
     cluster.wait_ready(&others).await?;
-    let site = cluster.site_of(&others).await?;
-    let outcome = site.login(tokens.first().context("there is no token")?, 0).await;
+    let client = cluster.client_for(&others).await?;
+    let outcome = client.login(tokens.first().context("there is no token")?, 0).await;
     ensure!(outcome == Outcome::Accepted, "a login after the election returned {outcome:?}");
-    figures.add("first login after", format!("{} ms", begun.elapsed().as_millis()));
+    summary.add("first login after", format!("{} ms", started.elapsed().as_millis()));
     cluster.restart(&[leader]).await
 }
 
@@ -89,8 +89,8 @@ async fn stays_ready(urls: &[String]) -> Result<()> {
         (ready_nodes(urls).await.ok()? > 0).then_some(())
     })
     .await?;
-    let begun = Instant::now();
-    while begun.elapsed() < WATCHED {
+    let started = Instant::now();
+    while started.elapsed() < OBSERVATION_PERIOD {
         wait::pause(Duration::from_millis(50)).await;
         ensure!(ready_nodes(urls).await? > 0, "no node is ready although a login can still wait");
     }

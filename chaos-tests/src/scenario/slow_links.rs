@@ -5,13 +5,13 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 
 use crate::cluster::Cluster;
-use crate::environment::Choices;
-use crate::fault::THIN_LINE;
+use crate::environment::SeededRng;
+use crate::fault::LOW_BANDWIDTH;
 use crate::history::Outcome;
 use crate::invariant::ready_serves;
 use crate::load;
-use crate::oracle::{Kind, Token};
-use crate::scenario::{self, Figures};
+use crate::oracle::{Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
 
 /// Enough tokens that replicating them over a throttled link takes several heartbeat intervals.
 const MISSED_TOKENS: usize = 400;
@@ -19,46 +19,46 @@ const MISSED_TOKENS: usize = 400;
 const DELAYS_MS: [u64; 2] = [20, 100];
 
 /// Lets a follower catch up over a throttled link, then kills the leader while all links have high latency.
-pub async fn run() -> Result<Figures> {
+pub async fn run() -> Result<ScenarioReport> {
     scenario::run("slow_links", 3, scenario).await
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
-    let sites = cluster.sites().await?;
+async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
+    let node_clients = cluster.node_clients().await?;
     let leader = cluster.wait_leader().await?;
-    let (away, others): (Vec<_>, Vec<_>) = {
+    let (lagging, others): (Vec<_>, Vec<_>) = {
         let follower = cluster.ids().into_iter().find(|id| *id != leader);
-        sites.iter().cloned().partition(|site| site.node == follower)
+        node_clients.iter().cloned().partition(|client| client.node == follower)
     };
-    let away = away.first().context("there is no follower")?;
-    let follower = away.node.context("expected a single-node client")?;
+    let lagging = lagging.first().context("there is no follower")?;
+    let follower = lagging.node.context("expected a single-node client")?;
     cluster.kill(&[follower]).await?;
-    let mut tokens = Token::several("THIN", MISSED_TOKENS, Kind::Hotp, choices);
-    load::enrol_all(&others, &tokens).await?;
+    let mut tokens = Token::batch("THIN", MISSED_TOKENS, TokenKind::Hotp, rng);
+    load::enroll_all(&others, &tokens).await?;
 
-    cluster.network().change_all(|link| link.bytes_per_second = Some(THIN_LINE));
-    let begun = Instant::now();
+    cluster.network().change_all(|link| link.bytes_per_second = Some(LOW_BANDWIDTH));
+    let started = Instant::now();
     cluster.restart(&[follower]).await?;
-    figures.add("ready over 4 Mbit/s after", format!("{} ms", begun.elapsed().as_millis()));
+    summary.add("ready over 4 Mbit/s after", format!("{} ms", started.elapsed().as_millis()));
     let newest = tokens.pop().context("there is no token")?;
-    let outcome = away.login(&newest, 0).await;
+    let outcome = lagging.login(&newest, 0).await;
     ensure!(outcome == Outcome::Accepted, "the ready follower returned {outcome:?} for the newest token");
 
     cluster.network().heal();
     let mut tokens = tokens.into_iter();
     for delay in DELAYS_MS {
         cluster.network().change_all(|link| link.delay = Duration::from_millis(delay));
-        for site in &sites {
-            ready_serves::serves(cluster, site, &mut tokens).await?;
+        for client in &node_clients {
+            ready_serves::wait_until_serving(cluster, client, &mut tokens).await?;
         }
     }
     // Administrative calls confirm the leadership first, and an election needs several round trips.
     let leader = cluster.wait_leader().await?;
     cluster.kill(&[leader]).await?;
-    let others: Vec<_> = sites.into_iter().filter(|site| site.node != Some(leader)).collect();
-    load::enrol_all(&others, &Token::several("FAR", 2, Kind::Hotp, choices)).await?;
-    for site in &others {
-        ready_serves::serves(cluster, site, &mut tokens).await?;
+    let others: Vec<_> = node_clients.into_iter().filter(|client| client.node != Some(leader)).collect();
+    load::enroll_all(&others, &Token::batch("FAR", 2, TokenKind::Hotp, rng)).await?;
+    for client in &others {
+        ready_serves::wait_until_serving(cluster, client, &mut tokens).await?;
     }
     Ok(())
 }

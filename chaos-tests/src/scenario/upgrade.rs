@@ -9,8 +9,8 @@ use anyhow::{Context as _, Result, bail, ensure};
 
 use super::measure;
 use crate::cluster::{Cluster, Options};
-use crate::environment::{self, Choices};
-use crate::scenario::{self, Figures};
+use crate::environment::{self, SeededRng};
+use crate::scenario::{self, ScenarioReport};
 use crate::{http, invariant, operator, wait};
 
 /// Enough for more log entries than the nodes keep, even if every entry has a login of each client.
@@ -18,7 +18,7 @@ const LOGINS_PER_STEP: usize = 500;
 const SNAPSHOT_ATTEMPTS: usize = 5;
 
 /// Starts three nodes with `old_program` and upgrades them to the program under test.
-pub async fn run(old_program: &Path) -> Result<Figures> {
+pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
     let options = Options {
         faults: vec!["keep-entries 5".to_owned()],
         initial_program: Some(old_program.to_owned()),
@@ -26,10 +26,10 @@ pub async fn run(old_program: &Path) -> Result<Figures> {
         default_commit_timeout: true,
         ..Options::default()
     };
-    let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
+    let body = async |cluster: &mut Cluster, choices: &mut SeededRng, figures: &mut ScenarioReport| {
         let new_program = environment::program()?;
-        let (clients, sites) = measure::busy(cluster, choices).await?;
-        let observer = cluster.site_of_all().await?;
+        let (clients, sites) = measure::start_load(cluster, choices).await?;
+        let observer = cluster.cluster_client().await?;
         let status = || async { observer.client().cluster_status().await.ok() };
         let old_level = wait::until("the cluster status", status).await?.format_level;
 
@@ -68,11 +68,11 @@ async fn restart_from_snapshot(cluster: &mut Cluster, leader: u64, follower: u64
     // openraft postpones a purge while a request for those entries is in flight, so the log may still suffice.
     for _ in 0..SNAPSHOT_ATTEMPTS {
         if cluster.wait_leader().await? != leader {
-            operator::succeed(cluster, &[leader], &["cluster", "transfer-leadership", &leader_id]).await?;
+            operator::run_ok(cluster, &[leader], &["cluster", "transfer-leadership", &leader_id]).await?;
         }
         cluster.terminate(follower).await?;
         cluster.wait_accepted(LOGINS_PER_STEP).await?;
-        operator::succeed(cluster, &[leader], &["cluster", "snapshot", &leader_id]).await?;
+        operator::run_ok(cluster, &[leader], &["cluster", "snapshot", &leader_id]).await?;
         cluster.wait_accepted(LOGINS_PER_STEP).await?;
         cluster.restart(&[follower]).await?;
         cluster.wait_accepted(LOGINS_PER_STEP).await?;

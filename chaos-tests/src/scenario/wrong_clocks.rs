@@ -8,14 +8,14 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 
 use crate::cluster::Cluster;
-use crate::environment::Choices;
+use crate::environment::SeededRng;
 use crate::history::Outcome;
 use crate::http;
 use crate::invariant;
 use crate::load;
-use crate::oracle::{self, Kind, Token};
-use crate::scenario::{self, Figures};
-use crate::site::Site;
+use crate::oracle::{self, Token, TokenKind};
+use crate::scenario::{self, ScenarioReport};
+use crate::test_client::TestClient;
 use crate::wait;
 
 const SECOND: i64 = 1_000;
@@ -23,78 +23,80 @@ const HOUR: i64 = 3_600 * SECOND;
 const DAY: i64 = 24 * HOUR;
 
 /// Longer than a node's last readings of other clocks stay valid.
-const SETTLED: Duration = Duration::from_millis(1_500);
+const SETTLE_TIME: Duration = Duration::from_millis(1_500);
 
 /// Steps every node's clock, then all of them.
-pub async fn run() -> Result<Figures> {
+pub async fn run() -> Result<ScenarioReport> {
     scenario::run("wrong_clocks", 3, scenario).await
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
-    let sites = cluster.sites().await?;
-    let everywhere = cluster.site_of_all().await?;
-    let tokens = Token::several("CLOCK", 320, Kind::Totp, choices);
-    load::enrol_all(&sites, &tokens).await?;
+async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
+    let node_clients = cluster.node_clients().await?;
+    let cluster_client = cluster.cluster_client().await?;
+    let tokens = Token::batch("CLOCK", 320, TokenKind::Totp, rng);
+    load::enroll_all(&node_clients, &tokens).await?;
     let mut users = Users { tokens: tokens.into_iter() };
 
     // The next leader has a wrong clock, or had one a moment ago.
-    let leader = cluster.leader(&everywhere).await?;
-    let heir = cluster.ids().into_iter().find(|id| *id != leader).context("there is no follower")?;
-    step_clock(cluster, heir, DAY)?;
+    let leader = cluster.leader(&cluster_client).await?;
+    let successor = cluster.ids().into_iter().find(|id| *id != leader).context("there is no follower")?;
+    step_clock(cluster, successor, DAY)?;
     cluster.kill(&[leader]).await?;
     wait::until("another leader", || async { cluster.current_leader().await.filter(|now| *now != leader) })
         .await?;
     cluster.restart(&[leader]).await?;
-    users.log_in(&sites, "after the leader's death").await?;
+    users.log_in(&node_clients, "after the leader's death").await?;
 
     // Restart all nodes, so that none remembers the cluster time.
     let all = cluster.ids();
     cluster.kill(&all).await?;
     cluster.restart(&all).await?;
-    users.log_in(&sites, "after a start with one wrong clock").await?;
-    cluster.clear_fault(heir, "clock-step-ms")?;
-    wait::pause(SETTLED).await;
+    users.log_in(&node_clients, "after a start with one wrong clock").await?;
+    cluster.clear_fault(successor, "clock-step-ms")?;
+    wait::pause(SETTLE_TIME).await;
 
     // Done after the restart, to use the first minute, in which a node does not move the state's time backwards.
     for node in cluster.ids() {
         for step in [90 * SECOND, 5 * HOUR, DAY, -DAY] {
             scenario::progress(cluster, &format!("the clock of node {node} steps by {step} ms"));
             step_clock(cluster, node, step)?;
-            users.log_in(&sites, "right after the step").await?;
-            wait::pause(SETTLED).await;
-            users.log_in(&sites, "with a wrong clock").await?;
+            users.log_in(&node_clients, "right after the step").await?;
+            wait::pause(SETTLE_TIME).await;
+            users.log_in(&node_clients, "with a wrong clock").await?;
         }
         cluster.clear_fault(node, "clock-step-ms")?;
-        users.log_in(&sites, "after the clock was corrected").await?;
+        users.log_in(&node_clients, "after the clock was corrected").await?;
     }
-    wait::pause(SETTLED).await;
-    users.log_in(&sites, "before all clocks go wrong").await?;
+    wait::pause(SETTLE_TIME).await;
+    users.log_in(&node_clients, "before all clocks go wrong").await?;
     let record = cluster.history().record();
-    figures.set_outcomes(&record);
+    summary.set_outcomes(&record);
     invariant::check_history(&record)?;
 
     for node in cluster.ids() {
         step_clock(cluster, node, DAY)?;
     }
-    wait::until("the cluster to follow its clocks", || users.outcome(&sites, Outcome::Refused)).await?;
+    wait::until("the cluster to follow its clocks", || users.outcome(&node_clients, Outcome::Rejected))
+        .await?;
     for node in cluster.ids() {
         cluster.clear_fault(node, "clock-step-ms")?;
     }
-    let begun = cluster.history().now();
-    wait::until("valid OTPs to be accepted again", || users.outcome(&sites, Outcome::Accepted)).await?;
-    let took = cluster.history().now().saturating_sub(begun);
-    figures.add("recovery time after all clocks were a day ahead", format!("{:.1} s", took.as_secs_f64()));
-    wait::pause(SETTLED).await;
-    users.log_in(&sites, "after all clocks were wrong").await
+    let started = cluster.history().now();
+    wait::until("valid OTPs to be accepted again", || users.outcome(&node_clients, Outcome::Accepted))
+        .await?;
+    let took = cluster.history().now().saturating_sub(started);
+    summary.add("recovery time after all clocks were a day ahead", format!("{:.1} s", took.as_secs_f64()));
+    wait::pause(SETTLE_TIME).await;
+    users.log_in(&node_clients, "after all clocks were wrong").await
 }
 
 /// Restarts all nodes a day later. One of the first two nodes to start has a clock that is an hour behind.
-pub async fn cold_start() -> Result<Figures> {
-    const STEPS_A_DAY: u64 = 2880;
-    scenario::run("cold_start", 3, async |cluster, choices, _| {
-        let sites = cluster.sites().await?;
-        let tokens = Token::several("COLD", sites.len(), Kind::Totp, choices);
-        load::enrol_all(&sites, &tokens).await?;
+pub async fn cold_start() -> Result<ScenarioReport> {
+    const STEPS_PER_DAY: u64 = 2880;
+    scenario::run("cold_start", 3, async |cluster, rng, _| {
+        let node_clients = cluster.node_clients().await?;
+        let tokens = Token::batch("COLD", node_clients.len(), TokenKind::Totp, rng);
+        load::enroll_all(&node_clients, &tokens).await?;
         cluster.kill(&[1, 2, 3]).await?;
         for (node, step) in [(1, DAY - HOUR), (2, DAY), (3, DAY)] {
             step_clock(cluster, node, step)?;
@@ -110,13 +112,13 @@ pub async fn cold_start() -> Result<Figures> {
         .await?;
         cluster.launch(3)?;
         cluster.wait_ready(&[3, 2, 1]).await?;
-        wait::pause(SETTLED).await;
-        for (site, token) in sites.iter().zip(&tokens) {
-            let outcome = site.login(token, oracle::time_step() + STEPS_A_DAY).await;
+        wait::pause(SETTLE_TIME).await;
+        for (client, token) in node_clients.iter().zip(&tokens) {
+            let outcome = client.login(token, oracle::time_step() + STEPS_PER_DAY).await;
             ensure!(
                 outcome == Outcome::Accepted,
                 "node {:?} returned {outcome:?} for a valid OTP",
-                site.node
+                client.node
             );
         }
         Ok(())
@@ -135,26 +137,30 @@ struct Users {
 
 impl Users {
     /// Logs in once on every node.
-    async fn log_in(&mut self, sites: &[Site], when: &str) -> Result<()> {
-        for site in sites {
+    async fn log_in(&mut self, node_clients: &[TestClient], when: &str) -> Result<()> {
+        for client in node_clients {
             let token = self.tokens.next().context("there are too few tokens")?;
-            let outcome = site.login(&token, oracle::time_step()).await;
+            let outcome = client.login(&token, oracle::time_step()).await;
             ensure!(
                 outcome == Outcome::Accepted,
                 "{when}: a valid OTP got {outcome:?} on node {:?}",
-                site.node
+                client.node
             );
         }
         Ok(())
     }
 
     /// Returns `Some` if a login has the expected outcome on every node.
-    fn outcome(&mut self, sites: &[Site], expected: Outcome) -> impl Future<Output = Option<()>> + use<> {
-        let logins: Vec<(Site, Option<Token>)> =
-            sites.iter().map(|site| (site.clone(), self.tokens.next())).collect();
+    fn outcome(
+        &mut self,
+        node_clients: &[TestClient],
+        expected: Outcome,
+    ) -> impl Future<Output = Option<()>> + use<> {
+        let logins: Vec<(TestClient, Option<Token>)> =
+            node_clients.iter().map(|client| (client.clone(), self.tokens.next())).collect();
         async move {
-            for (site, token) in logins {
-                if site.login(&token?, oracle::time_step()).await != expected {
+            for (client, token) in logins {
+                if client.login(&token?, oracle::time_step()).await != expected {
                     wait::pause(Duration::from_secs(2)).await;
                     return None;
                 }

@@ -4,29 +4,33 @@ use anyhow::{Context as _, Result, ensure};
 
 use super::measure;
 use crate::cluster::Cluster;
-use crate::environment::Choices;
-use crate::scenario::{self, Figures};
+use crate::environment::SeededRng;
+use crate::scenario::{self, ScenarioReport};
 use crate::{invariant, operator, wait};
 
 /// Puts two nodes in one zone and prefers the other zone, under load.
-pub async fn run() -> Result<Figures> {
+pub async fn run() -> Result<ScenarioReport> {
     scenario::run("zones", 3, scenario).await
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
+async fn scenario(
+    cluster: &mut Cluster,
+    choices: &mut SeededRng,
+    figures: &mut ScenarioReport,
+) -> Result<()> {
     for (id, zone) in [(1, "east"), (2, "east"), (3, "west")] {
         cluster.terminate(id).await?;
         cluster.set_zone(id, zone);
         cluster.restart(&[id]).await?;
     }
     wait::until("the zones and the warning in `cluster status`", || async {
-        let status = operator::succeed(cluster, &[1], &["cluster", "status"]).await.ok()?;
+        let status = operator::run_ok(cluster, &[1], &["cluster", "status"]).await.ok()?;
         let has_label = status.lines().any(|line| line.starts_with('3') && line.ends_with("west"));
         (has_label && status.contains("zone east has 2 of 3 voters")).then_some(())
     })
     .await?;
 
-    let (clients, sites) = measure::busy(cluster, choices).await?;
+    let (clients, sites) = measure::start_load(cluster, choices).await?;
     let client = sites.first().context("the cluster has no node")?.client();
     let (zone, targets) = if cluster.wait_leader().await? == 3 { ("east", 1..=2) } else { ("west", 3..=3) };
     client.set_config("autopilot.leader_zone", zone, None).await?;

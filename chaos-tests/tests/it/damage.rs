@@ -1,22 +1,22 @@
 //! Data directory corruption.
 
-use tessera_chaos_tests::scenario::damaged_directory::{self, Part};
+use tessera_chaos_tests::scenario::damaged_directory::{self, LogPart};
 use tessera_chaos_tests::scenario::rolled_back;
 
 #[test]
 #[ignore = "chaos: corrupts the files of real nodes"]
-fn a_node_with_a_damaged_log_refuses_to_start_and_comes_back_as_a_new_one() -> Result<(), crate::Failure> {
-    crate::check(damaged_directory::run(Part::Middle))
+fn node_with_corrupt_log_refuses_to_start_and_is_replaced() -> Result<(), crate::Failure> {
+    crate::check(damaged_directory::run(LogPart::Middle))
 }
 
 #[test]
 #[ignore = "chaos: corrupts the files of real nodes"]
-fn a_node_whose_log_lost_its_acknowledged_end_does_too() -> Result<(), crate::Failure> {
-    crate::check(damaged_directory::run(Part::Tail))
+fn node_with_corrupt_log_tail_refuses_to_start_and_is_replaced() -> Result<(), crate::Failure> {
+    crate::check(damaged_directory::run(LogPart::Tail))
 }
 
 #[test]
 #[ignore = "chaos: corrupts the files of real nodes"]
-fn a_directory_that_went_back_in_time_is_noticed_by_the_invariants() -> Result<(), crate::Failure> {
+fn invariants_detect_a_rolled_back_data_directory() -> Result<(), crate::Failure> {
     crate::check(rolled_back::run())
 }

@@ -13,25 +13,25 @@ fn nothing_acknowledged_is_lost_when_all_nodes_die_at_once() -> Result<(), crate
 
 #[test]
 #[ignore = "chaos: kills or stops real nodes"]
-fn logins_go_on_after_the_leader_was_killed() -> Result<(), crate::Failure> {
+fn logins_continue_after_the_leader_is_killed() -> Result<(), crate::Failure> {
     crate::check(leader_gap::run())
 }
 
 #[test]
 #[ignore = "chaos: kills or stops real nodes"]
-fn a_node_killed_while_it_writes_opens_again() -> Result<(), crate::Failure> {
+fn node_killed_while_writing_recovers() -> Result<(), crate::Failure> {
     crate::check(killed_while_writing::run())
 }
 
 #[test]
 #[ignore = "chaos: kills or stops real nodes"]
-fn a_leader_that_has_sent_more_than_it_wrote_does_not_lead_on() -> Result<(), crate::Failure> {
+fn leader_crash_with_unwritten_entry_causes_no_divergence() -> Result<(), crate::Failure> {
     crate::check(sent_ahead::run())
 }
 
 #[test]
 #[ignore = "chaos: kills or stops real nodes"]
-fn a_node_ends_when_its_replication_has_panicked() -> Result<(), crate::Failure> {
+fn node_exits_when_replication_panics() -> Result<(), crate::Failure> {
     crate::check(panicked::run())
 }
 
@@ -43,19 +43,19 @@ fn without_a_majority_the_answer_is_503_and_never_false() -> Result<(), crate::F
 
 #[test]
 #[ignore = "chaos: kills or stops real nodes"]
-fn nodes_stay_ready_while_a_login_can_wait_for_their_election() -> Result<(), crate::Failure> {
+fn nodes_stay_ready_during_a_short_election() -> Result<(), crate::Failure> {
     crate::check(slow_election::run(Election::WithinCommitTimeout))
 }
 
 #[test]
 #[ignore = "chaos: kills or stops real nodes"]
-fn nodes_are_not_ready_when_their_election_takes_longer() -> Result<(), crate::Failure> {
+fn nodes_are_not_ready_during_a_long_election() -> Result<(), crate::Failure> {
     crate::check(slow_election::run(Election::BeyondCommitTimeout))
 }
 
 #[test]
 #[ignore = "chaos: kills or stops real nodes"]
-fn who_repeats_a_login_under_its_key_gets_in_whatever_dies() -> Result<(), crate::Failure> {
+fn idempotent_retries_succeed_across_leader_kills() -> Result<(), crate::Failure> {
     crate::check(insistent::run())
 }
 
@@ -67,12 +67,12 @@ fn a_message_outlives_the_node_that_was_about_to_send_it() -> Result<(), crate::
 
 #[test]
 #[ignore = "chaos: kills or stops real nodes"]
-fn nobody_notices_a_rolling_restart() -> Result<(), crate::Failure> {
+fn rolling_restart_causes_no_failed_logins() -> Result<(), crate::Failure> {
     crate::check(rolling_restart::run())
 }
 
 #[test]
 #[ignore = "chaos: kills or stops real nodes"]
-fn nobody_notices_a_rolling_upgrade() -> Result<(), crate::Failure> {
+fn rolling_upgrade_causes_no_failed_logins() -> Result<(), crate::Failure> {
     crate::check(rolling_restart::run_upgrading())
 }

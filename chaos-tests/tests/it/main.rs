@@ -14,11 +14,11 @@ mod time;
 
 use std::fmt;
 
-use tessera_chaos_tests::scenario::{Figures, block_on};
+use tessera_chaos_tests::scenario::{ScenarioReport, block_on};
 
 /// Runs a scenario and prints its report.
 #[expect(clippy::print_stdout, reason = "the report is meant to be read")]
-fn check(scenario: impl Future<Output = anyhow::Result<Figures>>) -> Result<(), Failure> {
+fn check(scenario: impl Future<Output = anyhow::Result<ScenarioReport>>) -> Result<(), Failure> {
     println!("{}", block_on(scenario).map_err(Failure)?);
     Ok(())
 }

@@ -17,12 +17,12 @@ fn a_majority_serves_again_with_the_default_timing() -> Result<(), crate::Failur
 
 #[test]
 #[ignore = "chaos: partitions five nodes"]
-fn nobody_in_a_minority_stays_ready() -> Result<(), crate::Failure> {
+fn nodes_in_a_minority_become_unready() -> Result<(), crate::Failure> {
     crate::check(readiness::minority())
 }
 
 #[test]
 #[ignore = "chaos: throttles and delays real nodes"]
-fn thin_and_long_lines_only_slow_replication_down() -> Result<(), crate::Failure> {
+fn replication_works_over_slow_links() -> Result<(), crate::Failure> {
     crate::check(slow_links::run())
 }

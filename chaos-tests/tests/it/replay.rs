@@ -15,6 +15,6 @@ fn the_same_otp_is_accepted_once_while_leaders_are_killed() -> Result<(), crate:
 
 #[test]
 #[ignore = "chaos: kills real nodes"]
-fn a_confirmation_at_all_nodes_at_once_lets_one_login_in() -> Result<(), crate::Failure> {
+fn concurrent_push_confirmations_allow_one_login() -> Result<(), crate::Failure> {
     crate::check(phones::run())
 }

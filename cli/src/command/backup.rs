@@ -11,7 +11,7 @@ use tessera_client::Secret;
 use tessera_core::calendar::DateTime;
 use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;
-use tessera_core::typed::only_line;
+use tessera_core::user_input::trim_secret_line;
 use tessera_node::NodeConfig;
 use tessera_node::backup::{self, BackupKey, BackupSecret, BackupWriter, RestoreOptions};
 use tessera_node::file;
@@ -133,7 +133,7 @@ impl SecretOptions {
             let content = file::read_secret(path, PASSPHRASE_BYTES_MAX)?;
             let text = std::str::from_utf8(&content)
                 .with_context(|| format!("{} is not UTF-8 text", path.display()))?;
-            SecretText::from(only_line(text))
+            SecretText::from(trim_secret_line(text))
         };
         if text.expose().is_empty() {
             return Err(UsageError("the passphrase is empty".to_owned()).into());
@@ -228,10 +228,10 @@ impl Restore {
                 "revision": header.revision,
                 "taken_at": rfc3339(header.taken_at),
                 "records": header.records,
-                "left_out": restored.left_out,
+                "left_out": restored.dropped,
                 "advanced": restored.advanced,
                 "unusable": restored.unusable,
-                "ended_keys": restored.ended_keys,
+                "ended_keys": restored.invalidated_keys,
                 "wrote_key_file": report.wrote_key_file,
             }));
         }
@@ -240,7 +240,7 @@ impl Restore {
             config.node.data_dir.display(),
             config.node.id,
             config.cluster.id,
-            header.records.saturating_sub(restored.left_out),
+            header.records.saturating_sub(restored.dropped),
             display_time(&rfc3339(header.taken_at)),
             header.revision
         ));
@@ -257,11 +257,11 @@ impl Restore {
                 "OTPs used after the backup was taken will be accepted once more; see --advance-counters.",
             ),
         }
-        if restored.ended_keys > 0 {
+        if restored.invalidated_keys > 0 {
             output::note(&format!(
                 "{} API keys were expired because they may have been revoked after the backup; see \
                  `tessera admin api-key list`.",
-                restored.ended_keys
+                restored.invalidated_keys
             ));
         }
         output::note(

@@ -80,12 +80,12 @@ impl Cert {
 }
 
 /// Reads the certificate and private key of the cluster CA.
-pub(super) fn read_ca(certificate: &Path, private_key: &Path) -> anyhow::Result<tls::Issued> {
+pub(super) fn read_ca(certificate: &Path, private_key: &Path) -> anyhow::Result<tls::IssuedCertificate> {
     let text = |path: &Path, content: &[u8]| {
         let name = path.display().to_string();
         String::from_utf8(content.to_vec()).with_context(|| format!("{name} is not a PEM file"))
     };
-    Ok(tls::Issued {
+    Ok(tls::IssuedCertificate {
         certificate_pem: text(certificate, &file::read(certificate, PEM_BYTES_MAX)?)?,
         private_key_pem: text(private_key, &file::read_secret(private_key, PEM_BYTES_MAX)?)?.into(),
     })

@@ -121,7 +121,7 @@ impl Connection {
     /// that then receives another cluster's password.
     pub(super) fn trusted_ca(&self) -> anyhow::Result<Option<String>> {
         // An unusable session file must not stop commands that need no session.
-        self.given_ca_or(|| Self::sessions().ok()?.named(&self.url)?.ca.clone())
+        self.given_ca_or(|| Self::sessions().ok()?.by_login_url(&self.url)?.ca.clone())
     }
 
     /// Returns the CA certificates from `--ca` or `TESSERA_CA`, falling back to `known`.

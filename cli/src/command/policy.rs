@@ -9,7 +9,7 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use tessera_client::{Client, PoliciesPreview, Policy as PolicyEntry, PolicyFilter, PolicyQuestion};
 use tessera_core::policy::Scope;
-use tessera_core::text_file::decoded;
+use tessera_core::text_file::decode_text;
 
 use super::connection::Connection;
 use super::realm;
@@ -302,7 +302,7 @@ impl Import {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let content =
             std::fs::read(&self.file).with_context(|| format!("cannot read {}", self.file.display()))?;
-        let text = decoded(content, self.encoding.as_deref().unwrap_or_default())?;
+        let text = decode_text(content, self.encoding.as_deref().unwrap_or_default())?;
         if self.dry_run {
             let PoliciesPreview { created, changed, unchanged, .. } = client.preview_policies(&text).await?;
             let named =

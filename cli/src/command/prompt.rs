@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use clap::Args;
 use rustix::termios::{LocalModes, OptionalActions, SpecialCodeIndex, tcgetattr, tcsetattr};
 use tessera_client::Secret;
-use tessera_core::typed::only_line;
+use tessera_core::user_input::trim_secret_line;
 use zeroize::Zeroizing;
 
 use crate::exit::{Interrupted, UsageError};
@@ -40,7 +40,7 @@ pub(super) fn secret_from(path: &str) -> anyhow::Result<Secret> {
         return secret_from_stdin("Account password");
     }
     let text = std::fs::read_to_string(path).with_context(|| format!("cannot read {path}"))?;
-    Ok(Secret::new(only_line(&text)))
+    Ok(Secret::new(trim_secret_line(&text)))
 }
 
 /// Reads a secret from one line of standard input. On a terminal, prompts and hides the input.

@@ -11,9 +11,9 @@ use std::time::Duration;
 use anyhow::Context as _;
 use clap::Args;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use tessera_api::{Api, ApiSettings, Limits, Network, Pem, Radius, Serving, Tls};
+use tessera_api::{Api, ApiSettings, Limits, Network, Pem, Radius, ServerState, Tls};
 use tessera_node::tls::ServerTls;
-use tessera_node::{Fatal, Node, NodeConfig, keep_at, telemetry, tls};
+use tessera_node::{Fatal, Node, NodeConfig, supervise, telemetry, tls};
 use tokio::net::TcpSocket;
 use tokio::runtime::Builder;
 use tokio::signal::unix::{Signal, SignalKind, signal};
@@ -117,7 +117,7 @@ fn check(path: &std::path::Path, config: &NodeConfig) -> anyhow::Result<()> {
     );
     output::line(&format!("{}: node {} of cluster {}", path.display(), config.node.id, config.cluster.id));
     output::line(&format!("clients: {} ({})", config.http.url, config.http.listen));
-    for address in config.radius.places() {
+    for address in config.radius.describe_listeners() {
         output::line(&format!("RADIUS: {address}"));
     }
     output::line(&format!("cluster: {} ({})", config.cluster.advertise, config.cluster.listen));
@@ -157,7 +157,7 @@ struct RadiusPorts {
 }
 
 impl RadiusPorts {
-    fn take(config: &NodeConfig) -> anyhow::Result<Self> {
+    fn bind(config: &NodeConfig) -> anyhow::Result<Self> {
         let listen_error = |address| format!("cannot listen for RADIUS on {address}");
         let udp = config.radius.listen.map(|address| UdpSocket::bind(address).context(listen_error(address)));
         let tls = config
@@ -183,7 +183,7 @@ impl RadiusPorts {
             Some(https) => https.clone(),
             None => Tls::new(pem(&tls::load_server(&files.certificate, &files.private_key)?), None)?,
         };
-        radius.listen_tls(port.listen(BACKLOG)?, &server_tls, tls::load_authorities(client_cas)?)?;
+        radius.listen_tls(port.listen(BACKLOG)?, &server_tls, tls::load_client_cas(client_cas)?)?;
         tracing::info!(radius.tls_listen = %address, "listening for RADIUS over TLS");
         Ok(())
     }
@@ -198,27 +198,27 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
     let proxies = if config.http.proxy_protocol { settings.trusted_proxies.clone() } else { Vec::new() };
     let listen_error = || format!("cannot listen on {listen}");
     let port = bind_port(listen).with_context(listen_error)?;
-    let radius_ports = RadiusPorts::take(&config)?;
+    let radius_ports = RadiusPorts::bind(&config)?;
     let node = Node::start(config).await?;
     let listener = port.listen(BACKLOG).with_context(listen_error)?;
     tracing::info!(node.id = node.config().node.id, http.listen = %listener.local_addr()?, "node started");
     let (router, mut radius) = tessera_api::services(Api { node: node.clone(), settings })?;
     radius_ports.hand_to(&mut radius, node.config(), https.as_ref())?;
-    let (phase, serving) = watch::channel(Serving::Normal);
+    let (phase, serving) = watch::channel(ServerState::Normal);
     if let Some(https) = https.clone() {
         let node = node.clone();
-        tokio::spawn(keep_at("certificate for HTTPS", move || {
+        tokio::spawn(supervise("certificate for HTTPS", move || {
             reload_certificates(https.clone(), node.clone())
         }));
     }
     let mut listeners = JoinSet::new();
     listeners.spawn(radius.serve(shutdown_grace, serving.clone()));
     listeners.spawn(async move {
-        tessera_api::serve_behind(&proxies, shutdown_grace, listener, https, router, serving).await;
+        tessera_api::serve_with_proxies(&proxies, shutdown_grace, listener, https, router, serving).await;
     });
     let leaving = async {
-        node.departure().await;
-        phase.send_replace(Serving::Leaving);
+        node.wait_until_leaving().await;
+        phase.send_replace(ServerState::Draining);
         std::future::pending().await
     };
     let reason = tokio::select! {
@@ -231,11 +231,11 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
     node.announce_shutdown();
     if let StopReason::Terminated = reason {
         // The node keeps serving meanwhile, so clients do not notice the handover.
-        node.hand_over().await;
-        phase.send_replace(Serving::Leaving);
+        node.transfer_leadership().await;
+        phase.send_replace(ServerState::Draining);
         signals.sleep_unless_signalled(drain).await;
     }
-    phase.send_replace(Serving::Stopped);
+    phase.send_replace(ServerState::Stopped);
     let mut served = Ok(());
     while let Some(ended) = listeners.join_next().await {
         served = served.and(ended);
@@ -315,7 +315,7 @@ fn settings(config: &NodeConfig) -> anyhow::Result<ApiSettings> {
     };
     let session = &config.session;
     Ok(ApiSettings {
-        trusted_proxies: Network::of_proxies(proxies.context("http.trusted_proxies")?),
+        trusted_proxies: Network::with_ipv6_loopback(proxies.context("http.trusted_proxies")?),
         cookie_secure: session.cookie_secure,
         metrics_clients: metrics_clients.context("http.metrics_clients")?,
         limits,

@@ -65,11 +65,11 @@ pub(super) struct Sessions {
 impl Sessions {
     /// Returns the session that is valid on one of `urls`, or the default session if `urls` is empty.
     pub(super) fn at(&self, urls: &[String]) -> Option<&SavedSession> {
-        self.named(urls).or_else(|| self.all().find(|saved| saved.is_valid_at(urls)))
+        self.by_login_url(urls).or_else(|| self.all().find(|saved| saved.is_valid_at(urls)))
     }
 
     /// Like [`Self::at`], but matches only the URLs given at login, not those that the cluster reported.
-    pub(super) fn named(&self, urls: &[String]) -> Option<&SavedSession> {
+    pub(super) fn by_login_url(&self, urls: &[String]) -> Option<&SavedSession> {
         match urls {
             [] => self.current.as_ref(),
             urls => self.all().find(|saved| saved.was_login_at(urls)),
@@ -294,7 +294,10 @@ mod tests {
             SavedSession { nodes: urls("https://live1 https://new"), ..saved("https://evil", "evil") };
         let claimed = Sessions { current: Some(claims), others: vec![saved("https://live1", "live")] };
         assert_eq!(claimed.at(&urls("https://live1")).unwrap().urls, urls("https://live1"));
-        assert!(claimed.at(&urls("https://new")).is_some() && claimed.named(&urls("https://new")).is_none());
+        assert!(
+            claimed.at(&urls("https://new")).is_some()
+                && claimed.by_login_url(&urls("https://new")).is_none()
+        );
         assert!(
             choose(&path, &urls("https://live2")).unwrap() && !choose(&path, &urls("https://no")).unwrap()
         );

@@ -9,7 +9,7 @@ use crate::exit::UsageError;
 use crate::output;
 
 /// The accepted formats, for error messages.
-const FORMS: &str = "a time such as 2026-12-31, '2026-12-31 23:59', today or yesterday";
+const FORMATS: &str = "a time such as 2026-12-31, '2026-12-31 23:59', today or yesterday";
 const MONTHS: [&str; 12] =
     ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 
@@ -31,7 +31,7 @@ impl Timestamp {
     /// # Errors
     /// If `text` matches none of these formats.
     pub(super) fn parse(text: &str) -> Result<Self, UsageError> {
-        Self::read(text, now()).ok_or_else(|| UsageError(format!("'{text}' is not {FORMS}")))
+        Self::read(text, now()).ok_or_else(|| UsageError(format!("'{text}' is not {FORMATS}")))
     }
 
     fn read(text: &str, now: UnixMillis) -> Option<Self> {
@@ -139,15 +139,15 @@ fn date(text: &str) -> Option<(DateTime, Option<&str>)> {
 
 /// Reformats a server timestamp as `2026-11-21 20:33`. Other text is returned unchanged.
 pub(super) fn format_minutes(text: &str) -> String {
-    cut(text, "2026-11-21 20:33".len())
+    format_truncated(text, "2026-11-21 20:33".len())
 }
 
 /// Like [`format_minutes`], but includes seconds.
 pub(super) fn format_seconds(text: &str) -> String {
-    cut(text, "2026-11-21 20:33:12".len())
+    format_truncated(text, "2026-11-21 20:33:12".len())
 }
 
-fn cut(text: &str, length: usize) -> String {
+fn format_truncated(text: &str, length: usize) -> String {
     match Timestamp::read(text, UnixMillis(0)) {
         Some(timestamp) => timestamp.iso.get(..length).unwrap_or(&timestamp.iso).replace('T', " "),
         None => text.to_owned(),

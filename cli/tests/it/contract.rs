@@ -17,7 +17,7 @@ const EXAMPLES: &str = "5";
 const CHECKS: &str =
     "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance";
 /// Calls that would stop the node or remove the key it works with.
-const LEFT_OUT: [&str; 5] =
+const EXCLUDED_PATHS: [&str; 5] =
     ["/cluster/leave", "/cluster/remove", "/cluster/transfer", "/cluster/keys/rotate", "/admin/logout"];
 const SCOPES: [&str; 10] = [
     "admin",
@@ -34,7 +34,7 @@ const SCOPES: [&str; 10] = [
 
 #[test]
 #[ignore = "servers: needs schemathesis"]
-fn replies_are_as_described() {
+fn replies_match_the_openapi_schema() {
     require("schemathesis", &["--version"]);
     let directory = tempfile::tempdir().unwrap();
     let (http, cluster) = (free_ports(1).to_string(), free_ports(1).to_string());
@@ -60,7 +60,7 @@ fn replies_are_as_described() {
         .args(extent)
         .args(["--header", &format!("Authorization: Bearer {key}"), "--no-color", "--continue-on-failure"])
         .args(["--suppress-health-check", "all", "--request-timeout", "120", "--warnings", "off"])
-        .args(LEFT_OUT.iter().flat_map(|path| ["--exclude-path", path]))
+        .args(EXCLUDED_PATHS.iter().flat_map(|path| ["--exclude-path", path]))
         .output()
         .unwrap();
     assert!(output.status.success(), "seed {seed}: {}", stdout(&output));

@@ -152,7 +152,7 @@ fn the_printed_curl_commands_work() {
 }
 
 #[test]
-fn a_cluster_of_one_serves_stops_and_continues() {
+fn a_single_node_cluster_serves_stops_and_restarts() {
     let temp = tempfile::tempdir().unwrap();
     let (directory, home) = (temp.path().join("cluster"), temp.path().join("home"));
     let (http, cluster) = (free_ports(1).to_string(), free_ports(1).to_string());

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use crate::dev_cluster::{DevCluster, PASSWORD, until};
+use crate::dev_cluster::{DevCluster, PASSWORD, wait_until};
 use crate::support::{TIMEOUT, stderr, stdout, tessera};
 
 /// An operator's shell with a saved session, which stays valid after a policy requires a second factor.
@@ -69,7 +69,7 @@ fn each_printed_fix_removes_its_finding() {
     let shell = Shell(&env);
     shell.run(&format!("tessera login --user admin --password '{PASSWORD}'"));
     shell.run("tessera backup new-key backup.key");
-    until("all three nodes vote", || !codes(&shell.doctor().1).contains(&"no_spare_voter"));
+    wait_until("all three nodes vote", || !codes(&shell.doctor().1).contains(&"no_spare_voter"));
     let mut expected = vec!["admin_mfa_missing", "admin_without_token", "no_recent_backup", "plain_http"];
     assert_eq!(codes(&shell.doctor().1), expected, "a new cluster");
 
@@ -109,10 +109,10 @@ fn each_printed_fix_removes_its_finding() {
     }
     env.resume();
     let shell = Shell(&env);
-    until("nothing is found", || stdout(&shell.command("tessera doctor")) == "no problems found\n");
+    wait_until("nothing is found", || stdout(&shell.command("tessera doctor")) == "no problems found\n");
 
     env.kill(3);
-    until("the lost node is reported", || {
+    wait_until("the lost node is reported", || {
         stdout(&shell.command("tessera doctor")).contains("Unreachable: node 3")
     });
 }

@@ -230,11 +230,11 @@ fn oathtool(key: &[u8]) -> String {
 /// Asserts that `ykman` accepts the command line. Without a YubiKey it still fails, but with a different exit
 /// code.
 fn assert_understood(line: &str) {
-    const WRONG_USAGE: i32 = 2;
+    const USAGE_EXIT_CODE: i32 = 2;
     let mut words = line.split(' ');
     let program = words.next().unwrap();
     let output = Command::new(program).args(words).stdin(Stdio::null()).output().unwrap();
-    assert_ne!(output.status.code(), Some(WRONG_USAGE), "{line}: {}", stderr(&output));
+    assert_ne!(output.status.code(), Some(USAGE_EXIT_CODE), "{line}: {}", stderr(&output));
 }
 
 fn program_etokens(fixture: &Fixture, first_otp: fn(&[u8]) -> String) {

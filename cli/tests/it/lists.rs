@@ -24,7 +24,7 @@ struct Reply {
 
 /// Sends a request and discards most of the response. Completeness is judged by the length or the final
 /// chunk.
-fn ask(port: u16, what: &str, key: &str) -> Reply {
+fn send_request(port: u16, what: &str, key: &str) -> Reply {
     let stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
     stream.set_read_timeout(Some(WAIT_LIMIT)).unwrap();
     let authorization =
@@ -62,7 +62,7 @@ fn peak_kib(pid: u64) -> u64 {
 
 /// Uses too few tokens to exceed the memory limit; `soak::lists` covers that.
 #[test]
-fn ten_lists_at_once_are_complete_and_hold_up_no_login() {
+fn concurrent_lists_are_complete_and_do_not_block_logins() {
     list_ten_times_during_logins(2000);
 }
 
@@ -87,7 +87,7 @@ pub(crate) fn list_ten_times_during_logins(token_count: usize) {
     std::fs::write(&file, tokens).unwrap();
     as_admin(&["token", "import", file.to_str().unwrap(), "--format", "oathcsv"]);
     let static_password = "POST /admin/init?type=pw&serial=PW&otpkey=geheim";
-    assert!(ask(http, static_password, key).head.starts_with("HTTP/1.1 200"));
+    assert!(send_request(http, static_password, key).head.starts_with("HTTP/1.1 200"));
 
     let described: Value =
         serde_json::from_slice(&std::fs::read(directory.join("cluster.json")).unwrap()).unwrap();
@@ -97,11 +97,12 @@ pub(crate) fn list_ten_times_during_logins(token_count: usize) {
     let before = peak_kib(pid);
     let listed = AtomicBool::new(false);
     let (replies, logins) = std::thread::scope(|scope| {
-        let lists: Vec<_> = (0..10).map(|_| scope.spawn(|| ask(http, "GET /admin/show", key))).collect();
+        let lists: Vec<_> =
+            (0..10).map(|_| scope.spawn(|| send_request(http, "GET /admin/show", key))).collect();
         let logins = scope.spawn(|| {
             let mut count = 0;
             while count == 0 || !listed.load(Ordering::Relaxed) {
-                let reply = ask(http, "GET /validate/check_s?serial=PW&pass=geheim", "");
+                let reply = send_request(http, "GET /validate/check_s?serial=PW&pass=geheim", "");
                 assert!(reply.head.starts_with("HTTP/1.1 200"), "{}", reply.head);
                 assert!(reply.end.contains("\"value\": true"), "{}", reply.end);
                 count += 1;

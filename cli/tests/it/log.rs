@@ -56,7 +56,7 @@ fn lines(config: &str, http: &str, format: &str, log: &Path) -> [String; 2] {
 
 /// Checks the formats shown in docs/monitoring.md.
 #[test]
-fn lines_name_their_request_in_both_formats() {
+fn log_lines_include_the_request_id_in_both_formats() {
     let temp = tempfile::tempdir().unwrap();
     let (directory, log) = (temp.path().join("cluster"), temp.path().join("log"));
     let first = free_ports(2);

@@ -47,7 +47,7 @@ impl Fixture {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn sms_follow_the_policies_of_another_node() {
+async fn sms_policies_apply_across_nodes() {
     let mut env = Fixture::start(3).await;
     let temp = tempfile::tempdir().unwrap();
     let file: PathBuf = temp.path().join("sms");
@@ -111,7 +111,7 @@ async fn sms_follow_the_policies_of_another_node() {
 /// Provider, address, subject and text come from a policy set on another node; a real mail server receives the message.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "servers: needs aiosmtpd"]
-async fn mails_follow_the_policies_of_another_node() {
+async fn email_policies_apply_across_nodes() {
     require("aiosmtpd", &["--version"]);
     let mut env = Fixture::start(3).await;
     let port = free_ports(1);

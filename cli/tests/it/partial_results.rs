@@ -56,13 +56,13 @@ fn without_owners(node: &str) -> String {
             let (client, server) = (client.unwrap(), TcpStream::connect(&node).unwrap());
             let (mut from, mut to) = (server.try_clone().unwrap(), client.try_clone().unwrap());
             std::thread::spawn(move || std::io::copy(&mut from, &mut to));
-            std::thread::spawn(move || pass_on(client, server));
+            std::thread::spawn(move || forward(client, server));
         }
     });
     url
 }
 
-fn pass_on(mut client: TcpStream, mut server: TcpStream) {
+fn forward(mut client: TcpStream, mut server: TcpStream) {
     const NO_ANSWER: &[u8] =
         b"HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
     let mut request = vec![0; 65_536];

@@ -252,7 +252,7 @@ async fn exceed(env: &mut Fixture) {
 
 /// The leader changes after one attempt too many: the token is disabled once, with the same counters everywhere.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_change_of_the_leader_does_not_repeat_the_disabling() {
+async fn a_token_is_disabled_only_once_across_a_leader_change() {
     let mut env = Fixture::start(3).await;
     env.policy("authentication", "disable_on_authentication_exceed").await;
     env.post(0, "/admin/set", &[("serial", "H1"), ("countAuthSuccessMax", "1")]).await.unwrap();
@@ -319,7 +319,7 @@ async fn rights(env: &mut Fixture) {
 
 /// A second cluster authenticates logins forwarded by the first. Also covers remote tokens.
 #[tokio::test(flavor = "multi_thread")]
-async fn other_servers_decide_about_logins_and_tokens() {
+async fn upstream_servers_check_forwarded_logins_and_remote_tokens() {
     let (mut env, second) = tokio::join!(Fixture::start(3), Fixture::start(1));
     second.reenroll("H1", SECOND_SEED, "hans").await;
     let url = second.cluster.urls[0].clone();

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use tessera_client::Client;
 use tokio::task::JoinSet;
 
-use crate::dev_cluster::{DevCluster, UNANSWERED, accepted, enroll, otp, serial, until};
+use crate::dev_cluster::{DevCluster, UNANSWERED, accepted, enroll, otp, serial, wait_until};
 
 const TOKENS: usize = 300;
 /// Tokens left unused until after the rotation.
@@ -80,7 +80,7 @@ fn a_rotation_continues_if_the_leader_dies_after_the_switch() {
         let status = runtime.block_on(client.key_status()).unwrap();
         status.nodes.iter().filter(|node| node.keys.contains(&2)).count() == count
     };
-    until("all nodes have read the new key", || newest_held_by(3));
+    wait_until("all nodes have read the new key", || newest_held_by(3));
     let leader = env.json(&["cluster", "status"])["nodes"]
         .as_array()
         .unwrap()
@@ -91,7 +91,7 @@ fn a_rotation_continues_if_the_leader_dies_after_the_switch() {
     let switch = runtime.block_on(client.rotate_key(Some(2))).unwrap();
     assert_eq!((switch.from, switch.to), (1, 2));
     env.kill(leader);
-    until("everything is sealed under the new key", || {
+    wait_until("everything is sealed under the new key", || {
         runtime
             .block_on(client.key_status())
             .is_ok_and(|status| status.current == Some(2) && status.stale == 0)
@@ -120,7 +120,7 @@ fn the_cluster_key_is_replaced_while_users_log_in() {
         let holds = |node: &serde_json::Value| node["keys"].as_array().unwrap().contains(&key.into());
         nodes.iter().filter(|node| holds(node)).count()
     };
-    until("two nodes have read the new key", || holders(&env, 2) == 2);
+    wait_until("two nodes have read the new key", || holders(&env, 2) == 2);
     let message = env.run_failing(&["key", "rotate", "--to", "2"]);
     assert!(
         message.contains("missing on node 3") || message.contains("this node does not hold key 2"),
@@ -132,11 +132,11 @@ fn the_cluster_key_is_replaced_while_users_log_in() {
     let _entered = runtime.enter();
     let (term, unanswered) = (env.term(), UNANSWERED.load(Ordering::Relaxed));
     let load = Load::start(&client);
-    until("users log in", || load.logins() >= 60);
+    wait_until("users log in", || load.logins() >= 60);
     let rotated = env.json(&["key", "rotate", "--to", "2"]);
     let during = load.logins();
     assert_eq!((&rotated["current"], &rotated["removable"]), (&2.into(), &serde_json::json!([1])));
-    until("users go on", || load.logins() >= during + 60);
+    wait_until("users go on", || load.logins() >= during + 60);
     runtime.block_on(load.finish());
     let unanswered = UNANSWERED.load(Ordering::Relaxed) - unanswered;
     assert!(unanswered == 0 || env.term() != term, "{unanswered} logins without an answer, and no election");
@@ -148,7 +148,7 @@ fn the_cluster_key_is_replaced_while_users_log_in() {
     for file in [&shared, &own] {
         env.run_ok(&["key", "remove", file, "1"]);
     }
-    until("all nodes have forgotten the old key", || holders(&env, 1) == 0);
+    wait_until("all nodes have forgotten the old key", || holders(&env, 1) == 0);
     let check = |client: &Client, counter: usize| {
         for number in 0..KEPT {
             assert!(runtime.block_on(accepted(client, number, counter)), "{}", serial(number));

@@ -6,7 +6,7 @@ use std::process::{Child, Stdio};
 use serde_json::Value;
 
 use crate::dev::run;
-use crate::dev_cluster::{DevCluster, PASSWORD, until};
+use crate::dev_cluster::{DevCluster, PASSWORD, wait_until};
 use crate::operator::Operator;
 use crate::support::{stderr, stdout, tessera};
 
@@ -46,7 +46,7 @@ fn sessions_at_several_clusters_are_chosen_and_ended() {
 
 #[test]
 #[ignore = "servers: needs python3"]
-fn secrets_and_confirmations_are_typed() {
+fn prompts_for_secrets_and_confirmations() {
     let temp = tempfile::tempdir().unwrap();
     let env = DevCluster::start(temp.path(), "live", 2);
     let home = temp.path().join("person");
@@ -126,7 +126,7 @@ fn ca_certificates_are_saved_at_login_and_can_be_overridden() {
         command.env("XDG_STATE_HOME", &home).env("TESSERA_CA", ca).output().unwrap()
     };
     let login = ["login", "--user", "admin", "--password", PASSWORD];
-    until("a login with TESSERA_CA", || with_ca(&login, &ca).status.success());
+    wait_until("a login with TESSERA_CA", || with_ca(&login, &ca).status.success());
     let status = ["cluster", "status", "--url", &url];
     assert!(run(&status, &home).status.success(), "the login must save the CA");
     assert_public(&[&status[..], &["--ca", ""]].concat(), &home);

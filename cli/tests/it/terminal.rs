@@ -10,7 +10,7 @@ use crate::operator::Operator;
 use crate::support::{stderr, stdout, tessera};
 
 #[test]
-fn a_script_finds_and_changes_tokens_without_being_asked() {
+fn scripts_find_and_change_tokens_without_prompts() {
     let temp = tempfile::tempdir().unwrap();
     let env = DevCluster::start(temp.path(), "cluster", 1);
     let home = temp.path().join("person");
@@ -18,7 +18,7 @@ fn a_script_finds_and_changes_tokens_without_being_asked() {
     saves_the_ca_with_the_session(&operator, temp.path());
     fill(&operator, temp.path());
     finds_the_tokens_of_an_owner(&operator);
-    finds_owners_as_scripts_name_them(&operator);
+    finds_owners_across_realms(&operator);
     gets_empty_lists_for_missing_objects(&operator);
     finds_rows_by_the_time_they_show(&operator);
     enrolls_a_serial_again(&operator);
@@ -28,7 +28,7 @@ fn a_script_finds_and_changes_tokens_without_being_asked() {
 
 #[test]
 #[ignore = "servers: needs python3"]
-fn an_administrator_at_a_terminal_is_asked_and_gets_the_short_form() {
+fn terminals_get_prompts_and_compact_output() {
     let temp = tempfile::tempdir().unwrap();
     let env = DevCluster::start(temp.path(), "cluster", 1);
     let home = temp.path().join("person");
@@ -99,7 +99,7 @@ fn finds_the_tokens_of_an_owner(operator: &Operator<'_>) {
 }
 
 /// Covers `login@realm`, a user of the default realm whose token is in another realm, and unassigned tokens.
-fn finds_owners_as_scripts_name_them(operator: &Operator<'_>) {
+fn finds_owners_across_realms(operator: &Operator<'_>) {
     assert_eq!(operator.serials(&["--owner", "alice@shop", "--realm", "shop"]), ["S1", "S2", "S3"]);
     let unassign = ["token", "unassign", "--owner", "alice@shop", "--realm", "shop", "--dry-run"];
     assert_eq!(operator.run_ok(&unassign), "S1\nS2\nS3\n");

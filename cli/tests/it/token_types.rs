@@ -283,7 +283,7 @@ fn leader(url: &str, home: &Path, former: Option<u64>) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_type_works_across_the_nodes_and_a_change_of_the_leader() {
+async fn every_token_type_works_across_nodes_and_leader_changes() {
     let temp = tempfile::tempdir().unwrap();
     let (directory, home) = (temp.path().join("cluster"), temp.path().join("home"));
     let (http, cluster) = (free_ports(3), free_ports(3));

@@ -87,7 +87,7 @@ pub(crate) async fn remote_tokens(env: &mut Fixture, second: &mut Fixture) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "servers: needs freeradius"]
-async fn freeradius_decides_about_radius_tokens() {
+async fn radius_tokens_are_checked_by_freeradius() {
     let radius = spawn_blocking(|| FreeRadius::start(program().unwrap())).await.unwrap();
     let mut env = Fixture::start(3).await;
     env.post(0, "/admin/remove", &[("serial", "H1")]).await.unwrap();

@@ -5,7 +5,7 @@ use std::process::Command;
 use crate::support::{ClosedPort, stderr, stdout, tessera};
 
 #[test]
-fn exit_codes_tell_the_cases_apart() {
+fn exit_codes_distinguish_failures() {
     let home = tempfile::tempdir().unwrap();
     let code = |arguments: &[&str]| {
         let mut command = tessera(arguments);
@@ -57,7 +57,7 @@ fn completion_and_help_are_printed() {
 }
 
 #[test]
-fn shells_complete_the_types_of_tokens() {
+fn shells_complete_token_types() {
     let script = stdout(&tessera(&["completion", "fish"]).output().unwrap());
     let mut options = script.split("complete -c tessera ");
     let types = options.find(|option| option.contains("from init\" -l type ")).unwrap_or_default();

@@ -7,36 +7,40 @@ use tessera_core::secret::SecretText;
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
 
-use super::Problem;
+use super::ProviderError;
 use super::settings::Settings;
 
 /// Hands the message to `gnokii`, without a shell.
-pub(super) async fn run(settings: &Settings, to: &str, text: &SecretText) -> Result<(), Problem> {
+pub(super) async fn run(settings: &Settings, to: &str, text: &SecretText) -> Result<(), ProviderError> {
     let mut command = Command::new("gnokii");
     command.arg("--config").arg(settings.required("CONFIGFILE")?).arg("--sendsms").arg(to);
-    if let Some(centre) = settings.text("SMSC") {
-        command.arg("--smsc").arg(centre);
+    if let Some(smsc) = settings.text("SMSC") {
+        command.arg("--smsc").arg(smsc);
     }
     command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true);
-    let failed = |error: std::io::Error| Problem::Refused(format!("gnokii: {error}"));
+    let failed = |error: std::io::Error| ProviderError::Refused(format!("gnokii: {error}"));
     let mut child = command.spawn().map_err(failed)?;
     if let Some(mut input) = child.stdin.take() {
         input.write_all(text.expose().as_bytes()).await.map_err(failed)?;
     }
     let status = child.wait().await.map_err(failed)?;
-    if status.success() { Ok(()) } else { Err(Problem::Refused(format!("gnokii failed with {status}"))) }
+    if status.success() {
+        Ok(())
+    } else {
+        Err(ProviderError::Refused(format!("gnokii failed with {status}")))
+    }
 }
 
 /// Writes `number:message` to a file, replacing the previous one. For tests.
 pub(super) async fn write(
     settings: &Settings,
-    here: &Path,
+    root_dir: &Path,
     to: &str,
     text: &SecretText,
-) -> Result<(), Problem> {
-    let folder = settings.text("here").map_or(here, Path::new);
-    let file = folder.join(settings.required("file")?);
+) -> Result<(), ProviderError> {
+    let dir = settings.text("here").map_or(root_dir, Path::new);
+    let file = dir.join(settings.required("file")?);
     let line = format!("{to}:{}", text.expose());
     let written = tokio::fs::write(&file, line).await;
-    written.map_err(|error| Problem::Unavailable(format!("{}: {error}", file.display())))
+    written.map_err(|error| ProviderError::Unavailable(format!("{}: {error}", file.display())))
 }

@@ -6,7 +6,7 @@ use md5::Md5;
 use sha2::{Digest, Sha256};
 
 #[derive(Clone, Copy)]
-pub(super) struct Login<'a> {
+pub(super) struct Credentials<'a> {
     pub(super) user: &'a str,
     pub(super) password: &'a str,
 }
@@ -44,8 +44,8 @@ struct Challenge {
 }
 
 impl Challenge {
-    fn get(&self, wanted: &str) -> Option<&str> {
-        self.parameters.iter().find(|(name, _)| name == wanted).map(|(_, value)| value.as_str())
+    fn get(&self, requested: &str) -> Option<&str> {
+        self.parameters.iter().find(|(name, _)| name == requested).map(|(_, value)| value.as_str())
     }
 
     /// Returns the algorithm and whether it is a `-sess` variant, or `None` if it is unsupported.
@@ -60,7 +60,7 @@ impl Challenge {
     }
 
     /// Returns whether the response must include `qop=auth`, or `None` if only other `qop` values are offered.
-    fn has_quality(&self) -> Option<bool> {
+    fn uses_qop(&self) -> Option<bool> {
         match self.get("qop") {
             None => Some(false),
             Some(offered) => offered.split(',').any(|one| one.trim() == "auth").then_some(true),
@@ -68,12 +68,12 @@ impl Challenge {
     }
 
     /// Builds the `Authorization` value for the first use of the server's nonce.
-    fn answer(&self, login: Login<'_>, target: Target<'_>, client_nonce: &str) -> Option<String> {
-        let (algorithm, of_session) = self.algorithm()?;
-        let has_quality = self.has_quality()?;
+    fn answer(&self, login: Credentials<'_>, target: Target<'_>, client_nonce: &str) -> Option<String> {
+        let (algorithm, is_session_variant) = self.algorithm()?;
+        let has_quality = self.uses_qop()?;
         let (realm, nonce) = (self.get("realm")?, self.get("nonce")?);
         let mut secret = algorithm.hash(&[login.user, realm, login.password]);
-        if of_session {
+        if is_session_variant {
             secret = algorithm.hash(&[&secret, nonce, client_nonce]);
         }
         let request = algorithm.hash(&[target.method, target.uri]);
@@ -94,7 +94,7 @@ impl Challenge {
             // Writing to a string cannot fail.
             let _ = write!(header, "{name}=\"{}\", ", value.replace('\\', "\\\\").replace('"', "\\\""));
         }
-        if has_quality || of_session {
+        if has_quality || is_session_variant {
             let _ = write!(header, "cnonce=\"{client_nonce}\", ");
         }
         if has_quality {
@@ -108,7 +108,7 @@ impl Challenge {
 /// Builds the `Authorization` value for the strongest supported challenge in the `WWW-Authenticate` headers, if any.
 pub(super) fn authorization(
     headers: &[&str],
-    login: Login<'_>,
+    login: Credentials<'_>,
     target: Target<'_>,
     client_nonce: &str,
 ) -> Option<String> {
@@ -143,13 +143,13 @@ fn challenges(header: &str) -> Vec<Challenge> {
 /// Splits at commas outside quoted strings.
 fn parts(header: &str) -> impl Iterator<Item = &str> {
     let (mut is_quoted, mut is_escaped) = (false, false);
-    header.split(move |letter| {
-        let escapes = is_quoted && !is_escaped && letter == '\\';
-        if letter == '"' && !is_escaped {
+    header.split(move |ch| {
+        let escapes = is_quoted && !is_escaped && ch == '\\';
+        if ch == '"' && !is_escaped {
             is_quoted = !is_quoted;
         }
         is_escaped = escapes;
-        letter == ',' && !is_quoted
+        ch == ',' && !is_quoted
     })
 }
 
@@ -157,10 +157,10 @@ fn unquoted(value: &str) -> String {
     let Some(inner) = value.strip_prefix('"').and_then(|value| value.strip_suffix('"')) else {
         return value.to_owned();
     };
-    let mut letters = inner.chars();
+    let mut chars = inner.chars();
     let mut text = String::with_capacity(inner.len());
-    while let Some(letter) = letters.next() {
-        text.extend(if letter == '\\' { letters.next() } else { Some(letter) });
+    while let Some(ch) = chars.next() {
+        text.extend(if ch == '\\' { chars.next() } else { Some(ch) });
     }
     text
 }
@@ -169,12 +169,12 @@ fn unquoted(value: &str) -> String {
 mod tests {
     use super::*;
 
-    const LOGIN: Login<'static> = Login { user: "Mufasa", password: "Circle of Life" };
+    const LOGIN: Credentials<'static> = Credentials { user: "Mufasa", password: "Circle of Life" };
     const TARGET: Target<'static> = Target { method: "GET", uri: "/dir/index.html" };
 
     /// RFC 7616, section 3.9.1: the stronger of two challenges is used.
     #[test]
-    fn the_examples_of_the_standard_are_answered() {
+    fn matches_rfc_7616_examples() {
         let challenge = |algorithm: &str| {
             format!(
                 "Digest realm=\"http-auth@example.org\", qop=\"auth, auth-int\", algorithm={algorithm}, \
@@ -198,17 +198,17 @@ mod tests {
 
     /// RFC 2069, section 2.4. The response in the RFC is wrong; this one was computed with Python's `hashlib`.
     #[test]
-    fn servers_of_the_first_standard_are_answered() {
+    fn supports_rfc_2069_servers() {
         let header = "Digest realm=\"testrealm@host.com\", nonce=\"dcd98b7102dd2f0e8b11d0f600bfb0c093\", \
                       opaque=\"5ccc069c403ebaf9f0171e9517f40e41\"";
-        let login = Login { user: "Mufasa", password: "CircleOfLife" };
+        let login = Credentials { user: "Mufasa", password: "CircleOfLife" };
         let answer = authorization(&[header], login, TARGET, "x").unwrap();
         assert!(answer.contains("response=\"1949323746fe6a43ef61f9606e7febea\""), "{answer}");
         assert!(!answer.contains("nc=") && !answer.contains("cnonce"), "{answer}");
     }
 
     #[test]
-    fn what_cannot_be_answered_is_not() {
+    fn unsupported_challenges_are_ignored() {
         for header in [
             "",
             "Basic realm=\"x\"",
@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn quoted_texts_may_hold_anything() {
+    fn quoted_strings_may_contain_separators() {
         let header = r#"Digest realm="a \"b\", c", nonce="n=1,2""#;
         let answer = authorization(&[header], LOGIN, TARGET, "x").unwrap();
         assert!(answer.contains(r#"realm="a \"b\", c", nonce="n=1,2""#), "{answer}");

@@ -8,19 +8,19 @@ use reqwest::redirect::Policy;
 use reqwest::{Client, Proxy, Request, RequestBuilder, Response, StatusCode, Url};
 use serde_json::{Map, Value, json};
 use tessera_core::message::text::CallText;
-use tessera_core::policy::condition::pattern::Search;
+use tessera_core::policy::condition::pattern::UnanchoredRegex;
 use tessera_core::secret::SecretText;
 
 use super::settings::{Settings, as_text};
-use super::{Problem, digest};
-use crate::tls::{client_config_as, problem_of};
+use super::{ProviderError, digest};
+use crate::tls::{client_config_with_identity, describe_tls_error};
 
 /// Maximum reply size in bytes.
 const REPLY_MAX: usize = 64 * 1024;
 const REDIRECTS_MAX: usize = 5;
 
-fn refused(problem: impl std::fmt::Display) -> Problem {
-    Problem::Refused(problem.to_string())
+fn refused(problem: impl std::fmt::Display) -> ProviderError {
+    ProviderError::Refused(problem.to_string())
 }
 
 /// Returns true if the message is sent in the URL of a GET request.
@@ -31,12 +31,13 @@ fn is_get(settings: &Settings) -> bool {
 /// Follows only redirects that preserve the message: a GET with the same query, or status 307 or 308.
 ///
 /// See RFC 9110, section 15.4. 303 is followed too: it points to the result for an accepted message.
-fn redirects(by_get: bool) -> Policy {
+fn redirect_policy(by_get: bool) -> Policy {
     Policy::custom(move |attempt| {
         let same_query = attempt.previous().last().is_some_and(|url| url.query() == attempt.url().query());
-        let stays_whole = if by_get { same_query } else { matches!(attempt.status().as_u16(), 307 | 308) };
+        let preserves_message =
+            if by_get { same_query } else { matches!(attempt.status().as_u16(), 307 | 308) };
         let is_answer = attempt.status().as_u16() == 303;
-        if (stays_whole || is_answer) && attempt.previous().len() <= REDIRECTS_MAX {
+        if (preserves_message || is_answer) && attempt.previous().len() <= REDIRECTS_MAX {
             attempt.follow()
         } else {
             attempt.stop()
@@ -45,15 +46,15 @@ fn redirects(by_get: bool) -> Policy {
 }
 
 /// Builds a client with the configured certificates and proxy.
-async fn client(settings: &Settings) -> Result<Client, Problem> {
+async fn client(settings: &Settings) -> Result<Client, ProviderError> {
     let trusted = settings.trusted().await?;
     let identity = settings.identity().await?;
-    let tls = client_config_as(trusted.as_trust(), identity.as_ref().map(SecretText::expose));
+    let tls = client_config_with_identity(trusted.as_trust(), identity.as_ref().map(SecretText::expose));
     let mut builder = Client::builder()
         .use_preconfigured_tls(tls.map_err(refused)?)
-        .connect_timeout(settings.connect)
-        .timeout(settings.total)
-        .redirect(redirects(is_get(settings)))
+        .connect_timeout(settings.connect_timeout)
+        .timeout(settings.total_timeout)
+        .redirect(redirect_policy(is_get(settings)))
         .no_proxy()
         .user_agent(concat!("tessera/", env!("CARGO_PKG_VERSION")));
     let unusable = |_: reqwest::Error| refused("the proxy is not a valid URL");
@@ -73,68 +74,73 @@ async fn client(settings: &Settings) -> Result<Client, Problem> {
     builder.build().map_err(|error| refused(error.without_url()))
 }
 
-fn headers(settings: &Settings) -> Result<HeaderMap, Problem> {
+fn headers(settings: &Settings) -> Result<HeaderMap, ProviderError> {
     let mut headers = HeaderMap::new();
     for (name, value) in settings.members("HEADERS") {
-        let name = HeaderName::try_from(name).map_err(|_| refused(format!("'{name}' is not a valid HTTP header name")))?;
-        let mut value =
-            HeaderValue::try_from(value).map_err(|_| refused(format!("header {name} has an invalid value")))?;
+        let name = HeaderName::try_from(name)
+            .map_err(|_| refused(format!("'{name}' is not a valid HTTP header name")))?;
+        let mut value = HeaderValue::try_from(value)
+            .map_err(|_| refused(format!("header {name} has an invalid value")))?;
         value.set_sensitive(true);
         headers.insert(name, value);
     }
     Ok(headers)
 }
 
-enum Access {
-    Open,
+enum HttpAuth {
+    Anonymous,
     Basic { user: String, password: String },
     Digest { user: String, password: String },
 }
 
 /// Returns the URL without credentials, and the credentials from the settings or, failing that, from the URL.
-fn target(settings: &Settings, key: &str) -> Result<(Url, Access), Problem> {
-    target_at(settings, key, settings.required(key)?)
+fn target(settings: &Settings, key: &str) -> Result<(Url, HttpAuth), ProviderError> {
+    parse_target(settings, key, settings.required(key)?)
 }
 
 /// Like [`target`], for a setting that holds several URLs.
-fn target_at(settings: &Settings, key: &str, text: &str) -> Result<(Url, Access), Problem> {
+fn parse_target(settings: &Settings, key: &str, text: &str) -> Result<(Url, HttpAuth), ProviderError> {
     let mut url = Url::parse(text).map_err(|_| refused(format!("{key} is not a valid URL")))?;
-    let of_url = url.password().map(|password| (url.username().to_owned(), password.to_owned()));
+    let url_credentials = url.password().map(|password| (url.username().to_owned(), password.to_owned()));
     // Neither can fail for a URL with a host.
     let _ = (url.set_username(""), url.set_password(None));
     let login = match (settings.text("USERNAME"), settings.value("PASSWORD")) {
-        (None, None) => of_url,
+        (None, None) => url_credentials,
         (Some(user), Some(password)) => Some((user.to_owned(), as_text(password))),
         _ => None,
     };
     let kind = settings.text("AUTH_TYPE").or_else(|| settings.text("AUTHENTICATION")).unwrap_or("basic");
     let access = match login {
-        None => Access::Open,
-        Some((user, password)) if kind.eq_ignore_ascii_case("basic") => Access::Basic { user, password },
-        Some((user, password)) if kind.eq_ignore_ascii_case("digest") => Access::Digest { user, password },
+        None => HttpAuth::Anonymous,
+        Some((user, password)) if kind.eq_ignore_ascii_case("basic") => HttpAuth::Basic { user, password },
+        Some((user, password)) if kind.eq_ignore_ascii_case("digest") => HttpAuth::Digest { user, password },
         Some(_) => return Err(refused(format!("authentication type '{kind}' is neither basic nor digest"))),
     };
     Ok((url, access))
 }
 
-async fn execute(client: &Client, request: Request) -> Result<Response, Problem> {
-    client.execute(request).await.map_err(|error| Problem::Unavailable(explain(error)))
+async fn execute(client: &Client, request: Request) -> Result<Response, ProviderError> {
+    client.execute(request).await.map_err(|error| ProviderError::Unavailable(error_chain(error)))
 }
 
 /// Adds the `Authorization` header. For digest authentication, first fetches the challenge with a request that
 /// contains no part of the message.
-async fn logged_in(client: &Client, request: RequestBuilder, access: Access) -> Result<Request, Problem> {
+async fn authenticate(
+    client: &Client,
+    request: RequestBuilder,
+    access: HttpAuth,
+) -> Result<Request, ProviderError> {
     let built = |request: RequestBuilder| request.build().map_err(|error| refused(error.without_url()));
     let (user, password) = match access {
-        Access::Open => return built(request),
-        Access::Basic { user, password } => return built(request.basic_auth(user, Some(password))),
-        Access::Digest { user, password } => (user, password),
+        HttpAuth::Anonymous => return built(request),
+        HttpAuth::Basic { user, password } => return built(request.basic_auth(user, Some(password))),
+        HttpAuth::Digest { user, password } => (user, password),
     };
     let mut request = built(request)?;
     let mut bare = Request::new(request.method().clone(), request.url().clone());
     bare.url_mut().set_query(None);
-    let asked = execute(client, bare).await?;
-    if asked.status() != StatusCode::UNAUTHORIZED {
+    let response = execute(client, bare).await?;
+    if response.status() != StatusCode::UNAUTHORIZED {
         // The server does not require authentication.
         return Ok(request);
     }
@@ -143,13 +149,14 @@ async fn logged_in(client: &Client, request: RequestBuilder, access: Access) -> 
     let url = request.url();
     let uri = url.query().map_or_else(|| url.path().to_owned(), |query| format!("{}?{query}", url.path()));
     let target = digest::Target { method: request.method().as_str(), uri: &uri };
-    let login = digest::Login { user: &user, password: &password };
-    let headers = asked.headers().get_all(WWW_AUTHENTICATE).iter();
+    let login = digest::Credentials { user: &user, password: &password };
+    let headers = response.headers().get_all(WWW_AUTHENTICATE).iter();
     let headers: Vec<&str> = headers.filter_map(|value| value.to_str().ok()).collect();
     let answer = digest::authorization(&headers, login, target, &HEXLOWER.encode(&random));
-    let answer =
-        answer.ok_or_else(|| refused("the server does not offer digest authentication with MD5 or SHA-256"))?;
-    let mut answer = HeaderValue::try_from(answer).map_err(|_| refused("the user name is not valid in an HTTP header"))?;
+    let answer = answer
+        .ok_or_else(|| refused("the server does not offer digest authentication with MD5 or SHA-256"))?;
+    let mut answer =
+        HeaderValue::try_from(answer).map_err(|_| refused("the user name is not valid in an HTTP header"))?;
     answer.set_sensitive(true);
     request.headers_mut().insert(AUTHORIZATION, answer);
     Ok(request)
@@ -159,24 +166,24 @@ struct Reply {
     status: u16,
     body: String,
     /// The redirect target, without the parts of a URL that may be secret.
-    moved: Option<String>,
+    redirect: Option<String>,
 }
 
 impl Reply {
     /// Fails on a redirect: the server has not accepted the message.
-    fn taken(self) -> Result<Self, Problem> {
-        match &self.moved {
-            Some(place) => Err(refused(format!("the server redirects to {place}; update the provider's URL"))),
+    fn reject_redirect(self) -> Result<Self, ProviderError> {
+        match &self.redirect {
+            Some(slot) => Err(refused(format!("the server redirects to {slot}; update the provider's URL"))),
             None => Ok(self),
         }
     }
 }
 
-async fn send(client: &Client, request: RequestBuilder, access: Access) -> Result<Reply, Problem> {
-    let request = logged_in(client, request, access).await?;
+async fn send(client: &Client, request: RequestBuilder, access: HttpAuth) -> Result<Reply, ProviderError> {
+    let request = authenticate(client, request, access).await?;
     let mut response = execute(client, request).await?;
     let status = response.status();
-    let moved = status.is_redirection().then(|| moved_to(&response));
+    let moved = status.is_redirection().then(|| redirect_target(&response));
     let mut body = Vec::new();
     // Use a truncated reply as it is: the gateway has already received the message.
     while let Ok(Some(chunk)) = response.chunk().await {
@@ -185,12 +192,12 @@ async fn send(client: &Client, request: RequestBuilder, access: Access) -> Resul
             break;
         }
     }
-    Ok(Reply { status: status.as_u16(), body: String::from_utf8_lossy(&body).into_owned(), moved })
+    Ok(Reply { status: status.as_u16(), body: String::from_utf8_lossy(&body).into_owned(), redirect: moved })
 }
 
-fn moved_to(response: &Response) -> String {
-    let place = response.headers().get(LOCATION).and_then(|place| place.to_str().ok());
-    let Some(mut url) = place.and_then(|place| response.url().join(place).ok()) else {
+fn redirect_target(response: &Response) -> String {
+    let location = response.headers().get(LOCATION).and_then(|location| location.to_str().ok());
+    let Some(mut url) = location.and_then(|location| response.url().join(location).ok()) else {
         return "another address".to_owned();
     };
     url.set_query(None);
@@ -199,12 +206,12 @@ fn moved_to(response: &Response) -> String {
 }
 
 /// Formats an error with its causes, omitting the URL because it may contain an OTP.
-fn explain(error: reqwest::Error) -> String {
+fn error_chain(error: reqwest::Error) -> String {
     let error = error.without_url();
     let mut text = error.to_string();
     let mut source = std::error::Error::source(&error);
     while let Some(cause) = source {
-        let of_tls = cause.downcast_ref().and_then(problem_of);
+        let of_tls = cause.downcast_ref().and_then(describe_tls_error);
         text = format!("{text}: {}", of_tls.unwrap_or_else(|| cause.to_string()));
         source = cause.source();
     }
@@ -214,7 +221,11 @@ fn explain(error: reqwest::Error) -> String {
 /// Sends an SMS as request parameters. Success depends on the configured reply patterns, not on the status code.
 ///
 /// Returns the reply.
-pub(super) async fn request(settings: &Settings, to: &str, text: &SecretText) -> Result<String, Problem> {
+pub(super) async fn request(
+    settings: &Settings,
+    to: &str,
+    text: &SecretText,
+) -> Result<String, ProviderError> {
     let (url, access) = target(settings, "URL")?;
     let fixed = settings.members("PARAMETER");
     let own = [
@@ -231,7 +242,7 @@ pub(super) async fn request(settings: &Settings, to: &str, text: &SecretText) ->
         other => return Err(refused(format!("HTTP_Method must be GET or POST, not '{other}'"))),
     };
     let Reply { status, body, .. } =
-        send(&client, request.headers(headers(settings)?), access).await?.taken()?;
+        send(&client, request.headers(headers(settings)?), access).await?.reject_redirect()?;
     if status >= 300 {
         tracing::warn!(status, "SMS gateway returned an error status");
     }
@@ -239,15 +250,16 @@ pub(super) async fn request(settings: &Settings, to: &str, text: &SecretText) ->
         return Ok(body);
     }
     let problem = format!("the reply (status {status}) does not indicate success");
-    Err(Problem::Answered { problem, reply: body })
+    Err(ProviderError::ErrorReply { problem, reply: body })
 }
 
 /// Applies the first configured rule. Without rules, every reply counts as a success.
-fn is_success(settings: &Settings, body: &str) -> Result<bool, Problem> {
+fn is_success(settings: &Settings, body: &str) -> Result<bool, ProviderError> {
     let search = |key: &str| match settings.text(key) {
         Some(expression) => {
-            let search = Search::parse(expression).map_err(|error| refused(format!("{key}: {error}")))?;
-            Ok(Some(search.is_in(body)))
+            let search =
+                UnanchoredRegex::parse(expression).map_err(|error| refused(format!("{key}: {error}")))?;
+            Ok(Some(search.is_match(body)))
         }
         None => Ok(None),
     };
@@ -264,16 +276,16 @@ fn is_success(settings: &Settings, body: &str) -> Result<bool, Problem> {
 }
 
 /// Returns the body if the status code indicates success.
-fn by_status(reply: Reply) -> Result<String, Problem> {
-    let Reply { status, body, .. } = reply.taken()?;
+fn check_status(reply: Reply) -> Result<String, ProviderError> {
+    let Reply { status, body, .. } = reply.reject_redirect()?;
     if status < 400 {
         return Ok(body);
     }
-    Err(Problem::Answered { problem: format!("the server returned status {status}"), reply: body })
+    Err(ProviderError::ErrorReply { problem: format!("the server returned status {status}"), reply: body })
 }
 
 /// Sends an SMS as a JSON request and returns the reply.
-pub(super) async fn rest(settings: &Settings, to: &str, text: &SecretText) -> Result<String, Problem> {
+pub(super) async fn rest(settings: &Settings, to: &str, text: &SecretText) -> Result<String, ProviderError> {
     let (url, access) = target(settings, "URL")?;
     let mut payload = settings.value("PAYLOAD").cloned().unwrap_or_else(|| json!({}));
     if !payload.is_object() {
@@ -283,48 +295,48 @@ pub(super) async fn rest(settings: &Settings, to: &str, text: &SecretText) -> Re
         [("SMS_TEXT_KEY", "<message>", text.expose()), ("SMS_PHONENUMBER_KEY", "<phone>", to)]
     {
         let path = settings.required(key)?;
-        let place =
-            place_of(&mut payload, path).ok_or_else(|| refused(format!("{key} is not a valid path in PAYLOAD")))?;
-        put(place, placeholder, value);
+        let slot = value_at_path(&mut payload, path)
+            .ok_or_else(|| refused(format!("{key} is not a valid path in PAYLOAD")))?;
+        substitute(slot, placeholder, value);
     }
     let client = client(settings).await?;
     let request =
         client.post(url).header(CONTENT_TYPE, "application/json").header("accept", "application/json");
     let request = request.headers(headers(settings)?).body(payload.to_string());
-    by_status(send(&client, request, access).await?)
+    check_status(send(&client, request, access).await?)
 }
 
 /// Returns the value at a path such as `messages[0].to`, creating missing elements.
-fn place_of<'p>(payload: &'p mut Value, path: &str) -> Option<&'p mut Value> {
-    let mut place = payload;
+fn value_at_path<'p>(payload: &'p mut Value, path: &str) -> Option<&'p mut Value> {
+    let mut current = payload;
     for part in path.split('.') {
         let (name, indexes) = part.split_once('[').map_or((part, ""), |(name, rest)| (name, rest));
         if !name.is_empty() {
-            if place.is_null() {
-                *place = Value::Object(Map::new());
+            if current.is_null() {
+                *current = Value::Object(Map::new());
             }
-            place = place.as_object_mut()?.entry(name).or_insert(Value::Null);
+            current = current.as_object_mut()?.entry(name).or_insert(Value::Null);
         }
         for index in indexes.split('[').filter(|index| !index.is_empty()) {
             let index: usize = index.strip_suffix(']')?.parse().ok()?;
-            if place.is_null() {
-                *place = Value::Array(Vec::new());
+            if current.is_null() {
+                *current = Value::Array(Vec::new());
             }
-            let elements = place.as_array_mut()?;
+            let elements = current.as_array_mut()?;
             // An index past the end appends.
             let index = index.min(elements.len());
             if index == elements.len() {
                 elements.push(Value::Null);
             }
-            place = elements.get_mut(index)?;
+            current = elements.get_mut(index)?;
         }
     }
-    Some(place)
+    Some(current)
 }
 
 /// Substitutes the placeholder in `slot`, or overwrites `slot` if it has none.
-fn put(place: &mut Value, placeholder: &str, value: &str) {
-    match place {
+fn substitute(slot: &mut Value, placeholder: &str, value: &str) {
+    match slot {
         Value::String(text) if text.contains(placeholder) => *text = text.replace(placeholder, value),
         Value::Array(elements) => {
             for element in elements {
@@ -334,7 +346,7 @@ fn put(place: &mut Value, placeholder: &str, value: &str) {
             }
         }
         Value::String(_) | Value::Null | Value::Bool(_) | Value::Number(_) | Value::Object(_) => {
-            *place = Value::from(value);
+            *slot = Value::from(value);
         }
     }
 }
@@ -348,7 +360,7 @@ pub(super) async fn call(
     to: &str,
     text: &CallText,
     otp: &SecretText,
-) -> Result<String, Problem> {
+) -> Result<String, ProviderError> {
     let (url, access) = target(settings, "server_url")?;
     let Some(Value::Object(twilio)) = settings.value("twilioConfig") else {
         return Err(refused("twilioConfig is missing"));
@@ -367,10 +379,10 @@ pub(super) async fn call(
     }});
     let client = client(settings).await?;
     let request = client.post(url).header(CONTENT_TYPE, "application/json").body(body.to_string());
-    by_status(send(&client, request, access).await?)
+    check_status(send(&client, request, access).await?)
 }
 
-fn push_urls(settings: &Settings) -> Result<Vec<&str>, Problem> {
+fn push_urls(settings: &Settings) -> Result<Vec<&str>, ProviderError> {
     let urls: Vec<&str> = match settings.value("push_url") {
         Some(Value::Array(urls)) => urls.iter().filter_map(Value::as_str).collect(),
         _ => vec![settings.required("push_url")?],
@@ -384,18 +396,18 @@ pub(super) async fn push(
     to: &str,
     transaction: &str,
     challenge: &SecretText,
-) -> Result<String, Problem> {
+) -> Result<String, ProviderError> {
     let body = json!({ "challenge": {
         "transactionId": transaction, "gda": to, "challenge": challenge.expose(),
     }});
     let client = client(settings).await?;
-    let mut last = Problem::Unavailable("no URL is configured".to_owned());
+    let mut last = ProviderError::Unavailable("no URL is configured".to_owned());
     for url in push_urls(settings)? {
-        let (url, access) = target_at(settings, "push_url", url)?;
+        let (url, access) = parse_target(settings, "push_url", url)?;
         let request = client.post(url).header(CONTENT_TYPE, "application/json").header(ACCEPT, "text/plain");
         match send(&client, request.body(body.to_string()), access).await {
-            Ok(reply) => return by_status(reply),
-            Err(problem @ Problem::Unavailable(_)) => last = problem,
+            Ok(reply) => return check_status(reply),
+            Err(problem @ ProviderError::Unavailable(_)) => last = problem,
             Err(other) => return Err(other),
         }
     }
@@ -403,35 +415,35 @@ pub(super) async fn push(
 }
 
 /// Checks that the push service is reachable. Any reply to an empty request counts.
-pub(super) async fn reach_push(settings: &Settings) -> Result<(), Problem> {
+pub(super) async fn probe_push(settings: &Settings) -> Result<(), ProviderError> {
     let client = client(settings).await?;
     for url in push_urls(settings)? {
-        let (url, access) = target_at(settings, "push_url", url)?;
+        let (url, access) = parse_target(settings, "push_url", url)?;
         let request = client.post(url).header(CONTENT_TYPE, "application/json").body("{}");
-        send(&client, request, access).await?.taken()?;
+        send(&client, request, access).await?.reject_redirect()?;
     }
     Ok(())
 }
 
 /// Checks that the gateway is reachable and accepts the credentials, without sending a message.
-pub(super) async fn reach(settings: &Settings) -> Result<(), Problem> {
+pub(super) async fn probe(settings: &Settings) -> Result<(), ProviderError> {
     let (url, access) = target(settings, "URL")?;
     let client = client(settings).await?;
     let reply = send(&client, client.head(url).headers(headers(settings)?), access).await?;
     match reply.status {
         401 => Err(refused("the server rejected the credentials")),
         // Other redirects may just be how the gateway responds to an empty request.
-        301 => reply.taken().map(|_| ()),
+        301 => reply.reject_redirect().map(|_| ()),
         _ => Ok(()),
     }
 }
 
 /// Tests whether the voice service is reachable: it answers an empty request with "bad request".
-pub(super) async fn reach_voice(settings: &Settings) -> Result<(), Problem> {
+pub(super) async fn probe_voice(settings: &Settings) -> Result<(), ProviderError> {
     let (url, access) = target(settings, "server_url")?;
     let client = client(settings).await?;
     let request = client.post(url).header(CONTENT_TYPE, "application/json").body("{}");
-    let Reply { status, .. } = send(&client, request, access).await?.taken()?;
+    let Reply { status, .. } = send(&client, request, access).await?.reject_redirect()?;
     if status == 400 {
         Ok(())
     } else {
@@ -444,10 +456,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn templates_are_filled_where_the_path_leads() {
+    fn substitutes_placeholder_at_path() {
         let fill = |mut payload: Value, path: &str| {
-            let place = place_of(&mut payload, path)?;
-            put(place, "<phone>", "0170");
+            let slot = value_at_path(&mut payload, path)?;
+            substitute(slot, "<phone>", "0170");
             Some(payload)
         };
         for (payload, path, expected) in [

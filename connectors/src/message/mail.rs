@@ -11,19 +11,19 @@ use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, Certific
 use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
 use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter, MailParameter};
 use lettre::{Address, Message};
-use tessera_core::message::text::{Carried, Headers, MailText};
+use tessera_core::message::text::{Headers, MailText, MessageValues};
 use tessera_core::secret::SecretText;
 use tokio::time::timeout;
 
-use super::letter::{mailbox, new_id, plain, source, with_plain_domain};
-use super::settings::{Settings, Trusted, as_text};
-use super::{Problem, template};
+use super::mime::{mailbox, new_id, plain, source, with_ascii_domain};
+use super::settings::{Settings, TrustSetting, as_text};
+use super::{ProviderError, template};
 
 /// Default sender, whose domain is used in EHLO.
 const SENDER: &str = "linotp@example.com";
 const HOST_NAME: &str = "/proc/sys/kernel/hostname";
 
-const GOODBYE: Duration = Duration::from_secs(5);
+const QUIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Connection parameters of an SMTP server.
 struct Server {
@@ -38,7 +38,7 @@ struct Server {
 }
 
 /// The setting names, which differ between the two kinds of providers.
-struct Names {
+struct SettingNames {
     server: &'static str,
     port: &'static str,
     user: &'static str,
@@ -48,7 +48,7 @@ struct Names {
     sender: &'static str,
 }
 
-const EMAIL: Names = Names {
+const EMAIL: SettingNames = SettingNames {
     server: "SMTP_SERVER",
     port: "SMTP_PORT",
     user: "SMTP_USER",
@@ -58,7 +58,7 @@ const EMAIL: Names = Names {
     sender: "EMAIL_FROM",
 };
 
-const SMS: Names = Names {
+const SMS: SettingNames = SettingNames {
     server: "mailserver",
     port: "mailserver_port",
     user: "mailuser",
@@ -68,14 +68,14 @@ const SMS: Names = Names {
     sender: "mailsender",
 };
 
-fn refused(problem: impl std::fmt::Display) -> Problem {
-    Problem::Refused(problem.to_string())
+fn refused(problem: impl std::fmt::Display) -> ProviderError {
+    ProviderError::Refused(problem.to_string())
 }
 
 /// Returns the EHLO name: the configured one, else the host name if it is fully qualified, else the sender's domain.
 ///
 /// The library's default is `[127.0.0.1]`, which some servers reject, including Google's relay.
-async fn hello(settings: &Settings, names: &Names) -> ClientId {
+async fn hello(settings: &Settings, names: &SettingNames) -> ClientId {
     if let Some(name) = settings.text("HELLO_NAME") {
         return ClientId::Domain(name.to_owned());
     }
@@ -88,14 +88,14 @@ async fn hello(settings: &Settings, names: &Names) -> ClientId {
     sender.map_or_else(|_| ClientId::default(), |sender| ClientId::Domain(sender.email.domain().to_owned()))
 }
 
-async fn server(settings: &Settings, names: &Names) -> Result<Server, Problem> {
+async fn server(settings: &Settings, names: &SettingNames) -> Result<Server, ProviderError> {
     let server = settings.required(names.server)?;
     let (host, port) = match server.rsplit_once(':') {
         Some((host, port)) if !host.contains(':') => (host, port.parse().ok()),
         _ => (server, None),
     };
     let (use_ssl, start_tls) = (settings.is_on(names.use_ssl), settings.is_on(names.start_tls));
-    let usual = if use_ssl {
+    let default_port = if use_ssl {
         465
     } else if start_tls {
         587
@@ -120,8 +120,8 @@ async fn server(settings: &Settings, names: &Names) -> Result<Server, Problem> {
     });
     Ok(Server {
         host: host.to_owned(),
-        port: settings.port(names.port).or(port).unwrap_or(usual),
-        connect: settings.total,
+        port: settings.port(names.port).or(port).unwrap_or(default_port),
+        connect: settings.total_timeout,
         hello: hello(settings, names).await,
         wrapper,
         start_tls: upgrade,
@@ -129,14 +129,14 @@ async fn server(settings: &Settings, names: &Names) -> Result<Server, Problem> {
     })
 }
 
-fn tls_parameters(host: &str, trusted: &Trusted) -> Result<TlsParameters, Error> {
+fn tls_parameters(host: &str, trusted: &TrustSetting) -> Result<TlsParameters, Error> {
     let builder = TlsParameters::builder(host.to_owned());
     match trusted {
-        Trusted::System => builder,
-        Trusted::Only(pem) => builder
+        TrustSetting::System => builder,
+        TrustSetting::Only(pem) => builder
             .certificate_store(CertificateStore::None)
             .add_root_certificate(Certificate::from_pem(pem.as_bytes())?),
-        Trusted::Anybody => builder.dangerous_accept_invalid_certs(true),
+        TrustSetting::Any => builder.dangerous_accept_invalid_certs(true),
     }
     .build_rustls()
 }
@@ -159,27 +159,27 @@ impl Server {
 
     /// Submits an e-mail and returns the server's reply. Any reply is final; only without one is another provider
     /// tried.
-    async fn submit(&self, envelope: &Envelope, source: &[u8]) -> Result<String, Problem> {
-        let mut connection = self.connect().await.map_err(problem_of)?;
-        let taken = hand_over(&mut connection, envelope, source).await;
-        part(connection);
+    async fn submit(&self, envelope: &Envelope, source: &[u8]) -> Result<String, ProviderError> {
+        let mut connection = self.connect().await.map_err(classify_error)?;
+        let taken = mail_transaction(&mut connection, envelope, source).await;
+        quit(connection);
         taken
     }
 }
 
-fn problem_of(error: Error) -> Problem {
+fn classify_error(error: Error) -> ProviderError {
     if error.is_permanent() || error.is_transient() || error.is_client() {
         return refused(error);
     }
-    Problem::Unavailable(error.to_string())
+    ProviderError::Unavailable(error.to_string())
 }
 
 /// Runs a mail transaction (RFC 5321, section 3.3). The library's version would wait for the reply to QUIT.
-async fn hand_over(
+async fn mail_transaction(
     connection: &mut AsyncSmtpConnection,
     envelope: &Envelope,
     source: &[u8],
-) -> Result<String, Problem> {
+) -> Result<String, ProviderError> {
     let mut parameters = Vec::new();
     let is_plain = |address: &Address| AsRef::<str>::as_ref(address).is_ascii();
     if !envelope.from().into_iter().chain(envelope.to()).all(is_plain) {
@@ -194,34 +194,34 @@ async fn hand_over(
         }
         parameters.push(MailParameter::Body(MailBodyParameter::EightBitMime));
     }
-    connection.command(Mail::new(envelope.from().cloned(), parameters)).await.map_err(problem_of)?;
+    connection.command(Mail::new(envelope.from().cloned(), parameters)).await.map_err(classify_error)?;
     for recipient in envelope.to() {
-        connection.command(Rcpt::new(recipient.clone(), Vec::new())).await.map_err(problem_of)?;
+        connection.command(Rcpt::new(recipient.clone(), Vec::new())).await.map_err(classify_error)?;
     }
-    connection.command(Data).await.map_err(problem_of)?;
-    let reply = connection.message(source).await.map_err(problem_of)?;
+    connection.command(Data).await.map_err(classify_error)?;
+    let reply = connection.message(source).await.map_err(classify_error)?;
     Ok(format!("{} {}", reply.code(), reply.message().collect::<Vec<_>>().join("\n")))
 }
 
 /// Sends QUIT in the background, since the result of the delivery is already known.
-fn part(mut connection: AsyncSmtpConnection) {
-    tokio::spawn(async move { timeout(GOODBYE, connection.abort()).await });
+fn quit(mut connection: AsyncSmtpConnection) {
+    tokio::spawn(async move { timeout(QUIT_TIMEOUT, connection.abort()).await });
 }
 
 /// Tests whether the server is reachable with the configured encryption and login.
-async fn reach(settings: &Settings, names: &Names) -> Result<(), Problem> {
+async fn probe(settings: &Settings, names: &SettingNames) -> Result<(), ProviderError> {
     let mut connection = server(settings, names).await?.connect().await.map_err(refused)?;
     let is_connected = connection.test_connected().await;
-    part(connection);
+    quit(connection);
     if is_connected { Ok(()) } else { Err(refused("the server closed the connection")) }
 }
 
-pub(super) async fn reach_mail(settings: &Settings) -> Result<(), Problem> {
-    reach(settings, &EMAIL).await
+pub(super) async fn probe_mail(settings: &Settings) -> Result<(), ProviderError> {
+    probe(settings, &EMAIL).await
 }
 
-pub(super) async fn reach_sms(settings: &Settings) -> Result<(), Problem> {
-    reach(settings, &SMS).await
+pub(super) async fn probe_sms(settings: &Settings) -> Result<(), ProviderError> {
+    probe(settings, &SMS).await
 }
 
 /// Sends an e-mail, using the provider's template if it has one and otherwise the text from the policies.
@@ -230,8 +230,8 @@ pub(super) async fn send(
     templates: Option<&Path>,
     to: &str,
     text: &MailText,
-    carried: Carried<'_>,
-) -> Result<String, Problem> {
+    carried: MessageValues<'_>,
+) -> Result<String, ProviderError> {
     let Some(template) = template::find(settings, templates).await? else {
         return send_plain(settings, to, text, carried).await;
     };
@@ -257,8 +257,8 @@ pub(super) async fn send_plain(
     settings: &Settings,
     to: &str,
     text: &MailText,
-    carried: Carried<'_>,
-) -> Result<String, Problem> {
+    carried: MessageValues<'_>,
+) -> Result<String, ProviderError> {
     let from = mailbox(settings.text_or_default("EMAIL_FROM"))?;
     let mail = text.fill(carried, settings.text("EMAIL_SUBJECT"));
     let message = plain(&from, mailbox(to)?, mail.subject.expose(), mail.body.expose())?;
@@ -266,7 +266,11 @@ pub(super) async fn send_plain(
 }
 
 /// Sends an SMS by e-mail: the gateway finds the number in the address, the subject or the text.
-pub(super) async fn send_sms(settings: &Settings, to: &str, text: &SecretText) -> Result<String, Problem> {
+pub(super) async fn send_sms(
+    settings: &Settings,
+    to: &str,
+    text: &SecretText,
+) -> Result<String, ProviderError> {
     let fill = |template: &str| template.replace("<phone>", to).replace("<otp>", text.expose());
     let from = mailbox(settings.required("mailsender")?)?;
     let address: Address = settings
@@ -274,7 +278,7 @@ pub(super) async fn send_sms(settings: &Settings, to: &str, text: &SecretText) -
         .replace("<phone>", to)
         .parse()
         .map_err(|_| refused("mailto is not a valid e-mail address"))?;
-    let address = with_plain_domain(Mailbox::new(None, address));
+    let address = with_ascii_domain(Mailbox::new(None, address));
     let subject = fill(settings.text_or_default("subject")).replace(['\r', '\n'], " ");
     let body = fill(settings.text_or_default("body"));
     let message = plain(&from, address, &subject, &body)?;

@@ -7,13 +7,13 @@ use serde_json::{Map, Value};
 use tessera_core::fields::{self, Field};
 use tessera_core::message::ProviderRef;
 use tessera_core::message::class::ProviderClass;
-use tessera_core::message::mask::cover;
+use tessera_core::message::mask::redact_response;
 use tessera_core::record::Channel;
-use tessera_core::sealed_places::provider_place;
+use tessera_core::sealed_fields::provider_context;
 use tessera_core::secret::{Keyring, Purpose, SecretText};
 use tokio::time::Instant;
 
-use super::Problem;
+use super::ProviderError;
 use crate::tls::Trust;
 
 /// Maximum size of a certificate or template file, in bytes.
@@ -24,11 +24,11 @@ pub(super) struct Settings {
     values: Map<String, Value>,
     /// The fields of the provider's class, for their defaults.
     fields: &'static [Field],
-    pub(super) connect: Duration,
+    pub(super) connect_timeout: Duration,
     /// Timeout for the whole delivery.
-    pub(super) total: Duration,
+    pub(super) total_timeout: Duration,
     /// The provider must have accepted the message by this time.
-    pub(super) end: Instant,
+    pub(super) deadline: Instant,
 }
 
 impl Settings {
@@ -38,13 +38,14 @@ impl Settings {
         provider: &ProviderRef,
         keyring: &Keyring,
         limit: Duration,
-    ) -> Result<Self, Problem> {
-        let place = provider_place(channel, &provider.name);
-        let opened = keyring
-            .open(Purpose::Provider, &place, &provider.definition.config)
-            .map_err(|error| Problem::Refused(format!("failed to decrypt the provider settings: {error}")))?;
+    ) -> Result<Self, ProviderError> {
+        let context = provider_context(channel, &provider.name);
+        let opened =
+            keyring.open(Purpose::Provider, &context, &provider.definition.config).map_err(|error| {
+                ProviderError::Refused(format!("failed to decrypt the provider settings: {error}"))
+            })?;
         let Ok(Value::Object(values)) = serde_json::from_slice(&opened) else {
-            return Err(Problem::Refused("the provider settings are not a JSON object".to_owned()));
+            return Err(ProviderError::Refused("the provider settings are not a JSON object".to_owned()));
         };
         let class = ProviderClass::find(channel, &provider.definition.class);
         let fields = class.map_or(&[][..], fields::provider::fields);
@@ -59,7 +60,13 @@ impl Settings {
         let seconds = |number: f64| Duration::try_from_secs_f64(number).unwrap_or(limit).min(limit);
         let connect = times.next().map_or(limit, seconds);
         let total = times.next().map_or(connect, |reply| (connect + seconds(reply)).min(limit));
-        Ok(Self { values, fields, connect, total, end: Instant::now() + limit })
+        Ok(Self {
+            values,
+            fields,
+            connect_timeout: connect,
+            total_timeout: total,
+            deadline: Instant::now() + limit,
+        })
     }
 
     pub(super) fn value(&self, key: &str) -> Option<&Value> {
@@ -82,13 +89,13 @@ impl Settings {
     }
 
     /// Like [`Self::text`], for a required key.
-    pub(super) fn required(&self, key: &str) -> Result<&str, Problem> {
-        self.text(key).ok_or_else(|| Problem::Refused(format!("setting {key} is missing")))
+    pub(super) fn required(&self, key: &str) -> Result<&str, ProviderError> {
+        self.text(key).ok_or_else(|| ProviderError::Refused(format!("setting {key} is missing")))
     }
 
     /// Masks any secrets that the provider's reply echoes.
-    pub(super) fn covered(&self, said: &str) -> String {
-        cover(said, &Value::Object(self.values.clone()))
+    pub(super) fn redact(&self, response: &str) -> String {
+        redact_response(response, &Value::Object(self.values.clone()))
     }
 
     /// Reads a boolean, which may also be given as a string.
@@ -136,20 +143,20 @@ fn default(fields: &'static [Field], key: &str) -> &'static str {
 }
 
 /// The server certificates that a provider accepts.
-pub(super) enum Trusted {
+pub(super) enum TrustSetting {
     /// Use the system trust store.
     System,
     /// Trust only these CA certificates (PEM).
     Only(String),
-    Anybody,
+    Any,
 }
 
-impl Trusted {
+impl TrustSetting {
     pub(super) fn as_trust(&self) -> Trust<'_> {
         match self {
             Self::System => Trust::System,
             Self::Only(pem) => Trust::Only(pem),
-            Self::Anybody => Trust::Anybody,
+            Self::Any => Trust::Any,
         }
     }
 }
@@ -157,22 +164,22 @@ impl Trusted {
 impl Settings {
     /// Reads `SERVER_CERTIFICATE`: a boolean, a file or directory on the node, or inline certificates, which are the
     /// same on all nodes.
-    pub(super) async fn trusted(&self) -> Result<Trusted, Problem> {
+    pub(super) async fn trusted(&self) -> Result<TrustSetting, ProviderError> {
         let value = match self.value("SERVER_CERTIFICATE").or_else(|| self.value("server_certificate")) {
-            None | Some(Value::Bool(true)) => return Ok(Trusted::System),
-            Some(Value::Bool(false)) => return Ok(Trusted::Anybody),
+            None | Some(Value::Bool(true)) => return Ok(TrustSetting::System),
+            Some(Value::Bool(false)) => return Ok(TrustSetting::Any),
             Some(value) => as_text(value),
         };
         match value.trim() {
-            "" => Ok(Trusted::System),
-            text if text.eq_ignore_ascii_case("true") => Ok(Trusted::System),
-            text if text.eq_ignore_ascii_case("false") => Ok(Trusted::Anybody),
-            text => Ok(Trusted::Only(pem("SERVER_CERTIFICATE", text).await?)),
+            "" => Ok(TrustSetting::System),
+            text if text.eq_ignore_ascii_case("true") => Ok(TrustSetting::System),
+            text if text.eq_ignore_ascii_case("false") => Ok(TrustSetting::Any),
+            text => Ok(TrustSetting::Only(pem("SERVER_CERTIFICATE", text).await?)),
         }
     }
 
     /// Returns the client certificate and its private key.
-    pub(super) async fn identity(&self) -> Result<Option<SecretText>, Problem> {
+    pub(super) async fn identity(&self) -> Result<Option<SecretText>, ProviderError> {
         for name in ["CLIENT_CERTIFICATE_FILE", "access_certificate"] {
             if let Some(value) = self.text(name) {
                 return Ok(Some(SecretText::new(pem(name, value).await?)));
@@ -183,11 +190,11 @@ impl Settings {
 }
 
 /// Loads PEM data from the setting itself, from a file, or from all files in a directory.
-async fn pem(name: &str, value: &str) -> Result<String, Problem> {
+async fn pem(name: &str, value: &str) -> Result<String, ProviderError> {
     if value.contains("-----BEGIN ") {
         return Ok(value.to_owned());
     }
-    let unreadable = |error: std::io::Error| Problem::Refused(format!("{name} {value}: {error}"));
+    let unreadable = |error: std::io::Error| ProviderError::Refused(format!("{name} {value}: {error}"));
     if !tokio::fs::metadata(value).await.map_err(unreadable)?.is_dir() {
         return read_text(Path::new(value)).await.map_err(unreadable);
     }
@@ -230,15 +237,15 @@ mod tests {
     fn settings(class: &str, config: &Value) -> Settings {
         let keyring = Keyring::new(KeyId(1), &[7; 32]);
         let config = config.to_string();
-        let place = provider_place(Channel::Sms, &"A".into());
-        let config = keyring.seal(Purpose::Provider, &place, config.as_bytes(), [1; 12]).unwrap();
+        let context = provider_context(Channel::Sms, &"A".into());
+        let config = keyring.seal(Purpose::Provider, &context, config.as_bytes(), [1; 12]).unwrap();
         let definition = ProviderV1 { class: class.into(), timeout: "60".into(), config, managed: None };
         let provider = ProviderRef { name: "A".into(), definition: Arc::new(definition) };
         Settings::open(Channel::Sms, &provider, &keyring, Duration::from_secs(300)).unwrap()
     }
 
     #[test]
-    fn rest_gateways_have_their_times_in_the_settings() {
+    fn rest_gateway_timeouts_come_from_settings() {
         for (class, config, connect, total) in [
             ("RestSMSProvider", json!({}), 3, 33),
             ("RestSMSProvider", json!({"TIMEOUT": [1, 2]}), 1, 3),
@@ -247,13 +254,13 @@ mod tests {
             ("HttpSMSProvider", json!({}), 60, 60),
         ] {
             let settings = settings(class, &config);
-            let times = (settings.connect.as_secs(), settings.total.as_secs());
+            let times = (settings.connect_timeout.as_secs(), settings.total_timeout.as_secs());
             assert_eq!(times, (connect, total), "{class} {config}");
         }
     }
 
     #[test]
-    fn numbers_are_written_as_the_gateway_wants_them() {
+    fn formats_phone_numbers_as_configured() {
         for (config, number) in [
             (json!({}), "+49 (170) 1"),
             (json!({"MSISDN": true}), "+491701"),

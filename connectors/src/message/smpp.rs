@@ -7,7 +7,7 @@ use zeroize::Zeroizing;
 use tessera_core::secret::SecretText;
 
 use self::session::{ENQUIRE_LINK, SUBMIT_SM};
-use super::Problem;
+use super::ProviderError;
 use super::settings::Settings;
 
 pub(crate) use self::session::Sessions;
@@ -24,8 +24,8 @@ const LATIN_1: u8 = 3;
 /// `data_coding` for all other text, at two bytes per character.
 const UCS_2: u8 = 8;
 
-fn refused(problem: impl std::fmt::Display) -> Problem {
-    Problem::Refused(problem.to_string())
+fn refused(problem: impl std::fmt::Display) -> ProviderError {
+    ProviderError::Refused(problem.to_string())
 }
 
 /// Sends an SMS, in several parts if it is long.
@@ -34,11 +34,11 @@ pub(super) async fn submit(
     settings: &Settings,
     to: &str,
     text: &SecretText,
-) -> Result<(), Problem> {
+) -> Result<(), ProviderError> {
     let (coding, text) = encoded(settings, text)?;
     let addresses = Addresses::of(settings, to)?;
     if text.len() <= TEXT_MAX {
-        return sessions.ask(settings, SUBMIT_SM, &addresses.message(0, coding, &text)).await;
+        return sessions.request(settings, SUBMIT_SM, &addresses.message(0, coding, &text)).await;
     }
     let parts = parts(coding, &text);
     let count = u8::try_from(parts.len()).map_err(|_| refused("the message is too long for SMS"))?;
@@ -47,26 +47,26 @@ pub(super) async fn submit(
     for (number, part) in (1..=count).zip(parts) {
         let [reference] = reference;
         let text = Zeroizing::new([&[5, 0, 3, reference, count, number], part].concat());
-        sessions.ask(settings, SUBMIT_SM, &addresses.message(HAS_HEADER, coding, &text)).await?;
+        sessions.request(settings, SUBMIT_SM, &addresses.message(HAS_HEADER, coding, &text)).await?;
     }
     Ok(())
 }
 
 /// Checks that the SMSC is reachable and accepts the credentials.
-pub(super) async fn reach(sessions: &Sessions, settings: &Settings) -> Result<(), Problem> {
-    sessions.ask(settings, ENQUIRE_LINK, &Zeroizing::default()).await
+pub(super) async fn probe(sessions: &Sessions, settings: &Settings) -> Result<(), ProviderError> {
+    sessions.request(settings, ENQUIRE_LINK, &Zeroizing::default()).await
 }
 
 /// Encodes the text as ISO 8859-1 if possible, otherwise as UCS-2.
-fn encoded(settings: &Settings, text: &SecretText) -> Result<(u8, Zeroizing<Vec<u8>>), Problem> {
+fn encoded(settings: &Settings, text: &SecretText) -> Result<(u8, Zeroizing<Vec<u8>>), ProviderError> {
     let encoding = settings.text_or_default("target_encoding");
     let name: String = encoding.chars().filter(char::is_ascii_alphanumeric).collect();
     if !["iso88591", "latin1"].contains(&name.to_lowercase().as_str()) {
         return Err(refused(format!("target_encoding is '{encoding}', but only ISO8859-1 is supported")));
     }
-    let letters = text.expose().chars().map(|letter| u8::try_from(u32::from(letter)));
-    if let Ok(letters) = letters.collect::<Result<Vec<u8>, _>>() {
-        return Ok((LATIN_1, letters.into()));
+    let chars = text.expose().chars().map(|ch| u8::try_from(u32::from(ch)));
+    if let Ok(chars) = chars.collect::<Result<Vec<u8>, _>>() {
+        return Ok((LATIN_1, chars.into()));
     }
     Ok((UCS_2, text.expose().encode_utf16().flat_map(u16::to_be_bytes).collect::<Vec<u8>>().into()))
 }
@@ -80,15 +80,15 @@ fn parts(coding: u8, text: &[u8]) -> Vec<&[u8]> {
         if coding == UCS_2 && end < rest.len() && rest.get(end.saturating_sub(2)).is_some_and(begins_pair) {
             end -= 2;
         }
-        let (part, behind) = rest.split_at(end);
+        let (part, tail) = rest.split_at(end);
         parts.push(part);
-        rest = behind;
+        rest = tail;
     }
     parts
 }
 
 /// Appends a NUL-terminated string.
-fn put(body: &mut Vec<u8>, text: &str) -> Result<(), Problem> {
+fn put_c_string(body: &mut Vec<u8>, text: &str) -> Result<(), ProviderError> {
     if text.contains('\0') {
         return Err(refused("a setting contains a zero byte"));
     }
@@ -101,7 +101,7 @@ fn put(body: &mut Vec<u8>, text: &str) -> Result<(), Problem> {
 struct Addresses(Vec<u8>);
 
 impl Addresses {
-    fn of(settings: &Settings, to: &str) -> Result<Self, Problem> {
+    fn of(settings: &Settings, to: &str) -> Result<Self, ProviderError> {
         let kind = |key: &str| {
             settings
                 .port(key)
@@ -110,9 +110,9 @@ impl Addresses {
         };
         // Use the SMSC's default service type.
         let mut body = vec![0, kind("source_addr_ton")?, kind("source_addr_npi")?];
-        put(&mut body, settings.text("source_addr").unwrap_or_default())?;
+        put_c_string(&mut body, settings.text("source_addr").unwrap_or_default())?;
         body.extend([kind("dest_addr_ton")?, kind("dest_addr_npi")?]);
-        put(&mut body, to)?;
+        put_c_string(&mut body, to)?;
         Ok(Self(body))
     }
 

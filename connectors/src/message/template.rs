@@ -2,20 +2,20 @@
 
 use std::path::Path;
 
-use super::Problem;
+use super::ProviderError;
 use super::settings::{Settings, read_text};
 
 /// Loads the provider's template, if any. `file://name` must be inside the template directory, so that an admin who
 /// can edit providers cannot have arbitrary files mailed to them.
-pub(super) async fn find(settings: &Settings, folder: Option<&Path>) -> Result<Option<String>, Problem> {
+pub(super) async fn find(settings: &Settings, dir: Option<&Path>) -> Result<Option<String>, ProviderError> {
     let Some(template) = settings.text("TEMPLATE") else { return Ok(None) };
     let Some(name) = template.strip_prefix("file://") else { return Ok(Some(template.to_owned())) };
-    let refused = |problem: String| Problem::Refused(format!("TEMPLATE {template}: {problem}"));
-    let folder = folder.ok_or_else(|| {
+    let refused = |problem: String| ProviderError::Refused(format!("TEMPLATE {template}: {problem}"));
+    let dir = dir.ok_or_else(|| {
         refused("this node has no template directory; set mail_template_dir in [node]".to_owned())
     })?;
     let unreadable = |error: std::io::Error| refused(error.to_string());
-    let root = tokio::fs::canonicalize(folder).await.map_err(unreadable)?;
+    let root = tokio::fs::canonicalize(dir).await.map_err(unreadable)?;
     // Resolves links and `..`.
     let path = tokio::fs::canonicalize(root.join(name.trim_start_matches('/'))).await.map_err(unreadable)?;
     if !path.starts_with(&root) {

@@ -12,7 +12,7 @@ const SHA256_MARKER: &str = "$bcrypt-sha256$";
 /// An ordinary hash follows, with its own marker.
 const WORDPRESS_MARKER: &str = "$wp$2";
 /// The characters that `WordPress` trims from a password (PHP's `trim`).
-const BLANKS: [char; 6] = [' ', '\t', '\n', '\r', '\0', '\x0b'];
+const TRIMMED_CHARS: [char; 6] = [' ', '\t', '\n', '\r', '\0', '\x0b'];
 /// The work doubles with each step; 12 takes a quarter of a second.
 const COST_MAX: u32 = 15;
 
@@ -42,7 +42,7 @@ fn verify(stored: &str, password: &[u8]) -> Result<bool, UnusableHash> {
 /// bcrypt of the Base64 of an HMAC (`wp_hash_password`).
 fn verify_wordpress(stored: &str, password: &[u8]) -> Result<bool, UnusableHash> {
     let password =
-        std::str::from_utf8(password).map_or(password, |text| text.trim_matches(BLANKS).as_bytes());
+        std::str::from_utf8(password).map_or(password, |text| text.trim_matches(TRIMMED_CHARS).as_bytes());
     let mac = <Hmac<Sha384> as KeyInit>::new_from_slice(b"wp-sha384").map_err(|_| UnusableHash::Malformed)?;
     verify(stored, BASE64.encode(&mac.chain_update(password).finalize().into_bytes()).as_bytes())
 }

@@ -9,7 +9,7 @@ use crate::tls;
 
 /// Converts an I/O error, which may wrap a TLS error.
 pub(super) fn io_failure(error: &io::Error) -> ResolverFailure {
-    ResolverFailure::new(io_cause(error), tls::problem_of(error).unwrap_or_else(|| error.to_string()))
+    ResolverFailure::new(io_cause(error), tls::describe_tls_error(error).unwrap_or_else(|| error.to_string()))
 }
 
 pub(super) fn io_cause(error: &io::Error) -> FailureCause {

@@ -9,7 +9,7 @@ use tessera_core::record::{Parameter, ResolverV1};
 use tessera_core::resolver_failure::FailureCause;
 use tessera_core::resolver_name::is_active_directory;
 use tessera_core::secret::{Keyring, Purpose, SealError, SecretText};
-use tessera_core::settings::parse_word;
+use tessera_core::settings::parse_bool;
 
 use super::ResolverError;
 
@@ -84,8 +84,8 @@ impl<'a> Definition<'a> {
     }
 
     /// Reads a boolean. An invalid value is treated as absent.
-    pub(crate) fn switch(&self, parameter: &'static str) -> bool {
-        parse_word(self.text(parameter)).or_else(|| parse_word(self.default(parameter))).unwrap_or(false)
+    pub(crate) fn flag(&self, parameter: &'static str) -> bool {
+        parse_bool(self.text(parameter)).or_else(|| parse_bool(self.default(parameter))).unwrap_or(false)
     }
 
     /// Reads a limit. Zero and negative values mean unlimited.
@@ -113,7 +113,7 @@ impl<'a> Definition<'a> {
         Ok(SecretText::new(String::from_utf8_lossy(&opened).into_owned()))
     }
 
-    pub(crate) fn unusable(&self, error: DefinitionError) -> ResolverError {
+    pub(crate) fn misconfigured(&self, error: DefinitionError) -> ResolverError {
         let cause = match error {
             DefinitionError::Invalid { parameter: "BINDPW", .. } => FailureCause::CredentialsRefused,
             DefinitionError::Invalid { parameter: "CACERTIFICATE", .. } => FailureCause::CertificateInvalid,

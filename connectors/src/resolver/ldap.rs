@@ -2,15 +2,15 @@
 
 mod account;
 mod addresses;
-mod ask;
 mod config;
 mod connect;
 mod entry;
 mod error;
 mod filter;
+mod lookup;
 mod search;
 mod server;
-mod silence;
+mod unresponsive;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,14 +27,14 @@ use self::config::{GROUPS, LdapConfig, UidType};
 use self::entry::Entry;
 use self::error::{DirectoryError, INVALID_DN, NO_SUCH_OBJECT};
 use self::search::{FoundEntries, Query};
-use self::server::{Bind, Servers};
+use self::server::{BindOutcome, Servers};
 use super::definition::{Definition, DefinitionError};
 use super::{Answer, ResolverError, UserIdResolver};
 use crate::backoff::Backoff;
 use crate::password::PasswordVerdict;
 
 /// Timeout for a whole lookup. Shorter than the node's request timeout.
-const LOOK_UP_TIME: Duration = Duration::from_millis(3600);
+const LOOKUP_TIMEOUT: Duration = Duration::from_millis(3600);
 /// Limit on the groups per user that policies can use, including nested groups.
 const GROUPS_MAX: usize = 5000;
 /// Active Directory's maximum page size.
@@ -54,7 +54,7 @@ const ENTRY_TIMES: [&str; 2] = ["entryCSN", "modifyTimestamp"];
 pub(crate) struct LdapResolver {
     servers: Arc<Servers>,
     /// Set once the warning about a multi-valued `UIDTYPE` attribute has been logged.
-    has_told_of_ids: AtomicBool,
+    warned_multiple_ids: AtomicBool,
 }
 
 impl LdapResolver {
@@ -66,17 +66,17 @@ impl LdapResolver {
         definition: &Definition<'_>,
         backoff: Arc<Backoff>,
     ) -> Result<Self, ResolverError> {
-        let config = LdapConfig::read(definition).map_err(|error| definition.unusable(error))?;
+        let config = LdapConfig::read(definition).map_err(|error| definition.misconfigured(error))?;
         // Loading the system trust store reads many files.
         let preparing = tokio::task::spawn_blocking(move || Servers::new(config, backoff));
         let problem = match preparing.await {
             Ok(Ok(servers)) => {
-                return Ok(Self { servers: Arc::new(servers), has_told_of_ids: AtomicBool::new(false) });
+                return Ok(Self { servers: Arc::new(servers), warned_multiple_ids: AtomicBool::new(false) });
             }
             Ok(Err(error)) => error.to_string(),
             Err(error) => error.to_string(),
         };
-        Err(definition.unusable(DefinitionError::invalid("CACERTIFICATE", problem)))
+        Err(definition.misconfigured(DefinitionError::invalid("CACERTIFICATE", problem)))
     }
 
     fn config(&self) -> &LdapConfig {
@@ -84,22 +84,22 @@ impl LdapResolver {
     }
 
     fn query<'a>(&'a self, base: &'a str, scope: Scope, filter: String) -> Query<'a> {
-        let patience = LOOK_UP_TIME.min(self.config().response_timeout);
-        Query { base, scope, filter, attributes: self.config().wanted(), patience }
+        let max_wait = LOOKUP_TIMEOUT.min(self.config().response_timeout);
+        Query { base, scope, filter, attributes: self.config().lookup_attributes(), timeout: max_wait }
     }
 
     /// Searches for the first matching entry.
-    async fn find(&self, query: &Query<'_>, end: Instant) -> Result<FoundEntries, DirectoryError> {
-        self.ask(query, end, false).await
+    async fn find(&self, query: &Query<'_>, deadline: Instant) -> Result<FoundEntries, DirectoryError> {
+        self.lookup(query, deadline, false).await
     }
 
-    async fn by_login(&self, login: &str, end: Instant) -> Result<Vec<Entry>, DirectoryError> {
+    async fn by_login(&self, login: &str, deadline: Instant) -> Result<Vec<Entry>, DirectoryError> {
         if login.is_empty() {
             return Ok(Vec::new());
         }
-        let filter = self.config().filters.of_login(login);
+        let filter = self.config().filters.for_login(login);
         let FoundEntries { entries, .. } =
-            self.find(&self.query(&self.config().base, Scope::Subtree, filter), end).await?;
+            self.find(&self.query(&self.config().base, Scope::Subtree, filter), deadline).await?;
         if entries.len() > 1 {
             tracing::warn!(
                 resolver.name = %self.config().name,
@@ -110,52 +110,58 @@ impl LdapResolver {
         Ok(entries)
     }
 
-    async fn by_uid(&self, uid: &str, end: Instant) -> Result<Option<Entry>, DirectoryError> {
+    async fn by_uid(&self, uid: &str, deadline: Instant) -> Result<Option<Entry>, DirectoryError> {
         let config = self.config();
         match &config.uid {
-            UidType::Dn => self.at(uid, end).await,
-            UidType::Attribute(name) => self.under_base(filter::of_id(name, uid), end).await,
+            UidType::Dn => self.by_dn(uid, deadline).await,
+            UidType::Attribute(name) => self.find_under_base(filter::for_id(name, uid), deadline).await,
             UidType::ObjectGuid => {
                 let Some(bytes) = HEXLOWER_PERMISSIVE.decode(uid.as_bytes()).ok().filter(|b| b.len() == 16)
                 else {
                     return Ok(None);
                 };
                 if !config.proxy
-                    && let Some(entry) = self.at(&format!("<guid={uid}>"), end).await?
+                    && let Some(entry) = self.by_dn(&format!("<guid={uid}>"), deadline).await?
                 {
                     return Ok(Some(entry));
                 }
-                self.under_base(filter::equals_bytes("objectGUID", &bytes), end).await
+                self.find_under_base(filter::equals_bytes("objectGUID", &bytes), deadline).await
             }
         }
     }
 
     /// Returns the entry with this DN. An invalid DN yields `None`.
-    async fn at(&self, dn: &str, end: Instant) -> Result<Option<Entry>, DirectoryError> {
+    async fn by_dn(&self, dn: &str, deadline: Instant) -> Result<Option<Entry>, DirectoryError> {
         if dn.is_empty() {
             // An empty DN would return the root DSE.
             return Ok(None);
         }
-        match self.find(&self.query(dn, Scope::Base, ANY_ENTRY.to_owned()), end).await {
+        match self.find(&self.query(dn, Scope::Base, ANY_ENTRY.to_owned()), deadline).await {
             Ok(found) => Ok(found.entries.into_iter().next()),
             Err(DirectoryError::Result { code: NO_SUCH_OBJECT | INVALID_DN, .. }) => Ok(None),
             Err(error) => Err(error),
         }
     }
 
-    async fn under_base(&self, filter: String, end: Instant) -> Result<Option<Entry>, DirectoryError> {
-        let found = self.find(&self.query(&self.config().base, Scope::Subtree, filter), end).await?;
+    async fn find_under_base(
+        &self,
+        filter: String,
+        deadline: Instant,
+    ) -> Result<Option<Entry>, DirectoryError> {
+        let found = self.find(&self.query(&self.config().base, Scope::Subtree, filter), deadline).await?;
         Ok(found.entries.into_iter().next())
     }
 
-    fn user(&self, entry: &Entry) -> Result<UserEntry, DirectoryError> {
+    fn to_user(&self, entry: &Entry) -> Result<UserEntry, DirectoryError> {
         let config = self.config();
         let uid = match &config.uid {
             UidType::Dn => Some(entry.dn.clone()),
-            UidType::ObjectGuid => entry.text("objectGUID"),
+            UidType::ObjectGuid => entry.first_value("objectGUID"),
             UidType::Attribute(name) => {
                 // Keep using the first value, or existing users would lose their tokens.
-                if entry.texts(name).len() > 1 && !self.has_told_of_ids.swap(true, Ordering::Relaxed) {
+                if entry.sorted_values(name).len() > 1
+                    && !self.warned_multiple_ids.swap(true, Ordering::Relaxed)
+                {
                     tracing::warn!(
                         resolver.name = %config.name,
                         attribute = name,
@@ -163,19 +169,20 @@ impl LdapResolver {
                          will not be found if the directory changes the order"
                     );
                 }
-                entry.text(name)
+                entry.first_value(name)
             }
         };
-        let uid = uid.filter(|uid| !uid.is_empty()).ok_or(DirectoryError::Nonsense(
+        let uid = uid.filter(|uid| !uid.is_empty()).ok_or(DirectoryError::InvalidResponse(
             "an entry without the attribute in UIDTYPE, or one the service account may not read",
         ))?;
-        let login = entry.texts(&config.login_attribute).into_iter().next().unwrap_or_default();
+        let login = entry.sorted_values(&config.login_attribute).into_iter().next().unwrap_or_default();
         let (mut attributes, mut several) = (BTreeMap::new(), BTreeMap::new());
         for (field, attribute) in &config.attributes {
-            let values = entry.texts(attribute);
+            let values = entry.sorted_values(attribute);
             // Use the first value in server order, so that OTPs keep going to the same address.
             let is_login = attribute.eq_ignore_ascii_case(&config.login_attribute);
-            let value = if is_login { login.clone() } else { entry.text(attribute).unwrap_or_default() };
+            let value =
+                if is_login { login.clone() } else { entry.first_value(attribute).unwrap_or_default() };
             attributes.insert(field.clone(), value);
             if values.len() > 1 {
                 several.insert(field.clone(), values);
@@ -185,14 +192,14 @@ impl LdapResolver {
         attributes.insert("userid".to_owned(), uid.clone());
         let account = match config.has_account_status {
             true => account::status(
-                entry.text(account::FLAGS).as_deref(),
-                entry.text(account::EXPIRES).as_deref(),
+                entry.first_value(account::FLAGS).as_deref(),
+                entry.first_value(account::EXPIRES).as_deref(),
             ),
             false => AccountStatus::ENABLED,
         };
         // Login attributes are case-insensitive (RFC 4519).
         Ok(UserEntry {
-            several,
+            multi_valued: several,
             ignores_case: true,
             account,
             ..UserEntry::new(UserId::from(uid), login, attributes)
@@ -200,57 +207,57 @@ impl LdapResolver {
     }
 
     /// Converts an entry to a user, including all attributes that policies use.
-    async fn whole_user(&self, entry: &Entry, end: Instant) -> Result<UserEntry, DirectoryError> {
+    async fn to_full_user(&self, entry: &Entry, deadline: Instant) -> Result<UserEntry, DirectoryError> {
         let config = self.config();
-        let mut user = self.user(entry)?;
-        for name in &config.looked_at {
+        let mut user = self.to_user(entry)?;
+        for name in &config.policy_attributes {
             // A partial list could admit a user whom the missing values would exclude.
-            if entry.is_cut(name) && !(config.is_active_directory() && config.groups.contains(name)) {
-                return Err(DirectoryError::Nonsense("only some of the values of an attribute"));
+            if entry.is_truncated(name) && !(config.is_active_directory() && config.groups.contains(name)) {
+                return Err(DirectoryError::InvalidResponse("only some of the values of an attribute"));
             }
-            let values = entry.texts(name);
+            let values = entry.sorted_values(name);
             if !values.is_empty() {
-                user.several.insert(name.clone(), values);
+                user.multi_valued.insert(name.clone(), values);
             }
         }
         if !config.groups.is_empty() && config.is_active_directory() {
-            let mut groups = self.groups_of(&entry.dn, end).await?;
-            groups.extend(entry.texts(GROUPS));
+            let mut groups = self.groups_of(&entry.dn, deadline).await?;
+            groups.extend(entry.sorted_values(GROUPS));
             groups.sort_unstable();
             groups.dedup();
             if !groups.is_empty() {
-                user.several.extend(config.groups.iter().map(|name| (name.clone(), groups.clone())));
+                user.multi_valued.extend(config.groups.iter().map(|name| (name.clone(), groups.clone())));
             }
         }
         Ok(user)
     }
 
     /// Returns a user's groups, including nested ones. Requires Active Directory; an entry lists only direct groups.
-    async fn groups_of(&self, dn: &str, end: Instant) -> Result<Vec<String>, DirectoryError> {
+    async fn groups_of(&self, dn: &str, deadline: Instant) -> Result<Vec<String>, DirectoryError> {
         let base = domain_of(dn).unwrap_or(&self.config().base);
-        let query = self.query(base, Scope::Subtree, filter::leads_to("member", dn));
+        let query = self.query(base, Scope::Subtree, filter::in_chain("member", dn));
         let query = Query { attributes: vec![NO_ATTRIBUTE.to_owned()], ..query };
-        let found = self.ask(&query, end, true).await?;
-        if found.cut || found.entries.len() > GROUPS_MAX {
-            return Err(DirectoryError::Nonsense("a user with too many groups"));
+        let found = self.lookup(&query, deadline, true).await?;
+        if found.truncated || found.entries.len() > GROUPS_MAX {
+            return Err(DirectoryError::InvalidResponse("a user with too many groups"));
         }
         Ok(found.entries.into_iter().map(|entry| entry.dn).collect())
     }
 
-    async fn one(
+    async fn to_optional_user(
         &self,
         entry: Option<Entry>,
-        end: Instant,
+        deadline: Instant,
     ) -> Result<Option<Arc<UserEntry>>, DirectoryError> {
         let Some(entry) = entry else { return Ok(None) };
-        self.whole_user(&entry, end).await.map(Arc::new).map(Some)
+        self.to_full_user(&entry, deadline).await.map(Arc::new).map(Some)
     }
 
-    async fn dn_of(&self, uid: &UserId, end: Instant) -> Result<Option<String>, DirectoryError> {
+    async fn dn_of(&self, uid: &UserId, deadline: Instant) -> Result<Option<String>, DirectoryError> {
         let dn = match &self.config().uid {
             UidType::Dn => Some(uid.as_str().to_owned()),
             UidType::ObjectGuid | UidType::Attribute(_) => {
-                self.by_uid(uid.as_str(), end).await?.map(|entry| entry.dn)
+                self.by_uid(uid.as_str(), deadline).await?.map(|entry| entry.dn)
             }
         };
         Ok(dn.filter(|dn| !dn.is_empty()))
@@ -259,44 +266,49 @@ impl LdapResolver {
     /// Returns when the password last changed. Falls back to the entry's modification time, because not every
     /// directory records password changes or exposes them to the service account.
     async fn password_time(&self, uid: &UserId) -> Result<String, DirectoryError> {
-        let end = Instant::now() + LOOK_UP_TIME;
-        let Some(dn) = self.dn_of(uid, end).await? else { return Ok(String::new()) };
+        let deadline = Instant::now() + LOOKUP_TIMEOUT;
+        let Some(dn) = self.dn_of(uid, deadline).await? else { return Ok(String::new()) };
         let attributes = PASSWORD_TIMES.iter().chain(&ENTRY_TIMES).map(|name| (*name).to_owned()).collect();
         let query = Query { attributes, ..self.query(&dn, Scope::Base, ANY_ENTRY.to_owned()) };
-        let Some(entry) = self.find(&query, end).await?.entries.into_iter().next() else {
+        let Some(entry) = self.find(&query, deadline).await?.entries.into_iter().next() else {
             return Ok(String::new());
         };
-        let times =
-            |names: &[&str]| names.iter().filter_map(|name| entry.text(name)).collect::<Vec<_>>().join(" ");
+        let times = |names: &[&str]| {
+            names.iter().filter_map(|name| entry.first_value(name)).collect::<Vec<_>>().join(" ")
+        };
         Ok(Some(times(&PASSWORD_TIMES))
             .filter(|times| !times.is_empty())
             .unwrap_or_else(|| times(&ENTRY_TIMES)))
     }
 
-    async fn accepts(&self, uid: &UserId, password: &SecretText) -> Result<PasswordVerdict, DirectoryError> {
+    async fn verify_password(
+        &self,
+        uid: &UserId,
+        password: &SecretText,
+    ) -> Result<PasswordVerdict, DirectoryError> {
         // A bind with an empty password succeeds anonymously (RFC 4513, 5.1.2).
         if password.expose().is_empty() {
             return Ok(PasswordVerdict::Mismatch);
         }
-        let end = Instant::now() + LOOK_UP_TIME;
-        let Some(dn) = self.dn_of(uid, end).await? else { return Ok(PasswordVerdict::Mismatch) };
-        Ok(match self.servers.bind_as(&dn, password, end).await? {
-            Bind::Accepted => PasswordVerdict::Match,
-            Bind::Refused => PasswordVerdict::Mismatch,
+        let deadline = Instant::now() + LOOKUP_TIMEOUT;
+        let Some(dn) = self.dn_of(uid, deadline).await? else { return Ok(PasswordVerdict::Mismatch) };
+        Ok(match self.servers.bind_as(&dn, password, deadline).await? {
+            BindOutcome::Accepted => PasswordVerdict::Match,
+            BindOutcome::Refused => PasswordVerdict::Mismatch,
         })
     }
 
     /// Searches on a separate connection, so that listings do not block lookups.
-    async fn matching(&self, terms: &[SearchTerm]) -> Result<Vec<Arc<UserEntry>>, DirectoryError> {
+    async fn search_users(&self, terms: &[SearchTerm]) -> Result<Vec<Arc<UserEntry>>, DirectoryError> {
         let config = self.config();
-        let filter = config.filters.of_list(&filter::conditions(terms, &config.attributes));
+        let filter = config.filters.for_list(&filter::conditions(terms, &config.attributes));
         let query = self.query(&config.base, Scope::Subtree, filter);
-        let query = Query { patience: config.response_timeout, attributes: config.shown(), ..query };
+        let query = Query { timeout: config.response_timeout, attributes: config.base_attributes(), ..query };
         // A quarter of the limit, as in LinOTP.
         let page = if config.size_limit == 0 { PAGE_MAX } else { (config.size_limit / 4).clamp(1, PAGE_MAX) };
         let mut connection = self.servers.connect().await?;
         let found = search::all(&mut connection.ldap, &query, page).await?;
-        if found.cut {
+        if found.truncated {
             tracing::warn!(
                 resolver.name = %config.name,
                 users = found.entries.len(),
@@ -304,17 +316,21 @@ impl LdapResolver {
             );
         }
         // An entry that the service account may read only in part must not break the list.
-        Ok(found.entries.iter().filter_map(|entry| self.user(entry).ok()).map(Arc::new).collect())
+        Ok(found.entries.iter().filter_map(|entry| self.to_user(entry).ok()).map(Arc::new).collect())
     }
 
-    async fn try_out(&self) -> Result<ResolverTest, DirectoryError> {
+    async fn run_test(&self) -> Result<ResolverTest, DirectoryError> {
         let config = self.config();
-        let query = self.query(&config.base, Scope::Subtree, config.filters.of_list(""));
-        let mut connection = self.servers.connect_now().await?;
-        let found = search::some(&mut connection.ldap, &query, config.size_limit).await?;
-        let problem = if found.entries.is_empty() { String::new() } else { unseen(config, &found.entries) };
+        let query = self.query(&config.base, Scope::Subtree, config.filters.for_list(""));
+        let mut connection = self.servers.connect_ignoring_backoff().await?;
+        let found = search::limited(&mut connection.ldap, &query, config.size_limit).await?;
+        let problem = if found.entries.is_empty() {
+            String::new()
+        } else {
+            describe_missing_attributes(config, &found.entries)
+        };
         let uids = found.entries.into_iter().map(|entry| entry.dn).collect();
-        Ok(ResolverTest::Users { uids, size_limit_exceeded: found.cut, problem })
+        Ok(ResolverTest::Users { uids, size_limit_exceeded: found.truncated, problem })
     }
 
     fn unavailable(&self, error: DirectoryError) -> ResolverError {
@@ -327,7 +343,7 @@ impl LdapResolver {
 }
 
 /// Describes the configured attributes that none of the entries has. Returns an empty string if there are none.
-fn unseen(config: &LdapConfig, entries: &[Entry]) -> String {
+fn describe_missing_attributes(config: &LdapConfig, entries: &[Entry]) -> String {
     let fields = config.attributes.iter().map(|(field, attribute)| (attribute.as_str(), field.as_str()));
     let id = match &config.uid {
         UidType::Dn => None,
@@ -338,7 +354,7 @@ fn unseen(config: &LdapConfig, entries: &[Entry]) -> String {
     let named = own.into_iter().chain(id.map(|id| (id, "UIDTYPE"))).chain(fields);
     // Without the flags, disabled accounts could log in.
     let named = named.chain(config.filters.active_directory.then_some((account::FLAGS, "disabled accounts")));
-    let is_seen = |attribute: &str| entries.iter().any(|entry| entry.text(attribute).is_some());
+    let is_seen = |attribute: &str| entries.iter().any(|entry| entry.first_value(attribute).is_some());
     let unseen: Vec<String> = named
         .filter(|(attribute, _)| !is_seen(attribute))
         .map(|(attribute, used)| format!("{attribute} ({used})"))
@@ -361,11 +377,11 @@ fn domain_of(dn: &str) -> Option<&str> {
 impl UserIdResolver for LdapResolver {
     fn find_by_login<'a>(&'a self, login: &'a str) -> Answer<'a, Vec<Arc<UserEntry>>> {
         Box::pin(async move {
-            let end = Instant::now() + LOOK_UP_TIME;
+            let deadline = Instant::now() + LOOKUP_TIMEOUT;
             let users = async {
                 let mut users = Vec::new();
-                for entry in self.by_login(login, end).await? {
-                    users.extend(self.one(Some(entry), end).await?);
+                for entry in self.by_login(login, deadline).await? {
+                    users.extend(self.to_optional_user(Some(entry), deadline).await?);
                 }
                 Ok(users)
             };
@@ -375,18 +391,19 @@ impl UserIdResolver for LdapResolver {
 
     fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> Answer<'a, Option<Arc<UserEntry>>> {
         Box::pin(async move {
-            let end = Instant::now() + LOOK_UP_TIME;
-            let user = async { self.one(self.by_uid(uid.as_str(), end).await?, end).await };
+            let deadline = Instant::now() + LOOKUP_TIMEOUT;
+            let user =
+                async { self.to_optional_user(self.by_uid(uid.as_str(), deadline).await?, deadline).await };
             user.await.map_err(|error| self.unavailable(error))
         })
     }
 
     /// Omits groups, which would need an extra search per user.
-    fn show_by_uid<'a>(&'a self, uid: &'a UserId) -> Answer<'a, Option<Arc<UserEntry>>> {
+    fn find_for_listing<'a>(&'a self, uid: &'a UserId) -> Answer<'a, Option<Arc<UserEntry>>> {
         Box::pin(async move {
-            let end = Instant::now() + LOOK_UP_TIME;
-            let entry = self.by_uid(uid.as_str(), end).await.map_err(|error| self.unavailable(error))?;
-            let user = entry.map(|entry| self.user(&entry).map(Arc::new)).transpose();
+            let deadline = Instant::now() + LOOKUP_TIMEOUT;
+            let entry = self.by_uid(uid.as_str(), deadline).await.map_err(|error| self.unavailable(error))?;
+            let user = entry.map(|entry| self.to_user(&entry).map(Arc::new)).transpose();
             user.map_err(|error| self.unavailable(error))
         })
     }
@@ -396,21 +413,23 @@ impl UserIdResolver for LdapResolver {
         uid: &'a UserId,
         submitted: &'a SecretText,
     ) -> Answer<'a, PasswordVerdict> {
-        Box::pin(async move { self.accepts(uid, submitted).await.map_err(|error| self.unavailable(error)) })
+        Box::pin(async move {
+            self.verify_password(uid, submitted).await.map_err(|error| self.unavailable(error))
+        })
     }
 
-    fn password_mark<'a>(&'a self, uid: &'a UserId) -> Answer<'a, SecretText> {
+    fn password_version<'a>(&'a self, uid: &'a UserId) -> Answer<'a, SecretText> {
         Box::pin(async move {
             self.password_time(uid).await.map(SecretText::new).map_err(|error| self.unavailable(error))
         })
     }
 
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> Answer<'a, Vec<Arc<UserEntry>>> {
-        Box::pin(async move { self.matching(terms).await.map_err(|error| self.unavailable(error)) })
+        Box::pin(async move { self.search_users(terms).await.map_err(|error| self.unavailable(error)) })
     }
 
     fn test(&self) -> Answer<'_, ResolverTest> {
-        Box::pin(async move { self.try_out().await.map_err(|error| self.unavailable(error)) })
+        Box::pin(async move { self.run_test().await.map_err(|error| self.unavailable(error)) })
     }
 }
 
@@ -419,7 +438,7 @@ mod tests {
     use super::domain_of;
 
     #[test]
-    fn the_domain_is_the_end_of_a_name() {
+    fn domain_is_the_dn_suffix() {
         for (dn, domain) in [
             ("CN=Bob,OU=Users,DC=corp,DC=example", Some("DC=corp,DC=example")),
             ("uid=bob, dc=example", Some(" dc=example")),

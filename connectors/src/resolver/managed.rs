@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use tessera_core::facts::{ResolverTest, SearchTerm};
-use tessera_core::managed::{ManagedUser, USERS};
-use tessera_core::pattern::matches_folded;
+use tessera_core::managed_users::{ManagedUser, USERS};
+use tessera_core::pattern::matches_ignore_case;
 use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
 
@@ -28,11 +28,12 @@ impl std::fmt::Debug for ManagedResolver {
 
 impl ManagedResolver {
     pub(crate) fn new(definition: &Definition<'_>) -> Result<Self, ResolverError> {
-        let text = definition.secret(USERS).map_err(|error| definition.unusable(error))?;
+        let text = definition.secret(USERS).map_err(|error| definition.misconfigured(error))?;
         let users: Vec<ManagedUser> = match text.expose() {
             "" => Vec::new(),
-            text => serde_json::from_str(text)
-                .map_err(|_| definition.unusable(DefinitionError::invalid(USERS, "malformed user list")))?,
+            text => serde_json::from_str(text).map_err(|_| {
+                definition.misconfigured(DefinitionError::invalid(USERS, "malformed user list"))
+            })?,
         };
         let entry = |user: &ManagedUser| {
             UserEntry::new(UserId::from(user.userid.as_str()), user.username.clone(), user.attributes())
@@ -52,11 +53,11 @@ impl ManagedResolver {
 
 fn matches(entry: &UserEntry, term: &SearchTerm) -> bool {
     if term.field == ANY_FIELD {
-        return entry.attributes.values().any(|text| matches_folded(&term.pattern, text));
+        return entry.attributes.values().any(|text| matches_ignore_case(&term.pattern, text));
     }
     // Unknown fields do not restrict the search.
     let text = entry.attributes.get(&term.field.to_lowercase());
-    text.is_none_or(|text| matches_folded(&term.pattern, text))
+    text.is_none_or(|text| matches_ignore_case(&term.pattern, text))
 }
 
 impl UserIdResolver for ManagedResolver {
@@ -88,7 +89,7 @@ impl UserIdResolver for ManagedResolver {
         })
     }
 
-    fn password_mark<'a>(&'a self, uid: &'a UserId) -> Answer<'a, SecretText> {
+    fn password_version<'a>(&'a self, uid: &'a UserId) -> Answer<'a, SecretText> {
         Box::pin(async move {
             let user = self.by_id.get(uid.as_str()).and_then(|index| self.users.get(*index));
             Ok(SecretText::from(user.map_or("", |user| user.password.as_str())))

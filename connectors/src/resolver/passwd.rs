@@ -23,7 +23,7 @@ use tessera_core::user::{UserEntry, UserId};
 
 use self::file::Snapshot;
 pub use self::file::{FILE_BYTES_MAX, LoadError};
-use self::table::{Skipped, Table};
+use self::table::{SkippedLines, Table};
 use super::definition::file_path;
 use super::{Answer, ResolverError, UserIdResolver};
 use crate::password::{PasswordVerdict, check_password};
@@ -91,9 +91,9 @@ impl PasswdResolver {
     }
 
     /// Parses a password file stored in the cluster. Blocks while parsing, and fails if no line is usable.
-    pub(crate) fn of_text(name: &str, text: &SecretText) -> Result<Self, ResolverError> {
+    pub(crate) fn from_text(name: &str, text: &SecretText) -> Result<Self, ResolverError> {
         let path = PathBuf::from("in the cluster");
-        let snapshot = Snapshot::of(text.expose().as_bytes(), &path, name);
+        let snapshot = Snapshot::from_bytes(text.expose().as_bytes(), &path, name);
         let store = Store {
             name: name.to_owned(),
             path,
@@ -182,7 +182,7 @@ impl UserIdResolver for PasswdResolver {
         })
     }
 
-    fn password_mark<'a>(&'a self, uid: &'a UserId) -> Answer<'a, SecretText> {
+    fn password_version<'a>(&'a self, uid: &'a UserId) -> Answer<'a, SecretText> {
         Box::pin(async move {
             let stored = self.table().await?.password_hash(uid.as_str());
             Ok(stored.map_or_else(|| SecretText::from(""), |hash| SecretText::from(hash.as_str())))
@@ -212,20 +212,16 @@ impl UserIdResolver for PasswdResolver {
             let table = self.store.table()?;
             let rows = u64::try_from(table.user_count()).unwrap_or(u64::MAX);
             let mut problems = Vec::new();
-            if let Skipped { count, first: Some((line, reason)) } = table.skipped() {
-                problems
-                    .push(format!("invalid lines: {count}, the first is line {line} ({reason})"));
+            if let SkippedLines { count, first: Some((line, reason)) } = table.skipped() {
+                problems.push(format!("invalid lines: {count}, the first is line {line} ({reason})"));
             }
             if table.shared_logins() > 0 {
-                problems.push(format!(
-                    "ambiguous logins, which match no user: {}",
-                    table.shared_logins()
-                ));
+                problems.push(format!("ambiguous logins, which match no user: {}", table.shared_logins()));
             }
             Ok(if problems.is_empty() {
                 ResolverTest::Rows(rows)
             } else {
-                ResolverTest::Partly { rows, problem: problems.join("; ") }
+                ResolverTest::RowsWithWarning { rows, problem: problems.join("; ") }
             })
         })
     }
@@ -249,7 +245,7 @@ impl Store {
     fn table(&self) -> Result<Arc<Table>, ResolverError> {
         match &self.current.load().content {
             Ok(table) => Ok(Arc::clone(table)),
-            Err(error) => Err(error.in_resolver(&self.name)),
+            Err(error) => Err(error.to_resolver_error(&self.name)),
         }
     }
 
@@ -322,7 +318,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_caller_per_interval_looks_at_the_file() {
+    fn one_caller_per_interval_checks_the_file() {
         let timer = CheckTimer::default();
         let due: Vec<u64> = [0, 100, 249, 250, 251, 499, 500, 500, 749, 10_000, 10_001, 10_249, 10_250]
             .into_iter()
@@ -332,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn the_placeholder_and_relative_names_lead_to_the_root_directory() {
+    fn placeholder_and_relative_paths_resolve_to_root_directory() {
         let path = |file_name: &str| {
             let (name, root_dir) = ("files".to_owned(), PathBuf::from("/srv/tessera"));
             PasswdConfig { name, file_name: file_name.to_owned(), root_dir }.path()

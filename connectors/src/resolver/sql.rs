@@ -19,7 +19,7 @@ use tessera_core::user::{UserEntry, UserId};
 use self::config::SqlConfig;
 use self::database::Database;
 use self::error::DatabaseError;
-use self::table::{MANY_MAX, Row, Table};
+use self::table::{LIST_ROWS_MAX, Row, Table};
 use super::definition::Definition;
 use super::{Answer, ResolverError, UserIdResolver};
 use crate::backoff::Backoff;
@@ -38,14 +38,15 @@ impl SqlResolver {
         root_dir: &Path,
         backoff: Arc<Backoff>,
     ) -> Result<Self, ResolverError> {
-        let config = SqlConfig::read(definition, root_dir).map_err(|error| definition.unusable(error))?;
+        let config =
+            SqlConfig::read(definition, root_dir).map_err(|error| definition.misconfigured(error))?;
         Ok(Self { database: Arc::new(Database::new(config, backoff)) })
     }
 
     /// Connects to the database. A missing or wrong table is only logged, as in LinOTP: it may be created later.
-    pub(crate) fn reach(&self) -> Answer<'_, ()> {
+    pub(crate) fn probe(&self) -> Answer<'_, ()> {
         Box::pin(async move {
-            let problem = match self.database.ask_now(|table| table.by_login("")).await {
+            let problem = match self.database.query_ignoring_backoff(|table| table.by_login("")).await {
                 Ok((table, _)) => table.missing.clone(),
                 Err(DatabaseError::Unusable(failure)) => failure.message,
                 Err(error @ DatabaseError::Unreachable(_)) => return Err(self.unavailable(error)),
@@ -66,7 +67,7 @@ impl SqlResolver {
         let (table, rows) = self.database.look_up(|table| Some(table.by_login(login))).await?;
         let mut users: Vec<Arc<UserEntry>> = Vec::new();
         for user in rows.into_iter().filter_map(|row| table.user(row)) {
-            if table.is_meant(&user, login) && users.iter().all(|known| known.user_id != user.user_id) {
+            if table.matches_login(&user, login) && users.iter().all(|known| known.user_id != user.user_id) {
                 users.push(Arc::new(user));
             }
         }
@@ -96,7 +97,11 @@ impl SqlResolver {
         Ok(rows.into_iter().find_map(hash))
     }
 
-    async fn accepts(&self, uid: &UserId, password: &SecretText) -> Result<PasswordVerdict, DatabaseError> {
+    async fn verify_password(
+        &self,
+        uid: &UserId,
+        password: &SecretText,
+    ) -> Result<PasswordVerdict, DatabaseError> {
         let Some(hash) = self.password_of(uid).await? else { return Ok(PasswordVerdict::Mismatch) };
         let password = password.clone();
         let checking =
@@ -114,10 +119,10 @@ impl SqlResolver {
     }
 
     /// Searches for users. `Limit` applies only to searches, because a full listing must be complete.
-    async fn matching(&self, terms: &[SearchTerm]) -> Result<Vec<Arc<UserEntry>>, DatabaseError> {
+    async fn search_users(&self, terms: &[SearchTerm]) -> Result<Vec<Arc<UserEntry>>, DatabaseError> {
         let limit = match usize::try_from(self.database.config.limit) {
-            Ok(limit) if limit > 0 && !terms.is_empty() => limit.min(MANY_MAX),
-            Ok(_) | Err(_) => MANY_MAX,
+            Ok(limit) if limit > 0 && !terms.is_empty() => limit.min(LIST_ROWS_MAX),
+            Ok(_) | Err(_) => LIST_ROWS_MAX,
         };
         let (table, rows) = self.database.list(|table| table.matching(terms, limit)).await?;
         if rows.len() > limit {
@@ -132,14 +137,14 @@ impl SqlResolver {
         Ok(users.filter(|user| known.insert(user.user_id.clone())).map(Arc::new).collect())
     }
 
-    async fn try_out(&self) -> Result<ResolverTest, DatabaseError> {
-        let (table, rows) = self.database.ask_now(Table::count).await?;
+    async fn run_test(&self) -> Result<ResolverTest, DatabaseError> {
+        let (table, rows) = self.database.query_ignoring_backoff(Table::count).await?;
         let count = rows.into_iter().flatten().flatten().next().and_then(|text| text.parse().ok());
         let rows = count
             .ok_or_else(|| DatabaseError::Unusable(ResolverFailure::other("failed to count the users")))?;
         Ok(match table.missing.as_str() {
             "" => ResolverTest::Rows(rows),
-            problem => ResolverTest::Partly { rows, problem: problem.to_owned() },
+            problem => ResolverTest::RowsWithWarning { rows, problem: problem.to_owned() },
         })
     }
 
@@ -169,10 +174,12 @@ impl UserIdResolver for SqlResolver {
         uid: &'a UserId,
         submitted: &'a SecretText,
     ) -> Answer<'a, PasswordVerdict> {
-        Box::pin(async move { self.accepts(uid, submitted).await.map_err(|error| self.unavailable(error)) })
+        Box::pin(async move {
+            self.verify_password(uid, submitted).await.map_err(|error| self.unavailable(error))
+        })
     }
 
-    fn password_mark<'a>(&'a self, uid: &'a UserId) -> Answer<'a, SecretText> {
+    fn password_version<'a>(&'a self, uid: &'a UserId) -> Answer<'a, SecretText> {
         Box::pin(async move {
             let hash = self.password_of(uid).await.map_err(|error| self.unavailable(error))?;
             Ok(SecretText::new(hash.unwrap_or_default()))
@@ -180,10 +187,10 @@ impl UserIdResolver for SqlResolver {
     }
 
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> Answer<'a, Vec<Arc<UserEntry>>> {
-        Box::pin(async move { self.matching(terms).await.map_err(|error| self.unavailable(error)) })
+        Box::pin(async move { self.search_users(terms).await.map_err(|error| self.unavailable(error)) })
     }
 
     fn test(&self) -> Answer<'_, ResolverTest> {
-        Box::pin(async move { self.try_out().await.map_err(|error| self.unavailable(error)) })
+        Box::pin(async move { self.run_test().await.map_err(|error| self.unavailable(error)) })
     }
 }

@@ -7,9 +7,9 @@ use serde_json::Value;
 use tessera_core::facts::{ForwardedLogin, RemoteReply, RemoteServer};
 use tokio::time::Instant;
 
-use super::radius::{self, Known, Outcome, RadiusError, Request, Server};
-use super::{TIMEOUT, answer_of, last_cause, place_of};
-use crate::heard::{Heard, Name, SILENCE, Said};
+use super::radius::{self, Outcome, RadiusError, RadiusState, Request, Server};
+use super::{TIMEOUT, host_and_port, root_cause, spawn_with_timeout};
+use crate::server_health::{ServerHealth, ServerKey, ServerReply, UNRESPONSIVE_AFTER};
 use crate::tls::{Trust, TrustError};
 
 /// Maximum reply size in bytes.
@@ -29,7 +29,7 @@ pub(crate) enum ForwardError {
     #[error("the server's reply is too long or not valid UTF-8")]
     Reply,
     #[error("the server did not reply in time")]
-    Cut,
+    Timeout,
     #[error("RADIUS server")]
     Radius(#[from] RadiusError),
     #[error("{server} cannot be reached: {problem}")]
@@ -39,10 +39,10 @@ pub(crate) enum ForwardError {
     )]
     Unsigned(String),
     #[error("no server can be reached")]
-    Silent,
+    NoResponse,
 }
 
-type Decision = Result<RemoteReply, ForwardError>;
+type ForwardResult = Result<RemoteReply, ForwardError>;
 
 /// Forwarding state, shared with the tasks that send the requests.
 #[derive(Debug, Default)]
@@ -50,80 +50,107 @@ pub(crate) struct ForwardServers(Arc<Servers>);
 
 impl ForwardServers {
     /// Tries the servers in order until one accepts or rejects the login. Unresponsive servers are tried last.
-    pub(crate) async fn ask(&self, servers: &[RemoteServer], login: &ForwardedLogin) -> Decision {
+    pub(crate) async fn forward(&self, servers: &[RemoteServer], login: &ForwardedLogin) -> ForwardResult {
         let all = Arc::clone(&self.0);
-        let named: Vec<(Name, RemoteServer)> =
-            servers.iter().map(|server| (all.name_of(server), server.clone())).collect();
-        let patience = all.heard.patience(&named, std::time::Instant::now());
+        let named: Vec<(ServerKey, RemoteServer)> =
+            servers.iter().map(|server| (all.server_key(server), server.clone())).collect();
+        let max_wait = all.health.login_timeout(&named, std::time::Instant::now());
         let login = login.clone();
-        let asking = async move { all.ask(named, &login).await };
-        answer_of(asking, patience).await.unwrap_or(Err(ForwardError::Silent))
+        let query = async move { all.forward(named, &login).await };
+        spawn_with_timeout(query, max_wait).await.unwrap_or(Err(ForwardError::NoResponse))
     }
 
     /// Returns the number of servers that are down.
     pub(crate) fn count_down(&self, now: std::time::Instant) -> usize {
-        self.0.heard.count_down(now)
+        self.0.health.count_down(now)
     }
 }
 
 /// Lazily created HTTP clients, and server health.
 #[derive(Debug, Default)]
 struct Servers {
-    radius: Known,
-    heard: Heard,
-    verifying: Mutex<Option<reqwest::Client>>,
-    trusting: Mutex<Option<reqwest::Client>>,
+    radius: RadiusState,
+    health: ServerHealth,
+    verifying_client: Mutex<Option<reqwest::Client>>,
+    insecure_client: Mutex<Option<reqwest::Client>>,
 }
 
 impl Servers {
-    fn name_of(&self, server: &RemoteServer) -> Name {
+    fn server_key(&self, server: &RemoteServer) -> ServerKey {
         match server {
             RemoteServer::Radius { host, port, secret, .. } => {
-                self.heard.name(format!("{host}:{port}"), Some(secret))
+                self.health.key(format!("{host}:{port}"), Some(secret))
             }
-            RemoteServer::Http { url, .. } => self.heard.name(place_of(url), None),
+            RemoteServer::Http { url, .. } => self.health.key(host_and_port(url), None),
         }
     }
 
-    async fn ask(&self, servers: Vec<(Name, RemoteServer)>, login: &ForwardedLogin) -> Decision {
-        let end = Instant::now() + TIMEOUT;
+    async fn forward(
+        &self,
+        servers: Vec<(ServerKey, RemoteServer)>,
+        login: &ForwardedLogin,
+    ) -> ForwardResult {
+        let deadline = Instant::now() + TIMEOUT;
         let share = TIMEOUT / u32::try_from(servers.len()).unwrap_or(u32::MAX).max(1);
-        let servers = self.heard.in_order(servers);
+        let servers = self.health.sort_by_health(servers);
         // Do not hedge HTTP requests: another node of the same cluster would only report that the OTP is already used.
         let attempts = servers.iter().map(|(name, server)| {
             let is_http = matches!(server, RemoteServer::Http { .. });
-            (name, if is_http { TIMEOUT } else { share.max(SILENCE) }, self.attempt(server, login, end))
+            (
+                name,
+                if is_http { TIMEOUT } else { share.max(UNRESPONSIVE_AFTER) },
+                self.attempt(server, login, deadline),
+            )
         });
-        let decided = self.heard.ask(attempts.collect(), login.transaction.is_some(), was_heard).await;
-        decided.unwrap_or(Err(ForwardError::Silent))
+        let decided = self.health.query(attempts.collect(), login.transaction.is_some(), is_response).await;
+        decided.unwrap_or(Err(ForwardError::NoResponse))
     }
 
-    async fn attempt(&self, server: &RemoteServer, login: &ForwardedLogin, end: Instant) -> Said<Decision> {
+    async fn attempt(
+        &self,
+        server: &RemoteServer,
+        login: &ForwardedLogin,
+        deadline: Instant,
+    ) -> ServerReply<ForwardResult> {
         match server {
-            RemoteServer::Http { url, verifies } => match self.post(url, *verifies, login, end).await {
-                Err(error @ (ForwardError::Unreachable { .. } | ForwardError::Status(502 | 503))) => {
-                    Said::Nothing(Err(error))
+            RemoteServer::Http { url, verify_tls: verifies } => {
+                match self.post(url, *verifies, login, deadline).await {
+                    Err(error @ (ForwardError::Unreachable { .. } | ForwardError::Status(502 | 503))) => {
+                        ServerReply::Inconclusive(Err(error))
+                    }
+                    Ok(reply) => classify_reply(reply),
+                    Err(error) => ServerReply::Reject(Err(error)),
                 }
-                Ok(reply) => said(reply),
-                Err(error) => Said::No(Err(error)),
-            },
-            RemoteServer::Radius { host, port, secret, nas_identifier, signs } => {
+            }
+            RemoteServer::Radius {
+                host,
+                port,
+                secret,
+                nas_identifier,
+                require_message_authenticator: signs,
+            } => {
                 let state = login.transaction.as_deref();
                 let request = Request { user: &login.user, password: &login.pass, state, nas_identifier };
                 let server = Server { host, port: *port, secret, signs: *signs };
-                match radius::ask(&server, &self.radius, &request, end).await {
-                    Ok(Outcome::Reply(reply)) => said(reply),
-                    Ok(Outcome::Silence) => Said::Nothing(Err(ForwardError::Silent)),
+                match radius::authenticate(&server, &self.radius, &request, deadline).await {
+                    Ok(Outcome::Reply(reply)) => classify_reply(reply),
+                    Ok(Outcome::NoResponse) => ServerReply::Inconclusive(Err(ForwardError::NoResponse)),
                     Ok(Outcome::Unsigned) => {
-                        Said::Nothing(Err(ForwardError::Unsigned(format!("{host}:{port}"))))
+                        ServerReply::Inconclusive(Err(ForwardError::Unsigned(format!("{host}:{port}"))))
                     }
-                    Err(error) => Said::No(Err(error.into())),
+                    Err(error) => ServerReply::Reject(Err(error.into())),
                 }
             }
         }
     }
 
-    async fn post(&self, url: &str, verifies: bool, login: &ForwardedLogin, end: Instant) -> Decision {
+    async fn post(
+        &self,
+        url: &str,
+        verifies: bool,
+        login: &ForwardedLogin,
+        deadline: Instant,
+    ) -> ForwardResult {
         let url = Url::parse(url).map_err(|_| ForwardError::Url)?;
         // A login by serial names no user.
         let user = Some(("user", login.user.as_str())).filter(|(_, user)| !user.is_empty());
@@ -131,39 +158,42 @@ impl Servers {
         let others = login.parameters.iter().map(|(name, text)| (name.as_str(), text.as_str()));
         let form: Vec<(&str, &str)> = own.chain(others).collect();
         let server = url.host_str().unwrap_or_default().to_owned();
-        let limit = end.saturating_duration_since(Instant::now());
+        let limit = deadline.saturating_duration_since(Instant::now());
         let sent = self.client(verifies)?.post(url).timeout(limit).form(&form).send().await;
         match sent {
             Ok(response) => read(response).await.map(RemoteReply::Http),
             Err(error) if error.is_connect() => {
-                Err(ForwardError::Unreachable { server, problem: last_cause(&error) })
+                Err(ForwardError::Unreachable { server, problem: root_cause(&error) })
             }
-            Err(_) => Err(ForwardError::Cut),
+            Err(_) => Err(ForwardError::Timeout),
         }
     }
 
     fn client(&self, verifies: bool) -> Result<reqwest::Client, ForwardError> {
-        let place = if verifies { &self.verifying } else { &self.trusting };
-        let mut kept = place.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(client) = &*kept {
+        let slot = if verifies { &self.verifying_client } else { &self.insecure_client };
+        let mut cached = slot.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(client) = &*cached {
             return Ok(client.clone());
         }
-        let client = super::client(if verifies { Trust::System } else { Trust::Anybody })?
+        let client = super::client(if verifies { Trust::System } else { Trust::Any })?
             .no_proxy()
             .build()
             .map_err(|error| ForwardError::Client(error.without_url()))?;
-        *kept = Some(client.clone());
+        *cached = Some(client.clone());
         Ok(client)
     }
 }
 
-const fn was_heard(decision: &Decision) -> bool {
-    !matches!(decision, Err(ForwardError::Cut | ForwardError::Silent | ForwardError::Unreachable { .. }))
+const fn is_response(decision: &ForwardResult) -> bool {
+    !matches!(
+        decision,
+        Err(ForwardError::Timeout | ForwardError::NoResponse | ForwardError::Unreachable { .. })
+    )
 }
 
 /// Classifies a reply. A challenge counts as an accept, since only a server that knows the login can issue one.
-fn said(reply: RemoteReply) -> Said<Decision> {
-    let is_no = match &reply {
+fn classify_reply(reply: RemoteReply) -> ServerReply<ForwardResult> {
+    let is_reject = match &reply {
         RemoteReply::Accepted | RemoteReply::Challenged { .. } => false,
         RemoteReply::Rejected => true,
         RemoteReply::Http(body) => serde_json::from_str::<Value>(body).map_or(true, |reply| {
@@ -171,7 +201,7 @@ fn said(reply: RemoteReply) -> Said<Decision> {
                 && reply.pointer("/detail/transactionid").is_none()
         }),
     };
-    if is_no { Said::No(Ok(reply)) } else { Said::Yes(Ok(reply)) }
+    if is_reject { ServerReply::Reject(Ok(reply)) } else { ServerReply::Accept(Ok(reply)) }
 }
 
 async fn read(mut response: reqwest::Response) -> Result<String, ForwardError> {
@@ -179,7 +209,7 @@ async fn read(mut response: reqwest::Response) -> Result<String, ForwardError> {
         return Err(ForwardError::Status(response.status().as_u16()));
     }
     let mut body = Vec::new();
-    while let Some(chunk) = response.chunk().await.map_err(|_| ForwardError::Cut)? {
+    while let Some(chunk) = response.chunk().await.map_err(|_| ForwardError::Timeout)? {
         body.extend_from_slice(&chunk);
         if body.len() > REPLY_MAX {
             return Err(ForwardError::Reply);

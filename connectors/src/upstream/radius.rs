@@ -18,12 +18,12 @@ use tokio::net::{UdpSocket, lookup_host};
 use tokio::time::{Instant, sleep_until, timeout_at};
 use zeroize::Zeroizing;
 
-use self::packet::{Asked, decode, encode};
+use self::packet::{PendingRequest, decode, encode};
 pub(super) use self::packet::{RadiusError, Request};
-use crate::heard::{Heard, Name, SILENCE, Said};
+use crate::server_health::{ServerHealth, ServerKey, ServerReply, UNRESPONSIVE_AFTER};
 
 /// Delay before the request is retransmitted and the host's next address is also tried.
-const INTERVAL: Duration = SILENCE;
+const INTERVAL: Duration = UNRESPONSIVE_AFTER;
 /// Limit on the addresses tried per host name.
 const ADDRESSES_MAX: usize = 8;
 /// Limit on servers that are remembered as having sent a Message-Authenticator.
@@ -31,10 +31,10 @@ const SIGNERS_MAX: usize = 10_000;
 
 /// State learned about RADIUS servers since this node started.
 #[derive(Debug, Default)]
-pub(crate) struct Known {
+pub(crate) struct RadiusState {
     signers: Signers,
     /// Tracked per address, because some addresses of a host may be unreachable.
-    heard: Heard,
+    health: ServerHealth,
 }
 
 /// The servers that have sent a Message-Authenticator.
@@ -43,9 +43,9 @@ struct Signers(Mutex<HashSet<(String, u16)>>);
 
 impl Signers {
     fn add(&self, server: &Server<'_>) {
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if known.len() < SIGNERS_MAX {
-            known.insert(server.name());
+        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if state.len() < SIGNERS_MAX {
+            state.insert(server.name());
         }
     }
 
@@ -73,52 +73,52 @@ impl Server<'_> {
 pub(crate) enum Outcome {
     Reply(RemoteReply),
     /// The server is unreachable or timed out.
-    Silence,
+    NoResponse,
     /// Its reply was ignored because it had no Message-Authenticator.
     Unsigned,
 }
 
 /// Sends an Access-Request to each of the server's addresses until one replies or the deadline passes.
-pub(super) async fn ask(
+pub(super) async fn authenticate(
     server: &Server<'_>,
-    known: &Known,
+    state: &RadiusState,
     request: &Request<'_>,
-    end: Instant,
+    deadline: Instant,
 ) -> Result<Outcome, RadiusError> {
-    let looking_up = lookup_host((server.host, server.port));
-    let Ok(Ok(found)) = timeout_at(end, looking_up).await else { return Ok(Outcome::Silence) };
-    ask_at(found.take(ADDRESSES_MAX).collect(), server, known, request, end).await
+    let lookup = lookup_host((server.host, server.port));
+    let Ok(Ok(found)) = timeout_at(deadline, lookup).await else { return Ok(Outcome::NoResponse) };
+    authenticate_at(found.take(ADDRESSES_MAX).collect(), server, state, request, deadline).await
 }
 
-async fn ask_at(
+async fn authenticate_at(
     addresses: Vec<SocketAddr>,
     server: &Server<'_>,
-    known: &Known,
+    state: &RadiusState,
     request: &Request<'_>,
-    end: Instant,
+    deadline: Instant,
 ) -> Result<Outcome, RadiusError> {
     let mut random = [0_u8; 17];
     getrandom::fill(&mut random).map_err(|_| RadiusError::Entropy)?;
     let [identifier, authenticator @ ..] = random;
     let secret = server.secret.expose().as_bytes();
     let packet = Zeroizing::new(encode(identifier, &authenticator, secret, request)?);
-    let asked = Asked { identifier, authenticator: &authenticator, secret };
-    let judge = Judge { server, signers: &known.signers, has_refused: AtomicBool::new(false) };
+    let pending = PendingRequest { identifier, authenticator: &authenticator, secret };
+    let policy = SignaturePolicy { server, signers: &state.signers, has_refused: AtomicBool::new(false) };
     let is_only = addresses.len() == 1;
     let named = addresses.into_iter().map(|address| {
-        let name: Name = known.heard.name(address.to_string(), Some(server.secret));
+        let name: ServerKey = state.health.key(address.to_string(), Some(server.secret));
         (name, address)
     });
-    let addresses = known.heard.in_order(named.collect());
-    let attempts = addresses
-        .iter()
-        .map(|(name, address)| (name, INTERVAL, exchange(*address, &packet, &asked, &judge, (end, is_only))));
+    let addresses = state.health.sort_by_health(named.collect());
+    let attempts = addresses.iter().map(|(name, address)| {
+        (name, INTERVAL, exchange(*address, &packet, &pending, &policy, (deadline, is_only)))
+    });
     if let Some(Some(reply)) =
-        known.heard.ask(attempts.collect(), request.state.is_some(), Option::is_some).await
+        state.health.query(attempts.collect(), request.state.is_some(), Option::is_some).await
     {
         return Ok(Outcome::Reply(reply));
     }
-    Ok(if judge.has_refused.load(Ordering::Relaxed) { Outcome::Unsigned } else { Outcome::Silence })
+    Ok(if policy.has_refused.load(Ordering::Relaxed) { Outcome::Unsigned } else { Outcome::NoResponse })
 }
 
 /// Retransmits the request to one address until the deadline. Gives up at once if the port is closed, unless this is
@@ -126,35 +126,35 @@ async fn ask_at(
 async fn exchange(
     address: SocketAddr,
     packet: &[u8],
-    asked: &Asked<'_>,
-    judge: &Judge<'_>,
+    pending: &PendingRequest<'_>,
+    policy: &SignaturePolicy<'_>,
     (end, is_only): (Instant, bool),
-) -> Said<Option<RemoteReply>> {
-    let Ok(socket) = connect(address).await else { return Said::Nothing(None) };
+) -> ServerReply<Option<RemoteReply>> {
+    let Ok(socket) = connect(address).await else { return ServerReply::Inconclusive(None) };
     while Instant::now() < end {
         let until = end.min(Instant::now() + INTERVAL);
         let sent = socket.send(packet).await;
-        match timeout_at(until, receive(&socket, asked, judge)).await {
-            Ok(Some(RemoteReply::Rejected)) => return Said::No(Some(RemoteReply::Rejected)),
-            Ok(Some(reply)) => return Said::Yes(Some(reply)),
+        match timeout_at(until, receive(&socket, pending, policy)).await {
+            Ok(Some(RemoteReply::Rejected)) => return ServerReply::Reject(Some(RemoteReply::Rejected)),
+            Ok(Some(reply)) => return ServerReply::Accept(Some(reply)),
             Ok(None) if is_only && sent.is_ok() => sleep_until(until).await,
             Ok(None) => break,
             Err(_) => {}
         }
     }
-    Said::Nothing(None)
+    ServerReply::Inconclusive(None)
 }
 
 /// Decides whether to accept replies without a Message-Authenticator.
-struct Judge<'a> {
+struct SignaturePolicy<'a> {
     server: &'a Server<'a>,
     signers: &'a Signers,
     has_refused: AtomicBool,
 }
 
-impl Judge<'_> {
+impl SignaturePolicy<'_> {
     /// Checks the current state, since a concurrent request may have learned by now that the server signs its replies.
-    fn takes(&self, is_signed: bool) -> bool {
+    fn accepts(&self, is_signed: bool) -> bool {
         if is_signed {
             self.signers.add(self.server);
             return true;
@@ -183,12 +183,16 @@ async fn connect(address: SocketAddr) -> std::io::Result<UdpSocket> {
 }
 
 /// Returns the first authentic reply and ignores others (RFC 2865, section 3). Returns `None` on a socket error.
-async fn receive(socket: &UdpSocket, asked: &Asked<'_>, judge: &Judge<'_>) -> Option<RemoteReply> {
+async fn receive(
+    socket: &UdpSocket,
+    pending: &PendingRequest<'_>,
+    policy: &SignaturePolicy<'_>,
+) -> Option<RemoteReply> {
     let mut buffer = vec![0_u8; PACKET_MAX];
     loop {
         let length = socket.recv(&mut buffer).await.ok()?;
-        if let Some((reply, is_signed)) = buffer.get(..length).and_then(|packet| decode(packet, asked))
-            && judge.takes(is_signed)
+        if let Some((reply, is_signed)) = buffer.get(..length).and_then(|packet| decode(packet, pending))
+            && policy.accepts(is_signed)
         {
             return Some(reply);
         }
@@ -212,7 +216,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn each_address_of_a_name_gets_its_chance() {
+    async fn every_address_is_tried() {
         let clock = Clock::stop();
         let mut sockets = Vec::new();
         for _ in 0..2 {
@@ -220,14 +224,14 @@ mod tests {
         }
         let [silent, answering] = &sockets[..] else { panic!() };
         let addresses = vec![silent.local_addr().unwrap(), answering.local_addr().unwrap()];
-        let (secret, known) = (SecretText::from("geheim"), Known::default());
+        let (secret, known) = (SecretText::from("geheim"), RadiusState::default());
         let server = Server { host: "radius.test", port: 1812, secret: &secret, signs: false };
         let request = Request { user: "eva", password: &secret, state: None, nas_identifier: "otp" };
         let accepted = Ok(Outcome::Reply(RemoteReply::Accepted));
         for _ in 0..2 {
-            let end = Instant::now() + 10 * INTERVAL;
-            let asking = ask_at(addresses.clone(), &server, &known, &request, end);
-            let (outcome, ()) = clock.run(futures::future::join(asking, accept(answering))).await;
+            let deadline = Instant::now() + 10 * INTERVAL;
+            let query = authenticate_at(addresses.clone(), &server, &known, &request, deadline);
+            let (outcome, ()) = clock.run(futures::future::join(query, accept(answering))).await;
             assert_eq!(outcome.map_err(|error| error.to_string()), accepted);
             // The unresponsive address gets two packets in the first round and none in the second.
             let mut packet = [0; PACKET_MAX];

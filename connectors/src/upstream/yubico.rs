@@ -12,12 +12,12 @@ use tessera_core::secret::SecretText;
 use tessera_core::token::yubico_verdict;
 use tokio::time::Instant;
 
-use super::{TIMEOUT, answer_of, last_cause, place_of};
-use crate::heard::{Heard, Said};
+use super::{TIMEOUT, host_and_port, root_cause, spawn_with_timeout};
+use crate::server_health::{ServerHealth, ServerReply};
 use crate::tls::{Trust, TrustError};
 
 /// Delay before the next server is also tried. A server waits up to one second for its peers.
-const PATIENCE: Duration = Duration::from_millis(1500);
+const HEDGE_DELAY: Duration = Duration::from_millis(1500);
 /// Maximum reply size in bytes. Real replies have about 300.
 const REPLY_MAX: usize = 8 * 1024;
 /// Nonce length before hex encoding. Old servers accept at most 32 characters.
@@ -54,19 +54,19 @@ pub(crate) enum YubicoError {
     #[error("the validation server at {server} cannot be reached: {problem}")]
     Unreachable { server: String, problem: String },
     #[error("no validation server responded")]
-    Silent,
+    NoResponse,
 }
 
 /// The lazily created HTTP client, and server health.
 #[derive(Debug, Default)]
 pub(crate) struct YubicoServers {
     client: Mutex<Option<reqwest::Client>>,
-    heard: Arc<Heard>,
+    health: Arc<ServerHealth>,
 }
 
 impl YubicoServers {
     /// Tries the servers in order until one accepts or rejects the OTP. Otherwise returns the last error.
-    pub(crate) async fn ask(
+    pub(crate) async fn verify(
         &self,
         urls: &[String],
         client_id: &str,
@@ -79,68 +79,68 @@ impl YubicoServers {
         let mut servers = Vec::with_capacity(urls.len());
         for url in urls {
             let target = Url::parse_with_params(url, query).map_err(|_| YubicoError::Url)?;
-            servers.push((self.heard.name(place_of(url), None), target));
+            servers.push((self.health.key(host_and_port(url), None), target));
         }
-        let patience = self.heard.patience(&servers, std::time::Instant::now());
-        let (heard, secret, otp) = (Arc::clone(&self.heard), secret.clone(), otp.clone());
+        let max_wait = self.health.login_timeout(&servers, std::time::Instant::now());
+        let (health, secret, otp) = (Arc::clone(&self.health), secret.clone(), otp.clone());
         let asking = async move {
-            let end = Instant::now() + TIMEOUT;
+            let deadline = Instant::now() + TIMEOUT;
             let attempt = async |target: &Url| {
-                let decided = match validate(&client, target, end).await {
+                let decided = match validate(&client, target, deadline).await {
                     Ok(body) => yubico_verdict(&body, otp.expose(), &nonce, &secret)
                         .map(|is_right| (is_right, body.clone()))
-                        .ok_or_else(|| undecided(&place_of(target.as_str()), &body)),
+                        .ok_or_else(|| undecided(&host_and_port(target.as_str()), &body)),
                     Err(error) => Err(error),
                 };
                 match decided {
-                    Ok((true, body)) => Said::Yes(Ok(body)),
-                    Ok((false, body)) => Said::No(Ok(body)),
-                    Err(error) => Said::Nothing(Err(error)),
+                    Ok((true, body)) => ServerReply::Accept(Ok(body)),
+                    Ok((false, body)) => ServerReply::Reject(Ok(body)),
+                    Err(error) => ServerReply::Inconclusive(Err(error)),
                 }
             };
-            let servers = heard.in_order(servers);
-            let attempts = servers.iter().map(|(name, target)| (name, PATIENCE, attempt(target)));
-            let said = heard.ask(attempts.collect(), false, was_heard).await;
-            said.unwrap_or(Err(YubicoError::Silent)).map(|body| YubicoReply { nonce, body })
+            let servers = health.sort_by_health(servers);
+            let attempts = servers.iter().map(|(name, target)| (name, HEDGE_DELAY, attempt(target)));
+            let response = health.query(attempts.collect(), false, is_response).await;
+            response.unwrap_or(Err(YubicoError::NoResponse)).map(|body| YubicoReply { nonce, body })
         };
-        answer_of(asking, patience).await.unwrap_or(Err(YubicoError::Silent))
+        spawn_with_timeout(asking, max_wait).await.unwrap_or(Err(YubicoError::NoResponse))
     }
 
     /// Returns the number of servers that are down.
     pub(crate) fn count_down(&self, now: std::time::Instant) -> usize {
-        self.heard.count_down(now)
+        self.health.count_down(now)
     }
 
     /// Uses the proxy from the node's environment, if any: Yubico's own servers are on the internet.
     fn client(&self) -> Result<reqwest::Client, YubicoError> {
-        let mut kept = self.client.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(client) = &*kept {
+        let mut cached = self.client.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(client) = &*cached {
             return Ok(client.clone());
         }
         let client = super::client(Trust::Public)?
             .build()
             .map_err(|error| YubicoError::Client(error.without_url()))?;
-        *kept = Some(client.clone());
+        *cached = Some(client.clone());
         Ok(client)
     }
 }
 
-const fn was_heard(said: &Result<String, YubicoError>) -> bool {
-    !matches!(said, Err(YubicoError::Silent | YubicoError::Unreachable { .. }))
+const fn is_response(response: &Result<String, YubicoError>) -> bool {
+    !matches!(response, Err(YubicoError::NoResponse | YubicoError::Unreachable { .. }))
 }
 
-async fn validate(client: &reqwest::Client, target: &Url, end: Instant) -> Result<String, YubicoError> {
-    let limit = end.saturating_duration_since(Instant::now());
+async fn validate(client: &reqwest::Client, target: &Url, deadline: Instant) -> Result<String, YubicoError> {
+    let limit = deadline.saturating_duration_since(Instant::now());
     let sent = client.get(target.clone()).timeout(limit).send().await;
-    read(sent.map_err(|error| unanswered(&place_of(target.as_str()), &error))?).await
+    read(sent.map_err(|error| request_error(&host_and_port(target.as_str()), &error))?).await
 }
 
 /// Converts a request error, omitting the URL because it contains the OTP.
-fn unanswered(server: &str, error: &reqwest::Error) -> YubicoError {
+fn request_error(server: &str, error: &reqwest::Error) -> YubicoError {
     if error.is_connect() {
-        return YubicoError::Unreachable { server: server.to_owned(), problem: last_cause(error) };
+        return YubicoError::Unreachable { server: server.to_owned(), problem: root_cause(error) };
     }
-    YubicoError::Silent
+    YubicoError::NoResponse
 }
 
 /// Returns the error for an inconclusive reply.
@@ -150,7 +150,7 @@ fn undecided(server: &str, body: &str) -> YubicoError {
     match status {
         "OK" | "BAD_OTP" | "REPLAYED_OTP" => YubicoError::Unsigned(server.to_owned()),
         _ => {
-            let is_plain = |letter: &char| letter.is_ascii_alphanumeric() || matches!(letter, '_' | ' ');
+            let is_plain = |ch: &char| ch.is_ascii_alphanumeric() || matches!(ch, '_' | ' ');
             let status = status.chars().filter(is_plain).take(STATUS_MAX).collect();
             YubicoError::Undecided(server.to_owned(), status)
         }
@@ -162,7 +162,7 @@ async fn read(mut response: reqwest::Response) -> Result<String, YubicoError> {
         return Err(YubicoError::Status(response.status().as_u16()));
     }
     let mut body = Vec::new();
-    while let Some(chunk) = response.chunk().await.map_err(|_| YubicoError::Silent)? {
+    while let Some(chunk) = response.chunk().await.map_err(|_| YubicoError::NoResponse)? {
         body.extend_from_slice(&chunk);
         if body.len() > REPLY_MAX {
             return Err(YubicoError::Reply);

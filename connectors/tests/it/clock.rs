@@ -71,14 +71,14 @@ impl Drop for Clock {
 
 #[expect(clippy::disallowed_methods, reason = "real time passes on a thread of the blocking pool")]
 async fn step_during<F: Future>(mut work: Pin<Box<F>>, real: Duration, runs: impl Fn() -> bool) -> F::Output {
-    let begun = std::time::Instant::now();
+    let started = std::time::Instant::now();
     loop {
         tokio::select! {
             biased;
             output = &mut work => return output,
             _ = spawn_blocking(move || std::thread::sleep(real)) => {}
         }
-        assert!(begun.elapsed() < HANG_GUARD, "the test hangs");
+        assert!(started.elapsed() < HANG_GUARD, "the test hangs");
         if runs() {
             advance(STEP).await;
         }

@@ -7,12 +7,12 @@ use std::sync::Arc;
 use tempfile::TempDir;
 use tessera_connectors::Connectors;
 use tessera_core::facts::{Answer, Question, ResolverRef, ResolverTest, SearchTerm};
-use tessera_core::managed::ManagedUser;
+use tessera_core::managed_users::ManagedUser;
 use tessera_core::record::{Parameter, ResolverKind, ResolverV1};
 use tessera_core::secret::Purpose;
 use tessera_core::user::ResolverSpec;
 
-use super::support::{Store, keyring};
+use super::support::{TestResolver, keyring};
 
 fn resolver(kind: ResolverKind, file_name: Option<&str>) -> ResolverRef {
     let parameter = file_name.map(|name| (Box::from("fileName"), Parameter::Plain(name.into())));
@@ -45,7 +45,7 @@ async fn questions_about_users_are_answered_by_the_resolver() {
     assert_eq!(user_id(&connectors, &files, "alice").await.as_deref(), Some("7"));
     assert_eq!(user_id(&connectors, &files, "bob").await, None);
     // The first digits that `sha256sum` prints for the file.
-    assert_eq!(connectors.outlook().files, [("files".to_owned(), 0xb453_e9d7_4066)]);
+    assert_eq!(connectors.status().files, [("files".to_owned(), 0xb453_e9d7_4066)]);
 
     for (password, expected) in [("password", true), ("passwort", false), ("", false)] {
         let (resolver, user_id, password) = (files.clone(), "7".into(), password.into());
@@ -67,7 +67,7 @@ async fn questions_about_users_are_answered_by_the_resolver() {
 }
 
 #[tokio::test]
-async fn a_changed_definition_takes_effect_at_once() {
+async fn changed_definition_takes_effect_immediately() {
     let (_dir, connectors) = connectors(&[("one", "alice:x:1:1:\n"), ("two", "alice:x:2:1:\n")]);
     let one = resolver(ResolverKind::Passwd, Some("one"));
     let two = resolver(ResolverKind::Passwd, Some("two"));
@@ -78,7 +78,7 @@ async fn a_changed_definition_takes_effect_at_once() {
 
 /// Loading an invalid definition must not replace the one in use.
 #[tokio::test]
-async fn definitions_that_cannot_be_used_are_reported() {
+async fn invalid_definitions_are_reported() {
     let (_dir, connectors) = connectors(&[("users", "alice:x:1:1:\n"), ("empty", "")]);
     for (definition, text) in [
         (resolver(ResolverKind::Passwd, Some("missing")), "unavailable"),
@@ -115,10 +115,10 @@ async fn administrator_passwords_are_hashed_and_verified() {
 
 /// A passwd file and imported users, both kept in the cluster.
 #[tokio::test]
-async fn users_that_are_kept_in_the_cluster_need_no_file() {
+async fn users_stored_in_the_cluster_need_no_file() {
     let sealed = |parameter: &str, text: &str| {
-        let place = format!("test/{parameter}");
-        Parameter::Secret(keyring().seal(Purpose::Resolver, &place, text.as_bytes(), [3; 12]).unwrap())
+        let context = format!("test/{parameter}");
+        Parameter::Secret(keyring().seal(Purpose::Resolver, &context, text.as_bytes(), [3; 12]).unwrap())
     };
     let user = |id: &str, login: &str, password: &str| ManagedUser {
         userid: id.to_owned(),
@@ -138,7 +138,8 @@ async fn users_that_are_kept_in_the_cluster_need_no_file() {
         ];
         let definition = ResolverV1 { kind, parameters: parameters.into(), readonly: true };
         let (spec, definition) = (ResolverSpec::from("useridresolver.IdResolver.test"), Arc::new(definition));
-        let store = Store::new(ResolverRef { spec, definition, max_age: None, attributes: Arc::default() });
+        let store =
+            TestResolver::new(ResolverRef { spec, definition, max_age: None, attributes: Arc::default() });
         let alice = store.by_login("alice").await.unwrap().unwrap();
         assert_eq!(store.by_id("7").await.unwrap(), Some(alice.clone()));
         assert!(!format!("{alice:?}").contains("abJn"), "{alice:?}");
@@ -152,7 +153,11 @@ async fn users_that_are_kept_in_the_cluster_need_no_file() {
             assert_eq!(store.accepts(login, password).await, Ok(expected), "{login} {password}");
         }
         assert_eq!(store.search(&[("username", "b*")]).await.unwrap(), ["bob"]);
-        assert_eq!(store.search(&[("password", "x")]).await.unwrap().len(), 2, "password must not be a searchable field");
-        assert_eq!(store.test().await, Answer::Tested(ResolverTest::Rows(2)));
+        assert_eq!(
+            store.search(&[("password", "x")]).await.unwrap().len(),
+            2,
+            "password must not be a searchable field"
+        );
+        assert_eq!(store.test().await, Answer::ResolverTested(ResolverTest::Rows(2)));
     }
 }

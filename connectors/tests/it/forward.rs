@@ -14,12 +14,14 @@ use super::tls_server::TlsServer;
 
 /// Starts a server that answers one request. The task returns that request.
 pub(crate) async fn server(reply: String) -> (String, JoinHandle<String>) {
-    let (url, requests) = server_of([reply]).await;
+    let (url, requests) = server_with_replies([reply]).await;
     (url, tokio::spawn(async { requests.await.unwrap().concat() }))
 }
 
 /// Starts a server that answers one request per connection. The task returns the requests.
-pub(crate) async fn server_of<const N: usize>(replies: [String; N]) -> (String, JoinHandle<Vec<String>>) {
+pub(crate) async fn server_with_replies<const N: usize>(
+    replies: [String; N],
+) -> (String, JoinHandle<Vec<String>>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/validate/check", listener.local_addr().unwrap());
     let task = tokio::spawn(async move {
@@ -53,27 +55,27 @@ pub(crate) fn reply(status: &str, body: &str) -> String {
     format!("HTTP/1.1 {status}\r\ncontent-length: {}\r\nconnection: close\r\n\r\n{body}", body.len())
 }
 
-pub(crate) fn nobody() -> String {
+pub(crate) fn unreachable_url() -> String {
     format!("http://127.0.0.1:{}/validate/check", reserved_port())
 }
 
 async fn ask(urls: Vec<String>) -> Answer {
-    let servers = urls.into_iter().map(|url| RemoteServer::Http { url, verifies: true }).collect();
+    let servers = urls.into_iter().map(|url| RemoteServer::Http { url, verify_tls: true }).collect();
     let login = ForwardedLogin {
         user: "h+ns".to_owned(),
         pass: "a b&c=ü".into(),
         transaction: None,
         parameters: vec![("realm".to_owned(), "r1".to_owned()), ("data".to_owned(), "10 €".to_owned())],
     };
-    Connectors::new(PathBuf::new()).answer(&Question::AskServer { servers, login }, &keyring()).await
+    Connectors::new(PathBuf::new()).answer(&Question::ForwardLogin { servers, login }, &keyring()).await
 }
 
 #[tokio::test]
-async fn the_login_is_posted_as_a_form_to_the_first_server_that_is_there() {
+async fn login_is_posted_to_first_reachable_server() {
     let _clock = Clock::stop();
     let body = r#"{"result":{"status":true,"value":true}}"#;
     let (url, task) = server(reply("200 OK", body)).await;
-    let answer = ask(vec![nobody(), url]).await;
+    let answer = ask(vec![unreachable_url(), url]).await;
     assert_eq!(answer, Answer::Remote(RemoteReply::Http(body.to_owned())));
     let request = task.await.unwrap();
     assert!(request.starts_with("POST /validate/check HTTP/1.1\r\n"), "{request}");
@@ -84,21 +86,21 @@ async fn the_login_is_posted_as_a_form_to_the_first_server_that_is_there() {
 
 /// An unavailable node returns 503, and a load balancer without backends returns 502.
 #[tokio::test]
-async fn a_server_that_cannot_decide_is_passed_over() {
+async fn unavailable_server_is_skipped() {
     let _clock = Clock::stop();
     for status in ["502 Bad Gateway", "503 Service Unavailable"] {
         let (first, _task) = server(reply(status, "")).await;
         let (second, _task) = server(reply("200 OK", "{}")).await;
         assert_eq!(ask(vec![first, second]).await, Answer::Remote(RemoteReply::Http("{}".to_owned())));
         let (only, _task) = server(reply(status, "")).await;
-        let told = format!("the server replied with HTTP status {}", &status[..3]);
-        assert_eq!(ask(vec![only]).await, Answer::Unavailable(told));
+        let expected = format!("the server replied with HTTP status {}", &status[..3]);
+        assert_eq!(ask(vec![only]).await, Answer::Unavailable(expected));
     }
 }
 
 /// Any other reply is final, so the next server is not tried.
 #[tokio::test]
-async fn replies_that_are_no_answer_are_told_without_the_password() {
+async fn invalid_replies_are_reported_without_the_password() {
     let _clock = Clock::stop();
     for (first, expected) in [
         (reply("500 Oops", ""), "the server replied with HTTP status 500"),
@@ -112,7 +114,7 @@ async fn replies_that_are_no_answer_are_told_without_the_password() {
         task.abort();
     }
     let refused = "127.0.0.1 cannot be reached: Connection refused (os error 111)".to_owned();
-    assert_eq!(ask(vec![nobody()]).await, Answer::Unavailable(refused));
+    assert_eq!(ask(vec![unreachable_url()]).await, Answer::Unavailable(refused));
     let unparsable = "forward_server contains an invalid URL".to_owned();
     assert_eq!(ask(vec!["http://[".to_owned()]).await, Answer::Unavailable(unparsable));
 }

@@ -85,7 +85,7 @@ server default {{
 pub(crate) struct FreeRadius {
     process: Child,
     pub(crate) port: u16,
-    _folder: tempfile::TempDir,
+    _dir: tempfile::TempDir,
 }
 
 impl Drop for FreeRadius {
@@ -113,23 +113,23 @@ impl FreeRadius {
     }
 
     fn try_start(program: &str) -> Option<Self> {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let port = free_port();
-        std::fs::write(folder.path().join("radiusd.conf"), configuration(folder.path(), port)).unwrap();
+        std::fs::write(dir.path().join("radiusd.conf"), configuration(dir.path(), port)).unwrap();
         let process = Command::new(program)
             .args(["-f", "-n", "radiusd", "-l", "stdout", "-d"])
-            .arg(folder.path())
+            .arg(dir.path())
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn()
             .unwrap();
-        let mut server = Self { process, port, _folder: folder };
-        let begin = Instant::now();
+        let mut server = Self { process, port, _dir: dir };
+        let start = Instant::now();
         while !is_taken(port) {
             if server.process.try_wait().unwrap().is_some() {
                 return None;
             }
-            assert!(begin.elapsed() < HANG_GUARD, "FreeRADIUS is not listening");
+            assert!(start.elapsed() < HANG_GUARD, "FreeRADIUS is not listening");
             std::thread::yield_now();
         }
         Some(server)

@@ -10,7 +10,7 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 
 /// Simulates a firewall that silently drops idle connections, or a virtual IP that moves to another server.
-pub(crate) struct Gateway {
+pub(crate) struct FaultyProxy {
     pub(crate) address: SocketAddr,
     counts: Arc<Counts>,
 }
@@ -18,7 +18,7 @@ pub(crate) struct Gateway {
 #[derive(Default)]
 struct Counts {
     /// How many times the proxy has dropped its connections.
-    forgotten: AtomicUsize,
+    generation: AtomicUsize,
     /// The number of the newest connection, from 1.
     newest: AtomicUsize,
     /// The newest connection that has lost a packet.
@@ -29,22 +29,22 @@ struct Counts {
 
 /// Faults applied to the server's responses.
 #[derive(Clone, Copy)]
-pub(crate) struct Answers {
+pub(crate) struct ResponseFaults {
     pub(crate) delay: Duration,
     /// Number of responses let through per connection.
     pub(crate) count: usize,
 }
 
-pub(crate) const ALL: Answers = Answers { delay: Duration::ZERO, count: usize::MAX };
+pub(crate) const NO_FAULTS: ResponseFaults = ResponseFaults { delay: Duration::ZERO, count: usize::MAX };
 
-impl Gateway {
+impl FaultyProxy {
     /// Starts a proxy in front of a local server.
     pub(crate) async fn start(server: u16) -> Self {
-        Self::with(server, ALL).await
+        Self::with_faults(server, NO_FAULTS).await
     }
 
     /// Starts a proxy that applies the given faults.
-    pub(crate) async fn with(server: u16, answers: Answers) -> Self {
+    pub(crate) async fn with_faults(server: u16, answers: ResponseFaults) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let counts = Arc::new(Counts::default());
@@ -55,7 +55,7 @@ impl Gateway {
                 let (from_client, to_client) = client.into_split();
                 let server = TcpStream::connect(("127.0.0.1", server)).await.unwrap();
                 let (from_server, to_server) = server.into_split();
-                tokio::spawn(forward(from_client, to_server, ALL, number, Arc::clone(&shared)));
+                tokio::spawn(forward(from_client, to_server, NO_FAULTS, number, Arc::clone(&shared)));
                 tokio::spawn(forward(from_server, to_client, answers, number, Arc::clone(&shared)));
             }
         });
@@ -66,8 +66,8 @@ impl Gateway {
         self.address.port()
     }
 
-    pub(crate) fn forget(&self) {
-        self.counts.forgotten.fetch_add(1, Ordering::Relaxed);
+    pub(crate) fn drop_connections(&self) {
+        self.counts.generation.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Whether an answer has arrived from the server and is being delayed.
@@ -86,12 +86,12 @@ impl Gateway {
 async fn forward(
     mut from: OwnedReadHalf,
     mut to: OwnedWriteHalf,
-    answers: Answers,
+    answers: ResponseFaults,
     number: usize,
     counts: Arc<Counts>,
 ) {
-    let Counts { forgotten, lossy, delayed, .. } = &*counts;
-    let born = forgotten.load(Ordering::Relaxed);
+    let Counts { generation: forgotten, lossy, delayed, .. } = &*counts;
+    let initial_generation = forgotten.load(Ordering::Relaxed);
     let (mut packet, mut passed) = ([0; 4096], 0);
     while let Ok(length @ 1..) = from.read(&mut packet).await {
         let data = packet.get(..length).unwrap();
@@ -101,7 +101,7 @@ async fn forward(
             tokio::time::sleep(answers.delay).await;
             delayed.fetch_sub(1, Ordering::Relaxed);
         }
-        let passes = forgotten.load(Ordering::Relaxed) == born && passed < answers.count;
+        let passes = forgotten.load(Ordering::Relaxed) == initial_generation && passed < answers.count;
         if !passes {
             lossy.fetch_max(number, Ordering::Relaxed);
         } else if to.write_all(data).await.is_err() {
@@ -109,7 +109,7 @@ async fn forward(
         }
         passed += 1;
     }
-    if forgotten.load(Ordering::Relaxed) != born {
+    if forgotten.load(Ordering::Relaxed) != initial_generation {
         // Do not forward the close either.
         std::future::pending::<()>().await;
     }

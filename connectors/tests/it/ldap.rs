@@ -9,13 +9,13 @@ use tessera_core::record::ResolverKind;
 use super::clock::Clock;
 use super::log::Log;
 use super::slapd::{SERVICE, Slapd, has_ipv6, parameters};
-use super::support::{Silent, Store, reserved_port, resolver};
+use super::support::{TestResolver, UnresponsiveServer, reserved_port, resolver};
 
 type Pairs<'a> = &'a [(&'a str, &'a str)];
 
 /// Builds a resolver without TLS, with the given parameter overrides.
-pub(crate) fn store(uris: &str, changes: Pairs<'_>) -> Store {
-    Store::new(resolver(ResolverKind::Ldap, &parameters(uris, changes)))
+pub(crate) fn store(uris: &str, changes: Pairs<'_>) -> TestResolver {
+    TestResolver::new(resolver(ResolverKind::Ldap, &parameters(uris, changes)))
 }
 
 pub(crate) fn uri(port: u16) -> String {
@@ -24,17 +24,17 @@ pub(crate) fn uri(port: u16) -> String {
 
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
-async fn another_password_is_noticed_without_reading_it() {
+async fn password_change_is_detected_without_reading_the_password() {
     let _clock = Clock::stop();
-    let elsewhere = Silent::new();
+    let elsewhere = UnresponsiveServer::new();
     let slapd = Slapd::start(0, elsewhere.port(), false);
     for uid_type in ["DN", "entryUUID"] {
         let store = store(&uri(slapd.port), &[("UIDTYPE", uid_type)]);
-        let (alice, bob) = (store.password_mark("alice").await, store.password_mark("bob").await);
-        assert_eq!(store.password_mark("alice").await, alice);
+        let (alice, bob) = (store.password_version("alice").await, store.password_version("bob").await);
+        assert_eq!(store.password_version("alice").await, alice);
         slapd.set_password("uid=alice,dc=example", "another").await;
-        assert_ne!(store.password_mark("alice").await, alice, "{uid_type}");
-        assert_eq!(store.password_mark("bob").await, bob, "{uid_type}");
+        assert_ne!(store.password_version("alice").await, alice, "{uid_type}");
+        assert_eq!(store.password_version("bob").await, bob, "{uid_type}");
     }
 }
 
@@ -42,7 +42,7 @@ async fn another_password_is_noticed_without_reading_it() {
 #[ignore = "servers: needs slapd"]
 async fn users_are_found_and_their_passwords_checked() {
     let _clock = Clock::stop();
-    let elsewhere = Silent::new();
+    let elsewhere = UnresponsiveServer::new();
     let slapd = Slapd::start(0, elsewhere.port(), false);
     let guid = "00ff102030405060708090a0b0c0d0e0";
     for (uid_type, id) in [
@@ -57,9 +57,9 @@ async fn users_are_found_and_their_passwords_checked() {
         if let Some(id) = id {
             assert_eq!(alice.user_id.as_str(), id);
         }
-        let shown = |name: &str| alice.attributes.get(name).map(String::as_str);
-        assert_eq!((shown("email"), shown("givenname")), (Some("alice@example.com"), Some("Alice")));
-        assert_eq!(shown("userid"), Some(alice.user_id.as_str()));
+        let visible = |name: &str| alice.attributes.get(name).map(String::as_str);
+        assert_eq!((visible("email"), visible("givenname")), (Some("alice@example.com"), Some("Alice")));
+        assert_eq!(visible("userid"), Some(alice.user_id.as_str()));
         assert_eq!(store.by_id(alice.user_id.as_str()).await.unwrap(), Some(alice.clone()));
         for id in ["", "uid=nobody,dc=example", "no name", "*", "ffffffffffffffffffffffffffffffff"] {
             assert_eq!(store.by_id(id).await, Ok(None), "{uid_type} {id}");
@@ -86,7 +86,7 @@ async fn users_are_found_and_their_passwords_checked() {
     ] {
         assert_eq!(store.by_login(login).await, Ok(None), "{login:?}");
     }
-    assert!(!elsewhere.was_asked());
+    assert!(!elsewhere.was_contacted());
     let bob = store.by_login("BOB").await.unwrap().unwrap();
     assert_eq!(bob.attributes.get("cn").map(String::as_str), Some("Böb"));
     let searches: [(Pairs<'_>, &[&str]); 8] = [
@@ -107,7 +107,7 @@ async fn users_are_found_and_their_passwords_checked() {
 /// OpenLDAP responds with `uid`, `sn` and `mail`, and its own tools accept whitespace in filters.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
-async fn attributes_and_filters_may_be_written_as_other_programs_take_them() {
+async fn accepts_attribute_aliases_and_whitespace_in_filters() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let changes = [
@@ -118,39 +118,39 @@ async fn attributes_and_filters_may_be_written_as_other_programs_take_them() {
     ];
     let store = store(&uri(slapd.port), &changes);
     let alice = store.by_login("alice").await.unwrap().unwrap();
-    let shown = |name: &str| alice.attributes.get(name).map(String::as_str);
-    assert_eq!((alice.login.as_str(), shown("username")), ("alice", Some("alice")));
-    assert_eq!((shown("email"), shown("surname")), (Some("alice@example.com"), Some("Adams")));
+    let visible = |name: &str| alice.attributes.get(name).map(String::as_str);
+    assert_eq!((alice.login.as_str(), visible("username")), ("alice", Some("alice")));
+    assert_eq!((visible("email"), visible("surname")), (Some("alice@example.com"), Some("Adams")));
     assert_eq!(store.search(&[("surname", "A*")]).await.unwrap(), ["alice"]);
 }
 
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
-async fn the_next_server_is_asked_only_if_one_cannot_answer() {
+async fn fails_over_only_if_a_server_is_unreachable() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
-    let (dead, second) = (reserved_port(), Silent::new());
+    let (dead, second) = (reserved_port(), UnresponsiveServer::new());
     let store =
         store(&format!("{}, {}, {}", uri(dead), uri(slapd.port), uri(second.port())), &[("UIDTYPE", "DN")]);
     let alice = "uid=alice,dc=example";
     assert_eq!(store.accepts("alice", "alice-password").await, Ok(true));
     // The first one is back, but blocked for a minute.
-    let first = Silent::at(dead);
+    let first = UnresponsiveServer::at(dead);
     assert_eq!(store.accepts_id(alice, "alice-password").await, Ok(true));
     assert_eq!(store.accepts_id(alice, "wrong").await, Ok(false));
     assert_eq!(store.accepts_id("uid=nobody,dc=example", "wrong").await, Ok(false));
-    assert!(!first.was_asked() && !second.was_asked());
+    assert!(!first.was_contacted() && !second.was_contacted());
 
     // An empty password is rejected without contacting the server.
-    let silent = Silent::new();
+    let silent = UnresponsiveServer::new();
     let unasked = self::store(&uri(silent.port()), &[("UIDTYPE", "DN")]);
     assert_eq!(unasked.accepts_id(alice, "").await, Ok(false));
-    assert!(!silent.was_asked());
+    assert!(!silent.was_contacted());
 }
 
 /// Starts a server that rejects binds like Active Directory: `invalidCredentials` (RFC 4511, 4.2.2) with the Windows
 /// error code `data` ([MS-ERREF] 2.2).
-fn refusing(data: &str) -> u16 {
+fn rejecting_server(data: &str) -> u16 {
     let text = format!(
         "80090308: LdapErr: DSID-0C09042A, comment: AcceptSecurityContext error, data {data}, v4563\0"
     );
@@ -171,19 +171,19 @@ fn refusing(data: &str) -> u16 {
 
 /// Active Directory reports these accounts as a wrong password. Single-threaded, because log capture is per thread.
 #[tokio::test]
-async fn the_log_says_what_is_wrong_with_an_account_and_not_that_a_password_is_wrong() {
+async fn logs_account_problems_but_not_wrong_passwords() {
     let _clock = Clock::stop();
     let alice = "uid=alice,dc=example";
-    let (log, _kept) = Log::keep();
+    let (log, _guard) = Log::capture();
     for (data, reason) in
         [("52e", None), ("532", Some("the password has expired")), ("775", Some("the account is locked"))]
     {
-        let store = store(&uri(refusing(data)), &[("UIDTYPE", "DN")]);
+        let store = store(&uri(rejecting_server(data)), &[("UIDTYPE", "DN")]);
         assert_eq!(store.accepts_id(alice, "geheim").await, Ok(false));
         let lines = log.lines("rejected a user's bind");
-        let said =
+        let is_logged =
             reason.map(|reason| lines.iter().any(|line| line.contains(reason) && line.contains(alice)));
-        assert!(said.unwrap_or(lines.is_empty()), "{data}: {lines:?}");
+        assert!(is_logged.unwrap_or(lines.is_empty()), "{data}: {lines:?}");
         let problem = store.by_login("alice").await.unwrap_err();
         assert!(
             problem.contains("the bind of the service account") && problem.contains(reason.unwrap_or("49")),
@@ -195,13 +195,13 @@ async fn the_log_says_what_is_wrong_with_an_account_and_not_that_a_password_is_w
 
 /// A directory counts each wrong password and locks the account after a few.
 #[tokio::test]
-async fn a_password_that_was_sent_is_not_sent_to_another_server() {
+async fn password_is_never_sent_to_a_second_server() {
     let clock = Clock::stop();
-    let (first, second) = (Silent::new(), Silent::new());
+    let (first, second) = (UnresponsiveServer::new(), UnresponsiveServer::new());
     let store = store(&format!("{},{}", uri(first.port()), uri(second.port())), &[("UIDTYPE", "DN")]);
     let problem = clock.skip(store.accepts_id("uid=alice,dc=example", "x")).await.unwrap_err();
     assert!(problem.contains("no answer to a bind"), "{problem}");
-    assert!(first.was_asked() && !second.was_asked());
+    assert!(first.was_contacted() && !second.was_contacted());
 }
 
 #[tokio::test]
@@ -243,33 +243,34 @@ async fn connections_are_encrypted_and_certificates_checked_as_configured() {
 /// Ten thousand users, which the server sends 500 at a time.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
-async fn long_lists_come_in_pages_and_a_test_stops_at_the_size_limit() {
+async fn lists_are_paged_and_tests_respect_the_size_limit() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(10_000, 1, false);
     let store = store(&uri(slapd.port), &[]);
     assert_eq!(store.search(&[]).await.unwrap().len(), 10_002);
     assert_eq!(store.search(&[("username", "user0999*")]).await.unwrap().len(), 10);
-    let Answer::Tested(ResolverTest::Users { uids, size_limit_exceeded, .. }) = store.test().await else {
+    let Answer::ResolverTested(ResolverTest::Users { uids, size_limit_exceeded, .. }) = store.test().await
+    else {
         panic!("no users");
     };
     assert_eq!((uids.len(), size_limit_exceeded), (500, true));
     assert!(uids.contains(&"uid=alice,dc=example".to_owned()));
     // A filter that matches all users fetches only two of them, and the login is ambiguous.
-    let careless = self::store(&uri(slapd.port), &[("LDAPFILTER", "(|(uid=%s)(objectClass=*))")]);
-    assert_eq!(careless.by_login("x").await.unwrap_err(), "2 users");
+    let too_broad = self::store(&uri(slapd.port), &[("LDAPFILTER", "(|(uid=%s)(objectClass=*))")]);
+    assert_eq!(too_broad.by_login("x").await.unwrap_err(), "2 users");
 }
 
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
-async fn administrators_are_told_what_is_wrong_and_no_password() {
+async fn errors_give_the_cause_without_the_password() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let here = uri(slapd.port);
-    let nobody = uri(reserved_port());
-    let mistakes: [(&str, Pairs<'_>, &str); 9] = [
+    let unreachable = uri(reserved_port());
+    let cases: [(&str, Pairs<'_>, &str); 9] = [
         (&here, &[("BINDPW", "geheim-falsch")], "invalidCredentials"),
         (&here, &[("LDAPBASE", "dc=other")], "noSuchObject"),
-        (&nobody, &[], "refused"),
+        (&unreachable, &[], "refused"),
         (&here, &[("LDAPURI", "http://x")], "'http://x' is not an LDAP URI"),
         (&here, &[("LDAPFILTER", "(uid=%s")], "is not an LDAP filter"),
         (&here, &[("LDAPFILTER", "(uid=x)")], "the login placeholder %s is missing"),
@@ -277,7 +278,7 @@ async fn administrators_are_told_what_is_wrong_and_no_password() {
         (&here, &[("BINDPW", "")], "needs its password"),
         (&here, &[("CACERTIFICATE", "x"), ("EnforceTLS", "True")], "PEM"),
     ];
-    for (uris, changes, expected) in mistakes {
+    for (uris, changes, expected) in cases {
         let store = store(uris, changes);
         let problem = store.by_login("alice").await.unwrap_err();
         assert!(problem.contains(expected), "{problem} should contain {expected}");
@@ -324,7 +325,7 @@ fn scripted(answer: &'static [u8], times: usize, end: &'static [u8]) -> u16 {
 }
 
 #[tokio::test]
-async fn nonsense_from_a_server_is_no_user_and_no_harm() {
+async fn malformed_responses_fail_cleanly() {
     let _clock = Clock::stop();
     let answers: [(&'static [u8], usize, &str); 5] = [
         (ENTRY, 100_000, "too many entries"),
@@ -346,19 +347,19 @@ async fn nonsense_from_a_server_is_no_user_and_no_harm() {
 
 /// The server accepts connections but never responds. The first request times out, and later ones fail fast.
 #[tokio::test]
-async fn a_silent_server_is_left_alone_after_one_attempt() {
+async fn unresponsive_server_is_blocked_after_one_attempt() {
     let clock = Clock::stop();
-    let silent = Silent::new();
+    let silent = UnresponsiveServer::new();
     let store = store(&uri(silent.port()), &[]);
     let problem = clock.skip(store.by_login("alice")).await.unwrap_err();
     assert!(problem.contains("no answer within"), "{problem}");
-    assert!(silent.was_asked());
+    assert!(silent.was_contacted());
     for _ in 0..100 {
         let problem = store.by_login("alice").await.unwrap_err();
         assert!(problem.contains("will be retried in"), "{problem}");
     }
-    assert!(!silent.was_asked());
+    assert!(!silent.was_contacted());
     // The resolver test ignores the backoff.
     assert!(matches!(clock.skip(store.test()).await, Answer::ResolverFailed(_)));
-    assert!(silent.was_asked());
+    assert!(silent.was_contacted());
 }

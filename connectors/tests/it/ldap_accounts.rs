@@ -9,7 +9,7 @@ use super::slapd::Slapd;
 
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
-async fn a_user_of_active_directory_comes_with_the_status_of_the_account() {
+async fn active_directory_users_include_account_status() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let directory = store(&uri(slapd.port), &[("UIDTYPE", "objectGUID")]);

@@ -12,7 +12,7 @@ use super::clock::Clock;
 use super::ldap::{store, uri};
 use super::log::Log;
 use super::slapd::{ROOT, Slapd};
-use super::support::Store;
+use super::support::TestResolver;
 
 /// Adds an entry over LDAP, so that the server's overlays process it.
 async fn add(slapd: &Slapd, dn: &str, attributes: &[(&str, &[&str])]) {
@@ -24,7 +24,7 @@ async fn add(slapd: &Slapd, dn: &str, attributes: &[(&str, &[&str])]) {
     ldap.add(dn, attributes).await.unwrap().success().unwrap();
 }
 
-fn looking_at(mut store: Store, attributes: &[&str]) -> Store {
+fn with_policy_attributes(mut store: TestResolver, attributes: &[&str]) -> TestResolver {
     store.resolver.attributes = attributes.iter().map(|name| Box::from(*name)).collect();
     store
 }
@@ -35,7 +35,7 @@ fn values<'a>(user: &'a UserEntry, name: &str) -> Vec<&'a str> {
 
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
-async fn a_user_has_one_login_whatever_was_typed() {
+async fn all_aliases_resolve_to_one_canonical_login() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let person = |uids: &'static [&'static str], mails: &'static [&'static str]| {
@@ -78,10 +78,10 @@ async fn a_user_has_one_login_whatever_was_typed() {
 /// Single-threaded, because log capture is per thread.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
-async fn an_id_that_is_one_of_several_values_is_logged_once() {
+async fn multi_valued_id_is_logged_once() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
-    let (log, _kept) = Log::keep();
+    let (log, _guard) = Log::capture();
     for (uid_type, times) in [("uid", 0), ("mail", 1)] {
         let store = store(&uri(slapd.port), &[("UIDTYPE", uid_type)]);
         for login in ["alice", "bob", "alice"] {
@@ -94,7 +94,7 @@ async fn an_id_that_is_one_of_several_values_is_logged_once() {
 /// A misspelt attribute would silently leave its field empty for all users.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
-async fn a_test_names_attributes_that_nobody_has() {
+async fn resolver_test_reports_missing_attributes() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let wrong = "the service account sees no user with the attribute ";
@@ -106,7 +106,7 @@ async fn a_test_names_attributes_that_nobody_has() {
     ];
     for (changes, names) in cases {
         let store = store(&uri(slapd.port), changes);
-        let Answer::Tested(ResolverTest::Users { problem, .. }) = store.test().await else {
+        let Answer::ResolverTested(ResolverTest::Users { problem, .. }) = store.test().await else {
             panic!("no users");
         };
         let expected = if names.is_empty() { String::new() } else { format!("{wrong}{names}") };
@@ -116,7 +116,7 @@ async fn a_test_names_attributes_that_nobody_has() {
 
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
-async fn groups_are_read_if_a_policy_looks_at_them() {
+async fn groups_are_read_only_if_a_policy_uses_them() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     for (name, member) in [("vpn", "alice"), ("staff", "alice"), ("admins", "bob")] {
@@ -124,18 +124,20 @@ async fn groups_are_read_if_a_policy_looks_at_them() {
         add(&slapd, &dn, &[("objectClass", &["groupOfNames"]), ("cn", &[name]), ("member", &[&member])])
             .await;
     }
-    let alice = async |store: Store| store.by_login("alice").await.unwrap().unwrap();
-    let unasked = alice(store(&uri(slapd.port), &[])).await;
-    assert_eq!(unasked.values("memberOf"), None);
+    let alice = async |store: TestResolver| store.by_login("alice").await.unwrap().unwrap();
+    let without_groups = alice(store(&uri(slapd.port), &[])).await;
+    assert_eq!(without_groups.values("memberOf"), None);
     let groups = ["cn=staff,dc=example", "cn=vpn,dc=example"];
-    let asked =
-        alice(looking_at(store(&uri(slapd.port), &[]), &["memberOf", "userPassword", "no such"])).await;
-    assert_eq!(values(&asked, "memberOf"), groups);
-    assert_eq!(asked.several.len(), 2, "two addresses, two groups, no password: {asked:?}");
-    assert_eq!(asked.attributes, unasked.attributes, "displayed attributes must not change");
+    let with_groups =
+        alice(with_policy_attributes(store(&uri(slapd.port), &[]), &["memberOf", "userPassword", "no such"]))
+            .await;
+    assert_eq!(values(&with_groups, "memberOf"), groups);
+    assert_eq!(with_groups.multi_valued.len(), 2, "two addresses, two groups, no password: {with_groups:?}");
+    assert_eq!(with_groups.attributes, without_groups.attributes, "displayed attributes must not change");
     // Groups mapped to a custom field name.
     let map = r#"{"username": "uid", "groups": "memberOf"}"#;
-    let mapped = alice(looking_at(store(&uri(slapd.port), &[("USERINFO", map)]), &["groups"])).await;
+    let mapped =
+        alice(with_policy_attributes(store(&uri(slapd.port), &[("USERINFO", map)]), &["groups"])).await;
     assert_eq!(values(&mapped, "groups"), groups);
 }
 
@@ -181,23 +183,23 @@ fn active_directory(knows_groups: bool) -> (u16, Arc<Mutex<Vec<Vec<u8>>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
     let searches = Arc::new(Mutex::new(Vec::new()));
-    let kept = Arc::clone(&searches);
+    let saved = Arc::clone(&searches);
     std::thread::spawn(move || {
         while let Ok((stream, _)) = listener.accept() {
-            let kept = Arc::clone(&kept);
-            std::thread::spawn(move || serve(stream, &kept, knows_groups));
+            let saved = Arc::clone(&saved);
+            std::thread::spawn(move || serve(stream, &saved, knows_groups));
         }
     });
     (port, searches)
 }
 
-fn serve(mut stream: TcpStream, kept: &Mutex<Vec<Vec<u8>>>, knows_groups: bool) {
+fn serve(mut stream: TcpStream, saved: &Mutex<Vec<Vec<u8>>>, knows_groups: bool) {
     let done: &[u8] = &[0x0a, 1, 0, 4, 0, 4, 0];
     while let Some((number, operation)) = message(&mut stream) {
         let answers = match operation.first() {
             Some(&BIND) => vec![tlv(0x61, done)],
             Some(&SEARCH) if operation.windows(RULE.len()).any(|part| part == RULE) => {
-                kept.lock().unwrap().push(operation);
+                saved.lock().unwrap().push(operation);
                 let group = |name: &str| entry(&format!("CN={name},OU=Groups,DC=corp,DC=example"), &[]);
                 if knows_groups { vec![group("Sales"), group("All"), tlv(0x65, done)] } else { Vec::new() }
             }
@@ -225,25 +227,25 @@ const ACTIVE_DIRECTORY: [(&str, &str); 6] = [
 
 /// A slow group search fails only the affected user's login.
 #[tokio::test]
-async fn late_groups_of_one_user_do_not_make_a_server_silent() {
+async fn slow_group_search_does_not_block_the_server() {
     let clock = Clock::stop();
     let (port, searches) = active_directory(false);
-    let mut store = looking_at(store(&uri(port), &ACTIVE_DIRECTORY), &["memberOf"]);
+    let mut store = with_policy_attributes(store(&uri(port), &ACTIVE_DIRECTORY), &["memberOf"]);
     // Advance the clock only once the directory has received all group searches.
     let has_searches = |count| searches.lock().unwrap().len() >= count;
     assert!(clock.skip_while(|| has_searches(1), store.by_login("bob")).await.is_err());
     // Run concurrently, so that no successful response resets the timeout count.
     let three = futures::future::join3(store.by_login("bob"), store.by_login("bob"), store.by_login("bob"));
-    let late = clock.skip_while(|| has_searches(4), three).await;
-    assert!(late.0.is_err() && late.1.is_err() && late.2.is_err(), "{late:?}");
+    let timed_out = clock.skip_while(|| has_searches(4), three).await;
+    assert!(timed_out.0.is_err() && timed_out.1.is_err() && timed_out.2.is_err(), "{timed_out:?}");
     assert_eq!(searches.lock().unwrap().len(), 4);
-    assert_eq!(store.connectors.outlook().blocked_servers, 0);
+    assert_eq!(store.connectors.status().blocked_servers, 0);
     store.resolver.attributes = Arc::default();
     assert!(store.by_login("bob").await.unwrap().is_some());
 }
 
 #[tokio::test]
-async fn active_directory_tells_the_groups_of_groups() {
+async fn active_directory_resolves_nested_groups() {
     let _clock = Clock::stop();
     let (port, searches) = active_directory(true);
     let changes = ACTIVE_DIRECTORY;
@@ -251,7 +253,7 @@ async fn active_directory_tells_the_groups_of_groups() {
     assert!(plain.by_login("bob").await.unwrap().is_some());
     assert!(searches.lock().unwrap().is_empty(), "no policy asks for groups");
 
-    let store = looking_at(store(&uri(port), &changes), &["memberOf"]);
+    let store = with_policy_attributes(store(&uri(port), &changes), &["memberOf"]);
     let bob = store.by_login("bob").await.unwrap().unwrap();
     let all = ["CN=All,OU=Groups,DC=corp,DC=example", "CN=Sales,OU=Groups,DC=corp,DC=example"];
     assert_eq!(values(&bob, "memberOf"), all);

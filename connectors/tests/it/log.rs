@@ -14,7 +14,7 @@ pub(crate) struct Log(Mutex<Vec<String>>);
 
 impl Log {
     /// Captures this thread's log until the guard is dropped.
-    pub(crate) fn keep() -> (Arc<Self>, DefaultGuard) {
+    pub(crate) fn capture() -> (Arc<Self>, DefaultGuard) {
         let log = Arc::new(Self::default());
         let guard = set_default(Arc::clone(&log));
         (log, guard)

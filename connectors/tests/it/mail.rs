@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
-use tessera_core::message::text::{MailText, Wording};
+use tessera_core::message::text::{MailText, MessageBody};
 use tessera_core::record::Channel;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufStream};
 use tokio::net::TcpListener;
@@ -15,24 +15,25 @@ use super::clock::Clock;
 use super::message::{OTP, deliver, provider};
 use super::support::require;
 
-pub(crate) struct Received {
+pub(crate) struct ReceivedMail {
     hello: String,
     recipient: String,
     pub(crate) source: String,
 }
 
 /// Starts a server that accepts one e-mail. It offers no extensions, so all input must be ASCII.
-pub(crate) async fn server() -> (u16, JoinHandle<Received>) {
-    server_that("250 yes", true).await
+pub(crate) async fn server() -> (u16, JoinHandle<ReceivedMail>) {
+    server_with("250 yes", true).await
 }
 
 /// Starts a server that replies to RCPT with `on_recipient`, and optionally never replies to QUIT.
-async fn server_that(on_recipient: &'static str, says_goodbye: bool) -> (u16, JoinHandle<Received>) {
+async fn server_with(on_recipient: &'static str, answers_quit: bool) -> (u16, JoinHandle<ReceivedMail>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
     let task = tokio::spawn(async move {
         let mut stream = BufStream::new(listener.accept().await.unwrap().0);
-        let mut received = Received { hello: String::new(), recipient: String::new(), source: String::new() };
+        let mut received =
+            ReceivedMail { hello: String::new(), recipient: String::new(), source: String::new() };
         let mut reply = "220 ready";
         loop {
             stream.write_all(format!("{reply}\r\n").as_bytes()).await.unwrap();
@@ -50,7 +51,7 @@ async fn server_that(on_recipient: &'static str, says_goodbye: bool) -> (u16, Jo
                         assert!(stream.read_line(&mut received.source).await.unwrap() > 0);
                     }
                 }
-                "QUIT" if says_goodbye => reply = "221 bye",
+                "QUIT" if answers_quit => reply = "221 bye",
                 "QUIT" => std::future::pending().await,
                 "" => return received,
                 _ => {}
@@ -83,7 +84,7 @@ fn read(source: &str) -> Value {
 }
 
 /// Sends e-mails with non-ASCII text in every field. Returns each received e-mail and its expected parsed form.
-async fn send_international_mails() -> Vec<(Received, Value)> {
+async fn send_international_mails() -> Vec<(ReceivedMail, Value)> {
     let mut mails = Vec::new();
     let subject =
         "Ihr Einmalkennwort für das Bürgerportal der Städtischen Kliniken Köln, gültig für fünf Minuten";
@@ -110,7 +111,8 @@ async fn send_international_mails() -> Vec<(Received, Value)> {
         });
         let post = provider(Channel::Email, "M", "SMTPEmailProvider", &config);
         let sent =
-            deliver(Channel::Email, vec![post], "alice@müller.example", Wording::Mail(text.clone())).await;
+            deliver(Channel::Email, vec![post], "alice@müller.example", MessageBody::Mail(text.clone()))
+                .await;
         assert_eq!(sent, Ok(()));
         let expected = json!({
             "from": [["Klinik Büro", "otp@example.com"]], "to": [["", "alice@xn--mller-kva.example"]],
@@ -122,9 +124,9 @@ async fn send_international_mails() -> Vec<(Received, Value)> {
 }
 
 #[tokio::test]
-async fn names_subjects_and_domains_may_have_any_letters() {
+async fn non_ascii_names_subjects_and_domains_are_encoded() {
     let _clock = Clock::stop();
-    for (Received { hello, recipient, source }, _) in send_international_mails().await {
+    for (ReceivedMail { hello, recipient, source }, _) in send_international_mails().await {
         assert_eq!(hello, "EHLO otp1.example.com\r\n");
         // Computed with Python's `idna` codec.
         assert_eq!(recipient, "RCPT TO:<alice@xn--mller-kva.example>\r\n");
@@ -136,9 +138,9 @@ async fn names_subjects_and_domains_may_have_any_letters() {
 
 #[tokio::test]
 #[ignore = "servers: needs python3"]
-async fn a_reader_decodes_names_subjects_and_texts_with_any_letters() {
+async fn python_decodes_non_ascii_mails() {
     let _clock = Clock::stop();
-    for (Received { source, .. }, expected) in send_international_mails().await {
+    for (ReceivedMail { source, .. }, expected) in send_international_mails().await {
         let mut mail = read(&source);
         let id = mail["id"].take();
         let id = id.as_str().unwrap();
@@ -149,7 +151,7 @@ async fn a_reader_decodes_names_subjects_and_texts_with_any_letters() {
 
 /// Google's relay closes connections from clients that call themselves `[127.0.0.1]`.
 #[tokio::test]
-async fn a_server_is_greeted_by_a_name() {
+async fn ehlo_uses_a_domain_name() {
     let _clock = Clock::stop();
     let (port, task) = server().await;
     let config = json!({
@@ -164,13 +166,13 @@ async fn a_server_is_greeted_by_a_name() {
 
 /// The result depends only on the replies before QUIT.
 #[tokio::test]
-async fn nobody_waits_for_the_answer_to_a_goodbye() {
+async fn delivery_does_not_wait_for_quit_reply() {
     let _clock = Clock::stop();
     for on_recipient in ["250 yes", "550 nobody"] {
-        let (port, _server) = server_that(on_recipient, false).await;
+        let (port, _server) = server_with(on_recipient, false).await;
         let config = json!({"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": port, "EMAIL_FROM": "otp@example.com"});
         let post = provider(Channel::Email, "M", "SMTPEmailProvider", &config);
-        let text = Wording::Mail(MailText::default());
+        let text = MessageBody::Mail(MailText::default());
         let sent = deliver(Channel::Email, vec![post], "alice@example.org", text).await;
         let refusal = sent.err().unwrap_or_default();
         assert_eq!(
@@ -180,7 +182,7 @@ async fn nobody_waits_for_the_answer_to_a_goodbye() {
         );
         assert_eq!(refusal.is_empty(), on_recipient.starts_with("250"), "{refusal}");
     }
-    let (port, _server) = server_that("250 yes", false).await;
+    let (port, _server) = server_with("250 yes", false).await;
     let config = json!({"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": port, "EMAIL_FROM": "otp@example.com"});
     assert_eq!(super::message::test(Channel::Email, "SMTPEmailProvider", &config).await, Ok(()));
 }

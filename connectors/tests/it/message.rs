@@ -12,24 +12,25 @@ use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use serde_json::{Value, json};
 use tessera_connectors::Connectors;
 use tessera_core::facts::{Answer, ProviderTest, Question};
-use tessera_core::message::text::{CallText, Content, MailText, SmsText, Wording};
-use tessera_core::message::{Outgoing, ProviderRef};
+use tessera_core::message::text::{CallText, Content, MailText, MessageBody, SmsText};
+use tessera_core::message::{OutgoingMessage, ProviderRef};
 use tessera_core::record::Channel;
 use tessera_core::record::ProviderV1;
-use tessera_core::sealed_places::provider_place;
+use tessera_core::sealed_fields::provider_context;
 use tessera_core::secret::Purpose;
 use tessera_core::user::ProviderName;
 
 use super::clock::Clock;
-use super::forward::{nobody, reply, server, server_of};
+use super::forward::{reply, server, server_with_replies, unreachable_url};
 use super::support::{keyring, require, reserved_port, wait_for_port};
 
 pub(crate) const OTP: &str = "287082";
 
 pub(crate) fn provider(channel: Channel, name: &str, class: &str, config: &Value) -> ProviderRef {
     let name = ProviderName::from(name);
-    let place = provider_place(channel, &name);
-    let config = keyring().seal(Purpose::Provider, &place, config.to_string().as_bytes(), [5; 12]).unwrap();
+    let location = provider_context(channel, &name);
+    let config =
+        keyring().seal(Purpose::Provider, &location, config.to_string().as_bytes(), [5; 12]).unwrap();
     let definition = ProviderV1 { class: class.into(), timeout: "3".into(), config, managed: None };
     ProviderRef { name, definition: Arc::new(definition) }
 }
@@ -38,7 +39,7 @@ pub(crate) async fn deliver(
     channel: Channel,
     providers: Vec<ProviderRef>,
     to: &str,
-    wording: Wording,
+    wording: MessageBody,
 ) -> Result<(), String> {
     deliver_by(&Connectors::new(PathBuf::new()), channel, providers, to, wording).await
 }
@@ -48,7 +49,7 @@ pub(crate) async fn deliver_by(
     channel: Channel,
     providers: Vec<ProviderRef>,
     to: &str,
-    wording: Wording,
+    wording: MessageBody,
 ) -> Result<(), String> {
     let content = Content {
         to: to.to_owned(),
@@ -57,12 +58,12 @@ pub(crate) async fn deliver_by(
         transaction: "77".to_owned(),
         wording,
     };
-    let message = Outgoing { id: "77".into(), channel, providers, content };
+    let message = OutgoingMessage { id: "77".into(), channel, providers, content };
     connectors.deliver(&message, &keyring()).await.map_err(|error| error.to_string())
 }
 
 async fn sms(providers: Vec<ProviderRef>) -> Result<(), String> {
-    let text = Wording::Sms(SmsText::new("Grüße & <otp>"));
+    let text = MessageBody::Sms(SmsText::new("Grüße & <otp>"));
     deliver(Channel::Sms, providers, "+49 (170) 111", text).await
 }
 
@@ -122,7 +123,7 @@ impl Drop for MailServer {
 }
 
 #[tokio::test]
-async fn a_gateway_is_sent_what_its_settings_say() {
+async fn http_request_follows_provider_settings() {
     let _clock = Clock::stop();
     let (url, task) = server(reply("500 Oops", "ID 4711")).await;
     let config = json!({
@@ -140,9 +141,9 @@ async fn a_gateway_is_sent_what_its_settings_say() {
 }
 
 #[tokio::test]
-async fn the_reply_of_a_gateway_is_final() {
+async fn gateway_reply_is_final() {
     let _clock = Clock::stop();
-    for (status, body, rule, taken) in [
+    for (status, body, rule, accepted) in [
         ("200 OK", "ERROR 7", json!({"RETURN_SUCCESS_REGEX": "^ID \\d+"}), false),
         ("200 OK", "failure: no credit", json!({"RETURN_FAIL": "failure"}), false),
         ("500 Oops", "", json!({}), true),
@@ -150,13 +151,13 @@ async fn the_reply_of_a_gateway_is_final() {
         let (url, _task) = server(reply(status, body)).await;
         let mut config = rule.clone();
         config["URL"] = json!(url);
-        let next = provider(Channel::Sms, "B", "HttpSMSProvider", &json!({"URL": nobody()}));
+        let next = provider(Channel::Sms, "B", "HttpSMSProvider", &json!({"URL": unreachable_url()}));
         let sent = sms(vec![provider(Channel::Sms, "A", "HttpSMSProvider", &config), next]).await;
         let Err(error) = sent else {
-            assert!(taken, "{rule}");
+            assert!(accepted, "{rule}");
             continue;
         };
-        assert!(!taken && error.starts_with("provider A did not accept the message"), "{rule}: {error}");
+        assert!(!accepted && error.starts_with("provider A did not accept the message"), "{rule}: {error}");
         assert!(!error.contains(OTP), "{error}");
     }
 }
@@ -164,12 +165,12 @@ async fn the_reply_of_a_gateway_is_final() {
 /// Usually a redirect from `http` to `https`. A 301 turns the POST into a GET without the message (RFC 9110 section
 /// 15.4.2).
 #[tokio::test]
-async fn a_gateway_that_sends_a_message_on_has_not_taken_it() {
+async fn redirect_that_drops_the_message_is_an_error() {
     let _clock = Clock::stop();
     let query = "?phone=%2B49+%28170%29+111&sms=Gr%C3%BC%C3%9Fe+%26+287082";
     let same = format!("/new{query}");
     let rest = json!({"SMS_PHONENUMBER_KEY": "to", "SMS_TEXT_KEY": "text"});
-    for (class, config, status, place, arrives) in [
+    for (class, config, status, location, arrives) in [
         ("HttpSMSProvider", json!({}), "301 Moved", "/new?key=k", false),
         ("HttpSMSProvider", json!({}), "302 Found", "/new", false),
         ("HttpSMSProvider", json!({}), "308 Moved", "/new", true),
@@ -180,16 +181,16 @@ async fn a_gateway_that_sends_a_message_on_has_not_taken_it() {
         ("RestSMSProvider", rest, "307 Moved", "/new", true),
     ] {
         let moved = format!(
-            "HTTP/1.1 {status}\r\nlocation: {place}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n"
+            "HTTP/1.1 {status}\r\nlocation: {location}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n"
         );
-        let (url, task) = server_of([moved, reply("200 OK", "")]).await;
+        let (url, task) = server_with_replies([moved, reply("200 OK", "")]).await;
         let mut config = config.clone();
         config["URL"] = json!(url);
         let sent = sms(vec![provider(Channel::Sms, "A", class, &config)]).await;
         if arrives {
             assert_eq!(sent, Ok(()), "{class} {status}");
             let [first, second] = <[String; 2]>::try_from(task.await.unwrap()).unwrap();
-            assert!(first.contains(OTP) && (second.contains(OTP) || place == "/sent"), "{second}");
+            assert!(first.contains(OTP) && (second.contains(OTP) || location == "/sent"), "{second}");
         } else {
             let error = sent.unwrap_err();
             assert!(error.contains("redirects to http://127.0.0.1:"), "{class} {status}: {error}");
@@ -201,7 +202,7 @@ async fn a_gateway_that_sends_a_message_on_has_not_taken_it() {
 
 /// The gateway accepts the connection but never responds. A duplicate SMS is better than none.
 #[tokio::test]
-async fn a_silent_gateway_is_passed_over_in_time() {
+async fn unresponsive_gateway_is_skipped_in_time() {
     let clock = Clock::stop();
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}/", silent.local_addr().unwrap());
@@ -215,7 +216,7 @@ async fn a_silent_gateway_is_passed_over_in_time() {
 
 /// The expected response was computed with Python's `hashlib`, following RFC 2069.
 #[tokio::test]
-async fn a_gateway_may_ask_for_a_digest() {
+async fn supports_digest_authentication() {
     let _clock = Clock::stop();
     let asks = |what: &str| {
         format!(
@@ -223,7 +224,7 @@ async fn a_gateway_may_ask_for_a_digest() {
         )
     };
     let challenge = r#"Digest realm="gw", nonce="n1""#;
-    let (url, task) = server_of([asks(challenge), reply("200 OK", "ID 1")]).await;
+    let (url, task) = server_with_replies([asks(challenge), reply("200 OK", "ID 1")]).await;
     let mut config = json!({
         "URL": url, "USERNAME": "me", "PASSWORD": "geheim", "AUTH_TYPE": "digest", "RETURN_SUCCESS": "ID",
     });
@@ -243,7 +244,7 @@ async fn a_gateway_may_ask_for_a_digest() {
 }
 
 #[tokio::test]
-async fn json_gateways_and_the_voice_service_get_their_bodies() {
+async fn rest_and_voice_providers_send_expected_json() {
     let _clock = Clock::stop();
     let body =
         |request: &str| -> Value { serde_json::from_str(request.split_once("\r\n\r\n").unwrap().1).unwrap() };
@@ -261,7 +262,7 @@ async fn json_gateways_and_the_voice_service_get_their_bodies() {
     let (url, task) = server(reply("200 OK", "")).await;
     let twilio = json!({"accountSid": "a", "authToken": "t", "callerNumber": "+1"});
     let config = json!({"server_url": url, "twilioConfig": twilio});
-    let text = Wording::Call(CallText { message: "Sir, {otp}".into(), language: None });
+    let text = MessageBody::Call(CallText { message: "Sir, {otp}".into(), language: None });
     let voice = provider(Channel::Voice, "V", "CustomVoiceProvider", &config);
     assert_eq!(deliver(Channel::Voice, vec![voice], "+49170", text).await, Ok(()));
     let call = &body(&task.await.unwrap())["call"];
@@ -277,10 +278,10 @@ async fn json_gateways_and_the_voice_service_get_their_bodies() {
 
 #[tokio::test]
 #[ignore = "servers: needs aiosmtpd"]
-async fn types_of_providers_may_be_mixed() {
+async fn fails_over_between_provider_types() {
     let _clock = Clock::stop();
     let mut server = MailServer::start();
-    let gone = provider(Channel::Sms, "A", "HttpSMSProvider", &json!({"URL": nobody()}));
+    let gone = provider(Channel::Sms, "A", "HttpSMSProvider", &json!({"URL": unreachable_url()}));
     let config = json!({
         "mailserver": format!("127.0.0.1:{}", server.port), "mailsender": "otp@example.org",
         "mailto": "gateway@example.org", "subject": "<phone>",
@@ -295,7 +296,7 @@ async fn types_of_providers_may_be_mixed() {
 
 #[tokio::test]
 #[ignore = "servers: needs aiosmtpd"]
-async fn e_mails_use_the_wording_of_the_policies_or_a_template() {
+async fn emails_use_policy_text_or_template() {
     let _clock = Clock::stop();
     let mut server = MailServer::start();
     let mut config = json!({"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": server.port, "EMAIL_SUBJECT": "Código"});
@@ -303,7 +304,7 @@ async fn e_mails_use_the_wording_of_the_policies_or_a_template() {
     let text = MailText { subject: None, body: Some("Grüße, ${givenname}: ".into()), attributes };
     let send = async |config: &Value| {
         let mail = provider(Channel::Email, "M", "SMTPEmailProvider", config);
-        deliver(Channel::Email, vec![mail], "hans@example.org", Wording::Mail(text.clone())).await
+        deliver(Channel::Email, vec![mail], "hans@example.org", MessageBody::Mail(text.clone())).await
     };
     assert_eq!(send(&config).await, Ok(()));
     let message = server.message();
@@ -328,15 +329,15 @@ async fn e_mails_use_the_wording_of_the_policies_or_a_template() {
 
 /// Generates a private CA and a server certificate for 127.0.0.1. Returns the CA, the certificate and its key.
 pub(crate) fn certificates() -> [String; 3] {
-    let authority_key = KeyPair::generate().unwrap();
+    let ca_key = KeyPair::generate().unwrap();
     let mut parameters = CertificateParams::new(Vec::new()).unwrap();
     parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-    let authority = parameters.self_signed(&authority_key).unwrap();
-    let issuer = Issuer::from_params(&parameters, &authority_key);
+    let ca = parameters.self_signed(&ca_key).unwrap();
+    let issuer = Issuer::from_params(&parameters, &ca_key);
     let key = KeyPair::generate().unwrap();
     let names = vec!["127.0.0.1".to_owned(), "localhost".to_owned()];
     let certificate = CertificateParams::new(names).unwrap().signed_by(&key, &issuer).unwrap();
-    [authority.pem(), certificate.pem(), key.serialize_pem()]
+    [ca.pem(), certificate.pem(), key.serialize_pem()]
 }
 
 /// Tests a provider without sending a message.
@@ -350,39 +351,39 @@ pub(crate) async fn test(channel: Channel, class: &str, config: &Value) -> Resul
 }
 
 #[tokio::test]
-async fn whoever_tests_a_gateway_reads_its_answer_but_no_password() {
+async fn provider_test_shows_reply_with_password_masked() {
     let _clock = Clock::stop();
     let answers = ["ID 7 for geheim", "ERR geheim is no account"].map(|body| reply("200 OK", body));
-    let (url, requests) = server_of(answers).await;
+    let (url, requests) = server_with_replies(answers).await;
     let config = json!({ "URL": url, "PARAMETER": { "password": "geheim" }, "RETURN_SUCCESS": "ID" });
     let content = Content {
         to: "0170".to_owned(),
         otp: OTP.into(),
         serial: "test".to_owned(),
         transaction: "test".to_owned(),
-        wording: Wording::Sms(SmsText::new("")),
+        wording: MessageBody::Sms(SmsText::new("")),
     };
     let refused = "the reply (status 200) does not indicate success".to_owned();
-    for (problem, said) in [(None, "ID 7 for ********"), (Some(refused), "ERR ******** is no account")] {
+    for (problem, response) in [(None, "ID 7 for ********"), (Some(refused), "ERR ******** is no account")] {
         let question = Question::TestProvider {
             channel: Channel::Sms,
             provider: provider(Channel::Sms, "T", "HttpSMSProvider", &config),
             content: Some(Box::new(content.clone())),
         };
         let answer = Connectors::new(PathBuf::new()).answer(&question, &keyring()).await;
-        assert_eq!(answer, Answer::ProviderTested(ProviderTest { problem, said: said.to_owned() }));
+        assert_eq!(answer, Answer::ProviderTested(ProviderTest { problem, response: response.to_owned() }));
     }
     assert!(requests.await.unwrap().iter().all(|request| request.contains("password=geheim")));
 }
 
 #[tokio::test]
 #[ignore = "servers: needs aiosmtpd"]
-async fn mails_go_out_encrypted_to_the_right_server_or_not_at_all() {
+async fn starttls_requires_a_trusted_certificate() {
     let _clock = Clock::stop();
-    let folder = tempfile::tempdir().unwrap();
-    let [authority, certificate, key] = certificates();
-    let path = |name: &str| folder.path().join(name);
-    for (name, pem) in [("ca.pem", &authority), ("tls.pem", &certificate), ("key.pem", &key)] {
+    let dir = tempfile::tempdir().unwrap();
+    let [ca, certificate, key] = certificates();
+    let path = |name: &str| dir.path().join(name);
+    for (name, pem) in [("ca.pem", &ca), ("tls.pem", &certificate), ("key.pem", &key)] {
         std::fs::write(path(name), pem).unwrap();
     }
     let mut server = MailServer::start_encrypted(&path("tls.pem"), &path("key.pem"));
@@ -396,7 +397,7 @@ async fn mails_go_out_encrypted_to_the_right_server_or_not_at_all() {
     let send = async |config: &Value, text: &str| {
         let mail = provider(Channel::Email, "M", "SMTPEmailProvider", config);
         let text = MailText { body: Some(text.into()), ..MailText::default() };
-        deliver(Channel::Email, vec![mail], "hans@example.org", Wording::Mail(text)).await
+        deliver(Channel::Email, vec![mail], "hans@example.org", MessageBody::Mail(text)).await
     };
     // This machine does not trust the private CA.
     for wrong in [json!(null), json!(other)] {
@@ -405,16 +406,19 @@ async fn mails_go_out_encrypted_to_the_right_server_or_not_at_all() {
         assert!(test(Channel::Email, "SMTPEmailProvider", &config(&wrong)).await.is_err());
     }
     for (trusted, text) in
-        [(json!(path("ca.pem")), "by file"), (json!(authority), "by text"), (json!(false), "by nothing")]
+        [(json!(path("ca.pem")), "by file"), (json!(ca), "by text"), (json!(false), "by nothing")]
     {
         assert_eq!(test(Channel::Email, "SMTPEmailProvider", &config(&trusted)).await, Ok(()));
         assert_eq!(send(&config(&trusted), text).await, Ok(()));
     }
     for text in ["by file", "by text", "by nothing"] {
         let message = server.message();
-        assert!(message.contains(&format!("\n{text}{OTP}\n")), "the rejected mails must not have arrived: {message}");
+        assert!(
+            message.contains(&format!("\n{text}{OTP}\n")),
+            "the rejected mails must not have arrived: {message}"
+        );
     }
-    let mut plain = config(&json!(authority));
+    let mut plain = config(&json!(ca));
     plain["START_TLS"] = json!(false);
     let error = send(&plain, "").await.unwrap_err();
     assert!(error.contains("STARTTLS"), "the server requires STARTTLS: {error}");
@@ -432,7 +436,7 @@ async fn providers_are_tested_without_a_message() {
     let (url, _task) = server(reply("401 No", "")).await;
     let refused = test(Channel::Sms, "RestSMSProvider", &json!({ "URL": url })).await;
     assert_eq!(refused, Err("the server rejected the credentials".to_owned()));
-    assert!(test(Channel::Sms, "HttpSMSProvider", &json!({ "URL": nobody() })).await.is_err());
+    assert!(test(Channel::Sms, "HttpSMSProvider", &json!({ "URL": unreachable_url() })).await.is_err());
     for (status, works) in [("400 Bad Request", true), ("200 OK", false)] {
         let (url, task) = server(reply(status, "")).await;
         assert_eq!(
@@ -446,24 +450,24 @@ async fn providers_are_tested_without_a_message() {
 }
 
 #[tokio::test]
-async fn templates_stay_in_their_folder() {
+async fn templates_cannot_escape_their_directory() {
     let _clock = Clock::stop();
     let (port, received) = super::mail::server().await;
-    let place = tempfile::tempdir().unwrap();
-    let folder = place.path().join("templates");
-    std::fs::create_dir(&folder).unwrap();
-    std::fs::write(place.path().join("x"), "secret ${otp}").unwrap();
-    std::fs::write(folder.join("otp.eml"), "Subject: from a file\n\nIt is ${otp}").unwrap();
-    std::os::unix::fs::symlink(place.path().join("x"), folder.join("link")).unwrap();
-    let send = async |template: &str, folder: Option<&Path>| {
+    let root = tempfile::tempdir().unwrap();
+    let dir = root.path().join("templates");
+    std::fs::create_dir(&dir).unwrap();
+    std::fs::write(root.path().join("x"), "secret ${otp}").unwrap();
+    std::fs::write(dir.join("otp.eml"), "Subject: from a file\n\nIt is ${otp}").unwrap();
+    std::os::unix::fs::symlink(root.path().join("x"), dir.join("link")).unwrap();
+    let send = async |template: &str, dir: Option<&Path>| {
         let config = json!({"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": port, "TEMPLATE": template});
         let provider = provider(Channel::Email, "M", "SMTPEmailProvider", &config);
-        let wording = Wording::Mail(MailText::default());
+        let wording = MessageBody::Mail(MailText::default());
         let (to, serial, transaction) = ("hans@example.org".to_owned(), "S1".to_owned(), "77".to_owned());
         let content = Content { to, otp: OTP.into(), serial, transaction, wording };
         let message =
-            Outgoing { id: "77".into(), channel: Channel::Email, providers: vec![provider], content };
-        let connectors = Connectors::new(PathBuf::new()).with_mail_templates(folder.map(Path::to_owned));
+            OutgoingMessage { id: "77".into(), channel: Channel::Email, providers: vec![provider], content };
+        let connectors = Connectors::new(PathBuf::new()).with_mail_templates(dir.map(Path::to_owned));
         connectors.deliver(&message, &keyring()).await.map_err(|error| error.to_string())
     };
     for (template, problem) in [
@@ -473,12 +477,12 @@ async fn templates_stay_in_their_folder() {
         ("file:///etc/passwd", "No such file"),
         ("file://nosuch", "No such file"),
     ] {
-        let error = send(template, Some(&folder)).await.unwrap_err();
+        let error = send(template, Some(&dir)).await.unwrap_err();
         assert!(error.contains(problem), "{template}: {error}");
     }
     let error = send("file://otp.eml", None).await.unwrap_err();
     assert!(error.contains("mail_template_dir"), "{error}");
-    assert_eq!(send("file://otp.eml", Some(&folder)).await, Ok(()));
+    assert_eq!(send("file://otp.eml", Some(&dir)).await, Ok(()));
     let message = received.await.unwrap().source;
     assert!(
         message.contains("Subject: from a file") && message.contains(&format!("It is {OTP}")),

@@ -87,7 +87,7 @@ async fn a_user_is_found_by_login_and_by_uid() {
 }
 
 #[tokio::test]
-async fn passwords_are_checked_against_the_line_of_the_uid() {
+async fn passwords_are_verified_by_uid() {
     let (_dir, resolver) = resolver(USERS);
     let unusable = PasswordVerdict::Unusable;
     for (uid, password, expected) in [
@@ -144,10 +144,10 @@ async fn searches_follow_the_matching_rules() {
 }
 
 #[tokio::test]
-async fn of_several_lines_of_a_user_the_last_one_wins_and_a_shared_login_is_nobodys() {
+async fn last_line_wins_and_shared_login_is_ambiguous() {
     let (_dir, resolver) = resolver("a:x:1:1:first\nb:x:2:1:\na:x:3:1:again\nc:x:2:1:other login\n");
     assert_eq!(resolver.find_by_login("a").await.unwrap().len(), 2);
-    let ResolverTest::Partly { rows: 3, problem } = resolver.test().await.unwrap() else {
+    let ResolverTest::RowsWithWarning { rows: 3, problem } = resolver.test().await.unwrap() else {
         panic!("expected a partial result")
     };
     assert!(problem.ends_with("which match no user: 1"), "{problem}");
@@ -157,11 +157,11 @@ async fn of_several_lines_of_a_user_the_last_one_wins_and_a_shared_login_is_nobo
 }
 
 #[tokio::test]
-async fn lines_that_cannot_be_used_do_not_stop_the_others() {
+async fn invalid_lines_are_skipped() {
     let dir = tempfile::tempdir().unwrap();
     fs::write(dir.path().join("users"), b"bad\nb\xffd:x:1:1:\n:x:2:1:\nc:x::1:\ngood:x:4:1:\n").unwrap();
     let resolver = PasswdResolver::open(&config(&dir)).unwrap();
-    let ResolverTest::Partly { rows: 1, problem } = resolver.test().await.unwrap() else {
+    let ResolverTest::RowsWithWarning { rows: 1, problem } = resolver.test().await.unwrap() else {
         panic!("the invalid lines were not reported");
     };
     assert_eq!(problem, "invalid lines: 4, the first is line 1 (fewer than five fields)");
@@ -169,7 +169,7 @@ async fn lines_that_cannot_be_used_do_not_stop_the_others() {
 }
 
 #[track_caller]
-fn refused(result: &Result<PasswdResolver, ResolverError>, misconfigured: bool) {
+fn assert_rejected(result: &Result<PasswdResolver, ResolverError>, misconfigured: bool) {
     match result {
         Err(ResolverError::Misconfigured { .. }) => assert!(misconfigured, "should be unavailable"),
         Err(ResolverError::Unavailable { .. }) => assert!(!misconfigured, "should be misconfigured"),
@@ -178,20 +178,20 @@ fn refused(result: &Result<PasswdResolver, ResolverError>, misconfigured: bool) 
 }
 
 #[test]
-fn files_that_cannot_be_used_are_refused() {
+fn unusable_files_are_rejected() {
     let dir = tempfile::tempdir().unwrap();
     let users = dir.path().join("users");
-    refused(&PasswdResolver::open(&config(&dir)), false);
+    assert_rejected(&PasswdResolver::open(&config(&dir)), false);
     for content in ["", "# nobody\n\n", "a:b:c\nd\n"] {
         fs::write(&users, content).unwrap();
-        refused(&PasswdResolver::open(&config(&dir)), true);
+        assert_rejected(&PasswdResolver::open(&config(&dir)), true);
     }
     let file = File::create(&users).unwrap();
     file.set_len(FILE_BYTES_MAX + 1).unwrap();
-    refused(&PasswdResolver::open(&config(&dir)), true);
+    assert_rejected(&PasswdResolver::open(&config(&dir)), true);
     fs::remove_file(&users).unwrap();
     fs::create_dir(&users).unwrap();
-    refused(&PasswdResolver::open(&config(&dir)), true);
+    assert_rejected(&PasswdResolver::open(&config(&dir)), true);
 }
 
 #[tokio::test]
@@ -217,7 +217,7 @@ async fn every_kind_of_change_is_noticed() {
 }
 
 #[tokio::test]
-async fn a_change_becomes_visible_to_lookups_by_itself() {
+async fn file_is_reloaded_automatically() {
     let (dir, resolver) = resolver("alice:x:1:1:\n");
     fs::write(dir.path().join("users"), "bob:x:2:1:\n").unwrap();
     let deadline = Instant::now() + HANG_GUARD;
@@ -229,7 +229,7 @@ async fn a_change_becomes_visible_to_lookups_by_itself() {
 }
 
 #[tokio::test]
-async fn users_of_a_file_that_vanished_are_not_served() {
+async fn users_of_a_deleted_file_are_not_served() {
     let (dir, resolver) = resolver("alice:x:1:1:\n");
     let users = dir.path().join("users");
     fs::remove_file(&users).unwrap();

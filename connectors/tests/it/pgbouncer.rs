@@ -5,13 +5,13 @@ use std::process::{Child, Command, Stdio};
 
 use super::clock::Clock;
 use super::sql::{USERS, store};
-use super::sql_server::{ACCOUNT, DATABASE, Kind, SqlServer};
+use super::sql_server::{ACCOUNT, DATABASE, DatabaseKind, SqlServer};
 use super::support::{require, reserved_port, wait_for_port};
 
 struct PgBouncer {
     process: Child,
     port: u16,
-    _folder: tempfile::TempDir,
+    _dir: tempfile::TempDir,
 }
 
 impl Drop for PgBouncer {
@@ -25,11 +25,11 @@ impl PgBouncer {
     /// Starts `PgBouncer` in the given pool mode, with two server connections.
     fn start(server: &SqlServer, mode: &str) -> Self {
         require("pgbouncer", "--version");
-        let (folder, port) = (tempfile::tempdir().unwrap(), reserved_port());
+        let (dir, port) = (tempfile::tempdir().unwrap(), reserved_port());
         let (name, password) = ACCOUNT;
-        let users = folder.path().join("users");
+        let users = dir.path().join("users");
         fs::write(&users, format!("\"{name}\" \"{password}\"\n")).unwrap();
-        let configuration = folder.path().join("pgbouncer.ini");
+        let configuration = dir.path().join("pgbouncer.ini");
         let text = format!(
             "[databases]\n{DATABASE} = host=127.0.0.1 port={}\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\n\
              unix_socket_dir =\nauth_type = scram-sha-256\nauth_file = {}\npool_mode = {mode}\ndefault_pool_size = 2\n",
@@ -42,7 +42,7 @@ impl PgBouncer {
         let is_root =
             fs::metadata("/proc/self").is_ok_and(|own| std::os::unix::fs::MetadataExt::uid(&own) == 0);
         if is_root {
-            for path in [folder.path(), &users, &configuration] {
+            for path in [dir.path(), &users, &configuration] {
                 std::os::unix::fs::chown(path, Some(65534), Some(65534)).unwrap();
             }
             command.args(["--user", "nobody"]);
@@ -55,7 +55,7 @@ impl PgBouncer {
             .spawn()
             .unwrap();
         wait_for_port("PgBouncer", &mut process, port);
-        Self { process, port, _folder: folder }
+        Self { process, port, _dir: dir }
     }
 }
 
@@ -64,7 +64,7 @@ impl PgBouncer {
 #[ignore = "servers: needs PostgreSQL and PgBouncer"]
 async fn users_are_found_through_pgbouncer() {
     let _clock = Clock::stop();
-    let server = SqlServer::start(Kind::Postgres);
+    let server = SqlServer::start(DatabaseKind::Postgres);
     server.run(USERS);
     // In session mode each client keeps its connection, and one node already uses both.
     for (mode, nodes) in [("session", 1), ("transaction", 3)] {

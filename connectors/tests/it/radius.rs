@@ -13,7 +13,13 @@ use super::support::keyring;
 
 fn server(port: u16, secret: &str) -> RemoteServer {
     let (host, nas_identifier) = ("127.0.0.1".to_owned(), "otp".to_owned());
-    RemoteServer::Radius { host, port, secret: secret.into(), nas_identifier, signs: false }
+    RemoteServer::Radius {
+        host,
+        port,
+        secret: secret.into(),
+        nas_identifier,
+        require_message_authenticator: false,
+    }
 }
 
 async fn ask(servers: Vec<RemoteServer>, user: &str, pass: &str, state: Option<&str>) -> Answer {
@@ -23,12 +29,12 @@ async fn ask(servers: Vec<RemoteServer>, user: &str, pass: &str, state: Option<&
         transaction: state.map(str::to_owned),
         parameters: vec![("realm".to_owned(), "r1".to_owned())],
     };
-    Connectors::new(PathBuf::new()).answer(&Question::AskServer { servers, login }, &keyring()).await
+    Connectors::new(PathBuf::new()).answer(&Question::ForwardLogin { servers, login }, &keyring()).await
 }
 
 #[tokio::test]
 #[ignore = "servers: needs FreeRADIUS"]
-async fn freeradius_decides_and_challenges() {
+async fn freeradius_accepts_rejects_and_challenges() {
     let clock = Clock::stop();
     let radius = FreeRadius::start(program().unwrap());
     let right = || vec![server(radius.port, SECRET)];
@@ -43,20 +49,20 @@ async fn freeradius_decides_and_challenges() {
     // An unreachable server is skipped. A server with a different secret does not respond.
     let silent = vec![server(free_port(), SECRET), server(radius.port, SECRET)];
     // Each of two servers has 1.8 s before the next one is asked.
-    let begin = Instant::now();
-    let first_has_time = || begin.elapsed() < Duration::from_millis(1900);
+    let start = Instant::now();
+    let first_has_time = || start.elapsed() < Duration::from_millis(1900);
     let answer = clock.skip_while(first_has_time, ask(silent, "hans", PASSWORD, None)).await;
     assert_eq!(answer, Answer::Remote(RemoteReply::Accepted));
-    let begin = Instant::now();
+    let start = Instant::now();
     let answer = clock.skip(ask(vec![server(radius.port, "another")], "hans", PASSWORD, None)).await;
     assert_eq!(answer, Answer::Unavailable("no server can be reached".to_owned()));
-    assert!(begin.elapsed() > Duration::from_secs(3), "three attempts");
+    assert!(start.elapsed() > Duration::from_secs(3), "three attempts");
 
     // A reject comes after a second (FreeRADIUS's default), when the next server has already been asked.
     let several = (0..4).map(|_| server(radius.port, SECRET)).collect();
     // Each of four servers has 1.2 s.
-    let begin = Instant::now();
-    let first_has_time = || begin.elapsed() < Duration::from_millis(1300);
+    let start = Instant::now();
+    let first_has_time = || start.elapsed() < Duration::from_millis(1300);
     let answer = clock.skip_while(first_has_time, ask(several, "hans", "wrong", None)).await;
     assert_eq!(answer, Answer::Remote(RemoteReply::Rejected));
 

@@ -21,7 +21,7 @@ pub(crate) struct Slapd {
     pub(crate) tls_port: u16,
     /// The self-signed certificate, in PEM.
     pub(crate) certificate: String,
-    _folder: tempfile::TempDir,
+    _dir: tempfile::TempDir,
 }
 
 impl Drop for Slapd {
@@ -88,7 +88,7 @@ pub(crate) fn parameters(uris: &str, changes: &[(&str, &str)]) -> BTreeMap<Strin
 const REFERRALS: usize = 20;
 
 /// Builds the LDIF: alice and bob (password `<uid>-password`), the referrals, and `users` more users.
-fn people(users: usize, referral: u16) -> String {
+fn build_ldif(users: usize, referral: u16) -> String {
     let mut ldif = format!(
         "dn: dc=example\nobjectClass: dcObject\nobjectClass: organization\no: Example\n\n\
          dn: cn=otp,dc=example\nobjectClass: organizationalRole\nobjectClass: simpleSecurityObject\n\
@@ -144,8 +144,8 @@ impl Slapd {
     /// Starts a server with alice, bob and `users` more users.
     pub(crate) fn start(users: usize, referral: u16, with_tls: bool) -> Self {
         require("slapd", "-VV");
-        let folder = tempfile::tempdir().unwrap();
-        let path = |name: &str| folder.path().join(name);
+        let dir = tempfile::tempdir().unwrap();
+        let path = |name: &str| dir.path().join(name);
         fs::create_dir(path("db")).unwrap();
         let key = rcgen::KeyPair::generate().unwrap();
         let names = ["localhost".to_owned(), "127.0.0.1".to_owned(), "::1".to_owned()];
@@ -159,9 +159,9 @@ impl Slapd {
         };
         let configuration = CONFIGURATION
             .replace("\nTLS\n", &format!("\n{tls}\n"))
-            .replace("FOLDER", folder.path().to_str().unwrap());
+            .replace("FOLDER", dir.path().to_str().unwrap());
         fs::write(path("slapd.conf"), configuration).unwrap();
-        fs::write(path("people.ldif"), people(users, referral)).unwrap();
+        fs::write(path("people.ldif"), build_ldif(users, referral)).unwrap();
         let added = Command::new("slapadd")
             .args(["-q", "-f"])
             .arg(path("slapd.conf"))
@@ -186,7 +186,7 @@ impl Slapd {
             .stderr(Stdio::null())
             .spawn()
             .unwrap();
-        let mut server = Self { process, port, tls_port, certificate, _folder: folder };
+        let mut server = Self { process, port, tls_port, certificate, _dir: dir };
         wait_for_port("slapd", &mut server.process, port);
         server
     }

@@ -4,30 +4,30 @@ use std::io::{BufRead as _, BufReader};
 use std::process::{Child, ChildStdout, Command, Stdio};
 
 use serde_json::{Value, json};
-use tessera_core::message::text::{SmsText, Wording};
+use tessera_core::message::text::{MessageBody, SmsText};
 use tessera_core::record::Channel;
 
 use super::clock::Clock;
 use super::message::{OTP, deliver, provider, test};
 use super::support::{reserved_port, wait_for_port};
 
-const CENTRE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/smsc.py");
+const SMSC_SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/smsc.py");
 
 /// A running SMS centre that prints what it gets.
-struct Centre {
+struct Smsc {
     process: Child,
     output: BufReader<ChildStdout>,
     port: u16,
 }
 
-impl Drop for Centre {
+impl Drop for Smsc {
     fn drop(&mut self) {
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
 }
 
-impl Centre {
+impl Smsc {
     /// `TESSERA_PYTHON` names the Python that has the library.
     fn start() -> Self {
         let python = std::env::var_os("TESSERA_PYTHON").unwrap_or_else(|| "python3".into());
@@ -37,8 +37,11 @@ impl Centre {
             "the Python library smpp34 is not installed; `./test servers` installs it"
         );
         let port = reserved_port();
-        let mut process =
-            Command::new(&python).args([CENTRE, &port.to_string()]).stdout(Stdio::piped()).spawn().unwrap();
+        let mut process = Command::new(&python)
+            .args([SMSC_SCRIPT, &port.to_string()])
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
         wait_for_port("the SMS centre", &mut process, port);
         let output = BufReader::new(process.stdout.take().unwrap());
         Self { process, output, port }
@@ -53,16 +56,16 @@ impl Centre {
 
 #[tokio::test]
 #[ignore = "servers: needs the Python library smpp34"]
-async fn an_sms_centre_takes_short_and_long_messages() {
+async fn smsc_accepts_short_and_long_messages() {
     let _clock = Clock::stop();
-    let mut centre = Centre::start();
+    let mut smsc = Smsc::start();
     let mut config = json!({
-        "server": "127.0.0.1", "port": centre.port, "system_id": "otp", "password": "geheim", "source_addr": "4930",
+        "server": "127.0.0.1", "port": smsc.port, "system_id": "otp", "password": "geheim", "source_addr": "4930",
         "MSISDN": true,
     });
     let send = async |config: &Value, to: &str, text: &str| {
         let gateway = provider(Channel::Sms, "A", "SMPPSMSProvider", config);
-        deliver(Channel::Sms, vec![gateway], to, Wording::Sms(SmsText::new(text))).await
+        deliver(Channel::Sms, vec![gateway], to, MessageBody::Sms(SmsText::new(text))).await
     };
     assert_eq!(test(Channel::Sms, "SMPPSMSProvider", &config).await, Ok(()));
     assert_eq!(send(&config, "+49 170 111", "Grüße <otp>").await, Ok(()));
@@ -70,18 +73,18 @@ async fn an_sms_centre_takes_short_and_long_messages() {
         "from": "4930", "to": "+49170111", "esm_class": 0, "data_coding": 3, "header": "", "bytes": 12,
         "text": format!("Grüße {OTP}"),
     });
-    assert_eq!(centre.message(), expected);
+    assert_eq!(smsc.message(), expected);
     // Characters that ISO 8859-1 lacks.
     let others = format!("Ваш код: {OTP} – „Łódź“ 5 €");
     assert_eq!(send(&config, "1", &others.replace(OTP, "<otp>")).await, Ok(()));
-    let message = centre.message();
+    let message = smsc.message();
     assert_eq!((&message["text"], &message["data_coding"]), (&json!(others), &json!(8)));
 
     // 3GPP TS 23.040: 140 bytes, or 134 after a header. No character is split.
     let (latin, others) = ("x".repeat(155), format!("{}😀{}", "я".repeat(60), "я".repeat(20)));
     for (text, lengths) in [(latin, [6 + 134, 6 + 27]), (others, [6 + 132, 6 + 44])] {
         assert_eq!(send(&config, "1", &format!("<otp>{text}")).await, Ok(()));
-        let parts = [centre.message(), centre.message()];
+        let parts = [smsc.message(), smsc.message()];
         assert_eq!(parts.each_ref().map(|part| part["bytes"].as_u64().unwrap()), lengths);
         let headers = parts.each_ref().map(|part| part["header"].as_str().unwrap());
         let reference = &headers[0][6..8];

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use serde_json::json;
 use tessera_connectors::Connectors;
 use tessera_core::message::ProviderRef;
-use tessera_core::message::text::{SmsText, Wording};
+use tessera_core::message::text::{MessageBody, SmsText};
 use tessera_core::record::Channel;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
@@ -22,7 +22,7 @@ const SUBMIT_SM: u32 = 0x04;
 const DELIVER_SM: u32 = 0x05;
 const BIND_TRANSCEIVER: u32 = 0x09;
 const ENQUIRE_LINK: u32 = 0x15;
-const ANSWER: u32 = 0x8000_0000;
+const RESPONSE: u32 = 0x8000_0000;
 
 /// Status codes (section 5.1.3).
 const INVALID_BIND_STATUS: u32 = 0x04;
@@ -32,7 +32,7 @@ const QUEUE_FULL: u32 = 0x14;
 const THROTTLED: u32 = 0x58;
 
 /// An SMSC that allows one session per account and never responds to an unbind.
-struct Centre {
+struct MockSmsc {
     /// The statuses returned for a transmitter bind, a transceiver bind and a message.
     statuses: [u32; 3],
     account: Semaphore,
@@ -40,13 +40,13 @@ struct Centre {
     messages: AtomicUsize,
 }
 
-impl Centre {
+impl MockSmsc {
     async fn start(statuses: [u32; 3]) -> (ProviderRef, Arc<Self>) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let port = listener.local_addr().unwrap().port();
         let (logins, messages) = (AtomicUsize::new(0), AtomicUsize::new(0));
-        let centre = Arc::new(Self { statuses, account: Semaphore::new(1), logins, messages });
-        let serving = Arc::clone(&centre);
+        let smsc = Arc::new(Self { statuses, account: Semaphore::new(1), logins, messages });
+        let serving = Arc::clone(&smsc);
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 let serving = Arc::clone(&serving);
@@ -54,7 +54,7 @@ impl Centre {
                 tokio::spawn(async move { serving.serve(stream).await });
             }
         });
-        (gateway(port), centre)
+        (gateway(port), smsc)
     }
 
     async fn serve(&self, mut stream: TcpStream) -> std::io::Result<()> {
@@ -64,7 +64,7 @@ impl Centre {
             let (name, number) = read(&mut stream).await?;
             if name == SUBMIT_SM && !has_receipt {
                 // The client must acknowledge the delivery receipt before it is served again.
-                assert_eq!(read(&mut stream).await?, (DELIVER_SM | ANSWER, 1));
+                assert_eq!(read(&mut stream).await?, (DELIVER_SM | RESPONSE, 1));
                 has_receipt = true;
             }
             let status = match name {
@@ -79,13 +79,13 @@ impl Centre {
                     message
                 }
                 ENQUIRE_LINK => 0,
-                _ if name == DELIVER_SM | ANSWER => {
+                _ if name == DELIVER_SM | RESPONSE => {
                     has_receipt = true;
                     continue;
                 }
                 _ => continue,
             };
-            write(&mut stream, [name | ANSWER, status, number], &[0]).await?;
+            write(&mut stream, [name | RESPONSE, status, number], &[0]).await?;
             if name == BIND_TRANSCEIVER && status == 0 {
                 write(&mut stream, [DELIVER_SM, 0, 1], &[0; 17]).await?;
                 has_receipt = false;
@@ -117,7 +117,7 @@ fn gateway(port: u16) -> ProviderRef {
 }
 
 async fn send(node: &Connectors, gateways: &[&ProviderRef]) -> Result<(), String> {
-    let text = Wording::Sms(SmsText::new("<otp>"));
+    let text = MessageBody::Sms(SmsText::new("<otp>"));
     let gateways = gateways.iter().copied().cloned().collect();
     deliver_by(node, Channel::Sms, gateways, "1", text).await
 }
@@ -126,12 +126,12 @@ async fn send(node: &Connectors, gateways: &[&ProviderRef]) -> Result<(), String
 #[tokio::test]
 async fn one_session_is_enough_for_many_messages_and_nodes() {
     let clock = Clock::stop();
-    let (gateway, centre) = Centre::start([0; 3]).await;
+    let (gateway, smsc) = MockSmsc::start([0; 3]).await;
     let nodes = [Connectors::new(PathBuf::new()), Connectors::new(PathBuf::new())];
     let [first, second] = &nodes;
     let send = async |node| send(node, &[&gateway]).await;
     assert_eq!(tokio::join!(send(first), send(first), send(first)), (Ok(()), Ok(()), Ok(())));
-    assert_eq!(centre.logins.load(Ordering::Relaxed), 1);
+    assert_eq!(smsc.logins.load(Ordering::Relaxed), 1);
     // The first node sends continuously. The second must still get the session, and then give it back.
     let steady = async {
         loop {
@@ -140,8 +140,8 @@ async fn one_session_is_enough_for_many_messages_and_nodes() {
     };
     let other = async {
         assert_eq!(send(second).await, Ok(()));
-        let messages = centre.messages.load(Ordering::Relaxed);
-        while centre.messages.load(Ordering::Relaxed) == messages {
+        let messages = smsc.messages.load(Ordering::Relaxed);
+        while smsc.messages.load(Ordering::Relaxed) == messages {
             tokio::task::yield_now().await;
         }
     };
@@ -150,7 +150,7 @@ async fn one_session_is_enough_for_many_messages_and_nodes() {
 
 /// A busy SMSC is still up, so the next message may use it again.
 #[tokio::test]
-async fn a_busy_centre_is_passed_over_and_not_left_alone() {
+async fn busy_smsc_is_skipped_but_not_blocked() {
     let clock = Clock::stop();
     let busy = [
         [ALREADY_BOUND, ALREADY_BOUND, 0],
@@ -159,36 +159,36 @@ async fn a_busy_centre_is_passed_over_and_not_left_alone() {
         [0, 0, THROTTLED],
     ];
     let sending = busy.map(async |statuses| {
-        let ((busy, _), (spare, centre)) = (Centre::start(statuses).await, Centre::start([0; 3]).await);
+        let ((busy, _), (spare, smsc)) = (MockSmsc::start(statuses).await, MockSmsc::start([0; 3]).await);
         let node = Connectors::new(PathBuf::new());
         assert_eq!(send(&node, &[&busy, &spare]).await, Ok(()), "{statuses:?}");
-        assert_eq!(centre.messages.load(Ordering::Relaxed), 1);
-        assert_eq!(node.outlook().blocked_servers, 0, "{statuses:?}");
+        assert_eq!(smsc.messages.load(Ordering::Relaxed), 1);
+        assert_eq!(node.status().blocked_servers, 0, "{statuses:?}");
     });
     clock.run(futures::future::join_all(sending)).await;
 }
 
 /// Nothing has been sent at that point, so it is safe to try another provider.
 #[tokio::test]
-async fn a_connection_that_breaks_at_the_login_is_not_the_end() {
+async fn fails_over_if_connection_breaks_during_bind() {
     let _clock = Clock::stop();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let broken = gateway(listener.local_addr().unwrap().port());
     tokio::spawn(async move { while listener.accept().await.is_ok() {} });
-    let (spare, _centre) = Centre::start([0; 3]).await;
+    let (spare, _centre) = MockSmsc::start([0; 3]).await;
     assert_eq!(send(&Connectors::new(PathBuf::new()), &[&broken, &spare]).await, Ok(()));
 }
 
 #[tokio::test]
-async fn an_account_may_have_to_receive_in_order_to_send() {
+async fn falls_back_to_transceiver_bind() {
     let clock = Clock::stop();
     for refusal in [INVALID_BIND_STATUS, BIND_FAILED] {
-        let (gateway, centre) = Centre::start([refusal, 0, 0]).await;
+        let (gateway, smsc) = MockSmsc::start([refusal, 0, 0]).await;
         let node = Connectors::new(PathBuf::new());
         assert_eq!(clock.run(send(&node, &[&gateway])).await, Ok(()), "{refusal:#x}");
-        assert_eq!(centre.messages.load(Ordering::Relaxed), 1);
+        assert_eq!(smsc.messages.load(Ordering::Relaxed), 1);
     }
-    let (gateway, _centre) = Centre::start([INVALID_BIND_STATUS, 0x0e, 0]).await;
+    let (gateway, _centre) = MockSmsc::start([INVALID_BIND_STATUS, 0x0e, 0]).await;
     let error = send(&Connectors::new(PathBuf::new()), &[&gateway]).await.unwrap_err();
     assert!(error.contains("rejected the credentials (status 0x4)"), "{error}");
 }

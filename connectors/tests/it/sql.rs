@@ -16,10 +16,10 @@ use tessera_core::record::ResolverKind;
 use tokio::time::Instant;
 
 use super::clock::Clock;
-use super::gateway::Gateway;
+use super::gateway::FaultyProxy;
 use super::log::Log;
-use super::sql_server::{ACCOUNT, DATABASE, Kind, SqlServer};
-use super::support::{Silent, Store, reserved_port, resolver};
+use super::sql_server::{ACCOUNT, DATABASE, DatabaseKind, SqlServer};
+use super::support::{TestResolver, UnresponsiveServer, reserved_port, resolver};
 
 pub(crate) type Pairs<'a> = &'a [(&'a str, &'a str)];
 
@@ -45,7 +45,7 @@ INSERT INTO "Users" VALUES
 "#;
 
 /// Builds a resolver for the `Users` table, with the given parameter overrides.
-pub(crate) fn store(driver: &str, port: u16, changes: Pairs<'_>) -> Store {
+pub(crate) fn store(driver: &str, port: u16, changes: Pairs<'_>) -> TestResolver {
     let port = port.to_string();
     let mut parameters: BTreeMap<String, String> = [
         ("Driver", driver),
@@ -62,14 +62,15 @@ pub(crate) fn store(driver: &str, port: u16, changes: Pairs<'_>) -> Store {
     .map(|(name, value)| (name.to_owned(), value.to_owned()))
     .into();
     parameters.extend(changes.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
-    Store::new(resolver(ResolverKind::Sql, &parameters))
+    TestResolver::new(resolver(ResolverKind::Sql, &parameters))
 }
 
 /// Checks that users are returned without their hashes, passwords are verified, and SQL injection has no effect.
-async fn check_users(store: &Store, name: &str) {
+async fn check_users(store: &TestResolver, name: &str) {
     let alice = store.by_login("alice").await.unwrap().unwrap();
     assert_eq!(alice.user_id.as_str(), "1");
-    let shown: Vec<(&str, &str)> = alice.attributes.iter().map(|(name, value)| (&**name, &**value)).collect();
+    let visible: Vec<(&str, &str)> =
+        alice.attributes.iter().map(|(name, value)| (&**name, &**value)).collect();
     let expected = [
         ("email", "alice@example.com"),
         ("givenname", "Älice"),
@@ -77,7 +78,7 @@ async fn check_users(store: &Store, name: &str) {
         ("userid", "1"),
         ("username", "alice"),
     ];
-    assert_eq!(shown, expected, "{name}");
+    assert_eq!(visible, expected, "{name}");
     assert_eq!(store.by_id("1").await.unwrap(), Some(alice));
     for (login, password, expected) in [
         ("alice", "password", true),
@@ -133,14 +134,14 @@ async fn check_users(store: &Store, name: &str) {
         assert_eq!(store.accepts_id(id, "password").await, Ok(false), "{name}: {id:?}");
     }
     check_searches(store, name).await;
-    assert_eq!(store.test().await, Answer::Tested(ResolverTest::Rows(7)), "{name}");
+    assert_eq!(store.test().await, Answer::ResolverTested(ResolverTest::Rows(7)), "{name}");
 }
 
-async fn check_searches(store: &Store, name: &str) {
-    let everybody: &[&str] = &["alice", "bob", "carol", "dave", "erin", "twin", "twin"];
+async fn check_searches(store: &TestResolver, name: &str) {
+    let all_users: &[&str] = &["alice", "bob", "carol", "dave", "erin", "twin", "twin"];
     let searches: [(Pairs<'_>, &[&str]); 19] = [
-        (&[], everybody),
-        (&[("username", "*")], everybody),
+        (&[], all_users),
+        (&[("username", "*")], all_users),
         (&[("USERNAME", " a* ")], &["alice"]),
         (&[("email", "*@example.com")], &["alice", "bob", "dave"]),
         (&[("email", "*@example.com"), ("username", "*o*")], &["bob"]),
@@ -155,7 +156,7 @@ async fn check_searches(store: &Store, name: &str) {
         (&[("searchTerm", "*ob*")], &["bob"]),
         // Searches cannot probe hashes, either by field name or through `searchTerm`.
         (&[("searchTerm", "$6$*")], &[]),
-        (&[("password", "$6$*")], everybody),
+        (&[("password", "$6$*")], all_users),
         (&[("username", "x' OR '1'='1")], &[]),
         (&[("username", "\0")], &[]),
         (&[("username", "😀*")], &[]),
@@ -166,8 +167,8 @@ async fn check_searches(store: &Store, name: &str) {
 }
 
 /// Checks that each configuration error is reported without leaking a password.
-async fn check_mistakes(driver: &str, port: u16, mistakes: &[(Pairs<'_>, &str)]) {
-    for (changes, expected) in mistakes {
+async fn check_config_errors(driver: &str, port: u16, cases: &[(Pairs<'_>, &str)]) {
+    for (changes, expected) in cases {
         let store = store(driver, port, changes);
         let problem = store.by_login("alice").await.unwrap_err();
         assert!(problem.contains(expected), "{problem} should contain {expected}");
@@ -189,7 +190,7 @@ async fn check_mistakes(driver: &str, port: u16, mistakes: &[(Pairs<'_>, &str)])
 }
 
 /// Checks that each column's case sensitivity is detected, and that the canonical login is returned.
-async fn check_spelling(driver: &str, port: u16, changes: Pairs<'_>, columns: &[(&str, bool)]) {
+async fn check_case_sensitivity(driver: &str, port: u16, changes: Pairs<'_>, columns: &[(&str, bool)]) {
     for (column, ignores_case) in columns {
         let map = format!(r#"{{"userid": "id", "username": "{column}"}}"#);
         let own: Pairs<'_> = &[("Table", "spelling"), ("Map", &map), ("Where", "")];
@@ -203,7 +204,7 @@ async fn check_spelling(driver: &str, port: u16, changes: Pairs<'_>, columns: &[
 }
 
 /// Checks listing, search and lookup on the table `many`, which has 100,000 users.
-async fn check_many(store: &Store, name: &str) {
+async fn check_many(store: &TestResolver, name: &str) {
     assert_eq!(store.search(&[]).await.unwrap().len(), 100_000, "{name}");
     assert_eq!(store.search(&[("username", "user0*")]).await.unwrap().len(), 1000, "{name}");
     assert_eq!(store.by_login("user077777").await.unwrap().unwrap().user_id.as_str(), "77777", "{name}");
@@ -214,9 +215,9 @@ const MANY: Pairs<'_> =
 
 #[tokio::test]
 #[ignore = "servers: needs PostgreSQL"]
-async fn users_of_postgresql() {
+async fn resolves_postgresql_users() {
     let clock = Clock::stop();
-    let mut server = SqlServer::start(Kind::Postgres);
+    let mut server = SqlServer::start(DatabaseKind::Postgres);
     server.run(USERS);
     server.run(
         "CREATE TABLE many AS SELECT n AS id, 'user' || lpad(n::text, 6, '0') AS login FROM generate_series(0, 99999) n;
@@ -246,7 +247,7 @@ async fn users_of_postgresql() {
          GRANT SELECT ON spelling TO otp;",
     );
     let columns = [("exact", false), ("extension", true), ("alike", true), ("fixed", false)];
-    check_spelling(driver, server.port, &[], &columns).await;
+    check_case_sensitivity(driver, server.port, &[], &columns).await;
 
     let url = format!("postgresql://{}@localhost:{}/{DATABASE}?sslmode=require", ACCOUNT.0, server.port);
     let by_url = store("", 1, &[("Connect", &url), ("Server", "x"), ("User", ""), ("Database", "")]);
@@ -255,8 +256,8 @@ async fn users_of_postgresql() {
     let host = format!("localhost:{}", server.port);
     let with_port = store(driver, 0, &[("Server", &host), ("Port", "")]);
     assert!(with_port.by_login("alice").await.unwrap().is_some());
-    let nobody = reserved_port().to_string();
-    let mistakes: [(Pairs<'_>, &str); 12] = [
+    let unreachable = reserved_port().to_string();
+    let cases: [(Pairs<'_>, &str); 12] = [
         (&[("Password", "geheim-falsch")], "password authentication failed"),
         (&[("Database", "other")], "database \"other\" does not exist"),
         (&[("Table", "userz")], "relation \"userz\" does not exist"),
@@ -265,7 +266,7 @@ async fn users_of_postgresql() {
             "has no column uid (userid); it has id, login",
         ),
         (&[("Where", "active")], "must be type boolean"),
-        (&[("Port", &nobody)], "refused"),
+        (&[("Port", &unreachable)], "refused"),
         (&[("Port", "x")], "'x' is not a valid port"),
         (&[("Driver", "mssql+pyodbc")], "'mssql+pyodbc' is not supported"),
         (&[("Map", "{userid}")], "a JSON object such as"),
@@ -273,7 +274,7 @@ async fn users_of_postgresql() {
         (&[("Connect", "postgresql://otp:geheim@localhost/x")], "put the password in the parameter Password"),
         (&[("conParams", "sslmode=always")], "verify-ca or verify-full"),
     ];
-    check_mistakes(driver, server.port, &mistakes).await;
+    check_config_errors(driver, server.port, &cases).await;
     check_certificates(driver, &server).await;
 
     // With only obsolete cipher suites, the default mode falls back to plaintext.
@@ -283,8 +284,8 @@ async fn users_of_postgresql() {
     );
     server.restart();
     assert!(store(driver, server.port, &[]).by_login("alice").await.unwrap().is_some());
-    let insists = store(driver, server.port, &[("conParams", "sslmode=require")]);
-    assert!(insists.by_login("alice").await.is_err());
+    let tls_required = store(driver, server.port, &[("conParams", "sslmode=require")]);
+    assert!(tls_required.by_login("alice").await.is_err());
 
     // The restart breaks all pooled connections.
     server.restart();
@@ -331,27 +332,27 @@ async fn check_certificates(driver: &str, server: &SqlServer) {
 /// resolver test unblocks the server.
 async fn check_locked_table(clock: &Clock, driver: &str, server: &SqlServer) {
     let store = store(driver, server.port, &[]);
-    let mut tool = server.tool().stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+    let mut tool = server.sql_client().stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
     let mut input = tool.stdin.take().unwrap();
     input.write_all(b"BEGIN; LOCK TABLE \"Users\"; SELECT 'locked';\n").unwrap();
     let mut line = String::new();
     BufReader::new(tool.stdout.take().unwrap()).read_line(&mut line).unwrap();
-    let begin = Instant::now();
+    let start = Instant::now();
     assert!(clock.skip(store.by_login("alice")).await.unwrap_err().contains("no answer within"));
-    assert!(begin.elapsed() < Duration::from_secs(4), "on the test's clock");
+    assert!(start.elapsed() < Duration::from_secs(4), "on the test's clock");
     let problem = store.by_login("alice").await.unwrap_err();
     assert!(problem.contains("will be retried in"), "{problem}");
     drop(input);
     tool.wait().unwrap();
-    assert_eq!(store.test().await, Answer::Tested(ResolverTest::Rows(7)));
+    assert_eq!(store.test().await, Answer::ResolverTested(ResolverTest::Rows(7)));
     assert!(store.by_login("alice").await.unwrap().is_some());
 }
 
 #[tokio::test]
 #[ignore = "servers: needs MariaDB"]
-async fn users_of_mariadb() {
+async fn resolves_mariadb_users() {
     let _clock = Clock::stop();
-    let mut server = SqlServer::start(Kind::MariaDb);
+    let mut server = SqlServer::start(DatabaseKind::MariaDb);
     server.run(&format!("SET sql_mode = 'ANSI_QUOTES'; {USERS}"));
     server.run(
         "CREATE TABLE many (id INT PRIMARY KEY, login VARCHAR(20), KEY (login));
@@ -375,25 +376,25 @@ async fn users_of_mariadb() {
          INSERT INTO spelling VALUES (1, 'Hans', 'Hans', 'Hans');",
     );
     let columns = [("folded", true), ("exact", false), ("bytes", false)];
-    check_spelling(driver, server.port, &[], &columns).await;
+    check_case_sensitivity(driver, server.port, &[], &columns).await;
 
-    let mistakes: [(Pairs<'_>, &str); 4] = [
+    let cases: [(Pairs<'_>, &str); 4] = [
         (&[("Password", "geheim-falsch")], "Access denied"),
         (&[("Database", "other")], "other"),
         (&[("Table", "userz")], "userz"),
         (&[("Where", "actif = 1")], "actif"),
     ];
-    check_mistakes(driver, server.port, &mistakes).await;
+    check_config_errors(driver, server.port, &cases).await;
     check_certificates(driver, &server).await;
     server.restart();
     assert!(whole.by_login("alice").await.unwrap().is_some());
 }
 
 #[tokio::test]
-async fn users_of_sqlite() {
+async fn resolves_sqlite_users() {
     let _clock = Clock::stop();
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("users.db");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("users.db");
     let options = sqlx::sqlite::SqliteConnectOptions::new().filename(&file).create_if_missing(true);
     let mut connection = options.connect().await.unwrap();
     sqlx::raw_sql(USERS).execute(&mut connection).await.unwrap();
@@ -402,17 +403,17 @@ async fn users_of_sqlite() {
     sqlx::raw_sql(spelling).execute(&mut connection).await.unwrap();
     let file = file.to_str().unwrap();
     let here: Pairs<'_> = &[("Database", file), ("Password", "")];
-    check_spelling("sqlite", 0, here, &[("exact", false), ("folded", true)]).await;
+    check_case_sensitivity("sqlite", 0, here, &[("exact", false), ("folded", true)]).await;
     check_users(&store("sqlite", 0, here), "sqlite").await;
     let store_here = store("sqlite", 0, here);
-    let before = store_here.password_mark("alice").await;
-    assert_eq!(store_here.password_mark("alice").await, before);
+    let before = store_here.password_version("alice").await;
+    assert_eq!(store_here.password_version("alice").await, before);
     sqlx::raw_sql("UPDATE users SET hash = 'x' || hash WHERE login = 'alice'")
         .execute(&mut connection)
         .await
         .unwrap();
-    assert_ne!(store_here.password_mark("alice").await, before);
-    check_mistakes(
+    assert_ne!(store_here.password_version("alice").await, before);
+    check_config_errors(
         "sqlite",
         0,
         &[
@@ -426,7 +427,7 @@ async fn users_of_sqlite() {
     let map = r#"{"userid": "id", "username": "login", "email": "e-mail"}"#;
     let partly = store("sqlite", 0, &[here, &[("Map", map)]].concat());
     assert_eq!(partly.by_login("alice").await.unwrap().unwrap().attributes.get("email"), None);
-    let Answer::Tested(ResolverTest::Partly { rows, problem }) = partly.test().await else {
+    let Answer::ResolverTested(ResolverTest::RowsWithWarning { rows, problem }) = partly.test().await else {
         panic!("expected a partial result")
     };
     assert_eq!(rows, 7);
@@ -436,9 +437,9 @@ async fn users_of_sqlite() {
 /// At most ten lookups run concurrently. Timeouts of queued lookups must not count against the server.
 #[tokio::test]
 #[ignore = "servers: needs PostgreSQL"]
-async fn look_ups_that_waited_for_others_do_not_make_a_server_silent() {
+async fn queued_lookup_timeouts_do_not_block_the_server() {
     let clock = Clock::stop();
-    let server = SqlServer::start(Kind::Postgres);
+    let server = SqlServer::start(DatabaseKind::Postgres);
     server.run(&format!(
         "{USERS} CREATE TABLE pause (seconds FLOAT); INSERT INTO pause VALUES (0);
          CREATE SEQUENCE asked; GRANT USAGE ON asked TO otp;"
@@ -447,30 +448,30 @@ async fn look_ups_that_waited_for_others_do_not_make_a_server_silent() {
     let sleep = "pg_sleep(seconds * CASE WHEN nextval('asked') > 10 THEN 1000 ELSE 1 END)";
     let slow = format!("(SELECT {sleep} FROM pause) IS NOT NULL");
     let store = store("postgresql", server.port, &[("Where", &slow)]);
-    let answered = async |look_ups: usize| {
+    let answered = async |lookups: usize| {
         let answered = Cell::new(0);
         let ask = async |_| {
             let is_answered = store.by_login("alice").await.is_ok();
             answered.set(answered.get() + usize::from(is_answered));
         };
-        clock.run_while(|| answered.get() >= 10, join_all((0..look_ups).map(ask))).await;
+        clock.run_while(|| answered.get() >= 10, join_all((0..lookups).map(ask))).await;
         answered.get()
     };
     // Open the connections while the server is still fast.
     assert_eq!(answered(10).await, 10);
     server.run("UPDATE pause SET seconds = 2.5; ALTER SEQUENCE asked RESTART;");
     assert_eq!(answered(15).await, 10);
-    assert_eq!(store.connectors.outlook().blocked_servers, 0);
+    assert_eq!(store.connectors.status().blocked_servers, 0);
 }
 
 /// Pooled connections go stale after an IP failover, or when a firewall drops them.
 #[tokio::test]
 #[ignore = "servers: needs PostgreSQL"]
-async fn look_ups_on_connections_that_lead_nowhere_are_made_on_new_ones() {
+async fn lookups_on_stale_connections_are_retried() {
     let clock = Clock::stop();
-    let server = SqlServer::start(Kind::Postgres);
+    let server = SqlServer::start(DatabaseKind::Postgres);
     server.run(USERS);
-    let gateway = Gateway::start(server.port).await;
+    let gateway = FaultyProxy::start(server.port).await;
     let store = store("postgresql", gateway.port(), &[]);
     let four = async || {
         let [a, b, c, d] = ["alice", "bob", "carol", "dave"].map(|login| store.by_login(login));
@@ -478,41 +479,41 @@ async fn look_ups_on_connections_that_lead_nowhere_are_made_on_new_ones() {
         <[_; 4]>::from(found).map(|user| user.unwrap().is_some())
     };
     assert_eq!(Box::pin(four()).await, [true; 4]);
-    gateway.forget();
+    gateway.drop_connections();
     // A lookup waits 1.2 s on a pooled connection.
-    let begun = Instant::now();
-    let waits = || begun.elapsed() < Duration::from_millis(1300);
+    let started = Instant::now();
+    let waits = || started.elapsed() < Duration::from_millis(1300);
     assert_eq!(clock.skip_while(waits, four()).await, [true; 4]);
-    assert_eq!(store.connectors.outlook().blocked_servers, 0);
+    assert_eq!(store.connectors.status().blocked_servers, 0);
 }
 
 /// The server offers only an obsolete cipher suite. Single-threaded, because log capture is per thread.
 #[tokio::test]
 #[ignore = "servers: needs MariaDB"]
-async fn a_server_with_which_tls_fails_is_asked_without_and_the_log_says_so() {
+async fn tls_failure_falls_back_to_plaintext_with_a_warning() {
     let _clock = Clock::stop();
-    let mut server = SqlServer::start(Kind::MariaDb);
+    let mut server = SqlServer::start(DatabaseKind::MariaDb);
     server.run(&format!("SET sql_mode = 'ANSI_QUOTES'; {USERS}"));
     server.restart_with(&["--tls-version=TLSv1.2", "--ssl-cipher=AES256-SHA256"]);
-    let (log, _kept) = Log::keep();
+    let (log, _guard) = Log::capture();
     let prefers = store("mysql", server.port, &[]);
     assert!(prefers.by_login("alice").await.unwrap().is_some());
-    assert_eq!(prefers.test().await, Answer::Tested(ResolverTest::Rows(7)));
+    assert_eq!(prefers.test().await, Answer::ResolverTested(ResolverTest::Rows(7)));
     assert_eq!(log.lines("without encryption").len(), 1);
-    let insists = store("mysql", server.port, &[("conParams", "sslmode=require")]);
-    assert!(insists.by_login("alice").await.unwrap_err().contains("TLS"));
+    let tls_required = store("mysql", server.port, &[("conParams", "sslmode=require")]);
+    assert!(tls_required.by_login("alice").await.unwrap_err().contains("TLS"));
 
     // The handshake is at fault, not the account.
     server.run(&format!("ALTER USER {} REQUIRE SSL;", ACCOUNT.0));
     let store = store("mysql", server.port, &[]);
     let problem = store.by_login("alice").await.unwrap_err();
     assert!(problem.contains("TLS") && problem.contains("Access denied"), "{problem}");
-    assert_eq!(store.connectors.outlook().blocked_servers, 1);
+    assert_eq!(store.connectors.status().blocked_servers, 1);
 }
 
 /// Otherwise an attacker could cut connections in order to read the next ones.
 #[tokio::test]
-async fn a_connection_that_breaks_is_not_made_again_without_encryption() {
+async fn broken_connection_does_not_downgrade_to_plaintext() {
     let _clock = Clock::stop();
     // The server agrees to TLS or starts its greeting, then closes the connection.
     let greeting = b"\x4a\x00\x00\x00\x0a11.8";
@@ -534,24 +535,24 @@ async fn a_connection_that_breaks_is_not_made_again_without_encryption() {
 
 /// As in LinOTP, an unreachable server fails the call, but a resolver with a wrong table is stored.
 #[tokio::test]
-async fn a_silent_server_is_left_alone_and_cannot_be_set() {
+async fn unresponsive_server_is_blocked_and_fails_to_load() {
     let clock = Clock::stop();
-    let silent = Silent::new();
+    let silent = UnresponsiveServer::new();
     let store = store("mysql", silent.port(), &[("Server", "127.0.0.1")]);
     let problem = clock.skip(store.by_login("alice")).await.unwrap_err();
     assert!(problem.contains("no answer within"), "{problem}");
-    assert!(silent.was_asked());
-    assert_eq!(store.connectors.outlook().blocked_servers, 1);
+    assert!(silent.was_contacted());
+    assert_eq!(store.connectors.status().blocked_servers, 1);
     for _ in 0..100 {
         let problem = store.by_login("alice").await.unwrap_err();
         assert!(problem.contains("will be retried in"), "{problem}");
     }
-    assert!(!silent.was_asked());
+    assert!(!silent.was_contacted());
     let load = Question::LoadResolver { resolver: store.resolver.clone() };
     assert!(matches!(clock.skip(store.ask(&load)).await, Answer::ResolverFailed(_)));
-    assert!(silent.was_asked());
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("empty.db");
+    assert!(silent.was_contacted());
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("empty.db");
     std::fs::write(&file, "").unwrap();
     let empty = self::store("sqlite", 0, &[("Database", file.to_str().unwrap())]);
     let load = Question::LoadResolver { resolver: empty.resolver.clone() };
@@ -559,7 +560,7 @@ async fn a_silent_server_is_left_alone_and_cannot_be_set() {
 }
 
 #[tokio::test]
-async fn nonsense_from_a_server_is_no_user_and_no_harm() {
+async fn malformed_responses_fail_cleanly() {
     let _clock = Clock::stop();
     let answers: [&[u8]; 8] = [
         b"HTTP/1.1 400 Bad Request\r\n\r\n",

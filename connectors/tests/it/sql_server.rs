@@ -20,23 +20,23 @@ pub(crate) const ACCOUNT: (&str, &str) = ("otp", "p@ss:wo/rd");
 pub(crate) const DATABASE: &str = "staff";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub(crate) enum DatabaseKind {
     Postgres,
     MariaDb,
 }
 
 pub(crate) struct SqlServer {
-    kind: Kind,
+    kind: DatabaseKind,
     process: Child,
     pub(crate) port: u16,
     /// The self-signed certificate for `localhost`, in PEM.
     pub(crate) certificate: String,
-    folder: TempDir,
+    dir: TempDir,
 }
 
 impl Drop for SqlServer {
     fn drop(&mut self) {
-        self.end();
+        self.stop();
     }
 }
 
@@ -73,47 +73,47 @@ fn run(mut command: Command, input: &str) -> Result<String, String> {
 
 impl SqlServer {
     /// Starts a server with TLS and an empty database. The account can read any tables that are created later.
-    pub(crate) fn start(kind: Kind) -> Self {
+    pub(crate) fn start(kind: DatabaseKind) -> Self {
         match kind {
-            Kind::Postgres => require(&postgres("initdb").to_string_lossy(), "--version"),
-            Kind::MariaDb => require("mariadbd", "--version"),
+            DatabaseKind::Postgres => require(&postgres("initdb").to_string_lossy(), "--version"),
+            DatabaseKind::MariaDb => require("mariadbd", "--version"),
         }
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let key = rcgen::KeyPair::generate().unwrap();
         let names = ["localhost".to_owned()];
         let certificate = rcgen::CertificateParams::new(names).unwrap().self_signed(&key).unwrap().pem();
         for (name, text) in [("tls.crt", certificate.as_str()), ("tls.key", &key.serialize_pem())] {
-            let path = folder.path().join(name);
+            let path = dir.path().join(name);
             fs::write(&path, text).unwrap();
             fs::set_permissions(&path, Permissions::from_mode(0o600)).unwrap();
-            if kind == Kind::Postgres && is_root() {
+            if kind == DatabaseKind::Postgres && is_root() {
                 chown(&path, Some(NOBODY), Some(NOBODY)).unwrap();
-                chown(folder.path(), Some(NOBODY), Some(NOBODY)).unwrap();
+                chown(dir.path(), Some(NOBODY), Some(NOBODY)).unwrap();
             }
         }
-        make_data(kind, &folder.path().join("db"));
+        init_data_dir(kind, &dir.path().join("db"));
         let port = reserved_port();
-        let process = launch(kind, folder.path(), port, &[]);
+        let process = launch(kind, dir.path(), port, &[]);
         let (name, password) = ACCOUNT;
         let sql = match kind {
-            Kind::Postgres => format!(
+            DatabaseKind::Postgres => format!(
                 "CREATE ROLE {name} LOGIN PASSWORD '{password}';\nCREATE DATABASE {DATABASE};\n\\connect {DATABASE}\n\
                  ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO {name};"
             ),
-            Kind::MariaDb => format!(
+            DatabaseKind::MariaDb => format!(
                 "CREATE USER {name} IDENTIFIED BY '{password}'; CREATE DATABASE {DATABASE};\
                  GRANT SELECT ON {DATABASE}.* TO {name};"
             ),
         };
-        run(tool(kind, folder.path(), port, ""), &sql).unwrap();
-        Self { kind, process, port, certificate, folder }
+        run(sql_client(kind, dir.path(), port, ""), &sql).unwrap();
+        Self { kind, process, port, certificate, dir }
     }
 
     /// Stops the server immediately. PostgreSQL gets SIGQUIT, because SIGKILL would leak shared memory.
-    fn end(&mut self) {
-        let asked = self.kind == Kind::Postgres
+    fn stop(&mut self) {
+        let signalled = self.kind == DatabaseKind::Postgres
             && Command::new("kill").args(["-QUIT", &self.process.id().to_string()]).status().is_ok();
-        if !asked {
+        if !signalled {
             let _ = self.process.kill();
         }
         let _ = self.process.wait();
@@ -126,51 +126,51 @@ impl SqlServer {
 
     /// Like [`Self::restart`], with further options.
     pub(crate) fn restart_with(&mut self, options: &[&str]) {
-        self.end();
-        self.process = launch(self.kind, self.folder.path(), self.port, options);
+        self.stop();
+        self.process = launch(self.kind, self.dir.path(), self.port, options);
     }
 
     /// Runs statements as the administrator of the server and returns what they print.
     pub(crate) fn run(&self, sql: &str) -> String {
-        run(self.tool(), sql).unwrap()
+        run(self.sql_client(), sql).unwrap()
     }
 
     /// Returns the database's command-line client, which reads statements from standard input.
-    pub(crate) fn tool(&self) -> Command {
-        tool(self.kind, self.folder.path(), self.port, DATABASE)
+    pub(crate) fn sql_client(&self) -> Command {
+        sql_client(self.kind, self.dir.path(), self.port, DATABASE)
     }
 }
 
-fn make_data(kind: Kind, folder: &Path) {
+fn init_data_dir(kind: DatabaseKind, dir: &Path) {
     let mut command = match kind {
-        Kind::Postgres => postgres_as_user("initdb"),
-        Kind::MariaDb => Command::new("mariadb-install-db"),
+        DatabaseKind::Postgres => postgres_as_user("initdb"),
+        DatabaseKind::MariaDb => Command::new("mariadb-install-db"),
     };
     match kind {
-        Kind::Postgres => command
+        DatabaseKind::Postgres => command
             .args(["--no-sync", "--encoding=UTF8", "--locale=C.UTF-8", "--username=root"])
             .args(["--auth-local=trust", "--auth-host=scram-sha-256", "--pgdata"])
-            .arg(folder),
-        Kind::MariaDb => command
+            .arg(dir),
+        DatabaseKind::MariaDb => command
             .args(["--no-defaults", "--skip-test-db", "--auth-root-authentication-method=normal"])
-            .args(["--user=root", &format!("--datadir={}", folder.display())]),
+            .args(["--user=root", &format!("--datadir={}", dir.display())]),
     };
     run(command, "").unwrap();
 }
 
-fn launch(kind: Kind, folder: &Path, port: u16, options: &[&str]) -> Child {
-    let path = |name: &str| folder.join(name).display().to_string();
+fn launch(kind: DatabaseKind, dir: &Path, port: u16, options: &[&str]) -> Child {
+    let path = |name: &str| dir.join(name).display().to_string();
     let port_text = port.to_string();
     let mut command = match kind {
-        Kind::Postgres => postgres_as_user("postgres"),
-        Kind::MariaDb => Command::new("mariadbd"),
+        DatabaseKind::Postgres => postgres_as_user("postgres"),
+        DatabaseKind::MariaDb => Command::new("mariadbd"),
     };
     match kind {
-        Kind::Postgres => command
+        DatabaseKind::Postgres => command
             .args(["-D", &path("db"), "-h", "127.0.0.1", "-p", &port_text, "-k", &path(""), "-F", "-l"])
             .args(["-c", &format!("ssl_cert_file={}", path("tls.crt"))])
             .args(["-c", &format!("ssl_key_file={}", path("tls.key"))]),
-        Kind::MariaDb => command
+        DatabaseKind::MariaDb => command
             .args(["--no-defaults", "--user=root", "--bind-address=127.0.0.1", "--skip-name-resolve"])
             .args([format!("--datadir={}", path("db")), format!("--socket={}", path("socket"))])
             .args([format!("--ssl-cert={}", path("tls.crt")), format!("--ssl-key={}", path("tls.key"))])
@@ -178,25 +178,25 @@ fn launch(kind: Kind, folder: &Path, port: u16, options: &[&str]) -> Child {
     };
     command.args(options).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     let mut process = command.spawn().unwrap();
-    let begin = Instant::now();
-    while run(tool(kind, folder, port, ""), "SELECT 1;").is_err() {
+    let start = Instant::now();
+    while run(sql_client(kind, dir, port, ""), "SELECT 1;").is_err() {
         assert_eq!(process.try_wait().unwrap(), None, "{kind:?} has exited");
-        assert!(begin.elapsed() < HANG_GUARD, "{kind:?} is not responding");
+        assert!(start.elapsed() < HANG_GUARD, "{kind:?} is not responding");
     }
     process
 }
 
-fn tool(kind: Kind, folder: &Path, port: u16, database: &str) -> Command {
+fn sql_client(kind: DatabaseKind, dir: &Path, port: u16, database: &str) -> Command {
     let mut tool = match kind {
-        Kind::Postgres => Command::new(postgres("psql")),
-        Kind::MariaDb => Command::new("mariadb"),
+        DatabaseKind::Postgres => Command::new(postgres("psql")),
+        DatabaseKind::MariaDb => Command::new("mariadb"),
     };
     match kind {
-        Kind::Postgres => tool
+        DatabaseKind::Postgres => tool
             .args(["-X", "-q", "-A", "-t", "-v", "ON_ERROR_STOP=1", "-U", "root", "-p", &port.to_string()])
             .args(["-d", if database.is_empty() { "postgres" } else { database }, "-h"])
-            .arg(folder),
-        Kind::MariaDb => tool
+            .arg(dir),
+        DatabaseKind::MariaDb => tool
             .args([
                 "--no-defaults",
                 "--batch",
@@ -205,7 +205,7 @@ fn tool(kind: Kind, folder: &Path, port: u16, database: &str) -> Command {
                 "--user=root",
                 "--skip-ssl",
             ])
-            .arg(format!("--socket={}", folder.join("socket").display()))
+            .arg(format!("--socket={}", dir.join("socket").display()))
             .arg(database),
     };
     tool

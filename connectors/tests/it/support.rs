@@ -40,12 +40,12 @@ pub(crate) fn resolver(kind: ResolverKind, parameters: &BTreeMap<String, String>
 }
 
 /// A node's connectors with one resolver.
-pub(crate) struct Store {
+pub(crate) struct TestResolver {
     pub(crate) connectors: Connectors,
     pub(crate) resolver: ResolverRef,
 }
 
-impl Store {
+impl TestResolver {
     pub(crate) fn new(resolver: ResolverRef) -> Self {
         Self { connectors: Connectors::new(PathBuf::new()), resolver }
     }
@@ -80,9 +80,9 @@ impl Store {
     }
 
     /// Returns a value that changes with the user's password.
-    pub(crate) async fn password_mark(&self, login: &str) -> String {
+    pub(crate) async fn password_version(&self, login: &str) -> String {
         let user_id = self.by_login(login).await.unwrap().unwrap().user_id.clone();
-        match self.ask(&Question::PasswordMark { resolver: self.resolver.clone(), user_id }).await {
+        match self.ask(&Question::PasswordFingerprint { resolver: self.resolver.clone(), user_id }).await {
             Answer::Hash(mark) => mark.expose().to_owned(),
             other => panic!("{other:?}"),
         }
@@ -146,18 +146,18 @@ pub(crate) fn reserved_port() -> u16 {
 
 /// Waits until a server that was just started accepts connections.
 pub(crate) fn wait_for_port(name: &str, server: &mut Child, port: u16) {
-    let begun = Instant::now();
+    let started = Instant::now();
     while TcpStream::connect(("127.0.0.1", port)).is_err() {
         assert_eq!(server.try_wait().unwrap(), None, "{name} has exited");
-        assert!(begun.elapsed() < HANG_GUARD, "{name} is not listening");
+        assert!(started.elapsed() < HANG_GUARD, "{name} is not listening");
         std::thread::yield_now();
     }
 }
 
 /// A server that accepts connections but never responds.
-pub(crate) struct Silent(TcpListener);
+pub(crate) struct UnresponsiveServer(TcpListener);
 
-impl Silent {
+impl UnresponsiveServer {
     pub(crate) fn new() -> Self {
         Self::at(0)
     }
@@ -173,7 +173,7 @@ impl Silent {
     }
 
     /// Returns true if a client has connected since the last call.
-    pub(crate) fn was_asked(&self) -> bool {
+    pub(crate) fn was_contacted(&self) -> bool {
         match self.0.accept() {
             Ok(_) => true,
             Err(error) if error.kind() == ErrorKind::WouldBlock => false,

@@ -12,21 +12,21 @@ pub(crate) struct TlsServer {
     process: Child,
     /// Host and port.
     pub(crate) address: String,
-    folder: tempfile::TempDir,
+    dir: tempfile::TempDir,
 }
 
 impl TlsServer {
     pub(crate) fn start() -> Self {
         require("openssl", "version");
-        let folder = tempfile::tempdir().unwrap();
-        let [authority, certificate, key] = certificates();
-        for (name, pem) in [("ca.pem", authority), ("tls.pem", certificate), ("key.pem", key)] {
-            std::fs::write(folder.path().join(name), pem).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let [ca, certificate, key] = certificates();
+        for (name, pem) in [("ca.pem", ca), ("tls.pem", certificate), ("key.pem", key)] {
+            std::fs::write(dir.path().join(name), pem).unwrap();
         }
         let arguments = ["s_server", "-accept", "127.0.0.1:0", "-www", "-cert", "tls.pem", "-key", "key.pem"];
         let mut process = Command::new("openssl")
             .args(arguments)
-            .current_dir(folder.path())
+            .current_dir(dir.path())
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(Stdio::null())
@@ -34,11 +34,11 @@ impl TlsServer {
             .unwrap();
         let mut lines = BufReader::new(process.stdout.take().unwrap()).lines().map_while(Result::ok);
         let address = lines.find_map(|line| Some(line.strip_prefix("ACCEPT ")?.to_owned())).unwrap();
-        Self { process, address, folder }
+        Self { process, address, dir }
     }
 
-    pub(crate) fn authority(&self) -> PathBuf {
-        self.folder.path().join("ca.pem")
+    pub(crate) fn ca_file(&self) -> PathBuf {
+        self.dir.path().join("ca.pem")
     }
 }
 

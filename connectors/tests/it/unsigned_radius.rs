@@ -63,7 +63,7 @@ impl Server {
             port: self.address.port(),
             secret: "geheim".into(),
             nas_identifier: "otp".to_owned(),
-            signs,
+            require_message_authenticator: signs,
         };
         let login = ForwardedLogin {
             user: user.to_owned(),
@@ -71,7 +71,7 @@ impl Server {
             transaction: None,
             parameters: Vec::new(),
         };
-        Question::AskServer { servers: vec![server], login }
+        Question::ForwardLogin { servers: vec![server], login }
     }
 }
 
@@ -113,7 +113,7 @@ fn check_unsigned(answer: Answer) {
 }
 
 #[tokio::test]
-async fn a_server_that_once_signed_has_to_go_on() {
+async fn server_that_signed_once_must_keep_signing() {
     let clock = Clock::stop();
     let (server, other) = (Server::start().await, Server::start().await);
     let connectors = Connectors::new(PathBuf::new());
@@ -128,12 +128,12 @@ async fn a_server_that_once_signed_has_to_go_on() {
 
 /// A forged reply must not get through because its request was sent before the server was known to sign.
 #[tokio::test]
-async fn requests_in_flight_learn_it_too() {
+async fn requirement_applies_to_requests_in_flight() {
     let clock = Clock::stop();
     let server = Server::start().await;
     let connectors = Arc::new(Connectors::new(PathBuf::new()));
-    let (asking, question) = (Arc::clone(&connectors), server.question("eva-w", false));
-    let early = tokio::spawn(async move { asking.answer(&question, &keyring()).await });
+    let (query, question) = (Arc::clone(&connectors), server.question("eva-w", false));
+    let early = tokio::spawn(async move { query.answer(&question, &keyring()).await });
     while server.waiting.lock().unwrap().is_empty() {
         assert!(!early.is_finished(), "the request has not arrived");
         tokio::task::yield_now().await;
@@ -144,7 +144,7 @@ async fn requests_in_flight_learn_it_too() {
 }
 
 #[tokio::test]
-async fn it_can_be_required_from_the_first_reply_on() {
+async fn signature_can_be_required_from_the_start() {
     let clock = Clock::stop();
     let server = Server::start().await;
     let connectors = Connectors::new(PathBuf::new());

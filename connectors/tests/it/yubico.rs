@@ -87,7 +87,7 @@ fn check_status(answer: &Answer, status: &str) {
     assert!(body.contains(&format!("status={status}\r\n")), "{body}");
 }
 
-fn nobody() -> String {
+fn unreachable_url() -> String {
     format!("http://127.0.0.1:{}/verify", reserved_port())
 }
 
@@ -95,7 +95,7 @@ fn nobody() -> String {
 async fn next_server_is_asked_when_one_does_not_answer() {
     let _clock = Clock::stop();
     let (url, task) = server("OK").await;
-    let answer = ask(vec![nobody(), url]).await;
+    let answer = ask(vec![unreachable_url(), url]).await;
     check_status(&answer, "OK");
     let Answer::Yubico { nonce, .. } = answer else { panic!() };
     // Old servers take 16 to 32 characters, others up to 40.
@@ -145,7 +145,7 @@ async fn a_slow_server_is_waited_for_and_not_asked_twice() {
 }
 
 #[tokio::test]
-async fn errors_are_told_without_the_otp() {
+async fn errors_do_not_contain_the_otp() {
     let _clock = Clock::stop();
     let long = super::forward::server(super::forward::reply("200 OK", &"x".repeat(10_000))).await.0;
     let unsigned = super::forward::server(super::forward::reply("200 OK", "h=eA==\r\nstatus=OK\r\n")).await.0;
@@ -154,7 +154,7 @@ async fn errors_are_told_without_the_otp() {
         (vec![server("BACKEND_ERROR").await.0], "replied BACKEND_ERROR"),
         (vec![long], "too long"),
         (vec![unsigned], "not signed with yubico.secret"),
-        (vec![nobody()], "cannot be reached: Connection refused"),
+        (vec![unreachable_url()], "cannot be reached: Connection refused"),
         (vec!["nonsense".to_owned()], "invalid URL"),
         (Vec::new(), "no validation server responded"),
     ] {
@@ -180,7 +180,7 @@ fn check_child(output: &std::process::Output) {
 /// The trust store is configured through the environment, so each case runs in a child process.
 #[tokio::test]
 #[ignore = "servers: needs openssl"]
-async fn an_own_server_needs_a_certificate_that_this_machine_trusts() {
+async fn self_hosted_server_needs_a_trusted_certificate() {
     let _clock = Clock::stop();
     if let [Ok(url), Ok(expected)] = CHILD.map(std::env::var) {
         let Answer::Unavailable(problem) = ask(vec![url]).await else { panic!("expected an error") };
@@ -190,7 +190,7 @@ async fn an_own_server_needs_a_certificate_that_this_machine_trusts() {
     let server = TlsServer::start();
     let url = format!("https://{}/wsapi/2.0/verify", server.address);
     for (trusted, expected) in [
-        (Some(server.authority()), "replied without a status"),
+        (Some(server.ca_file()), "replied without a status"),
         (None, "cannot be reached: invalid peer certificate"),
     ] {
         let mut test = std::process::Command::new(std::env::current_exe().unwrap());
@@ -205,7 +205,7 @@ async fn an_own_server_needs_a_certificate_that_this_machine_trusts() {
 
 /// For nodes that reach the internet only through a proxy.
 #[tokio::test]
-async fn the_proxy_of_the_machine_is_asked() {
+async fn uses_proxy_from_environment() {
     let _clock = Clock::stop();
     if let [Ok(url), Ok(expected)] = CHILD.map(std::env::var) {
         let Answer::Unavailable(problem) = ask(vec![url]).await else { panic!("expected an error") };

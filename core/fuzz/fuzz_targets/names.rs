@@ -5,7 +5,7 @@
 
 use libfuzzer_sys::fuzz_target;
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::tokens::set::Change;
+use tessera_core::decide::tokens::set::TokenProperty;
 use tessera_core::pattern::matches_pattern;
 use tessera_core::resolver_name::{parse_spec, spec};
 use tessera_core::settings::{check, parse_duration};
@@ -20,14 +20,14 @@ fuzz_target!(|input: (String, String, String, bool)| {
     }
     if let Ok(name) = RealmName::parse(&realm) {
         assert_eq!(RealmName::parse(name.as_str()).as_ref(), Ok(&name));
-        assert_eq!(RealmName::folded(name.as_str()), name);
+        assert_eq!(RealmName::normalized(name.as_str()), name);
     }
     if let Some((kind, name)) = parse_spec(&user) {
         assert_eq!(parse_spec(spec(kind, name).as_str()), Some((kind, name)));
     }
     assert!(matches_pattern("*", &user));
     let _ = matches_pattern(&realm, &user);
-    let _ = Change::parse(&realm, &user);
+    let _ = TokenProperty::parse(&realm, &user);
     let _ = parse_duration(&user);
     let _ = check(&realm, &user);
 });

@@ -6,13 +6,13 @@ use std::sync::LazyLock;
 
 use libfuzzer_sys::fuzz_target;
 use ring::signature::{Ed25519KeyPair, KeyPair};
-use tessera_core::algo::phone::Paired;
+use tessera_core::algo::phone::PairingResponse;
 
 static PHONE: LazyLock<Ed25519KeyPair> =
     LazyLock::new(|| Ed25519KeyPair::from_seed_unchecked(&[7; 32]).unwrap());
 
 fn read(inner: &[u8]) {
-    if let Ok(paired) = Paired::parse(inner) {
+    if let Ok(paired) = PairingResponse::parse(inner) {
         assert!(!paired.serial.is_empty() && paired.serial.len() < 300 && paired.login.len() < 300);
     }
 }

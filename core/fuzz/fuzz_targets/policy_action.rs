@@ -5,21 +5,22 @@
 use libfuzzer_sys::fuzz_target;
 use tessera_core::policy::Scope;
 use tessera_core::policy::forward::{replace_sealed, seal_secrets, servers};
-use tessera_core::policy::items::{Items, Written, quoted, with_present_names};
+use tessera_core::policy::items::{ActionMap, RawValue, quoted, replace_legacy_names};
 use tessera_core::policy::validate::check_actions;
 
 fuzz_target!(|text: &str| {
-    let Ok(items) = Items::parse(text) else { return };
+    let Ok(items) = ActionMap::parse(text) else { return };
     for scope in Scope::ALL {
         let _ = check_actions(scope.name(), &items, true);
     }
-    let _ = with_present_names(text);
+    let _ = replace_legacy_names(text);
     // A value round-trips unless it contains both kinds of quotes.
     for (_, written) in items.iter() {
-        if let Written::Text(value) = written
+        if let RawValue::Text(value) = written
             && !(value.contains('"') && value.contains('\''))
         {
-            let again = Items::parse(&format!("k={}", quoted(value))).expect("a quoted value should parse");
+            let again =
+                ActionMap::parse(&format!("k={}", quoted(value))).expect("a quoted value should parse");
             assert_eq!(again.get("k"), Some(written));
         }
     }
@@ -28,7 +29,7 @@ fuzz_target!(|text: &str| {
     let _ = servers(text);
     let same = replace_sealed(text, |_| Ok::<_, ()>(None)).expect("it was parsed before");
     assert_eq!(same, text);
-    let after = Items::parse(&sealed).expect("a rewritten field should parse");
+    let after = ActionMap::parse(&sealed).expect("a rewritten field should parse");
     for (key, written) in items.iter().filter(|(key, _)| *key != "forward_server") {
         assert_eq!(after.get(key), Some(written));
     }

@@ -16,9 +16,9 @@ use tessera_core::time::UnixMillis;
 use tessera_core::user::UserEntry;
 use tessera_core::zone::Zone;
 
-struct Nobody;
+struct EmptyDirectory;
 
-impl Directory for Nobody {
+impl Directory for EmptyDirectory {
     fn find(&mut self, _: &str, _: &str) -> Result<Option<Arc<UserEntry>>, Stop> {
         Ok(None)
     }
@@ -30,19 +30,26 @@ fn excludes_only(list: &str, separator: char) -> bool {
 
 fuzz_target!(|input: (&str, &str, &str, &str, u64, u32)| {
     let (user, realm, client, time, instant, address) = input;
-    let who =
-        Identity { login: "hans", folded: None, realm: Some("r1"), resolver: Some("res1"), entry: None };
+    let who = Identity {
+        login: "hans",
+        lowercase_login: None,
+        realm: Some("r1"),
+        resolver: Some("res1"),
+        entry: None,
+    };
     if let Ok(condition) = UserCondition::parse(user) {
-        let class = condition.class(&who, &mut Nobody).expect("lookups cannot fail");
+        let class = condition.specificity(&who, &mut EmptyDirectory).expect("lookups cannot fail");
         assert!(class.is_none() || !excludes_only(user, ','));
     }
-    let class = RealmCondition::parse(realm).class("r1");
+    let class = RealmCondition::parse(realm).specificity("r1");
     assert!(class.is_none() || !excludes_only(realm, ','));
     if let Ok(condition) = ClientCondition::parse(client) {
-        let class = condition.class(IpAddr::from(address.to_be_bytes()));
+        let class = condition.specificity(IpAddr::from(address.to_be_bytes()));
         assert!(class.is_none() || !excludes_only(client, ','));
     }
     if let Ok(condition) = TimeCondition::parse(time) {
-        assert!(!condition.holds(Zone::default().moment(UnixMillis(instant))) || !excludes_only(time, ';'));
+        assert!(
+            !condition.matches(Zone::default().wall_time(UnixMillis(instant))) || !excludes_only(time, ';')
+        );
     }
 });

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use libfuzzer_sys::fuzz_target;
 use tessera_core::policy::Policy;
-use tessera_core::policy::exchange::{export, import};
+use tessera_core::policy::import_export::{export, import};
 use tessera_core::user::PolicyName;
 
 fuzz_target!(|file: &str| {

@@ -4,20 +4,20 @@
 
 use libfuzzer_sys::fuzz_target;
 use tessera_core::algo::radius::dictionary::PROXY_STATE;
-use tessera_core::algo::radius::{ACCESS_REJECT, Draft, Packet, Signature};
+use tessera_core::algo::radius::{ACCESS_REJECT, Packet, PacketBuilder, Signature};
 
 const SECRET: &[u8] = b"unknown to the fuzzer";
 
 fuzz_target!(|bytes: &[u8]| {
     let Some(request) = Packet::read(bytes) else { return };
-    assert_ne!(request.signature(&request.authenticator, SECRET), Signature::Right);
+    assert_ne!(request.signature(&request.authenticator, SECRET), Signature::Valid);
     assert!(request.password(SECRET).is_none_or(|password| password.len() <= 128));
-    let mut draft = Draft::new(ACCESS_REJECT, request.identifier, request.authenticator, SECRET);
+    let mut draft = PacketBuilder::new(ACCESS_REJECT, request.identifier, request.authenticator, SECRET);
     if request.all(PROXY_STATE).all(|state| draft.add(PROXY_STATE, state).is_ok()) {
         let sent = draft.finish();
         let reply = Packet::read(&sent).unwrap();
-        assert!(reply.answers(&request.authenticator, SECRET));
-        assert_eq!(reply.signature(&request.authenticator, SECRET), Signature::Right);
+        assert!(reply.is_reply_to(&request.authenticator, SECRET));
+        assert_eq!(reply.signature(&request.authenticator, SECRET), Signature::Valid);
         assert!(reply.all(PROXY_STATE).eq(request.all(PROXY_STATE)));
     }
 });

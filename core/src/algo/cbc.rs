@@ -7,7 +7,7 @@ use cbc::Decryptor;
 use zeroize::Zeroizing;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum BadCipher {
+pub enum DecryptError {
     #[error("the key must be 16, 24 or 32 bytes long")]
     Key,
     /// The data must be an initialisation vector followed by at least one whole block.
@@ -16,30 +16,33 @@ pub enum BadCipher {
 }
 
 /// Decrypts `IV || ciphertext` without removing the padding.
-pub fn decrypt(key: &[u8], data: &[u8]) -> Result<Zeroizing<Vec<u8>>, BadCipher> {
+pub fn decrypt(key: &[u8], data: &[u8]) -> Result<Zeroizing<Vec<u8>>, DecryptError> {
     match key.len() {
-        16 => with::<Aes128>(key, data),
-        24 => with::<Aes192>(key, data),
-        32 => with::<Aes256>(key, data),
-        _ => Err(BadCipher::Key),
+        16 => decrypt_with::<Aes128>(key, data),
+        24 => decrypt_with::<Aes192>(key, data),
+        32 => decrypt_with::<Aes256>(key, data),
+        _ => Err(DecryptError::Key),
     }
 }
 
-fn with<C: BlockCipherDecrypt + KeyInit>(key: &[u8], data: &[u8]) -> Result<Zeroizing<Vec<u8>>, BadCipher>
+fn decrypt_with<C: BlockCipherDecrypt + KeyInit>(
+    key: &[u8],
+    data: &[u8],
+) -> Result<Zeroizing<Vec<u8>>, DecryptError>
 where
     Decryptor<C>: KeyIvInit + BlockModeDecrypt<BlockSize = U16>,
 {
-    let (vector, encrypted) =
-        data.split_at_checked(16).filter(|(_, rest)| !rest.is_empty()).ok_or(BadCipher::Length)?;
+    let (iv, encrypted) =
+        data.split_at_checked(16).filter(|(_, rest)| !rest.is_empty()).ok_or(DecryptError::Length)?;
     let mut plain = Zeroizing::new(encrypted.to_vec());
-    let cipher = Decryptor::<C>::new_from_slices(key, vector).map_err(|_| BadCipher::Key)?;
-    cipher.decrypt_padded::<NoPadding>(&mut plain).map_err(|_| BadCipher::Length)?;
+    let cipher = Decryptor::<C>::new_from_slices(key, iv).map_err(|_| DecryptError::Key)?;
+    cipher.decrypt_padded::<NoPadding>(&mut plain).map_err(|_| DecryptError::Length)?;
     Ok(plain)
 }
 
 /// Strips PKCS#7 padding. Returns the input unchanged if the padding is invalid.
 #[must_use]
-pub fn unpadded(plain: &[u8]) -> &[u8] {
+pub fn strip_padding(plain: &[u8]) -> &[u8] {
     let Some(&last) = plain.last() else { return plain };
     let Some((head, tail)) = plain.len().checked_sub(last.into()).and_then(|at| plain.split_at_checked(at))
     else {
@@ -60,7 +63,7 @@ mod tests {
 
     /// NIST SP 800-38A F.2.2, F.2.4 and F.2.6, the first two blocks.
     #[test]
-    fn values_of_sp_800_38a() {
+    fn matches_sp_800_38a_vectors() {
         let iv = "000102030405060708090a0b0c0d0e0f";
         let plain = "6bc1bee22e409f96e93d7e117393172aae2d8a571e03ac9c9eb76fac45af8e51";
         for (key, cipher) in [
@@ -85,11 +88,11 @@ mod tests {
     #[test]
     fn lengths_are_checked() {
         for (key, data, problem) in [
-            (16, 16, BadCipher::Length),
-            (16, 0, BadCipher::Length),
-            (16, 40, BadCipher::Length),
-            (15, 32, BadCipher::Key),
-            (0, 32, BadCipher::Key),
+            (16, 16, DecryptError::Length),
+            (16, 0, DecryptError::Length),
+            (16, 40, DecryptError::Length),
+            (15, 32, DecryptError::Key),
+            (0, 32, DecryptError::Key),
         ] {
             assert_eq!(decrypt(&vec![0; key], &vec![0; data]), Err(problem), "{key} {data}");
         }
@@ -108,7 +111,7 @@ mod tests {
             (&[17; 32], &[17; 32]),
             (b"", b""),
         ] {
-            assert_eq!(unpadded(padded), plain, "{padded:?}");
+            assert_eq!(strip_padding(padded), plain, "{padded:?}");
         }
     }
 }

@@ -14,9 +14,9 @@ use zeroize::{Zeroize, Zeroizing, optimization_barrier};
 const LANES: usize = 10;
 
 /// A hash function with a block size of `BLOCK` bytes (FIPS 180-4).
-pub(super) trait Blocks<const BLOCK: usize>: Digest {
+pub(super) trait BlockHash<const BLOCK: usize>: Digest {
     type State: Copy + Zeroize;
-    const START: Self::State;
+    const INITIAL_STATE: Self::State;
 
     /// Absorbs a block.
     fn compress(state: &mut Self::State, block: &[u8; BLOCK]);
@@ -27,9 +27,9 @@ pub(super) trait Blocks<const BLOCK: usize>: Digest {
 
 macro_rules! blocks {
     ($($hash:ty, $block:literal, $state:ty, $compress:path, $start:expr;)*) => {$(
-        impl Blocks<$block> for $hash {
+        impl BlockHash<$block> for $hash {
             type State = $state;
-            const START: $state = $start;
+            const INITIAL_STATE: $state = $start;
 
             #[inline]
             fn compress(state: &mut $state, block: &[u8; $block]) {
@@ -59,19 +59,19 @@ blocks! {
 
 /// The inner and outer hash states after absorbing the key. They are as sensitive as the key, so they are zeroized.
 #[derive(Clone)]
-pub(super) struct CounterMac<H: Blocks<BLOCK>, const BLOCK: usize> {
+pub(super) struct CounterMac<H: BlockHash<BLOCK>, const BLOCK: usize> {
     inner: Zeroizing<H::State>,
     outer: Zeroizing<H::State>,
 }
 
-impl<H: Blocks<BLOCK>, const BLOCK: usize> CounterMac<H, BLOCK> {
+impl<H: BlockHash<BLOCK>, const BLOCK: usize> CounterMac<H, BLOCK> {
     pub(super) fn new(key: &[u8]) -> Self {
         let hashed = (key.len() > BLOCK).then(|| Zeroizing::new(H::digest(key).to_vec()));
         let key = hashed.as_ref().map_or(key, |hashed| hashed);
-        let mut mac = Self { inner: H::START.into(), outer: H::START.into() };
+        let mut mac = Self { inner: H::INITIAL_STATE.into(), outer: H::INITIAL_STATE.into() };
         let mut pads = [[0x36; BLOCK], [0x5c; BLOCK]];
         for pad in &mut pads {
-            pad.iter_mut().zip(key).for_each(|(byte, of_key)| *byte ^= of_key);
+            pad.iter_mut().zip(key).for_each(|(byte, key_byte)| *byte ^= key_byte);
         }
         H::compress(&mut mac.inner, &pads[0]);
         H::compress(&mut mac.outer, &pads[1]);
@@ -82,7 +82,7 @@ impl<H: Blocks<BLOCK>, const BLOCK: usize> CounterMac<H, BLOCK> {
     }
 
     /// Calls `visit` with each of the `count` counters starting at `first` and its MAC, in order.
-    pub(super) fn each(&self, first: u64, count: u64, mut show: impl FnMut(u64, &[u8])) {
+    pub(super) fn for_each(&self, first: u64, count: u64, mut visit: impl FnMut(u64, &[u8])) {
         let length = <H as Digest>::output_size();
         let mut counters = [last_block::<BLOCK>(size_of::<u64>()); LANES];
         let mut digests = [last_block::<BLOCK>(length); LANES];
@@ -102,7 +102,7 @@ impl<H: Blocks<BLOCK>, const BLOCK: usize> CounterMac<H, BLOCK> {
             let outer = Self::compress(&self.outer, &digests, lanes);
             outer.iter().zip(&mut digests).take(lanes).for_each(|(state, block)| H::write(state, block));
             for (block, offset) in digests.iter().zip(offsets) {
-                show(first.wrapping_add(offset), block.get(..length).unwrap_or_default());
+                visit(first.wrapping_add(offset), block.get(..length).unwrap_or_default());
             }
         }
     }
@@ -118,8 +118,8 @@ impl<H: Blocks<BLOCK>, const BLOCK: usize> CounterMac<H, BLOCK> {
 /// (FIPS 180-4 section 5.1).
 fn last_block<const BLOCK: usize>(length: usize) -> [u8; BLOCK] {
     let mut block = [0; BLOCK];
-    if let Some(behind) = block.get_mut(length) {
-        *behind = 0x80;
+    if let Some(terminator) = block.get_mut(length) {
+        *terminator = 0x80;
     }
     let bits = (BLOCK + length) * 8;
     block.iter_mut().rev().zip(bits.to_le_bytes()).for_each(|(to, byte)| *to = byte);
@@ -133,30 +133,35 @@ mod tests {
 
     use super::*;
 
-    fn agrees<H: Blocks<BLOCK>, const BLOCK: usize, M: Mac + KeyInit>(key: &[u8], first: u64, count: u64) {
+    fn assert_matches_hmac<H: BlockHash<BLOCK>, const BLOCK: usize, M: Mac + KeyInit>(
+        key: &[u8],
+        first: u64,
+        count: u64,
+    ) {
         let mut found = Vec::new();
         CounterMac::<H, BLOCK>::new(key)
-            .each(first, count, |counter, mac| found.push((counter, mac.to_vec())));
-        let of =
+            .for_each(first, count, |counter, mac| found.push((counter, mac.to_vec())));
+        let hmac =
             |counter: u64| M::new_from_slice(key).unwrap().chain_update(counter.to_be_bytes()).finalize();
         let counters = (0..count).map(|offset| first.wrapping_add(offset));
-        let wanted: Vec<_> = counters.map(|counter| (counter, of(counter).into_bytes().to_vec())).collect();
-        assert_eq!(found, wanted);
+        let expected: Vec<_> =
+            counters.map(|counter| (counter, hmac(counter).into_bytes().to_vec())).collect();
+        assert_eq!(found, expected);
     }
 
     proptest! {
         /// Covers key lengths around both block sizes, and windows that end in every lane.
         #[test]
-        fn macs_are_those_of_the_general_implementation(
+        fn matches_reference_hmac(
             length in prop_oneof![0..140_usize, 63..66_usize, 127..130_usize],
             bytes in proptest::collection::vec(any::<u8>(), 140),
             first in prop_oneof![any::<u64>(), 240..260_u64, Just(u64::MAX)],
             count in 0..25_u64,
         ) {
             let key = &bytes[..length];
-            agrees::<Sha1, 64, Hmac<Sha1>>(key, first, count);
-            agrees::<Sha256, 64, Hmac<Sha256>>(key, first, count);
-            agrees::<Sha512, 128, Hmac<Sha512>>(key, first, count);
+            assert_matches_hmac::<Sha1, 64, Hmac<Sha1>>(key, first, count);
+            assert_matches_hmac::<Sha256, 64, Hmac<Sha256>>(key, first, count);
+            assert_matches_hmac::<Sha512, 128, Hmac<Sha512>>(key, first, count);
         }
     }
 }

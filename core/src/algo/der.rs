@@ -1,8 +1,8 @@
 //! A minimal DER (X.690) parser that extracts the public key from a certificate or a `SubjectPublicKeyInfo`.
 
 const SEQUENCE: u8 = 0x30;
-const BITS: u8 = 0x03;
-const OBJECT: u8 = 0x06;
+const BIT_STRING: u8 = 0x03;
+const OBJECT_IDENTIFIER: u8 = 0x06;
 /// Tag of a certificate's optional version field.
 const VERSION: u8 = 0xa0;
 
@@ -17,26 +17,26 @@ pub(super) struct PublicKey<'a> {
 }
 
 /// Consumes one value and returns its tag and content.
-fn value<'a>(rest: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
-    let (tag, behind) = rest.split_first()?;
-    let (first, mut behind) = behind.split_first()?;
+fn read_value<'a>(rest: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
+    let (tag, tail) = rest.split_first()?;
+    let (first, mut tail) = tail.split_first()?;
     let length = match first {
         ..=0x7f => usize::from(*first),
         0x81 | 0x82 => {
-            let (length, further) = behind.split_at_checked(usize::from(first & 0x7f))?;
-            behind = further;
+            let (length, remaining) = tail.split_at_checked(usize::from(first & 0x7f))?;
+            tail = remaining;
             length.iter().fold(0, |all, byte| all << 8 | usize::from(*byte))
         }
         _ => return None,
     };
-    let (content, behind) = behind.split_at_checked(length)?;
-    *rest = behind;
+    let (content, tail) = tail.split_at_checked(length)?;
+    *rest = tail;
     Some((*tag, content))
 }
 
 /// Consumes one value and returns its content if it has the expected tag.
-fn expect<'a>(rest: &mut &'a [u8], wanted: u8) -> Option<&'a [u8]> {
-    value(rest).filter(|(tag, _)| *tag == wanted).map(|(_, content)| content)
+fn expect<'a>(rest: &mut &'a [u8], expected: u8) -> Option<&'a [u8]> {
+    read_value(rest).filter(|(tag, _)| *tag == expected).map(|(_, content)| content)
 }
 
 impl<'a> PublicKey<'a> {
@@ -44,25 +44,25 @@ impl<'a> PublicKey<'a> {
     pub(super) fn read(mut der: &'a [u8]) -> Option<Self> {
         let mut info = expect(&mut der, SEQUENCE)?;
         let mut algorithm = expect(&mut info, SEQUENCE)?;
-        let name = expect(&mut algorithm, OBJECT)?;
-        let curve = expect(&mut algorithm, OBJECT);
+        let name = expect(&mut algorithm, OBJECT_IDENTIFIER)?;
+        let curve = expect(&mut algorithm, OBJECT_IDENTIFIER);
         // The first byte is the number of unused bits, which is always zero for keys.
-        let bits = expect(&mut info, BITS)?.strip_prefix(&[0])?;
+        let bits = expect(&mut info, BIT_STRING)?.strip_prefix(&[0])?;
         (der.is_empty() && info.is_empty()).then_some(Self { algorithm: name, curve, bits })
     }
 
-    pub(super) fn of_certificate(mut der: &'a [u8]) -> Option<Self> {
+    pub(super) fn from_certificate(mut der: &'a [u8]) -> Option<Self> {
         let mut certificate = expect(&mut der, SEQUENCE)?;
         let mut body = expect(&mut certificate, SEQUENCE)?;
         if body.first() == Some(&VERSION) {
-            value(&mut body)?;
+            read_value(&mut body)?;
         }
         // Serial number, algorithm, issuer, validity, subject.
         for _ in 0..5 {
-            value(&mut body)?;
+            read_value(&mut body)?;
         }
         let before = body;
-        value(&mut body)?;
+        read_value(&mut body)?;
         Self::read(before.get(..before.len() - body.len())?)
     }
 }
@@ -70,6 +70,6 @@ impl<'a> PublicKey<'a> {
 /// Returns the length of the first value, including its header.
 pub(super) fn length_of(der: &[u8]) -> Option<usize> {
     let mut rest = der;
-    value(&mut rest)?;
+    read_value(&mut rest)?;
     Some(der.len() - rest.len())
 }

@@ -35,7 +35,7 @@ mod tests {
 
     /// The fifth value, 84466, covers the case of a short number.
     #[test]
-    fn each_day_has_the_password_linotp_gives_it() {
+    fn passwords_match_linotp() {
         let key = b"12341234123412341234123412341234";
         let passwords = [
             "427701", "028193", "857788", "167074", "000006", "325819", "202690", "252315", "263973",
@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn every_length_of_an_md5_is_possible() {
+    fn supports_lengths_up_to_32() {
         for digits in DIGITS {
             let length = code(b"key", day(2026, 11, 22), digits).map(|code| code.len());
             assert_eq!(length, usize::try_from(digits).ok());

@@ -25,14 +25,14 @@ pub struct Code {
 
 impl Code {
     /// Keeps the last `digits` digits of a truncated value, at most ten.
-    pub(super) fn cut(value: u32, digits: u32) -> Self {
+    pub(super) fn last_digits(value: u32, digits: u32) -> Self {
         let modulus = 10_u64.saturating_pow(digits.min(10));
         Self::new(u64::from(value) % modulus, usize::try_from(digits.min(10)).unwrap_or(10))
     }
 
     /// Keeps all digits of a truncated value, without leading zeros.
-    pub(super) fn whole(value: u32) -> Self {
-        Self::cut(value, value.checked_ilog10().unwrap_or(0) + 1)
+    pub(super) fn all_digits(value: u32) -> Self {
+        Self::last_digits(value, value.checked_ilog10().unwrap_or(0) + 1)
     }
 
     fn new(value: u64, len: usize) -> Self {
@@ -105,23 +105,23 @@ impl Hotp {
     #[must_use]
     pub fn code(&self, counter: u64) -> Code {
         let mut found = 0;
-        self.each(counter, 1, |_, value| found = value);
+        self.for_each(counter, 1, |_, value| found = value);
         Code::new(found, self.len)
     }
 
     /// Calls `visit` with each of the `count` counters starting at `first` and its OTP.
-    fn each(&self, first: u64, count: u64, mut show: impl FnMut(u64, u64)) {
-        let show = |counter, mac: &[u8]| show(counter, u64::from(truncate(mac) % self.modulus));
+    fn for_each(&self, first: u64, count: u64, mut visit: impl FnMut(u64, u64)) {
+        let visit = |counter, mac: &[u8]| visit(counter, u64::from(truncate(mac) % self.modulus));
         match &self.mac {
-            KeyedMac::Sha1(mac) => mac.each(first, count, show),
-            KeyedMac::Sha256(mac) => mac.each(first, count, show),
-            KeyedMac::Sha512(mac) => mac.each(first, count, show),
+            KeyedMac::Sha1(mac) => mac.for_each(first, count, visit),
+            KeyedMac::Sha256(mac) => mac.for_each(first, count, visit),
+            KeyedMac::Sha512(mac) => mac.for_each(first, count, visit),
         }
     }
 
     /// Checks `otp` against the OTP for `counter` in constant time.
     #[must_use]
-    pub fn is_code(&self, otp: &str, counter: u64) -> bool {
+    pub fn verify(&self, otp: &str, counter: u64) -> bool {
         self.code(counter).bytes().ct_eq(otp.as_bytes()).into()
     }
 
@@ -132,47 +132,50 @@ impl Hotp {
         if otp.len() != self.len || !otp.bytes().all(|byte| byte.is_ascii_digit()) {
             return None;
         }
-        let wanted = otp.bytes().fold(0, |number, digit| number * 10 + u64::from(digit - b'0'));
-        let mut first = First::new();
-        self.each(range.start, searched(&range), |counter, value| first.offer(counter, value.ct_eq(&wanted)));
+        let target = otp.bytes().fold(0, |number, digit| number * 10 + u64::from(digit - b'0'));
+        let mut first = FirstMatch::new();
+        self.for_each(range.start, search_len(&range), |counter, value| {
+            first.update(counter, value.ct_eq(&target))
+        });
         first.found()
     }
 }
 
-fn searched(range: &Range<u64>) -> u64 {
+fn search_len(range: &Range<u64>) -> u64 {
     range.end.saturating_sub(range.start).min(WINDOW_MAX)
 }
 
 /// Tracks the first matching position in constant time.
-struct First {
+struct FirstMatch {
     is_found: Choice,
-    place: u64,
+    position: u64,
 }
 
-impl First {
+impl FirstMatch {
     fn new() -> Self {
-        Self { is_found: Choice::from(0), place: 0 }
+        Self { is_found: Choice::from(0), position: 0 }
     }
 
-    fn offer(&mut self, place: u64, is_it: Choice) {
-        self.place = u64::conditional_select(&place, &self.place, self.is_found);
-        self.is_found |= is_it;
+    fn update(&mut self, position: u64, is_match: Choice) {
+        self.position = u64::conditional_select(&position, &self.position, self.is_found);
+        self.is_found |= is_match;
     }
 
     fn found(self) -> Option<u64> {
-        bool::from(self.is_found).then_some(self.place)
+        bool::from(self.is_found).then_some(self.position)
     }
 }
 
 /// Returns the first matching position among the first [`WINDOW_MAX`] of `range`. The running time depends only on the
 /// range.
-pub(super) fn first_of(range: Range<u64>, is_it: impl Fn(u64) -> Choice) -> Option<u64> {
-    let mut first = First::new();
-    (range.start..range.start + searched(&range)).for_each(|place| first.offer(place, is_it(place)));
+pub(super) fn find_first(range: Range<u64>, is_match: impl Fn(u64) -> Choice) -> Option<u64> {
+    let mut first = FirstMatch::new();
+    (range.start..range.start + search_len(&range))
+        .for_each(|position| first.update(position, is_match(position)));
     first.found()
 }
 
-pub(crate) fn keyed<M: Mac + KeyInit>(seed: &[u8]) -> M {
+pub(crate) fn keyed_mac<M: Mac + KeyInit>(seed: &[u8]) -> M {
     match <M as KeyInit>::new_from_slice(seed) {
         Ok(mac) => mac,
         Err(_) => unreachable_key_length(),
@@ -214,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn values_of_rfc_4226_appendix_d() {
+    fn matches_rfc_4226_vectors() {
         check(
             b"12345678901234567890",
             0,
@@ -224,7 +227,7 @@ mod tests {
 
     /// RFC 4226 appendix D lists the truncated values in full; ten digits show all of them.
     #[test]
-    fn long_and_short_values_are_cuts_of_the_same_number() {
+    fn shorter_codes_are_suffixes_of_longer_ones() {
         let seed = b"12345678901234567890";
         assert_eq!(hotp(seed, 10).code(0).as_str(), "1284755224");
         assert_eq!(hotp(seed, 10).code(7).as_str(), "0082162583");
@@ -233,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn values_of_other_seeds() {
+    fn matches_vectors_for_other_seeds() {
         let seed = |hex: &str| HEXUPPER.decode(hex.as_bytes()).unwrap();
         let demo = seed("AD8EABE235FC57C815B26CEF3709075580B44738");
         check(
@@ -285,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn impossible_lengths_are_refused() {
+    fn rejects_invalid_lengths() {
         for digits in [0, 3, 11, u32::MAX] {
             assert_eq!(Hotp::new(b"x", HashAlgorithm::Sha1, digits).err(), Some(UnsupportedDigits(digits)));
         }

@@ -6,7 +6,7 @@ use data_encoding::HEXLOWER;
 use md5::{Digest, Md5};
 use subtle::ConstantTimeEq;
 
-use super::hotp::first_of;
+use super::hotp::find_first;
 
 /// Length of a time slot in seconds.
 pub const SLOT_SECONDS: u64 = 10;
@@ -62,7 +62,7 @@ impl<'a> Motp<'a> {
         if otp.len() != self.len {
             return None;
         }
-        first_of(range, |slot| self.code(slot).as_bytes().ct_eq(otp.as_bytes()))
+        find_first(range, |slot| self.code(slot).as_bytes().ct_eq(otp.as_bytes()))
     }
 }
 
@@ -72,7 +72,7 @@ mod tests {
 
     /// Each value is `printf '%s%s%s' SLOT SEED PIN | md5sum | cut -c1-6`.
     #[test]
-    fn values_are_those_of_md5sum() {
+    fn matches_md5sum() {
         for (slot, seed, pin, otp) in [
             (129_612_120, "0123456789abcdef", "6666", "6ed4e4"),
             (129_612_130, "0123456789abcdef", "6666", "502a59"),
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn impossible_lengths_are_refused() {
+    fn rejects_invalid_lengths() {
         for length in [0, 33, u32::MAX] {
             assert_eq!(Motp::new(b"", b"", length).err(), Some(UnsupportedLength(length)));
         }

@@ -7,17 +7,17 @@ use sha1::{Digest, Sha1};
 use sha2::{Sha256, Sha512};
 use zeroize::Zeroizing;
 
-pub use suite::{BadSuite, Format, Suite};
+pub use suite::{ChallengeFormat, InvalidSuite, Suite};
 
-use super::hotp::{Code, keyed, truncate};
+use super::hotp::{Code, keyed_mac, truncate};
 use crate::algo::HashAlgorithm;
-use crate::secret::equal;
+use crate::secret::constant_time_eq;
 
 /// Size of the challenge field in the data input (RFC 6287 section 5.1).
 const QUESTION_BYTES: usize = 128;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum BadInput {
+pub enum InputError {
     #[error("the challenge contains characters that its format does not allow")]
     QuestionFormat,
     #[error("the challenge is empty or too long")]
@@ -42,23 +42,23 @@ pub struct Input<'a> {
 }
 
 /// Computes the OCRA response (RFC 6287 section 5.2).
-pub fn code(suite: &Suite, key: &[u8], input: &Input<'_>) -> Result<Code, BadInput> {
-    let data = data(suite, input)?;
+pub fn code(suite: &Suite, key: &[u8], input: &Input<'_>) -> Result<Code, InputError> {
+    let data = data_input(suite, input)?;
     let number = match suite.hash {
         HashAlgorithm::Sha1 => truncate(&mac::<Hmac<Sha1>>(key, &data)),
         HashAlgorithm::Sha256 => truncate(&mac::<Hmac<Sha256>>(key, &data)),
         HashAlgorithm::Sha512 => truncate(&mac::<Hmac<Sha512>>(key, &data)),
     };
     Ok(match suite.digits {
-        0 => Code::whole(number),
-        digits => Code::cut(number, digits),
+        0 => Code::all_digits(number),
+        digits => Code::last_digits(number, digits),
     })
 }
 
 /// Checks `otp` in constant time. Returns false if the input is invalid for the suite.
 #[must_use]
-pub fn is_code(suite: &Suite, key: &[u8], input: &Input<'_>, otp: &str) -> bool {
-    code(suite, key, input).is_ok_and(|code| equal(code.as_str().as_bytes(), otp.as_bytes()))
+pub fn verify_code(suite: &Suite, key: &[u8], input: &Input<'_>, otp: &str) -> bool {
+    code(suite, key, input).is_ok_and(|code| constant_time_eq(code.as_str().as_bytes(), otp.as_bytes()))
 }
 
 /// Computes the HMAC of `text` with the suite's hash. The apps sign URLs this way.
@@ -78,7 +78,7 @@ pub fn digest_hex(suite: &Suite, text: &str) -> String {
 }
 
 fn mac<M: Mac + hmac::KeyInit>(key: &[u8], data: &[u8]) -> Vec<u8> {
-    let mac: M = keyed(key);
+    let mac: M = keyed_mac(key);
     mac.chain_update(data).finalize().into_bytes().to_vec()
 }
 
@@ -91,7 +91,7 @@ fn digest(hash: HashAlgorithm, data: &[u8]) -> Zeroizing<Vec<u8>> {
 }
 
 /// `DataInput = OCRASuite | 00 | C | Q | P | S | T` (RFC 6287 section 5.1).
-fn data(suite: &Suite, input: &Input<'_>) -> Result<Zeroizing<Vec<u8>>, BadInput> {
+fn data_input(suite: &Suite, input: &Input<'_>) -> Result<Zeroizing<Vec<u8>>, InputError> {
     let session = suite.session.unwrap_or_default();
     let mut data = Zeroizing::new(Vec::with_capacity(suite.text().len() + QUESTION_BYTES + session + 100));
     data.extend_from_slice(suite.text().as_bytes());
@@ -100,12 +100,12 @@ fn data(suite: &Suite, input: &Input<'_>) -> Result<Zeroizing<Vec<u8>>, BadInput
         data.extend_from_slice(&input.counter.to_be_bytes());
     }
     let question = question_bytes(suite.format, input.question)?;
-    pad(&mut data, &question, QUESTION_BYTES).ok_or(BadInput::QuestionLength)?;
+    pad(&mut data, &question, QUESTION_BYTES).ok_or(InputError::QuestionLength)?;
     if let Some(hash) = suite.pin {
         data.extend_from_slice(&digest(hash, input.pin));
     }
     if let Some(length) = suite.session {
-        pad(&mut data, input.session.as_bytes(), length).ok_or(BadInput::SessionLength)?;
+        pad(&mut data, input.session.as_bytes(), length).ok_or(InputError::SessionLength)?;
     }
     if suite.step_seconds.is_some() {
         data.extend_from_slice(&input.step.to_be_bytes());
@@ -122,20 +122,20 @@ fn pad(data: &mut Vec<u8>, bytes: &[u8], length: usize) -> Option<()> {
 }
 
 /// Encodes the challenge. Numbers are converted to hex, and an odd number of hex digits gets a trailing 0.
-fn question_bytes(format: Format, question: &str) -> Result<Vec<u8>, BadInput> {
+fn question_bytes(format: ChallengeFormat, question: &str) -> Result<Vec<u8>, InputError> {
     if question.is_empty() {
-        return Err(BadInput::QuestionLength);
+        return Err(InputError::QuestionLength);
     }
     if question.len() > 2 * QUESTION_BYTES {
-        return Err(BadInput::QuestionLength);
+        return Err(InputError::QuestionLength);
     }
     if !question.chars().all(|c| format.allows(c)) {
-        return Err(BadInput::QuestionFormat);
+        return Err(InputError::QuestionFormat);
     }
     let nibbles = match format {
-        Format::Alphanumeric => return Ok(question.as_bytes().to_vec()),
-        Format::Numeric => convert(question, 10, 16),
-        Format::Hexadecimal => question.chars().filter_map(|c| c.to_digit(16)).collect(),
+        ChallengeFormat::Alphanumeric => return Ok(question.as_bytes().to_vec()),
+        ChallengeFormat::Numeric => convert_base(question, 10, 16),
+        ChallengeFormat::Hexadecimal => question.chars().filter_map(|c| c.to_digit(16)).collect(),
     };
     let byte = |pair: &[u32]| match pair {
         [high, low] => u8::try_from(high * 16 + low).unwrap_or_default(),
@@ -147,7 +147,7 @@ fn question_bytes(format: Format, question: &str) -> Result<Vec<u8>, BadInput> {
 
 /// Converts a number to another base. Returns at least one digit, most significant first, without leading zeros.
 /// Invalid characters count as 0.
-fn convert(digits: &str, from: u32, to: u32) -> Vec<u32> {
+fn convert_base(digits: &str, from: u32, to: u32) -> Vec<u32> {
     let mut result: Vec<u32> = vec![0];
     for digit in digits.chars().map(|c| c.to_digit(from).unwrap_or(0)) {
         let mut carry = digit;
@@ -167,7 +167,7 @@ fn convert(digits: &str, from: u32, to: u32) -> Vec<u32> {
 
 #[must_use]
 pub fn hex_to_decimal(hex: &str) -> String {
-    convert(hex, 16, 10).into_iter().filter_map(|digit| char::from_digit(digit, 10)).collect()
+    convert_base(hex, 16, 10).into_iter().filter_map(|digit| char::from_digit(digit, 10)).collect()
 }
 
 #[cfg(test)]

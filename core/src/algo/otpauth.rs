@@ -30,20 +30,20 @@ impl Placeholders<'_> {
     pub fn fill(&self, template: &str) -> String {
         let mut filled = String::with_capacity(template.len() + 32);
         let mut rest = template;
-        while let Some((before, behind)) = rest.split_once('<') {
+        while let Some((before, after)) = rest.split_once('<') {
             filled.push_str(before);
             let known =
                 [("u>", self.login), ("r>", self.realm), ("s>", self.serial), ("d>", self.description)];
             let found =
-                known.iter().find_map(|(name, value)| behind.strip_prefix(name).map(|rest| (rest, *value)));
+                known.iter().find_map(|(name, value)| after.strip_prefix(name).map(|rest| (rest, *value)));
             rest = match found {
-                Some((behind, value)) => {
+                Some((after, value)) => {
                     filled.push_str(value);
-                    behind
+                    after
                 }
                 None => {
                     filled.push('<');
-                    behind
+                    after
                 }
             };
         }
@@ -64,7 +64,7 @@ const VALUE: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_'
 const LABEL: &AsciiSet = &VALUE.remove(b'/');
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Moving {
+pub enum MovingFactor {
     /// `hotp`: an event counter that starts at 0.
     Counter,
     /// `totp`: a time step of this many seconds.
@@ -79,7 +79,7 @@ pub struct Otpauth<'a> {
     pub key: &'a [u8],
     pub digits: u32,
     pub hash: HashAlgorithm,
-    pub moving: Moving,
+    pub moving_factor: MovingFactor,
     pub issuer: &'a str,
     /// The login or serial that the app shows next to the issuer.
     pub account: &'a str,
@@ -93,10 +93,10 @@ pub struct Otpauth<'a> {
 pub fn uri(content: &Otpauth<'_>) -> SecretText {
     let (issuer, account) = (without_colons(content.issuer), without_colons(content.account));
     let content = &Otpauth { issuer: &issuer, account: &account, ..*content };
-    let kind = match content.moving {
-        Moving::Counter => "hotp",
-        Moving::Period(_) => "totp",
-        Moving::Slot => "motp",
+    let kind = match content.moving_factor {
+        MovingFactor::Counter => "hotp",
+        MovingFactor::Period(_) => "totp",
+        MovingFactor::Slot => "motp",
     };
     let query = query(content);
     let fixed = "otpauth://".len() + kind.len() + "/".len() + "?".len() + query.expose().len();
@@ -143,28 +143,28 @@ fn query(content: &Otpauth<'_>) -> SecretText {
         HashAlgorithm::Sha256 => parameter("algorithm", &"SHA256"),
         HashAlgorithm::Sha512 => parameter("algorithm", &"SHA512"),
     }
-    match content.moving {
-        Moving::Counter => parameter("counter", &0),
-        Moving::Period(30) | Moving::Slot => {}
-        Moving::Period(seconds) => parameter("period", &seconds),
+    match content.moving_factor {
+        MovingFactor::Counter => parameter("counter", &0),
+        MovingFactor::Period(30) | MovingFactor::Slot => {}
+        MovingFactor::Period(seconds) => parameter("period", &seconds),
     }
     parameter("issuer", &utf8_percent_encode(content.issuer, VALUE));
     SecretText::new(query)
 }
 
 /// Percent-encodes `<issuer>:<account>`, truncated to `max_len` at a character boundary.
-fn label(issuer: &str, account: &str, room: usize) -> String {
+fn label(issuer: &str, account: &str, max_len: usize) -> String {
     let mut label = String::new();
     let mut buffer = [0; 4];
     let encoded = |c: char, label: &mut String, buffer: &mut [u8; 4]| {
         let piece = percent_encode(c.encode_utf8(buffer).as_bytes(), LABEL).to_string();
-        let fits = label.len() + piece.len() <= room;
+        let fits = label.len() + piece.len() <= max_len;
         if fits {
             label.push_str(&piece);
         }
         fits
     };
-    if !issuer.chars().all(|c| encoded(c, &mut label, &mut buffer)) || label.len() == room {
+    if !issuer.chars().all(|c| encoded(c, &mut label, &mut buffer)) || label.len() == max_len {
         return label;
     }
     label.push(':');
@@ -184,7 +184,7 @@ mod tests {
         key: b"12345678901234567890",
         digits: 6,
         hash: HashAlgorithm::Sha1,
-        moving: Moving::Counter,
+        moving_factor: MovingFactor::Counter,
         issuer: "LinOTP",
         account: "alice",
     };
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn hotp_totp_and_motp_have_their_uris() {
+    fn builds_hotp_totp_and_motp_uris() {
         check(
             &EXAMPLE,
             "otpauth://hotp/LinOTP:alice?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ&counter=0&issuer=LinOTP",
@@ -203,7 +203,7 @@ mod tests {
         let totp = Otpauth {
             digits: 8,
             hash: HashAlgorithm::Sha256,
-            moving: Moving::Period(60),
+            moving_factor: MovingFactor::Period(60),
             issuer: "ACME Corp",
             ..EXAMPLE
         };
@@ -212,13 +212,13 @@ mod tests {
             "otpauth://totp/ACME%20Corp:alice?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ\
              &digits=8&algorithm=SHA256&period=60&issuer=ACME%20Corp",
         );
-        let motp = Otpauth { key: b"DEADBEEFDEADBEEF", moving: Moving::Slot, ..EXAMPLE };
+        let motp = Otpauth { key: b"DEADBEEFDEADBEEF", moving_factor: MovingFactor::Slot, ..EXAMPLE };
         check(&motp, "otpauth://motp/LinOTP:alice?secret=IRCUCRCCIVCUMRCFIFCEERKFIY&issuer=LinOTP");
     }
 
     #[test]
-    fn defaults_of_the_apps_are_left_out() {
-        let totp = Otpauth { moving: Moving::Period(30), ..EXAMPLE };
+    fn omits_default_parameters() {
+        let totp = Otpauth { moving_factor: MovingFactor::Period(30), ..EXAMPLE };
         check(&totp, "otpauth://totp/LinOTP:alice?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ&issuer=LinOTP");
     }
 
@@ -235,7 +235,7 @@ mod tests {
     /// Google's format: "Neither issuer nor account name may themselves contain a colon", and the issuer must be the
     /// same in both places.
     #[test]
-    fn only_the_separator_is_a_colon() {
+    fn removes_colons_from_issuer_and_account() {
         for (issuer, account, label, parameter) in [
             ("ACME: VPN", "alice", "ACME%20VPN:alice", "ACME%20VPN"),
             (
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn label_is_cut_to_keep_the_limit() {
+    fn truncates_long_label() {
         for account in ["a".repeat(500), "ü".repeat(500)] {
             let long = uri(&Otpauth { account: &account, ..EXAMPLE });
             let shorter_by = LENGTH_MAX - long.expose().len();
@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn seed_too_long_for_any_label_leaves_it_empty() {
+    fn label_is_empty_if_seed_is_too_long() {
         let long = uri(&Otpauth { key: &[1; 300], ..EXAMPLE });
         assert!(long.expose().starts_with("otpauth://hotp/?secret="));
     }

@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_of_rfc_6070() {
+    fn matches_rfc_6070_vectors() {
         for (iterations, key) in [
             (1, "0c60c80f961f0e71f3a9b524af6012062fe037a6"),
             (2, "ea6c014dc72d6f8ccd1ed92ace1d41f0d8de8957"),
@@ -58,14 +58,14 @@ mod tests {
 
     /// The expected value comes from Python's `hashlib.pbkdf2_hmac`.
     #[test]
-    fn value_with_sha512() {
+    fn sha512_matches_python() {
         let expected = "e1d9c16aa681708a45f5c7c4e215ceb66e011a2e9f0040713f18aefdb866d53c";
         assert_eq!(HEXLOWER.encode(&with_sha512(b"password", b"salt", 2, 32)), expected);
     }
 
     /// The expected value comes from Python's `hashlib.pbkdf2_hmac`.
     #[test]
-    fn value_with_sha256() {
+    fn sha256_matches_python() {
         let key = with_sha256(b"weakpw", &[1, 2, 3, 4], 10_000, 32);
         let expected = "7557a591e4e4e448130f0f01266c34f0f37690f322522026c90e089847eac915";
         assert_eq!(HEXLOWER.encode(&key), expected);

@@ -5,23 +5,23 @@
 mod keys;
 mod pairing;
 mod push;
-mod question;
+mod qr;
 
 #[cfg(test)]
 mod tests;
 
 pub use self::keys::ServerKey;
-pub use self::pairing::{Paired, Pairing, partition_of};
-pub use self::push::{Ask, Decision, Request, has_decided};
-pub use self::question::{Content, Phone, Question, Questioned, tan};
+pub use self::pairing::{Pairing, PairingResponse, partition_of};
+pub use self::push::{Decision, PushChallenge, PushContent, verify_decision};
+pub use self::qr::{EncryptedChallenge, PairedPhone, QrChallenge, QrContent, tan};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum PhoneTokenType {
     Qr,
     Push,
 }
 
-impl Kind {
+impl PhoneTokenType {
     const fn number(self) -> u8 {
         match self {
             Self::Qr => 2,
@@ -40,19 +40,19 @@ const SERIAL_MAX: usize = 63;
 pub const SMS_MAX: usize = 31;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Unfit {
+pub enum PhoneError {
     #[error("malformed message from the phone")]
-    Layout,
+    Malformed,
     /// The message was encrypted for another server or modified in transit.
     #[error("the phone's message was not encrypted for this server")]
-    Sealed,
+    Decryption,
     /// The key is invalid or weak.
     #[error("the phone's public key is invalid")]
     Key,
     #[error("the phone's signature is invalid")]
     Signature,
     #[error("{0} is too long for the phone app")]
-    Long(&'static str),
+    TooLong(&'static str),
 }
 
 /// Converts a transaction ID to the app's numeric form by removing the dot, or appending `00` if there is none.
@@ -65,12 +65,12 @@ pub fn transaction_number(id: &str) -> Option<u64> {
     }
 }
 
-fn put_text(to: &mut Vec<u8>, text: &str) {
+fn put_c_string(to: &mut Vec<u8>, text: &str) {
     to.extend_from_slice(text.as_bytes());
     to.push(0);
 }
 
 /// Rejects a string that is too long or contains NUL.
-fn check(text: &str, most: usize, name: &'static str) -> Result<(), Unfit> {
-    if text.len() > most || text.contains('\0') { Err(Unfit::Long(name)) } else { Ok(()) }
+fn check_length(text: &str, max_len: usize, name: &'static str) -> Result<(), PhoneError> {
+    if text.len() > max_len || text.contains('\0') { Err(PhoneError::TooLong(name)) } else { Ok(()) }
 }

@@ -9,7 +9,7 @@ use md5::{Digest as _, Md5};
 use zeroize::Zeroizing;
 
 use self::dictionary::{MESSAGE_AUTHENTICATOR, USER_PASSWORD};
-use crate::secret::equal;
+use crate::secret::constant_time_eq;
 
 pub const PACKET_MAX: usize = 4096;
 /// Header length: code, identifier, length and authenticator.
@@ -42,8 +42,8 @@ pub struct Packet<'a> {
 /// The result of checking a packet's Message-Authenticator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Signature {
-    Right,
-    Wrong,
+    Valid,
+    Invalid,
     Absent,
 }
 
@@ -71,14 +71,14 @@ impl<'a> Packet<'a> {
     }
 
     /// Returns all values of an attribute, in order.
-    pub fn all(&self, wanted: u8) -> impl Iterator<Item = &'a [u8]> + use<'a> {
-        self.attributes().filter(move |(kind, _)| *kind == wanted).map(|(_, value)| value)
+    pub fn all(&self, attribute: u8) -> impl Iterator<Item = &'a [u8]> + use<'a> {
+        self.attributes().filter(move |(kind, _)| *kind == attribute).map(|(_, value)| value)
     }
 
     /// Returns the first value of an attribute.
     #[must_use]
-    pub fn get(&self, wanted: u8) -> Option<&'a [u8]> {
-        self.all(wanted).next()
+    pub fn get(&self, attribute: u8) -> Option<&'a [u8]> {
+        self.all(attribute).next()
     }
 
     /// Verifies the Message-Authenticator. For a reply, `request` is the authenticator of the original request.
@@ -88,15 +88,19 @@ impl<'a> Packet<'a> {
         let earlier = self.attributes().take_while(|(kind, _)| *kind != MESSAGE_AUTHENTICATOR);
         let at = 2 + earlier.map(|(_, value)| 2 + value.len()).sum::<usize>();
         let around = self.attributes.get(..at).zip(self.attributes.get(at + sent.len()..));
-        let right = around
+        let expected = around
             .and_then(|(before, after)| hmac(secret, &[&self.head(), request, before, &[0; 16], after]));
-        if right.is_some_and(|right| equal(&right, sent)) { Signature::Right } else { Signature::Wrong }
+        if expected.is_some_and(|expected| constant_time_eq(&expected, sent)) {
+            Signature::Valid
+        } else {
+            Signature::Invalid
+        }
     }
 
     /// Verifies the Response Authenticator. This check alone does not prevent forgery (CVE-2024-3596).
     #[must_use]
-    pub fn answers(&self, request: &Authenticator, secret: &[u8]) -> bool {
-        equal(&md5(&[&self.head(), request, self.attributes, secret]), &self.authenticator)
+    pub fn is_reply_to(&self, request: &Authenticator, secret: &[u8]) -> bool {
+        constant_time_eq(&md5(&[&self.head(), request, self.attributes, secret]), &self.authenticator)
     }
 
     /// Decrypts the User-Password. Returns `None` if it is missing or has an invalid length.
@@ -125,7 +129,7 @@ pub struct TooLong;
 
 /// Builds a packet. The first attribute is always a Message-Authenticator, which prevents forged replies even for
 /// clients that do not check it.
-pub struct Draft<'a> {
+pub struct PacketBuilder<'a> {
     code: u8,
     identifier: u8,
     request: Authenticator,
@@ -134,10 +138,10 @@ pub struct Draft<'a> {
 }
 
 /// Type and length of a Message-Authenticator.
-const SIGNED: [u8; 2] = [MESSAGE_AUTHENTICATOR, 18];
-const DRAFT_MIN: usize = HEADER + 18;
+const MAC_HEADER: [u8; 2] = [MESSAGE_AUTHENTICATOR, 18];
+const SIGNED_PACKET_MIN: usize = HEADER + 18;
 
-impl<'a> Draft<'a> {
+impl<'a> PacketBuilder<'a> {
     /// Starts a request with this identifier and authenticator, or the reply to such a request.
     #[must_use]
     pub const fn new(code: u8, identifier: u8, request: Authenticator, secret: &'a [u8]) -> Self {
@@ -146,7 +150,7 @@ impl<'a> Draft<'a> {
 
     pub fn add(&mut self, kind: u8, value: &[u8]) -> Result<(), TooLong> {
         let length = u8::try_from(value.len() + 2).map_err(|_| TooLong)?;
-        if DRAFT_MIN + self.attributes.len() + usize::from(length) > PACKET_MAX {
+        if SIGNED_PACKET_MIN + self.attributes.len() + usize::from(length) > PACKET_MAX {
             return Err(TooLong);
         }
         self.attributes.extend([kind, length]);
@@ -156,9 +160,9 @@ impl<'a> Draft<'a> {
 
     /// Adds a User-Password (RFC 2865 section 5.2).
     pub fn add_password(&mut self, password: &[u8]) -> Result<(), TooLong> {
-        let mut room = [0; PASSWORD_MAX];
-        let hidden = room.get_mut(..password.len().div_ceil(16).max(1) * 16).ok_or(TooLong)?;
-        hidden.iter_mut().zip(password).for_each(|(place, byte)| *place = *byte);
+        let mut buffer = [0; PASSWORD_MAX];
+        let hidden = buffer.get_mut(..password.len().div_ceil(16).max(1) * 16).ok_or(TooLong)?;
+        hidden.iter_mut().zip(password).for_each(|(slot, byte)| *slot = *byte);
         let mut before = self.request;
         for block in hidden.chunks_exact_mut(16) {
             mask(block, self.secret, &before);
@@ -170,14 +174,14 @@ impl<'a> Draft<'a> {
     #[must_use]
     pub fn finish(self) -> Vec<u8> {
         let Self { code, identifier, request, secret, attributes } = self;
-        let [.., high, low] = (DRAFT_MIN + attributes.len()).to_be_bytes();
+        let [.., high, low] = (SIGNED_PACKET_MIN + attributes.len()).to_be_bytes();
         let head = [code, identifier, high, low];
-        let mac = hmac(secret, &[&head, &request, &SIGNED, &[0; 16], &attributes]).unwrap_or_default();
+        let mac = hmac(secret, &[&head, &request, &MAC_HEADER, &[0; 16], &attributes]).unwrap_or_default();
         let authenticator = match code {
             ACCESS_REQUEST | STATUS_SERVER => request,
-            _ => md5(&[&head, &request, &SIGNED, &mac, &attributes, secret]),
+            _ => md5(&[&head, &request, &MAC_HEADER, &mac, &attributes, secret]),
         };
-        [&head[..], &authenticator, &SIGNED, &mac, &attributes].concat()
+        [&head[..], &authenticator, &MAC_HEADER, &mac, &attributes].concat()
     }
 }
 
@@ -187,7 +191,7 @@ impl fmt::Debug for Packet<'_> {
     }
 }
 
-impl fmt::Debug for Draft<'_> {
+impl fmt::Debug for PacketBuilder<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "PacketBuilder(code {})", self.code)
     }
@@ -226,27 +230,30 @@ mod tests {
     }
 
     #[test]
-    fn passwords_are_hidden_and_found_as_in_the_rfc() {
+    fn password_encryption_matches_rfc() {
         let bytes = hex(LOGIN);
         let packet = Packet::read(&bytes).unwrap();
         assert_eq!(*packet.password(SECRET).unwrap(), b"arctangent");
         assert_eq!(packet.signature(&packet.authenticator, SECRET), Signature::Absent);
-        let mut draft = Draft::new(ACCESS_REQUEST, 0, packet.authenticator, SECRET);
+        let mut draft = PacketBuilder::new(ACCESS_REQUEST, 0, packet.authenticator, SECRET);
         assert_eq!(draft.add_password(&[b'x'; 129]), Err(TooLong));
         draft.add_password(b"arctangent").unwrap();
         assert_eq!(Packet::read(&draft.finish()).unwrap().get(USER_PASSWORD), packet.get(USER_PASSWORD));
     }
 
     #[test]
-    fn packets_are_signed_as_in_the_rfc_and_no_bit_can_be_changed() {
+    fn signature_matches_rfc_and_detects_tampering() {
         let is_signed = |bytes: &[u8]| {
             Packet::read(bytes)
-                .is_some_and(|packet| packet.signature(&packet.authenticator, SECRET) == Signature::Right)
+                .is_some_and(|packet| packet.signature(&packet.authenticator, SECRET) == Signature::Valid)
         };
         let bytes = hex(STATUS);
         assert!(is_signed(&bytes));
         assert!(is_signed(&[&bytes[..], b"padding"].concat()));
-        assert_eq!(Draft::new(STATUS_SERVER, 0xda, bytes[4..20].try_into().unwrap(), SECRET).finish(), bytes);
+        assert_eq!(
+            PacketBuilder::new(STATUS_SERVER, 0xda, bytes[4..20].try_into().unwrap(), SECRET).finish(),
+            bytes
+        );
         for bit in 0..bytes.len() * 8 {
             let mut changed = bytes.clone();
             changed[bit / 8] ^= 1 << (bit % 8);
@@ -267,8 +274,8 @@ mod tests {
         #![proptest_config(ProptestConfig { cases: 64, ..ProptestConfig::default() })]
 
         #[test]
-        fn what_a_draft_takes_is_read_back(password in vec(1_u8.., 0..=128), mut values in vec(vec(any::<u8>(), 0..270), 0..50)) {
-            let mut draft = Draft::new(ACCESS_REQUEST, 7, [3; 16], SECRET);
+        fn built_packets_round_trip(password in vec(1_u8.., 0..=128), mut values in vec(vec(any::<u8>(), 0..270), 0..50)) {
+            let mut draft = PacketBuilder::new(ACCESS_REQUEST, 7, [3; 16], SECRET);
             draft.add_password(&password).unwrap();
             values.retain(|value| draft.add(25, value).is_ok());
             let bytes = draft.finish();

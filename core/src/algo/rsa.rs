@@ -52,7 +52,7 @@ pub struct PhoneKey<'a>(&'a str);
 
 impl<'a> PhoneKey<'a> {
     #[must_use]
-    pub const fn stored(text: &'a str) -> Self {
+    pub const fn new(text: &'a str) -> Self {
         Self(text)
     }
 
@@ -68,7 +68,7 @@ impl<'a> PhoneKey<'a> {
     }
 
     #[must_use]
-    pub fn has_signed(&self, text: &str, signature: &str) -> bool {
+    pub fn verify(&self, text: &str, signature: &str) -> bool {
         let signature = BASE32.decode(signature.trim().as_bytes());
         let (Some(key), Ok(signature)) = (self.pkcs1(), signature) else { return false };
         UnparsedPublicKey::new(&RSA_PKCS1_2048_8192_SHA256, key).verify(text.as_bytes(), &signature).is_ok()

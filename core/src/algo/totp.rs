@@ -11,7 +11,7 @@ pub fn step_at(seconds: u64, shift: i64, step_seconds: u64) -> Option<u64> {
 
 /// Returns the range from `behind` steps before `centre` to `ahead` steps after it, exclusive.
 #[must_use]
-pub fn around(centre: u64, behind: u64, ahead: u64) -> Range<u64> {
+pub fn window_around(centre: u64, behind: u64, ahead: u64) -> Range<u64> {
     centre.saturating_sub(behind)..centre.saturating_add(ahead)
 }
 
@@ -30,7 +30,7 @@ mod tests {
     use crate::algo::hotp::Hotp;
 
     #[test]
-    fn values_of_rfc_6238_appendix_b() {
+    fn matches_rfc_6238_vectors() {
         let seed = |len: usize| b"1234567890".iter().copied().cycle().take(len).collect::<Vec<u8>>();
         let sha1 = Hotp::new(&seed(20), Sha1, 8).unwrap();
         let sha256 = Hotp::new(&seed(32), Sha256, 8).unwrap();
@@ -62,10 +62,10 @@ mod tests {
     }
 
     #[test]
-    fn windows_are_cut_at_both_ends_of_time() {
-        assert_eq!(around(100, 10, 10), 90..110);
-        assert_eq!(around(3, 10, 10), 0..13);
-        assert_eq!(around(u64::MAX, 10, 10), u64::MAX - 10..u64::MAX);
+    fn windows_saturate_at_both_ends() {
+        assert_eq!(window_around(100, 10, 10), 90..110);
+        assert_eq!(window_around(3, 10, 10), 0..13);
+        assert_eq!(window_around(u64::MAX, 10, 10), u64::MAX - 10..u64::MAX);
     }
 
     #[test]

@@ -22,16 +22,16 @@ const BYTES_MAX: usize = 64 * 1024;
 /// Maximum length of a credential ID.
 const ID_MAX: usize = 1023;
 
-const PRESENT: u8 = 0x01;
-const VERIFIED: u8 = 0x04;
+const USER_PRESENT: u8 = 0x01;
+const USER_VERIFIED: u8 = 0x04;
 /// The credential can be synced to other devices.
-const MAY_BE_BACKED_UP: u8 = 0x08;
+const BACKUP_ELIGIBLE: u8 = 0x08;
 const BACKED_UP: u8 = 0x10;
-const CREDENTIAL: u8 = 0x40;
-const EXTENSIONS: u8 = 0x80;
+const HAS_CREDENTIAL: u8 = 0x40;
+const HAS_EXTENSIONS: u8 = 0x80;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Fault {
+pub enum WebauthnError {
     #[error("malformed client data")]
     ClientData,
     /// A registration response was sent for a login, or vice versa.
@@ -45,26 +45,26 @@ pub enum Fault {
     #[error("the response is for a different relying party")]
     RelyingParty,
     #[error("the user did not touch the authenticator")]
-    Absent,
+    UserNotPresent,
     #[error("the authenticator did not verify the user")]
     Unverified,
     #[error("malformed authenticator data")]
-    Layout,
+    MalformedData,
     #[error("the key uses an unsupported algorithm")]
     Algorithm,
     #[error("invalid signature")]
     Signature,
 }
 
-impl From<Malformed> for Fault {
+impl From<Malformed> for WebauthnError {
     fn from(Malformed: Malformed) -> Self {
-        Self::Layout
+        Self::MalformedData
     }
 }
 
 /// The requirements that a response must meet.
 #[derive(Clone, Copy, Debug)]
-pub struct Expected<'a> {
+pub struct Requirements<'a> {
     /// The domain that the credential is for.
     pub rp_id: &'a str,
     /// Origins allowed in addition to `https://<rp_id>`, such as `https://portal.example.net`.
@@ -72,12 +72,12 @@ pub struct Expected<'a> {
     /// Whether subdomains of `rp_id` are allowed too.
     pub allows_subdomains: bool,
     pub challenge: &'a [u8],
-    pub is_verification_needed: bool,
+    pub requires_user_verification: bool,
 }
 
 /// The counter and flags from the authenticator data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Report {
+pub struct AuthenticatorStatus {
     /// The signature counter, or 0 if the authenticator has none.
     pub counter: u32,
     pub is_verified: bool,
@@ -103,7 +103,7 @@ pub struct Credential<'a> {
     pub certificate: Option<&'a [u8]>,
     /// The raw flags from the authenticator data.
     pub flags: u8,
-    pub report: Report,
+    pub status: AuthenticatorStatus,
 }
 
 /// The client data fields that are checked. Browsers add others, sometimes at random.
@@ -119,27 +119,31 @@ struct ClientData<'a> {
     cross_origin: bool,
 }
 
-impl Expected<'_> {
+impl Requirements<'_> {
     /// Verifies the result of `navigator.credentials.create`.
-    pub fn registration<'a>(&self, client_data: &[u8], object: &'a [u8]) -> Result<Credential<'a>, Fault> {
+    pub fn verify_registration<'a>(
+        &self,
+        client_data: &[u8],
+        object: &'a [u8],
+    ) -> Result<Credential<'a>, WebauthnError> {
         let origin = self.check_client("webauthn.create", client_data)?;
         let Attestation { format, certificate, authenticator_data } = Attestation::read(object)?;
         let (report, rest) = self.check_authenticator(authenticator_data)?;
         let (credential, flags) = (rest.bytes, rest.flags);
-        if flags & CREDENTIAL == 0 {
-            return Err(Fault::Layout);
+        if flags & HAS_CREDENTIAL == 0 {
+            return Err(WebauthnError::MalformedData);
         }
-        let (model, credential) = credential.split_first_chunk::<16>().ok_or(Fault::Layout)?;
-        let (length, credential) = credential.split_first_chunk::<2>().ok_or(Fault::Layout)?;
+        let (model, credential) = credential.split_first_chunk::<16>().ok_or(WebauthnError::MalformedData)?;
+        let (length, credential) = credential.split_first_chunk::<2>().ok_or(WebauthnError::MalformedData)?;
         let length = usize::from(u16::from_be_bytes(*length));
-        let (id, keys) = credential.split_at_checked(length).ok_or(Fault::Layout)?;
+        let (id, keys) = credential.split_at_checked(length).ok_or(WebauthnError::MalformedData)?;
         if id.is_empty() || id.len() > ID_MAX {
-            return Err(Fault::Layout);
+            return Err(WebauthnError::MalformedData);
         }
         let mut reader = Reader::new(keys);
         let algorithm = Key::read(&mut reader)?.algorithm();
         let public_key = keys.get(..keys.len() - reader.rest().len()).unwrap_or_default();
-        end(reader, flags)?;
+        expect_end(reader, flags)?;
         Ok(Credential {
             origin,
             id,
@@ -149,47 +153,48 @@ impl Expected<'_> {
             format,
             certificate,
             flags,
-            report,
+            status: report,
         })
     }
 
     /// Verifies the result of `navigator.credentials.get` against the credential's public key.
-    pub fn login(
+    pub fn verify_assertion(
         &self,
         public_key: &[u8],
         client_data: &[u8],
         authenticator_data: &[u8],
         signature: &[u8],
-    ) -> Result<Report, Fault> {
+    ) -> Result<AuthenticatorStatus, WebauthnError> {
         self.check_client("webauthn.get", client_data)?;
         let (report, rest) = self.check_authenticator(authenticator_data)?;
-        if rest.flags & CREDENTIAL != 0 {
-            return Err(Fault::Layout);
+        if rest.flags & HAS_CREDENTIAL != 0 {
+            return Err(WebauthnError::MalformedData);
         }
-        end(Reader::new(rest.bytes), rest.flags)?;
+        expect_end(Reader::new(rest.bytes), rest.flags)?;
         let message = [authenticator_data, &Sha256::digest(client_data)].concat();
         let key = Key::read(&mut Reader::new(public_key))?;
-        if key.has_signed(&message, signature) { Ok(report) } else { Err(Fault::Signature) }
+        if key.verify(&message, signature) { Ok(report) } else { Err(WebauthnError::Signature) }
     }
 
     /// Returns the origin.
-    fn check_client(&self, purpose: &str, client_data: &[u8]) -> Result<String, Fault> {
+    fn check_client(&self, purpose: &str, client_data: &[u8]) -> Result<String, WebauthnError> {
         if client_data.len() > BYTES_MAX {
-            return Err(Fault::ClientData);
+            return Err(WebauthnError::ClientData);
         }
-        let sent: ClientData<'_> = serde_json::from_slice(client_data).map_err(|_| Fault::ClientData)?;
+        let sent: ClientData<'_> =
+            serde_json::from_slice(client_data).map_err(|_| WebauthnError::ClientData)?;
         if sent.purpose != purpose {
-            return Err(Fault::Purpose);
+            return Err(WebauthnError::Purpose);
         }
         let challenge = BASE64URL_NOPAD.decode(sent.challenge.trim_end_matches('=').as_bytes());
         if challenge.is_ok_and(|challenge| challenge == self.challenge) {
             if self.accepts(&sent.origin) && !sent.cross_origin {
                 Ok(sent.origin.into_owned())
             } else {
-                Err(Fault::Origin)
+                Err(WebauthnError::Origin)
             }
         } else {
-            Err(Fault::Challenge)
+            Err(WebauthnError::Challenge)
         }
     }
 
@@ -200,47 +205,50 @@ impl Expected<'_> {
             || origin::is_computer_name(origin)
     }
 
-    fn check_authenticator<'a>(&self, data: &'a [u8]) -> Result<(Report, Rest<'a>), Fault> {
-        let (site, data) = data.split_first_chunk::<32>().ok_or(Fault::Layout)?;
-        let (flags, data) = data.split_first().ok_or(Fault::Layout)?;
-        let (counter, bytes) = data.split_first_chunk::<4>().ok_or(Fault::Layout)?;
+    fn check_authenticator<'a>(
+        &self,
+        data: &'a [u8],
+    ) -> Result<(AuthenticatorStatus, TrailingData<'a>), WebauthnError> {
+        let (site, data) = data.split_first_chunk::<32>().ok_or(WebauthnError::MalformedData)?;
+        let (flags, data) = data.split_first().ok_or(WebauthnError::MalformedData)?;
+        let (counter, bytes) = data.split_first_chunk::<4>().ok_or(WebauthnError::MalformedData)?;
         if site[..] != Sha256::digest(self.rp_id)[..] {
-            return Err(Fault::RelyingParty);
+            return Err(WebauthnError::RelyingParty);
         }
         let has = |flag: u8| flags & flag != 0;
-        if !has(PRESENT) {
-            return Err(Fault::Absent);
+        if !has(USER_PRESENT) {
+            return Err(WebauthnError::UserNotPresent);
         }
-        if self.is_verification_needed && !has(VERIFIED) {
-            return Err(Fault::Unverified);
+        if self.requires_user_verification && !has(USER_VERIFIED) {
+            return Err(WebauthnError::Unverified);
         }
-        if has(BACKED_UP) && !has(MAY_BE_BACKED_UP) {
-            return Err(Fault::Layout);
+        if has(BACKED_UP) && !has(BACKUP_ELIGIBLE) {
+            return Err(WebauthnError::MalformedData);
         }
-        let report = Report {
+        let report = AuthenticatorStatus {
             counter: u32::from_be_bytes(*counter),
-            is_verified: has(VERIFIED),
-            may_be_backed_up: has(MAY_BE_BACKED_UP),
+            is_verified: has(USER_VERIFIED),
+            may_be_backed_up: has(BACKUP_ELIGIBLE),
             is_backed_up: has(BACKED_UP),
         };
-        Ok((report, Rest { flags: *flags, bytes }))
+        Ok((report, TrailingData { flags: *flags, bytes }))
     }
 }
 
 /// The variable-length part of the authenticator data.
-struct Rest<'a> {
+struct TrailingData<'a> {
     flags: u8,
     bytes: &'a [u8],
 }
 
 /// Checks that only extensions remain, and only if the flags announce them.
-fn end(mut reader: Reader<'_>, flags: u8) -> Result<(), Fault> {
-    if flags & EXTENSIONS != 0 {
+fn expect_end(mut reader: Reader<'_>, flags: u8) -> Result<(), WebauthnError> {
+    if flags & HAS_EXTENSIONS != 0 {
         let mut extensions = reader;
         extensions.map()?;
         reader.skip()?;
     }
-    if reader.rest().is_empty() { Ok(()) } else { Err(Fault::Layout) }
+    if reader.rest().is_empty() { Ok(()) } else { Err(WebauthnError::MalformedData) }
 }
 
 struct Attestation<'a> {
@@ -250,21 +258,21 @@ struct Attestation<'a> {
 }
 
 impl<'a> Attestation<'a> {
-    fn read(object: &'a [u8]) -> Result<Self, Fault> {
+    fn read(object: &'a [u8]) -> Result<Self, WebauthnError> {
         if object.len() > BYTES_MAX {
-            return Err(Fault::Layout);
+            return Err(WebauthnError::MalformedData);
         }
         let mut reader = Reader::new(object);
         let (mut format, mut certificate, mut authenticator_data) = (None, None, None);
         for _ in 0..reader.map()? {
-            let Item::Text(name) = reader.item()? else { return Err(Fault::Layout) };
+            let Item::Text(name) = reader.item()? else { return Err(WebauthnError::MalformedData) };
             match name {
                 "fmt" => {
-                    let Item::Text(text) = reader.item()? else { return Err(Fault::Layout) };
+                    let Item::Text(text) = reader.item()? else { return Err(WebauthnError::MalformedData) };
                     format = Some(text);
                 }
                 "authData" => {
-                    let Item::Bytes(bytes) = reader.item()? else { return Err(Fault::Layout) };
+                    let Item::Bytes(bytes) = reader.item()? else { return Err(WebauthnError::MalformedData) };
                     authenticator_data = Some(bytes);
                 }
                 "attStmt" => {
@@ -279,7 +287,7 @@ impl<'a> Attestation<'a> {
             (Some(format), Some(authenticator_data)) if reader.rest().is_empty() => {
                 Ok(Self { format, certificate, authenticator_data })
             }
-            _ => Err(Fault::Layout),
+            _ => Err(WebauthnError::MalformedData),
         }
     }
 }

@@ -14,9 +14,9 @@ pub const OTP_CHARS: usize = 32;
 const CRC_RESIDUE: u16 = 0xf0b8;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NotAnOtp {
+pub enum InvalidOtp {
     #[error("not 32 modhex characters")]
-    Text,
+    Encoding,
     /// Caused by a wrong key or a typo.
     #[error("wrong checksum")]
     Checksum,
@@ -24,13 +24,13 @@ pub enum NotAnOtp {
 
 /// The decrypted contents of an OTP.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Token {
+pub struct OtpPayload {
     pub private_id: [u8; 6],
     /// Power-ups (`usage`) times 256 plus OTPs since power-up (`session`).
     pub counter: u64,
 }
 
-impl std::fmt::Debug for Token {
+impl std::fmt::Debug for OtpPayload {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "OtpPayload(counter {})", self.counter)
     }
@@ -55,18 +55,18 @@ pub fn decode_modhex(text: &str) -> Option<Vec<u8>> {
 }
 
 /// Decrypts the last 32 characters of an OTP, which must be lowercase.
-pub fn decrypt(key: &[u8; 16], otp: &str) -> Result<Token, NotAnOtp> {
+pub fn decrypt(key: &[u8; 16], otp: &str) -> Result<OtpPayload, InvalidOtp> {
     let cipher: [u8; 16] =
-        decode_modhex(otp).and_then(|bytes| bytes.try_into().ok()).ok_or(NotAnOtp::Text)?;
+        decode_modhex(otp).and_then(|bytes| bytes.try_into().ok()).ok_or(InvalidOtp::Encoding)?;
     let mut block = aes::Block::from(cipher);
     Aes128::new(&(*key).into()).decrypt_block(&mut block);
     let plain: Zeroizing<[u8; 16]> = Zeroizing::new(block.into());
     if crc(&*plain) != CRC_RESIDUE {
-        return Err(NotAnOtp::Checksum);
+        return Err(InvalidOtp::Checksum);
     }
     let [a, b, c, d, e, f, usage_low, usage_high, _, _, _, session, ..] = *plain;
     let usage = u16::from_le_bytes([usage_low, usage_high]);
-    Ok(Token {
+    Ok(OtpPayload {
         private_id: [a, b, c, d, e, f],
         counter: u64::from(usage) * SESSION_COUNTS + u64::from(session),
     })
@@ -116,24 +116,24 @@ mod tests {
     }
 
     #[test]
-    fn anything_else_is_no_otp() {
+    fn rejects_invalid_otps() {
         let table = [
-            ("fcniufvgvjturjgvinhebbvvvvvvvvvv", NotAnOtp::Checksum),
-            ("fcniufvgvjturjgvinhebbbertjnihi", NotAnOtp::Text),
-            ("fcniufvgvjturjgvinhebbbertjnihitc", NotAnOtp::Text),
-            ("fcniufvgvjturjgvinhebbbertjnihia", NotAnOtp::Text),
-            ("FCNIUFVGVJTURJGVINHEBBBERTJNIHIT", NotAnOtp::Text),
-            ("", NotAnOtp::Text),
+            ("fcniufvgvjturjgvinhebbvvvvvvvvvv", InvalidOtp::Checksum),
+            ("fcniufvgvjturjgvinhebbbertjnihi", InvalidOtp::Encoding),
+            ("fcniufvgvjturjgvinhebbbertjnihitc", InvalidOtp::Encoding),
+            ("fcniufvgvjturjgvinhebbbertjnihia", InvalidOtp::Encoding),
+            ("FCNIUFVGVJTURJGVINHEBBBERTJNIHIT", InvalidOtp::Encoding),
+            ("", InvalidOtp::Encoding),
         ];
         for (otp, problem) in table {
             assert_eq!(decrypt(&key(), otp), Err(problem), "{otp}");
         }
-        assert_eq!(decrypt(&[0; 16], OTPS[0].0), Err(NotAnOtp::Checksum), "another key");
+        assert_eq!(decrypt(&[0; 16], OTPS[0].0), Err(InvalidOtp::Checksum), "another key");
     }
 
     /// The prefix is the modhex form of ASCII digits.
     #[test]
-    fn modhex_is_read() {
+    fn decodes_modhex() {
         assert_eq!(decode_modhex("ecebeeejedecebeg").as_deref(), Some(&b"01382015"[..]));
         assert!(is_modhex("cbdefghijklnrtuv") && is_modhex("") && !is_modhex("cba"));
         assert_eq!(decode_modhex("c"), None);

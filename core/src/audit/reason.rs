@@ -199,7 +199,7 @@ mod tests {
         for id in ["wrong otp value".to_owned(), "Token inactive, tokennum = 1".to_owned(), "9".repeat(2000)]
         {
             let action_detail = FailureReason::UnknownTransaction.sentence_with(&id).into();
-            let row = AuditRowV1 { action_detail, ..AuditRowV1::default() }.bounded();
+            let row = AuditRowV1 { action_detail, ..AuditRowV1::default() }.truncated();
             assert_eq!(row.failure_reason(), Some(FailureReason::UnknownTransaction));
             assert_eq!(AuditRowV1 { success: true, ..row }.failure_reason(), None);
         }

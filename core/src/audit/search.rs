@@ -64,7 +64,7 @@ impl RowKind {
 }
 
 /// The text columns that vary between rows, in the order returned by [`text_columns`].
-pub const TEXTS: [Column; 11] = [
+pub const TEXT_COLUMNS: [Column; 11] = [
     Column::Action,
     Column::ActionDetail,
     Column::Success,
@@ -80,7 +80,7 @@ pub const TEXTS: [Column; 11] = [
 
 /// Returns a row's timestamp and its values for [`TEXT_COLUMNS`], as `str` or as unvalidated bytes.
 #[must_use]
-pub fn texts<'a, T: ?Sized>(
+pub fn text_columns<'a, T: ?Sized>(
     row: &'a HistoryRowOf<impl Deref<Target = T>>,
     count: &'a mut String,
 ) -> (UnixMillis, [&'a T; 11])
@@ -152,7 +152,7 @@ pub struct Query {
     /// An additional filter that rows must match.
     pub filter: Filter,
     /// The time range to search, regardless of the conditions.
-    pub written: Range<UnixMillis>,
+    pub time_range: Range<UnixMillis>,
     /// The column to sort by. [`Column::Date`] sorts by row number, because timestamps never decrease.
     pub sort: Column,
     pub descending: bool,
@@ -170,7 +170,7 @@ impl Default for Query {
             conditions: Vec::new(),
             any: false,
             filter: Filter::default(),
-            written: UnixMillis(0)..UnixMillis(u64::MAX),
+            time_range: UnixMillis(0)..UnixMillis(u64::MAX),
             sort: Column::Number,
             descending: false,
             skip: 0,
@@ -182,7 +182,7 @@ impl Default for Query {
 impl Query {
     /// Returns true if the sort order is equivalent to sorting by row number.
     #[must_use]
-    pub const fn is_by_number(&self) -> bool {
+    pub const fn sorts_by_number(&self) -> bool {
         matches!(self.sort, Column::Number | Column::Date | Column::LogLevel | Column::ClearanceLevel)
     }
 }
@@ -190,14 +190,14 @@ impl Query {
 /// Matches dates against a condition and caches the last result. For example, a pattern that only constrains the day is
 /// evaluated once for each day's rows.
 #[derive(Clone, Debug)]
-pub struct DateTest<'a> {
+pub struct DateMatcher<'a> {
     condition: &'a Condition,
     /// Cache granularity in milliseconds.
     unit: u64,
     last: Option<(u64, bool)>,
 }
 
-impl<'a> DateTest<'a> {
+impl<'a> DateMatcher<'a> {
     /// Creates a matcher for a condition on [`Column::Date`].
     #[must_use]
     pub fn new(condition: &'a Condition) -> Self {
@@ -236,7 +236,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dates_are_compared_as_they_are_shown() {
+    fn patterns_match_formatted_dates() {
         // date -u -d @1795293192 +%FT%T
         let at = UnixMillis(1_795_293_192_620);
         assert_eq!(timestamp(at), "2026-11-21T20:33:12.620+00:00");
@@ -253,11 +253,11 @@ mod tests {
             ("2026-11-21", false),
         ] {
             let condition = Condition { column: Column::Date, any_of: vec![Pattern::like(pattern)] };
-            let mut test = DateTest::new(&condition);
+            let mut test = DateMatcher::new(&condition);
             assert_eq!((test.matches(at), test.matches(at)), (expected, expected), "{pattern}");
         }
         let condition = Condition { column: Column::Date, any_of: vec![Pattern::like("%T20:33:12.620%")] };
-        let mut test = DateTest::new(&condition);
+        let mut test = DateMatcher::new(&condition);
         assert_eq!([at, UnixMillis(at.0 + 1), at].map(|at| test.matches(at)), [true, false, true]);
     }
 }

@@ -11,17 +11,17 @@ const STATION_MAX: usize = 253;
 
 /// Where a login comes from, apart from the client's address.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Source {
+pub struct LoginSource {
     pub entry: EntryPoint,
     /// The name of the RADIUS client.
-    pub gateway: Option<String>,
+    pub radius_client: Option<String>,
     /// The end user's device or host, as reported by the client.
     pub station: Option<Station>,
     /// Whether the client can show only one line of text.
     pub is_text_only: bool,
 }
 
-impl From<EntryPoint> for Source {
+impl From<EntryPoint> for LoginSource {
     fn from(entry: EntryPoint) -> Self {
         Self { entry, ..Self::default() }
     }
@@ -37,8 +37,8 @@ impl Station {
     #[must_use]
     pub fn new(reported: &str) -> Option<Self> {
         let reported = reported.trim();
-        let kept = reported.get(..reported.floor_char_boundary(STATION_MAX))?;
-        (!kept.is_empty()).then(|| Self(kept.replace(char::is_control, " ")))
+        let truncated = reported.get(..reported.floor_char_boundary(STATION_MAX))?;
+        (!truncated.is_empty()).then(|| Self(truncated.replace(char::is_control, " ")))
     }
 
     #[must_use]
@@ -56,7 +56,7 @@ pub struct AuthContext<'a> {
     /// The client's address.
     pub client: &'a str,
     /// The name of the RADIUS client.
-    pub gateway: Option<&'a str>,
+    pub radius_client: Option<&'a str>,
     /// The end user's device or host, as reported by the client.
     pub station: Option<&'a str>,
 }
@@ -64,13 +64,13 @@ pub struct AuthContext<'a> {
 impl<'a> AuthContext<'a> {
     /// Creates the context for a request that comes straight from the user's browser or program.
     pub(crate) fn direct(cx: &Context<'a>, entry: EntryPoint, user: Option<&'a KnownUser>) -> Self {
-        Self { entry, user, client: &cx.facts.caller.client, gateway: None, station: None }
+        Self { entry, user, client: &cx.facts.caller.client, radius_client: None, station: None }
     }
 
     /// Creates the context for a request that a client may send on behalf of a user.
-    pub(crate) fn new(cx: &Context<'a>, source: &'a Source, user: Option<&'a KnownUser>) -> Self {
+    pub(crate) fn new(cx: &Context<'a>, source: &'a LoginSource, user: Option<&'a KnownUser>) -> Self {
         Self {
-            gateway: source.gateway.as_deref(),
+            radius_client: source.radius_client.as_deref(),
             station: source.station.as_ref().map(Station::as_str),
             ..Self::direct(cx, source.entry, user)
         }

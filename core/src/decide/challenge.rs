@@ -5,7 +5,7 @@ pub(crate) mod origin;
 
 use std::sync::Arc;
 
-pub(crate) use self::issue::{ToChallenge, create};
+pub(crate) use self::issue::{TokenToChallenge, create};
 use crate::context::Context;
 use crate::record::{ChallengeV1, IndexKey, Key, Record, TokenType, TokenV1, transaction_root};
 use crate::settings::Settings;
@@ -35,7 +35,9 @@ pub(crate) fn of_token(
     let mut found = read(cx, &keys);
     found.retain(|challenge| {
         !is_expired(&configuration.settings, token, &challenge.record, cx.facts.now)
-            && transaction.is_none_or(|wanted| belongs(&configuration.settings, &challenge.id, wanted))
+            && transaction.is_none_or(|requested| {
+                matches_transaction(&configuration.settings, &challenge.id, requested)
+            })
     });
     found
 }
@@ -47,11 +49,11 @@ pub(crate) fn of_serial(cx: &mut Context<'_>, serial: &Serial) -> Vec<StoredChal
 }
 
 /// Returns the challenges of a transaction, newest first, including expired ones.
-pub(crate) fn of_transaction(cx: &mut Context<'_>, wanted: &str) -> Vec<StoredChallenge> {
-    let keys = cx.view.index(&IndexKey::ChallengesOfTransaction(root_of(wanted)));
+pub(crate) fn of_transaction(cx: &mut Context<'_>, transaction: &str) -> Vec<StoredChallenge> {
+    let keys = cx.view.index(&IndexKey::ChallengesOfTransaction(root_of(transaction)));
     let configuration = cx.view.configuration();
     let mut found = read(cx, &keys);
-    found.retain(|challenge| belongs(&configuration.settings, &challenge.id, wanted));
+    found.retain(|challenge| matches_transaction(&configuration.settings, &challenge.id, transaction));
     found
 }
 
@@ -69,18 +71,19 @@ fn read(cx: &mut Context<'_>, keys: &[Key]) -> Vec<StoredChallenge> {
     found
 }
 
-fn root_of(wanted: &str) -> TransactionId {
-    transaction_root(&TransactionId::from(wanted))
+fn root_of(transaction: &str) -> TransactionId {
+    transaction_root(&TransactionId::from(transaction))
 }
 
 /// Returns true if `requested` refers to the challenge `id`. A full-length id without a dot must match exactly. Any
 /// other is truncated at the dot and matches all sub-transactions of that root.
-fn belongs(settings: &Settings, id: &TransactionId, wanted: &str) -> bool {
-    let full = usize::try_from(settings.transaction_id_length()).is_ok_and(|length| wanted.len() == length);
-    if full && !wanted.contains('.') {
-        return id.as_str() == wanted;
+fn matches_transaction(settings: &Settings, id: &TransactionId, requested: &str) -> bool {
+    let full =
+        usize::try_from(settings.transaction_id_length()).is_ok_and(|length| requested.len() == length);
+    if full && !requested.contains('.') {
+        return id.as_str() == requested;
     }
-    let root = root_of(wanted);
+    let root = root_of(requested);
     id.as_str().strip_prefix(root.as_str()).is_some_and(|rest| rest.starts_with('.'))
 }
 
@@ -96,8 +99,8 @@ pub(crate) fn is_expired(
 
 /// Closes a correctly answered challenge and marks it valid. A polling client treats that as a successful login.
 pub(crate) fn close(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone: bool) {
-    use_up(cx, answered, by_phone);
-    change(cx, answered, |record| {
+    consume(cx, answered, by_phone);
+    update(cx, answered, |record| {
         record.open = false;
         record.received = true;
         record.valid = true;
@@ -110,11 +113,11 @@ pub(crate) fn close(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone: 
 ///
 /// These are the token's older challenges, any that expect the same code, and the rest of the transaction. Push
 /// requests are answered individually, so older ones stay open.
-pub(crate) fn use_up(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone: bool) {
+pub(crate) fn consume(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone: bool) {
     let (root, configuration) = (transaction_root(&answered.id), cx.view.configuration());
     let token = cx.view.token(&answered.record.serial);
     let sends_codes =
-        token.is_some_and(|token| token.token_type.rules().rest(&configuration.settings).is_some());
+        token.is_some_and(|token| token.token_type.rules().cooldown(&configuration.settings).is_some());
     let mut keys = cx.view.index(&IndexKey::ChallengesOfToken(answered.record.serial.clone()));
     keys.extend(cx.view.index(&IndexKey::ChallengesOfTransaction(root.clone())));
     for other in read(cx, &keys).into_iter().filter(|other| other.record.open) {
@@ -122,16 +125,16 @@ pub(crate) fn use_up(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone:
             !by_phone && other.record.serial == answered.record.serial && other.created < answered.created;
         if is_older
             || transaction_root(&other.id) == root
-            || (sends_codes && answered.record.asks_the_same(&other.record))
+            || (sends_codes && answered.record.is_copy_of(&other.record))
         {
-            change(cx, &other, |record| record.open = false);
+            update(cx, &other, |record| record.open = false);
         }
     }
 }
 
 /// Closes a challenge that the user declined on the phone.
 pub(crate) fn decline(cx: &mut Context<'_>, answered: &StoredChallenge) {
-    change(cx, answered, |record| {
+    update(cx, answered, |record| {
         record.open = false;
         record.received = true;
         record.valid = false;
@@ -141,14 +144,14 @@ pub(crate) fn decline(cx: &mut Context<'_>, answered: &StoredChallenge) {
 }
 
 pub(crate) fn replace_data(cx: &mut Context<'_>, challenge: &StoredChallenge, data: &str) {
-    change(cx, challenge, |record| record.data = data.into());
+    update(cx, challenge, |record| record.data = data.into());
 }
 
 /// Records a wrong answer on each open challenge and returns the highest resulting count.
-pub(crate) fn count_wrong(cx: &mut Context<'_>, challenges: &[StoredChallenge]) -> u32 {
+pub(crate) fn record_wrong_answer(cx: &mut Context<'_>, challenges: &[StoredChallenge]) -> u32 {
     let mut highest = 0;
     for challenge in challenges.iter().filter(|challenge| challenge.record.open) {
-        change(cx, challenge, |record| {
+        update(cx, challenge, |record| {
             record.received = true;
             record.valid = false;
             record.received_count = record.received_count.saturating_add(1);
@@ -158,7 +161,7 @@ pub(crate) fn count_wrong(cx: &mut Context<'_>, challenges: &[StoredChallenge]) 
     highest
 }
 
-fn change(cx: &mut Context<'_>, challenge: &StoredChallenge, change: impl FnOnce(&mut ChallengeV1)) {
+fn update(cx: &mut Context<'_>, challenge: &StoredChallenge, change: impl FnOnce(&mut ChallengeV1)) {
     let mut record = ChallengeV1::clone(&challenge.record);
     change(&mut record);
     cx.view.put(Key::Challenge(challenge.id.clone()), Record::Challenge(Arc::new(record)));
@@ -214,8 +217,8 @@ pub struct ChallengedToken {
 impl ChallengedToken {
     /// Returns the named attribute as a plain or JSON string.
     #[must_use]
-    pub fn text(&self, wanted: &str) -> Option<&str> {
-        match &self.attributes.iter().find(|(name, _)| name == wanted)?.1 {
+    pub fn attribute(&self, key: &str) -> Option<&str> {
+        match &self.attributes.iter().find(|(name, _)| name == key)?.1 {
             Attribute::Text(text) | Attribute::Code(text) | Attribute::Json(text) => Some(text),
             Attribute::Seed(_) => None,
         }
@@ -223,15 +226,15 @@ impl ChallengedToken {
 
     /// Returns the token's type, or the target's type for a forward token.
     #[must_use]
-    pub fn answers_as(&self) -> Option<TokenType> {
-        TokenType::find(self.text("linotp_forward_tokentype").unwrap_or(self.token_type))
+    pub fn effective_type(&self) -> Option<TokenType> {
+        TokenType::find(self.attribute("linotp_forward_tokentype").unwrap_or(self.token_type))
     }
 
     /// Returns the URL that the app must scan first, if this login is enrolling the token.
     #[must_use]
-    pub fn seed(&self) -> Option<&str> {
-        self.attributes
-            .iter()
-            .find_map(|(_, told)| if let Attribute::Seed(url) = told { Some(url.expose()) } else { None })
+    pub fn enrollment_url(&self) -> Option<&str> {
+        self.attributes.iter().find_map(|(_, attribute)| {
+            if let Attribute::Seed(url) = attribute { Some(url.expose()) } else { None }
+        })
     }
 }

@@ -9,11 +9,11 @@ use std::sync::Arc;
 
 use crate::context::Context;
 use crate::decision::Stop;
-use crate::facts::{Answer, FoundPage, LongList, Question, ResolverRef, SearchTerm};
+use crate::facts::{Answer, LongList, Question, ResolverRef, SearchTerm, SerialPage};
 use crate::record::{IndexKey, Key};
 use crate::resolver_name::is_local_admins;
-use crate::typed::{composed, decomposed, has_one_spelling, spellings};
 use crate::user::{AdminLogin, Owner, ResolverSpec, UserEntry, UserId};
+use crate::user_input::{composed, decomposed, has_single_form, unicode_forms};
 
 /// The result of looking up one user in a resolver.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,60 +28,68 @@ pub enum UserLookup {
 
 /// The users that match a login name in one resolver.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Meant {
+pub(crate) enum LoginMatch {
     /// At most one user matches.
     One(UserLookup),
-    Several,
+    Ambiguous,
 }
 
 /// Looks up a login name in one resolver, in any Unicode normalization form.
 ///
 /// An unavailable resolver is recorded in the audit row and skipped. An ambiguous name is treated as not found.
 pub fn user_by_login(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> Result<UserLookup, Stop> {
-    Ok(match meant_by_login(cx, spec, login)? {
-        Meant::One(found) => found,
-        Meant::Several => UserLookup::Absent,
+    Ok(match match_login(cx, spec, login)? {
+        LoginMatch::One(found) => found,
+        LoginMatch::Ambiguous => UserLookup::Absent,
     })
 }
 
 /// Like [`user_by_login`], but reports ambiguous names.
-pub(crate) fn meant_by_login(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> Result<Meant, Stop> {
-    if has_one_spelling(login) {
-        return meant_by_spelling(cx, spec, login);
+pub(crate) fn match_login(
+    cx: &mut Context<'_>,
+    spec: &ResolverSpec,
+    login: &str,
+) -> Result<LoginMatch, Stop> {
+    if has_single_form(login) {
+        return match_spelling(cx, spec, login);
     }
     let mut found = UserLookup::Absent;
-    for spelling in spellings(login) {
-        match (meant_by_spelling(cx, spec, &spelling)?, &found) {
-            (Meant::Several, _) => return Ok(Meant::Several),
-            (Meant::One(UserLookup::Unavailable), _) => return Ok(Meant::One(UserLookup::Unavailable)),
-            (Meant::One(UserLookup::Entry(other)), UserLookup::Entry(known))
+    for spelling in unicode_forms(login) {
+        match (match_spelling(cx, spec, &spelling)?, &found) {
+            (LoginMatch::Ambiguous, _) => return Ok(LoginMatch::Ambiguous),
+            (LoginMatch::One(UserLookup::Unavailable), _) => {
+                return Ok(LoginMatch::One(UserLookup::Unavailable));
+            }
+            (LoginMatch::One(UserLookup::Entry(other)), UserLookup::Entry(known))
                 if other.user_id != known.user_id =>
             {
-                return Ok(Meant::Several);
+                return Ok(LoginMatch::Ambiguous);
             }
-            (Meant::One(entry @ UserLookup::Entry(_)), UserLookup::Absent) => found = entry,
-            (Meant::One(UserLookup::Absent | UserLookup::Entry(_)), _) => {}
+            (LoginMatch::One(entry @ UserLookup::Entry(_)), UserLookup::Absent) => found = entry,
+            (LoginMatch::One(UserLookup::Absent | UserLookup::Entry(_)), _) => {}
         }
     }
-    Ok(Meant::One(found))
+    Ok(LoginMatch::One(found))
 }
 
-fn meant_by_spelling(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> Result<Meant, Stop> {
+fn match_spelling(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> Result<LoginMatch, Stop> {
     if is_local_admins(spec) {
-        return Ok(Meant::One(local_admin(cx, login)));
+        return Ok(LoginMatch::One(local_admin(cx, login)));
     }
-    let Some(resolver) = resolver_ref(cx, spec) else { return Ok(Meant::One(unavailable(cx, spec))) };
+    let Some(resolver) = resolver_ref(cx, spec) else {
+        return Ok(LoginMatch::One(record_unavailable(cx, spec)));
+    };
     let answer = cx.ask(Question::UserByLogin { resolver, login: login.to_owned() })?;
     if matches!(answer, Answer::Users(_)) {
-        return Ok(Meant::Several);
+        return Ok(LoginMatch::Ambiguous);
     }
-    Ok(Meant::One(user_in(answer)?.unwrap_or_else(|| unavailable(cx, spec))))
+    Ok(LoginMatch::One(lookup_from_answer(answer)?.unwrap_or_else(|| record_unavailable(cx, spec))))
 }
 
 /// Queries all resolvers concurrently before [`match_login`] evaluates them in order, so that the lookup takes no
 /// longer than the slowest resolver.
-pub(crate) fn ask_for_login(cx: &mut Context<'_>, specs: &[&ResolverSpec], login: &str) -> Result<(), Stop> {
-    let spellings = spellings(login);
+pub(crate) fn prefetch_login(cx: &mut Context<'_>, specs: &[&ResolverSpec], login: &str) -> Result<(), Stop> {
+    let spellings = unicode_forms(login);
     let mut questions = Vec::new();
     for spec in specs.iter().filter(|spec| !is_local_admins(spec)) {
         let Some(resolver) = resolver_ref(cx, spec) else { continue };
@@ -90,7 +98,7 @@ pub(crate) fn ask_for_login(cx: &mut Context<'_>, specs: &[&ResolverSpec], login
             login: spelling.to_string(),
         }));
     }
-    cx.ask_together(questions)
+    cx.ask_all(questions)
 }
 
 /// Looks up a token owner by user id.
@@ -99,10 +107,10 @@ pub fn user_by_id(cx: &mut Context<'_>, owner: &Owner) -> Result<UserLookup, Sto
         return Ok(local_admin(cx, owner.user_id.as_str()));
     }
     let Some(resolver) = resolver_ref(cx, &owner.resolver) else {
-        return Ok(unavailable(cx, &owner.resolver));
+        return Ok(record_unavailable(cx, &owner.resolver));
     };
     let answer = cx.ask(Question::UserById { resolver, user_id: owner.user_id.clone() })?;
-    Ok(user_in(answer)?.unwrap_or_else(|| unavailable(cx, &owner.resolver)))
+    Ok(lookup_from_answer(answer)?.unwrap_or_else(|| record_unavailable(cx, &owner.resolver)))
 }
 
 /// Looks up users by id. Returns `None`, and records it in the audit row, if the resolver is unavailable.
@@ -110,7 +118,7 @@ pub(crate) fn users_by_id(
     cx: &mut Context<'_>,
     spec: &ResolverSpec,
     user_ids: Vec<UserId>,
-    page: Option<Arc<FoundPage>>,
+    page: Option<Arc<SerialPage>>,
 ) -> Result<Option<Vec<Arc<UserEntry>>>, Stop> {
     if is_local_admins(spec) {
         let mut found = search_local_admins(cx, &[]);
@@ -118,10 +126,10 @@ pub(crate) fn users_by_id(
         return Ok(Some(found));
     }
     let Some(resolver) = resolver_ref(cx, spec) else {
-        unavailable(cx, spec);
+        record_unavailable(cx, spec);
         return Ok(None);
     };
-    ask_users(cx, &resolver, Question::UsersById { resolver: resolver.clone(), user_ids, page })
+    query_users(cx, &resolver, Question::UsersById { resolver: resolver.clone(), user_ids, page })
 }
 
 /// Returns the users that match all terms, in any Unicode normalization form. Returns `None`, and records it in the
@@ -135,14 +143,14 @@ pub fn search_users(
         return Ok(Some(search_local_admins(cx, terms)));
     }
     let Some(resolver) = resolver_ref(cx, spec) else {
-        unavailable(cx, spec);
+        record_unavailable(cx, spec);
         return Ok(None);
     };
     search_in(cx, &resolver, terms)
 }
 
 /// Returns true if the search is for an exact login name or id, and so matches few users.
-fn finds_few(terms: &[SearchTerm]) -> bool {
+fn is_narrow_search(terms: &[SearchTerm]) -> bool {
     terms.iter().any(|term| {
         matches!(&*term.field, "username" | "userid")
             && !term.pattern.is_empty()
@@ -156,15 +164,15 @@ pub(crate) fn search_in(
     resolver: &ResolverRef,
     terms: &[SearchTerm],
 ) -> Result<Option<Vec<Arc<UserEntry>>>, Stop> {
-    if !finds_few(terms) {
-        cx.wait_turn(LongList::Users, None)?;
+    if !is_narrow_search(terms) {
+        cx.acquire_permit(LongList::Users, None)?;
     }
     let question = |terms| Question::SearchUsers { resolver: resolver.clone(), terms };
-    let questions: Vec<Question> = written(terms).into_iter().map(question).collect();
-    cx.ask_together(questions.clone())?;
+    let questions: Vec<Question> = normalized_variants(terms).into_iter().map(question).collect();
+    cx.ask_all(questions.clone())?;
     let mut found: Vec<Arc<UserEntry>> = Vec::new();
     for question in questions {
-        let Some(mut users) = ask_users(cx, resolver, question)? else { return Ok(None) };
+        let Some(mut users) = query_users(cx, resolver, question)? else { return Ok(None) };
         if !found.is_empty() {
             let known: BTreeSet<UserId> = found.iter().map(|entry| entry.user_id.clone()).collect();
             users.retain(|entry| !known.contains(&entry.user_id));
@@ -175,15 +183,15 @@ pub(crate) fn search_in(
 }
 
 /// Returns the terms in each distinct Unicode normalization form. Usually there is only one.
-fn written(terms: &[SearchTerm]) -> Vec<Vec<SearchTerm>> {
+fn normalized_variants(terms: &[SearchTerm]) -> Vec<Vec<SearchTerm>> {
     let forms: [fn(&str) -> Cow<'_, str>; 3] = [composed, decomposed, |text| text.into()];
     let mut all: Vec<Vec<SearchTerm>> = Vec::new();
     for form in forms {
-        let with = |term: &SearchTerm| SearchTerm {
+        let normalize = |term: &SearchTerm| SearchTerm {
             field: term.field.clone(),
             pattern: form(&term.pattern).into_owned(),
         };
-        let terms = terms.iter().map(with).collect();
+        let terms = terms.iter().map(normalize).collect();
         if !all.contains(&terms) {
             all.push(terms);
         }
@@ -191,7 +199,7 @@ fn written(terms: &[SearchTerm]) -> Vec<Vec<SearchTerm>> {
     all
 }
 
-fn ask_users(
+fn query_users(
     cx: &mut Context<'_>,
     resolver: &ResolverRef,
     question: Question,
@@ -199,14 +207,14 @@ fn ask_users(
     match cx.ask(question)?.users()? {
         Ok(users) => Ok(Some(users.iter().map(with_composed_login).collect())),
         Err(_) => {
-            unavailable(cx, &resolver.spec);
+            record_unavailable(cx, &resolver.spec);
             Ok(None)
         }
     }
 }
 
 /// Extracts the lookup result from a resolver's answer. Returns `None` if the resolver was unavailable.
-fn user_in(answer: &Answer) -> Result<Option<UserLookup>, Stop> {
+fn lookup_from_answer(answer: &Answer) -> Result<Option<UserLookup>, Stop> {
     Ok(answer.user()?.ok().map(|found| match found {
         Some(entry) => UserLookup::Entry(with_composed_login(entry)),
         None => UserLookup::Absent,
@@ -224,14 +232,14 @@ fn with_composed_login(entry: &Arc<UserEntry>) -> Arc<UserEntry> {
 /// Returns the resolver with its stored definition.
 pub(crate) fn resolver_ref(cx: &mut Context<'_>, spec: &ResolverSpec) -> Option<ResolverRef> {
     let mut resolver = cx.view.configuration().sources.get(spec).cloned()?;
-    if !cx.may_remember() {
+    if !cx.may_use_cache() {
         resolver.max_age = resolver.max_age.map(|_| 0);
     }
     Some(resolver)
 }
 
-fn unavailable(cx: &mut Context<'_>, spec: &ResolverSpec) -> UserLookup {
-    cx.store_is_silent = true;
+fn record_unavailable(cx: &mut Context<'_>, spec: &ResolverSpec) -> UserLookup {
+    cx.resolver_unavailable = true;
     let sentence = format!("Failed to connect to:{spec}, ");
     if !cx.audit.action_detail.contains(&sentence) {
         cx.audit.action_detail = format!("{}{sentence}", cx.audit.action_detail).into();
@@ -271,7 +279,7 @@ fn search_local_admins(cx: &mut Context<'_>, terms: &[SearchTerm]) -> Vec<Arc<Us
 }
 
 fn admin_matches(entry: &UserEntry, term: &SearchTerm) -> bool {
-    let matches = |value: &String| crate::pattern::matches_folded(&term.pattern, value);
+    let matches = |value: &String| crate::pattern::matches_ignore_case(&term.pattern, value);
     if term.field == "searchTerm" {
         return entry.attributes.values().any(matches);
     }

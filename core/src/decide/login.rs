@@ -1,22 +1,22 @@
 //! Login handling, from the client's request to the result. Start at [`validate`].
 
 pub(crate) mod attempt;
+mod auth_cache;
 pub mod authorize;
 pub(crate) mod autoassign;
 pub(crate) mod autoenroll;
-mod cache;
 pub mod diagnosis;
 pub(crate) mod enrollment;
-pub(crate) mod exceed;
+pub(crate) mod exhausted;
 pub mod facets;
 pub(crate) mod factor;
 pub(crate) mod fallback;
 pub(crate) mod forward;
+pub mod idempotency;
 pub mod offline;
-pub mod once;
 pub mod passkey;
 pub mod phone;
-pub mod plugin;
+pub mod privacyidea;
 pub mod radius;
 pub(crate) mod rollout;
 pub mod second_factor;

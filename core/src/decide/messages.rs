@@ -1,5 +1,5 @@
 //! Messages to users: their content and the outbox.
 
+pub mod compose;
 pub(crate) mod notice;
 pub mod outbox;
-pub mod wording;

@@ -1,7 +1,7 @@
 //! Splits the submitted credential into PIN and OTP, and checks the PIN.
 
 use super::authentication::AuthContext;
-use super::policies::{Who, value, value_at};
+use super::policies::{PolicyTarget, value, value_at};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, resolver_ref};
 use crate::decision::{Refusal, Stop};
@@ -9,9 +9,9 @@ use crate::facts::Question;
 use crate::policy::catalogue::authentication::OTPPIN;
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, Pin, TokenV1};
-use crate::secret::{Purpose, SealError, Sealed, SecretText, equal};
-use crate::typed::{is_garbled, spellings};
+use crate::secret::{Purpose, SealError, Sealed, SecretText, constant_time_eq};
 use crate::user::{RealmName, Serial};
+use crate::user_input::{is_garbled, unicode_forms};
 
 /// Returns the PIN mode from the policies of the user's realm. Without a user, uses the tokens' realms or the default
 /// realm.
@@ -24,7 +24,7 @@ pub fn otp_pin_mode(
     serials: &[Serial],
 ) -> Result<OtpPinMode, Stop> {
     if let Some(user) = auth.user {
-        let who = Who::user(user);
+        let who = PolicyTarget::user(user);
         // Administrators of an upgraded cluster may not know the PIN of their token.
         let keeps_old_rule =
             auth.entry == EntryPoint::Admin && !cx.view.configuration().settings.admins_use_token_pin();
@@ -40,8 +40,8 @@ pub fn otp_pin_mode(
         }
     }
     let mut modes = Vec::new();
-    for realm in &realms_concerned(cx, serials) {
-        modes.push(value(cx, &OTPPIN, Who::realm(realm))?.unwrap_or_default());
+    for realm in &policy_realms(cx, serials) {
+        modes.push(value(cx, &OTPPIN, PolicyTarget::realm(realm))?.unwrap_or_default());
     }
     match modes.split_first() {
         Some((mode, others)) if others.iter().all(|other| other == mode) => Ok(*mode),
@@ -53,7 +53,7 @@ pub fn otp_pin_mode(
 }
 
 /// Returns the realms whose policies apply when there is no user: the tokens' realms, or else the default realm.
-pub(crate) fn realms_concerned(cx: &mut Context<'_>, serials: &[Serial]) -> Vec<RealmName> {
+pub(crate) fn policy_realms(cx: &mut Context<'_>, serials: &[Serial]) -> Vec<RealmName> {
     let mut realms: Vec<RealmName> = Vec::new();
     for serial in serials {
         let Some(token) = cx.view.token(serial) else { continue };
@@ -116,16 +116,16 @@ impl<'p> Split<'p> {
         let digits = usize::try_from(digits).unwrap_or(usize::MAX);
         let mut counted = submitted.char_indices().filter(|(_, c)| is_counted(*c));
         let (pin, otp) = if prepend_pin {
-            let behind = counted.rev().take(digits).last().map_or(submitted.len(), |(at, _)| at);
-            submitted.split_at_checked(behind).unwrap_or_default()
+            let boundary = counted.rev().take(digits).last().map_or(submitted.len(), |(at, _)| at);
+            submitted.split_at_checked(boundary).unwrap_or_default()
         } else {
-            let behind = match digits.checked_sub(1) {
+            let boundary = match digits.checked_sub(1) {
                 Some(before_last) => {
                     counted.nth(before_last).map_or(submitted.len(), |(at, c)| at + c.len_utf8())
                 }
                 None => 0,
             };
-            let (otp, pin) = submitted.split_at_checked(behind).unwrap_or_default();
+            let (otp, pin) = submitted.split_at_checked(boundary).unwrap_or_default();
             (pin, otp)
         };
         Self { pin, otp, pin_first: prepend_pin, pin_only: false }
@@ -133,7 +133,7 @@ impl<'p> Split<'p> {
 
     /// Returns the PIN without the spaces that separate it from the OTP, or `None` if there are no such spaces.
     #[must_use]
-    pub fn pin_without_gap(&self) -> Option<&'p str> {
+    pub fn trimmed_pin(&self) -> Option<&'p str> {
         let pin = if self.pin_first { self.pin.trim_end() } else { self.pin.trim_start() };
         (!self.pin_only && pin.len() < self.pin.len()).then_some(pin)
     }
@@ -166,16 +166,16 @@ pub fn is_token_pin(
     token: &TokenV1,
     pin: &str,
 ) -> Result<bool, SealError> {
-    for spelling in spellings(pin) {
-        let is_right = match &token.pin {
+    for spelling in unicode_forms(pin) {
+        let is_match = match &token.pin {
             Pin::Unset => spelling.is_empty(),
             Pin::Hashed(hash) => cx.facts.keyring.verify_pin(hash, &spelling)?,
             Pin::Reversible(sealed) => {
                 let stored = cx.facts.keyring.open(Purpose::UserPin, serial.as_str(), sealed)?;
-                equal(&stored, spelling.as_bytes())
+                constant_time_eq(&stored, spelling.as_bytes())
             }
         };
-        if is_right {
+        if is_match {
             return Ok(true);
         }
     }
@@ -194,8 +194,7 @@ pub(crate) fn is_unreadable(cx: &mut Context<'_>, submitted: &str) -> bool {
     is_unreadable
 }
 
-const UNREADABLE: &str =
-    "password not checked: it contains undecodable characters (U+FFFD); the client must send UTF-8 or Latin-1";
+const UNREADABLE: &str = "password not checked: it contains undecodable characters (U+FFFD); the client must send UTF-8 or Latin-1";
 
 /// Returns the stored form of a PIN: encrypted if `reversible`, otherwise hashed.
 ///
@@ -235,13 +234,13 @@ pub struct PinCheck<'a> {
     mode: OtpPinMode,
     user: Option<&'a KnownUser>,
     matched: Option<SecretText>,
-    store_is_silent: bool,
+    resolver_unavailable: bool,
 }
 
 impl<'a> PinCheck<'a> {
     #[must_use]
     pub const fn new(mode: OtpPinMode, user: Option<&'a KnownUser>) -> Self {
-        Self { mode, user, matched: None, store_is_silent: false }
+        Self { mode, user, matched: None, resolver_unavailable: false }
     }
 
     #[must_use]
@@ -251,8 +250,8 @@ impl<'a> PinCheck<'a> {
 
     /// Returns true if a password could not be checked because the resolver was unavailable.
     #[must_use]
-    pub const fn store_is_silent(&self) -> bool {
-        self.store_is_silent
+    pub const fn resolver_unavailable(&self) -> bool {
+        self.resolver_unavailable
     }
 
     /// Returns true if `pin` is correct under the current mode.
@@ -265,7 +264,7 @@ impl<'a> PinCheck<'a> {
     ) -> Result<bool, Stop> {
         match self.mode {
             OtpPinMode::TokenPin => Ok(is_token_pin(cx, serial, token, pin)?),
-            OtpPinMode::Password => self.is_password(cx, pin),
+            OtpPinMode::Password => self.verify_password(cx, pin),
             // Otherwise a PIN-only token would accept any input.
             OtpPinMode::OnlyOtp | OtpPinMode::IgnorePin
                 if token.token_type.rules().profile().always_checks_pin =>
@@ -279,7 +278,7 @@ impl<'a> PinCheck<'a> {
 
     /// Verifies the user's password. After a match, later candidates are compared locally, so that a user with several
     /// tokens needs only one resolver query.
-    fn is_password(&mut self, cx: &mut Context<'_>, password: &str) -> Result<bool, Stop> {
+    fn verify_password(&mut self, cx: &mut Context<'_>, password: &str) -> Result<bool, Stop> {
         let Some(user) = self.user else { return Ok(false) };
         if is_unreadable(cx, password) {
             return Ok(false);
@@ -291,12 +290,12 @@ impl<'a> PinCheck<'a> {
         let Some(resolver) = resolver_ref(cx, &user.owner.resolver) else { return Ok(false) };
         let user_id = user.owner.user_id.clone();
         let question = Question::CheckPassword { resolver, user_id, password: password.clone() };
-        self.store_is_silent |= cx.ask(question.clone())?.resolver_failure().is_some();
-        let right = cx.ask_verdict(question)?;
-        if right {
+        self.resolver_unavailable |= cx.ask(question.clone())?.resolver_failure().is_some();
+        let is_valid = cx.ask_bool(question)?;
+        if is_valid {
             self.matched = Some(password);
         }
-        Ok(right)
+        Ok(is_valid)
     }
 }
 
@@ -311,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn otp_is_the_last_characters_or_the_first() {
+    fn otp_is_the_suffix_or_prefix() {
         check("pin123456", true, "pin", "123456");
         check("123456pin", false, "pin", "123456");
         check("123456", true, "", "123456");
@@ -328,7 +327,7 @@ mod tests {
 
     /// Only spaces in the OTP are ignored, since a PIN or password may contain spaces.
     #[test]
-    fn blanks_in_an_otp_are_not_counted() {
+    fn spaces_in_an_otp_are_not_counted() {
         for (submitted, prepend_pin, pin, otp) in [
             ("pin123 456", true, "pin", "123 456"),
             ("my pin 123 456 ", true, "my pin ", "123 456 "),
@@ -348,19 +347,19 @@ mod tests {
     }
 
     #[test]
-    fn gap_is_between_pin_and_otp() {
+    fn trims_only_spaces_between_pin_and_otp() {
         let gap = |submitted, prepend_pin| {
-            Split::by_groups(submitted, OtpPinMode::TokenPin, 6, prepend_pin).pin_without_gap()
+            Split::by_groups(submitted, OtpPinMode::TokenPin, 6, prepend_pin).trimmed_pin()
         };
         assert_eq!(gap(" my pin 123456", true), Some(" my pin"));
         assert_eq!(gap("123456 my pin ", false), Some("my pin "));
         assert_eq!(gap(" 123456", true), Some(""));
         assert_eq!(gap("my pin123456", true), None);
-        assert_eq!(Split::pin_only("pin ").pin_without_gap(), None);
+        assert_eq!(Split::pin_only("pin ").trimmed_pin(), None);
     }
 
     #[test]
-    fn what_is_too_short_is_all_otp() {
+    fn short_input_is_treated_as_otp() {
         for prepend in [true, false] {
             check("12345", prepend, "", "12345");
             check("", prepend, "", "");
@@ -378,18 +377,18 @@ mod tests {
     }
 
     #[test]
-    fn lengths_are_told_in_the_order_sent() {
-        let told = |split: Split<'_>| split.lengths();
+    fn lengths_are_reported_in_submission_order() {
+        let lengths = |split: Split<'_>| split.lengths();
         let pin = |n| ("pin_length".to_owned(), n);
         let otp = |n| ("otp_length".to_owned(), n);
-        assert_eq!(told(Split::by_digits("pïn123456", 6, true)), [pin(3), otp(6)]);
-        assert_eq!(told(Split::by_digits("123456pïn", 6, false)), [otp(6), pin(3)]);
-        assert_eq!(told(Split::by_mode("x123456", OtpPinMode::OnlyOtp, 6, true)), [pin(0), otp(7)]);
-        assert_eq!(told(Split::pin_only("pïn")), [pin(3)]);
+        assert_eq!(lengths(Split::by_digits("pïn123456", 6, true)), [pin(3), otp(6)]);
+        assert_eq!(lengths(Split::by_digits("123456pïn", 6, false)), [otp(6), pin(3)]);
+        assert_eq!(lengths(Split::by_mode("x123456", OtpPinMode::OnlyOtp, 6, true)), [pin(0), otp(7)]);
+        assert_eq!(lengths(Split::pin_only("pïn")), [pin(3)]);
     }
 
     #[test]
-    fn only_the_mode_without_pin_takes_everything_as_otp() {
+    fn input_is_split_except_in_otp_only_mode() {
         for mode in [OtpPinMode::TokenPin, OtpPinMode::Password, OtpPinMode::IgnorePin] {
             assert_eq!(Split::by_mode("pin123456", mode, 6, true).otp, "123456", "{mode:?}");
         }

@@ -10,27 +10,27 @@ use crate::decide::directory::user::{KnownUser, realms_of};
 use crate::decision::{Refusal, Stop};
 use crate::facts::Administrator;
 use crate::policy::catalogue::Action;
-use crate::policy::condition::Class;
+use crate::policy::condition::Specificity;
 use crate::policy::query::{Lookup, PolicyValue};
-use crate::policy::value::{ActionValue, Kind, words};
+use crate::policy::value::{ActionValue, ValueType, words};
 use crate::policy::{Directory, Identity, NO_REALM, Policy, Scope, Subject};
 use crate::record::{EntryPoint, TokenV1};
 use crate::resolver_name::{name_of, spec};
 use crate::user::{Owner, RealmName, ResolverName, UserEntry};
-use crate::zone::Moment;
+use crate::zone::WallTime;
 
 /// The user and realm that a policy lookup applies to.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Who<'a> {
+pub(crate) struct PolicyTarget<'a> {
     pub(crate) user: Option<Identity<'a>>,
     pub(crate) realm: Option<&'a RealmName>,
 }
 
-impl<'a> Who<'a> {
+impl<'a> PolicyTarget<'a> {
     pub(crate) fn user(user: &'a KnownUser) -> Self {
         let identity = Identity {
             login: &user.login,
-            folded: user.folded.as_deref(),
+            lowercase_login: user.lowercase_login.as_deref(),
             realm: Some(user.realm.as_str()),
             resolver: Some(name_of(&user.owner.resolver)),
             entry: Some(&user.entry),
@@ -47,7 +47,7 @@ impl<'a> Who<'a> {
     pub(crate) fn administrator(administrator: &'a Administrator) -> Self {
         let identity = Identity {
             login: &administrator.login,
-            folded: administrator.folded.as_deref(),
+            lowercase_login: administrator.lowercase_login.as_deref(),
             realm: Some(&administrator.realm),
             resolver: Some(name_of(&administrator.resolver)),
             entry: None,
@@ -57,7 +57,7 @@ impl<'a> Who<'a> {
 }
 
 /// Looks up a token's owner. Returns `None` if the token is unassigned or the owner cannot be resolved.
-pub(crate) fn known_owner(cx: &mut Context<'_>, token: &TokenV1) -> Result<Option<KnownUser>, Stop> {
+pub(crate) fn resolve_owner(cx: &mut Context<'_>, token: &TokenV1) -> Result<Option<KnownUser>, Stop> {
     let Some(owner) = &token.owner else { return Ok(None) };
     let UserLookup::Entry(entry) = user_by_id(cx, owner)? else { return Ok(None) };
     let Some(realm) = realm_of_owner(cx, token, owner) else { return Ok(None) };
@@ -87,22 +87,22 @@ impl Directory for Context<'_> {
 }
 
 /// Builds the subject of a lookup from the user and the request's client and time.
-pub(crate) fn subject<'a>(cx: &mut Context<'_>, who: Who<'a>) -> Result<Subject<'a>, Stop> {
+pub(crate) fn subject<'a>(cx: &mut Context<'_>, who: PolicyTarget<'a>) -> Result<Subject<'a>, Stop> {
     Ok(Subject {
         user: who.user,
         realm: who.realm.map(RealmName::as_str),
-        client: client(cx.imagined_client.as_deref().unwrap_or(&cx.facts.caller.client))?,
-        moment: Some(moment(cx)),
+        client: parse_client(cx.simulated_client.as_deref().unwrap_or(&cx.facts.caller.client))?,
+        time: Some(local_time(cx)),
     })
 }
 
 /// Returns the current time in the policies' time zone.
-pub(crate) fn moment(cx: &mut Context<'_>) -> Moment {
-    cx.view.configuration().zone.moment(cx.facts.now)
+pub(crate) fn local_time(cx: &mut Context<'_>) -> WallTime {
+    cx.view.configuration().zone.wall_time(cx.facts.now)
 }
 
 /// Parses a client address. Returns `None` for the node's own requests, which have none.
-pub(crate) fn client(text: &str) -> Result<Option<IpAddr>, Refusal> {
+pub(crate) fn parse_client(text: &str) -> Result<Option<IpAddr>, Refusal> {
     if text.is_empty() {
         return Ok(None);
     }
@@ -116,7 +116,7 @@ pub(crate) fn client(text: &str) -> Result<Option<IpAddr>, Refusal> {
 pub(crate) fn value<T: ActionValue>(
     cx: &mut Context<'_>,
     action: &Action<T>,
-    who: Who<'_>,
+    who: PolicyTarget<'_>,
 ) -> Result<Option<T>, Stop> {
     named_value(cx, action.scope, action.name, who)
 }
@@ -126,7 +126,7 @@ pub(crate) fn named_value<T: ActionValue>(
     cx: &mut Context<'_>,
     scope: Scope,
     name: &str,
-    who: Who<'_>,
+    who: PolicyTarget<'_>,
 ) -> Result<Option<T>, Stop> {
     let configuration = cx.view.configuration();
     if !configuration.policies.has_active(scope) {
@@ -136,19 +136,17 @@ pub(crate) fn named_value<T: ActionValue>(
     let found = configuration.policies.named_value::<T>(scope, name, &subject, cx)?;
     Ok(found.map(|PolicyValue { value, policy, contradicted_by }| {
         if let Some(other) = contradicted_by {
-            cx.note(&format!(
-                "policies {policy} and {other} conflict on {name}; using {policy}"
-            ));
+            cx.note(&format!("policies {policy} and {other} conflict on {name}; using {policy}"));
         }
         value
     }))
 }
 
 /// Concatenates the list values of all matching policies, regardless of specificity.
-pub(crate) fn united(
+pub(crate) fn merged_list(
     cx: &mut Context<'_>,
     action: &Action<Box<str>>,
-    who: Who<'_>,
+    who: PolicyTarget<'_>,
 ) -> Result<Vec<Box<str>>, Stop> {
     Ok(all_values(cx, action, who)?.iter().flat_map(|text| words(text)).map(Box::from).collect())
 }
@@ -157,10 +155,10 @@ pub(crate) fn united(
 pub(crate) fn all_values<T: ActionValue>(
     cx: &mut Context<'_>,
     action: &Action<T>,
-    who: Who<'_>,
+    who: PolicyTarget<'_>,
 ) -> Result<Vec<T>, Stop> {
     let configuration = cx.view.configuration();
-    if !configuration.policies.may_say(action.scope, action.name) {
+    if !configuration.policies.may_set(action.scope, action.name) {
         return Ok(Vec::new());
     }
     let subject = subject(cx, who)?;
@@ -169,19 +167,23 @@ pub(crate) fn all_values<T: ActionValue>(
 
 /// Returns an `authentication` policy value for the token's owner, or else for the token's realms. Fails if the realms
 /// disagree.
-pub(crate) fn agreed(cx: &mut Context<'_>, name: &str, token: &TokenV1) -> Result<Option<Box<str>>, Stop> {
+pub(crate) fn value_for_token(
+    cx: &mut Context<'_>,
+    name: &str,
+    token: &TokenV1,
+) -> Result<Option<Box<str>>, Stop> {
     let given = |url: Option<Box<str>>| url.filter(|url| !url.trim().is_empty());
     if !cx.view.configuration().policies.has_active(Scope::Authentication) {
         return Ok(None);
     }
-    if let Some(owner) = known_owner(cx, token)? {
-        return Ok(given(named_value(cx, Scope::Authentication, name, Who::user(&owner))?));
+    if let Some(owner) = resolve_owner(cx, token)? {
+        return Ok(given(named_value(cx, Scope::Authentication, name, PolicyTarget::user(&owner))?));
     }
-    let nowhere = [RealmName::from(NO_REALM)];
-    let realms = if token.realms.is_empty() { &nowhere[..] } else { &token.realms };
+    let no_realm = [RealmName::from(NO_REALM)];
+    let realms = if token.realms.is_empty() { &no_realm[..] } else { &token.realms };
     let mut found: BTreeMap<Box<str>, Vec<&str>> = BTreeMap::new();
     for realm in realms {
-        if let Some(url) = given(named_value(cx, Scope::Authentication, name, Who::realm(realm))?) {
+        if let Some(url) = given(named_value(cx, Scope::Authentication, name, PolicyTarget::realm(realm))?) {
             found.entry(url).or_default().push(realm.as_str());
         }
     }
@@ -195,12 +197,20 @@ pub(crate) fn agreed(cx: &mut Context<'_>, name: &str, token: &TokenV1) -> Resul
 }
 
 /// Returns the value of a boolean action, which defaults to false.
-pub(crate) fn is_on(cx: &mut Context<'_>, action: &Action<bool>, who: Who<'_>) -> Result<bool, Stop> {
+pub(crate) fn is_on(
+    cx: &mut Context<'_>,
+    action: &Action<bool>,
+    who: PolicyTarget<'_>,
+) -> Result<bool, Stop> {
     Ok(value(cx, action, who)?.unwrap_or(false))
 }
 
 /// Returns true if a presence-only action is set. Policies that set it to false are skipped.
-pub(crate) fn is_set(cx: &mut Context<'_>, action: &Action<bool>, who: Who<'_>) -> Result<bool, Stop> {
+pub(crate) fn is_set(
+    cx: &mut Context<'_>,
+    action: &Action<bool>,
+    who: PolicyTarget<'_>,
+) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
     if !configuration.policies.has_active(action.scope) {
         return Ok(false);
@@ -210,19 +220,19 @@ pub(crate) fn is_set(cx: &mut Context<'_>, action: &Action<bool>, who: Who<'_>) 
 }
 
 /// Returns true if the most specific policy that sets the action names the realm explicitly, rather than by `*`.
-pub(crate) fn names_realm<T: ActionValue>(
+pub(crate) fn has_explicit_realm<T: ActionValue>(
     cx: &mut Context<'_>,
     action: &Action<T>,
-    who: Who<'_>,
+    who: PolicyTarget<'_>,
 ) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
     let subject = subject(cx, who)?;
-    let lookup = Lookup { set_only: T::KIND == Kind::Bool, ..Lookup::strict(action.scope, action.name) };
+    let lookup = Lookup { set_only: T::KIND == ValueType::Bool, ..Lookup::strict(action.scope, action.name) };
     let found = configuration.policies.select(&lookup, &subject, cx)?;
     let has_action = |policy: &Policy| {
         lookup.set_only || policy.items().is_ok_and(|items| items.get(action.name).is_some())
     };
-    Ok(found.iter().any(|found| found.realm == Some(Class::Exact) && has_action(found.policy)))
+    Ok(found.iter().any(|found| found.realm == Some(Specificity::Exact) && has_action(found.policy)))
 }
 
 /// Like [`value`], for a login at an entry point. Wildcard-realm policies are meant for users and do not apply to admin
@@ -231,9 +241,9 @@ pub(crate) fn value_at<T: ActionValue>(
     cx: &mut Context<'_>,
     entry: EntryPoint,
     action: &Action<T>,
-    who: Who<'_>,
+    who: PolicyTarget<'_>,
 ) -> Result<Option<T>, Stop> {
-    if entry == EntryPoint::Admin && !names_realm(cx, action, who)? {
+    if entry == EntryPoint::Admin && !has_explicit_realm(cx, action, who)? {
         return Ok(None);
     }
     value(cx, action, who)

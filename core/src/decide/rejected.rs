@@ -9,7 +9,7 @@ use crate::user::RealmName;
 
 /// A request whose only effect is to record a refusal in the audit log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Rejected {
+pub struct RejectedRequest {
     pub refusal: Refusal,
     /// The serial parameter of the request, or empty.
     pub serial: String,
@@ -17,14 +17,14 @@ pub struct Rejected {
     pub user: UserParams,
 }
 
-impl Rejected {
+impl RejectedRequest {
     #[must_use]
     pub fn new(refusal: Refusal) -> Self {
         Self { refusal, serial: String::new(), user: UserParams::default() }
     }
 }
 
-impl Request for Rejected {
+impl Request for RejectedRequest {
     /// There is never a reply, only the refusal.
     type Reply = Infallible;
 
@@ -32,7 +32,8 @@ impl Request for Rejected {
         cx.audit.serial = self.serial.as_str().into();
         if let Some(user) = self.user.parse(true) {
             cx.audit.user = user.login.into();
-            cx.audit.realm = user.realm.map(RealmName::folded).as_ref().map_or("", RealmName::as_str).into();
+            cx.audit.realm =
+                user.realm.map(RealmName::normalized).as_ref().map_or("", RealmName::as_str).into();
         }
         Err(Stop::Refuse(self.refusal.clone()))
     }
@@ -47,14 +48,17 @@ mod tests {
     fn a_rejected_request_is_audited_and_changes_nothing() {
         let mut state = TestState::with_users();
         let refusal = Refusal::MissingParameter("value");
-        let request =
-            Rejected { refusal: refusal.clone(), serial: "H1".into(), user: UserParams::login("carol@LAB") };
+        let request = RejectedRequest {
+            refusal: refusal.clone(),
+            serial: "H1".into(),
+            user: UserParams::login("carol@LAB"),
+        };
         let decision = state.decide(&request);
         assert!(decision.txn.writes.is_empty());
         assert_eq!(state.run(&request), Err(refusal));
         let row = state.last_audit();
         assert_eq!((&*row.serial, &*row.user, &*row.realm, row.success), ("H1", "carol", "lab", false));
         assert_eq!(&*row.info, "Missing parameter: 'value'");
-        assert_eq!(state.run(&Rejected::new(Refusal::NoSelection)), Err(Refusal::NoSelection));
+        assert_eq!(state.run(&RejectedRequest::new(Refusal::NoSelection)), Err(Refusal::NoSelection));
     }
 }

@@ -10,9 +10,9 @@ mod upgrade;
 use std::collections::BTreeSet;
 
 use self::selection::Selection;
-use super::policies::{Who, subject};
+use super::policies::{PolicyTarget, subject};
 use crate::context::Context;
-use crate::decide::directory::user::{Identified, UserParams};
+use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decision::{Refusal, Stop};
 use crate::policy::NO_REALM;
 use crate::policy::Scope;
@@ -24,7 +24,7 @@ use crate::resolver_name::name_of;
 use crate::user::{RealmName, Serial};
 
 pub use global::{Permission, Right};
-pub(crate) use global::{commands_cluster, require};
+pub(crate) use global::{has_cluster_right, require};
 pub use upgrade::lost_by_upgrade;
 
 /// Requires a permission on the system configuration.
@@ -36,7 +36,7 @@ pub(crate) fn require_system(cx: &mut Context<'_>, right: SystemRight) -> Result
 ///
 /// The request is a comma-separated list. Empty means all realms, and `*` also includes tokens without a realm. Unknown
 /// and forbidden realms are dropped. Fails if none remain or the action is not permitted.
-pub(crate) fn shown_realms(
+pub(crate) fn visible_realms(
     cx: &mut Context<'_>,
     action: &Action<bool>,
     asked: &str,
@@ -46,18 +46,18 @@ pub(crate) fn shown_realms(
     let mut granted: BTreeSet<Box<str>> = BTreeSet::new();
     let facts = cx.facts;
     if let Some(administrator) = &facts.caller.administrator {
-        let subject = subject(cx, Who::administrator(administrator))?;
+        let subject = subject(cx, PolicyTarget::administrator(administrator))?;
         let lookup = Lookup { set_only: true, ..Lookup::strict(action.scope, action.name) };
         for found in configuration.policies.select(&lookup, &subject, cx)? {
-            granted.extend(found.policy.realm().written().map(Box::from));
+            granted.extend(found.policy.realm().raw_entries().map(Box::from));
         }
     }
     let everywhere = granted.is_empty() || granted.contains("*");
     let visible = |realm: &&RealmName| everywhere || granted.contains(realm.as_str());
     let asked: Vec<RealmName> =
-        asked.split(',').map(str::trim).filter(|name| !name.is_empty()).map(RealmName::folded).collect();
+        asked.split(',').map(str::trim).filter(|name| !name.is_empty()).map(RealmName::normalized).collect();
     let all = asked.is_empty() || asked.iter().any(|name| name.as_str() == "*");
-    let mut shown: Vec<RealmName> = configuration
+    let mut result: Vec<RealmName> = configuration
         .realms
         .keys()
         .filter(visible)
@@ -65,19 +65,19 @@ pub(crate) fn shown_realms(
         .cloned()
         .collect();
     if asked.iter().any(|name| matches!(name.as_str(), "*" | NO_REALM)) {
-        shown.push(RealmName::from(NO_REALM));
+        result.push(RealmName::from(NO_REALM));
     }
-    if shown.is_empty() && !asked.is_empty() {
+    if result.is_empty() && !asked.is_empty() {
         let names: Vec<&str> = asked.iter().map(RealmName::as_str).collect();
         let text = format!("these realms do not exist or you cannot access them: {}", names.join(", "));
         return Err(Refusal::NotAllowed(text).into());
     }
-    Ok(shown)
+    Ok(result)
 }
 
 /// The realms in which an administrator has a permission.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Granted {
+pub(crate) enum GrantedRealms {
     /// Everywhere, including tokens without a realm.
     Everywhere,
     /// In these realms, and with users of their resolvers.
@@ -90,15 +90,15 @@ pub(crate) enum Granted {
 }
 
 /// Returns the realms in which the caller may perform any of `actions`, or any action at all if the list is empty.
-pub(crate) fn granted(cx: &mut Context<'_>, actions: &[&str]) -> Result<Granted, Stop> {
+pub(crate) fn granted_realms(cx: &mut Context<'_>, actions: &[&str]) -> Result<GrantedRealms, Stop> {
     let configuration = cx.view.configuration();
     if !configuration.policies.has_active(Scope::Admin) {
-        return Ok(Granted::Everywhere);
+        return Ok(GrantedRealms::Everywhere);
     }
     let mut realms: BTreeSet<Box<str>> = BTreeSet::new();
     let facts = cx.facts;
     if let Some(administrator) = &facts.caller.administrator {
-        let subject = subject(cx, Who::administrator(administrator))?;
+        let subject = subject(cx, PolicyTarget::administrator(administrator))?;
         let lookup = Lookup {
             scope: Scope::Admin,
             action: None,
@@ -110,19 +110,19 @@ pub(crate) fn granted(cx: &mut Context<'_>, actions: &[&str]) -> Result<Granted,
         let lookups: Vec<Lookup<'_>> = if actions.is_empty() { vec![lookup] } else { lookups.collect() };
         for lookup in lookups {
             for found in configuration.policies.select(&lookup, &subject, cx)? {
-                realms.extend(found.policy.realm().written().map(Box::from));
+                realms.extend(found.policy.realm().raw_entries().map(Box::from));
             }
         }
     }
     if realms.contains("*") {
-        return Ok(Granted::Everywhere);
+        return Ok(GrantedRealms::Everywhere);
     }
-    let known = realms.iter().filter_map(|name| configuration.realms.get(&RealmName::from(&**name)));
-    let resolvers = known.flat_map(|realm| &realm.resolvers).map(|spec| name_of(spec).into()).collect();
-    Ok(Granted::Within { realms, resolvers })
+    let existing = realms.iter().filter_map(|name| configuration.realms.get(&RealmName::from(&**name)));
+    let resolvers = existing.flat_map(|realm| &realm.resolvers).map(|spec| name_of(spec).into()).collect();
+    Ok(GrantedRealms::Within { realms, resolvers })
 }
 
-impl Granted {
+impl GrantedRealms {
     pub(crate) fn has_realm(&self, realm: &RealmName) -> bool {
         match self {
             Self::Everywhere => true,
@@ -130,17 +130,17 @@ impl Granted {
         }
     }
 
-    pub(crate) fn is_nothing(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         matches!(self, Self::Within { realms, .. } if realms.is_empty())
     }
 
     /// Returns true if the token is in a granted realm. A token without a realm requires `Everywhere`.
     pub(crate) fn has_token(&self, token: &TokenV1) -> bool {
-        self.has_listed(&TokenHead::from(token))
+        self.has_token_head(&TokenHead::from(token))
     }
 
     /// Like [`Self::has_token`], but takes a `TokenHead`.
-    pub(crate) fn has_listed(&self, token: &TokenHead<'_>) -> bool {
+    pub(crate) fn has_token_head(&self, token: &TokenHead<'_>) -> bool {
         match self {
             Self::Everywhere => true,
             Self::Within { realms, .. } => token.realms.iter().any(|realm| realms.contains(realm.as_str())),
@@ -151,15 +151,15 @@ impl Granted {
     ///
     /// The action must be granted in every realm that the token leaves. Otherwise an administrator of one realm could
     /// take the token away from the administrators of the others.
-    pub(crate) fn lets_move(&self, action: &str, token: &TokenV1, realms: &[RealmName]) -> Result<(), Stop> {
-        self.lets_place(action, realms)?;
+    pub(crate) fn check_move(&self, action: &str, token: &TokenV1, realms: &[RealmName]) -> Result<(), Stop> {
+        self.check_realmless(action, realms)?;
         let left = token.realms.iter().find(|realm| !realms.contains(realm) && !self.has_realm(realm));
         left.map_or(Ok(()), |realm| Err(denied(action, &format!("realm {realm}"))))
     }
 
     /// Rejects an empty realm list unless the action is granted everywhere, because such a token is valid in all
     /// realms.
-    pub(crate) fn lets_place(&self, action: &str, realms: &[RealmName]) -> Result<(), Stop> {
+    pub(crate) fn check_realmless(&self, action: &str, realms: &[RealmName]) -> Result<(), Stop> {
         if realms.is_empty() && *self != Self::Everywhere {
             return Err(denied(
                 action,
@@ -170,21 +170,21 @@ impl Granted {
     }
 
     /// Returns true if the caller may manage the user named in a request.
-    pub(crate) fn has_user(&self, cx: &mut Context<'_>, params: &UserParams, user: &Identified) -> bool {
+    pub(crate) fn has_user(&self, cx: &mut Context<'_>, params: &UserParams, user: &UserResolution) -> bool {
         let Self::Within { resolvers, .. } = self else { return true };
         let configuration = cx.view.configuration();
         let settings = &configuration.settings;
         let named = params.parse(settings.split_at_sign()).and_then(|parsed| parsed.realm).or(params.realm());
         if named.is_none()
-            && !matches!(user, Identified::Known(_))
+            && !matches!(user, UserResolution::Known(_))
             && let Some(resolver) = params.resolver()
         {
             return resolvers.contains(resolver);
         }
         let realm = match user {
-            Identified::Known(user) => Some(user.realm.clone()),
-            Identified::Unknown(user) | Identified::Ambiguous(user) => user.realm.clone(),
-            Identified::NoUser => named.map(RealmName::folded).or_else(|| settings.default_realm()),
+            UserResolution::Known(user) => Some(user.realm.clone()),
+            UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => user.realm.clone(),
+            UserResolution::NoUser => named.map(RealmName::normalized).or_else(|| settings.default_realm()),
         };
         realm.is_some_and(|realm| self.has_realm(&realm))
     }
@@ -200,9 +200,9 @@ pub(crate) fn require_realm(
     cx: &mut Context<'_>,
     action: &Action<bool>,
     realm: Option<&RealmName>,
-) -> Result<Granted, Stop> {
-    let granted = granted(cx, &[action.name])?;
-    if granted == Granted::Everywhere || realm.is_some_and(|realm| granted.has_realm(realm)) {
+) -> Result<GrantedRealms, Stop> {
+    let granted = granted_realms(cx, &[action.name])?;
+    if granted == GrantedRealms::Everywhere || realm.is_some_and(|realm| granted.has_realm(realm)) {
         return Ok(granted);
     }
     let what = realm.map_or("tokens without a realm".to_owned(), |realm| format!("realm {realm}"));
@@ -215,9 +215,9 @@ pub(crate) fn require_tokens(
     action: &Action<bool>,
     serials: &[Serial],
 ) -> Result<(), Stop> {
-    let granted = granted(cx, &[action.name])?;
+    let granted = granted_realms(cx, &[action.name])?;
     for serial in serials {
-        if granted != Granted::Everywhere
+        if granted != GrantedRealms::Everywhere
             && !cx.view.token(serial).is_some_and(|token| granted.has_token(&token))
         {
             return Err(denied(action.name, &format!("token {serial}")));
@@ -232,8 +232,9 @@ pub(crate) fn require_target(cx: &mut Context<'_>, serial: &Serial) -> Result<()
         return Ok(());
     }
     let name = admin::init(TokenType::Forward.name());
-    let granted = granted(cx, &[&name])?;
-    if granted == Granted::Everywhere || cx.view.token(serial).is_some_and(|token| granted.has_token(&token))
+    let granted = granted_realms(cx, &[&name])?;
+    if granted == GrantedRealms::Everywhere
+        || cx.view.token(serial).is_some_and(|token| granted.has_token(&token))
     {
         return Ok(());
     }
@@ -243,7 +244,7 @@ pub(crate) fn require_target(cx: &mut Context<'_>, serial: &Serial) -> Result<()
 /// Requires permission to change a smart card's PINs, which is the permission to enroll its token.
 pub(crate) fn require_card(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) -> Result<(), Stop> {
     let name = admin::init(token.token_type.name());
-    if granted(cx, &[&name, admin::INIT_ETNG])?.has_token(token) {
+    if granted_realms(cx, &[&name, admin::INIT_ETNG])?.has_token(token) {
         return Ok(());
     }
     Err(denied(&name, &format!("token {serial}")))
@@ -259,9 +260,9 @@ pub(crate) fn require_user(
     cx: &mut Context<'_>,
     action: &Action<bool>,
     params: &UserParams,
-    user: &Identified,
+    user: &UserResolution,
 ) -> Result<(), Stop> {
-    let granted = granted(cx, &[action.name])?;
+    let granted = granted_realms(cx, &[action.name])?;
     if granted.has_user(cx, params, user) { Ok(()) } else { Err(denied_user(action, params)) }
 }
 
@@ -272,16 +273,16 @@ pub(crate) fn require_selection(
     cx: &mut Context<'_>,
     action: &Action<bool>,
     selection: &Selection,
-    selected: &selection::Selected,
+    selected: &selection::SelectedTokens,
 ) -> Result<(), Stop> {
-    let Some(wanted) = selection.wanted_serial() else {
+    let Some(requested) = selection.serial_pattern() else {
         return require_user(cx, action, &selection.user, &selected.user);
     };
-    let named = [Serial::from(wanted)];
+    let named = [Serial::from(requested)];
     let serials = if selected.serials.is_empty() { &named } else { selected.serials.as_slice() };
     match require_tokens(cx, action, serials) {
-        Err(Stop::Refuse(Refusal::NotAllowed(_))) => Err(denied(action.name, &format!("token {wanted}"))),
-        decided => decided,
+        Err(Stop::Refuse(Refusal::NotAllowed(_))) => Err(denied(action.name, &format!("token {requested}"))),
+        outcome => outcome,
     }
 }
 
@@ -291,20 +292,20 @@ pub(crate) fn require_init(
     cx: &mut Context<'_>,
     token_type: TokenType,
     params: &UserParams,
-    user: &Identified,
+    user: &UserResolution,
     existing: Option<&TokenV1>,
-) -> Result<Granted, Stop> {
+) -> Result<GrantedRealms, Stop> {
     let name = admin::init(token_type.name());
     let mut actions = vec![name.as_str()];
     if token_type == TokenType::Hmac {
         actions.push(admin::INIT_ETNG);
     }
-    let granted = granted(cx, &actions)?;
-    if granted.is_nothing() {
+    let granted = granted_realms(cx, &actions)?;
+    if granted.is_empty() {
         return Err(denied(&name, "any realm"));
     }
-    let names_place = *user != Identified::NoUser || params.realm().is_some();
-    if names_place && !granted.has_user(cx, params, user) {
+    let has_target = *user != UserResolution::NoUser || params.realm().is_some();
+    if has_target && !granted.has_user(cx, params, user) {
         return Err(denied(&name, &describe(params)));
     }
     match existing {

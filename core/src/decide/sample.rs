@@ -100,7 +100,7 @@ pub(crate) fn add_admins(state: &mut TestState) {
 /// Returns the administrator `root` as a caller.
 pub(crate) fn root() -> Administrator {
     let resolver = spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER);
-    Administrator { login: "root".to_owned(), folded: None, realm: ADMIN_REALM.to_owned(), resolver }
+    Administrator { login: "root".to_owned(), lowercase_login: None, realm: ADMIN_REALM.to_owned(), resolver }
 }
 
 /// Stores an active policy for all users.

@@ -6,10 +6,10 @@
 pub mod account;
 pub mod change;
 pub mod enroll;
-pub mod entrance;
+pub mod login_page;
 pub mod pin_rule;
-pub mod prove;
 mod rights;
 pub mod session;
 pub mod sign_in;
-pub mod stock;
+pub mod unassigned;
+pub mod verify;

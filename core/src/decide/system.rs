@@ -1,10 +1,10 @@
 //! The configuration of the cluster: settings, policies, message providers, RADIUS clients, licence.
 
 pub mod doctor;
-pub mod gateway;
 pub mod maintenance;
 pub mod monitoring;
 pub mod policy;
 pub mod provider;
+pub mod radius_clients;
 pub mod settings;
 pub mod support;

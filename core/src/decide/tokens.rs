@@ -1,12 +1,10 @@
 //! Token administration: enrolling, finding, changing, importing and removing tokens.
 
-pub mod card;
 pub mod challenges;
 pub mod copy;
 pub mod enroll;
 pub(crate) mod enrollment_policies;
 pub mod find;
-pub mod first_code;
 pub mod gettoken;
 pub mod import;
 pub mod invite;
@@ -19,6 +17,8 @@ pub mod revocation;
 pub mod set;
 pub mod set_validity;
 pub mod show;
+pub mod smart_card;
+pub mod test_otp;
 pub mod token_realm;
-pub mod trial;
 pub mod unpair;
+pub mod verify_enrollment;

@@ -95,7 +95,10 @@ const SMTP_SMS: &[Field] = &[
         .required()
         .help("<phone> is replaced with the number: <phone>@sms.example.com"),
     Field::new("subject", Text, "Subject").or("[LinOTP]").advanced(),
-    Field::new("body", Multiline, "Body").or("<otp>").advanced().help("<otp> is replaced with the whole message."),
+    Field::new("body", Multiline, "Body")
+        .or("<otp>")
+        .advanced()
+        .help("<otp> is replaced with the whole message."),
     Field::new("mailserver_port", Number, "Port").advanced(),
     MSISDN,
     PREFIX,

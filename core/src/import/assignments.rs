@@ -1,6 +1,6 @@
 //! Token assignment lists: `serial, login, PIN`, or named columns in any order.
 
-use super::spelling::{self, OWNER, PIN, SERIAL};
+use super::normalize::{self, OWNER, PIN, SERIAL};
 use super::table::{self, column_name, without_apostrophe};
 use super::{ImportError, TOKENS_MAX};
 use crate::secret::SecretText;
@@ -22,7 +22,7 @@ pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
     let (mut serial_at, mut login_at, mut pin_at) = (0, 1, Some(2));
     let mut width = None;
     for row in table::rows(text) {
-        let (place, cells) = row?;
+        let (line_number, cells) = row?;
         let cells = cells?;
         let names = || cells.iter().map(|cell| column_name(cell));
         let named = |known: &[&str]| names().position(|name| known.contains(&name.as_str()));
@@ -34,14 +34,14 @@ pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
             continue;
         }
         if all.is_empty() && width.is_none() && named(&SERIAL).is_some() {
-            return Err(ImportError::at(place, "missing a column named user, login, owner or upn"));
+            return Err(ImportError::at(line_number, "missing a column named user, login, owner or upn"));
         }
         if cells.iter().all(|cell| cell.is_empty()) {
             continue;
         }
         if cells.iter().skip(width.unwrap_or(3)).any(|cell| !cell.is_empty()) {
             return Err(ImportError::at(
-                place,
+                line_number,
                 "too many columns; put a PIN in quotes if it contains the delimiter",
             ));
         }
@@ -49,15 +49,18 @@ pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
         let (serial, login) = (without_apostrophe(cell(serial_at)), cell(login_at));
         if serial.is_empty() || login.is_empty() {
             return Err(ImportError::at(
-                place,
+                line_number,
                 "expected a serial number, a login and an optional PIN",
             ));
         }
         if all.len() >= TOKENS_MAX {
-            return Err(ImportError::at(place, format!("a list may contain at most {TOKENS_MAX} tokens")));
+            return Err(ImportError::at(
+                line_number,
+                format!("a list may contain at most {TOKENS_MAX} tokens"),
+            ));
         }
-        let pin =
-            spelling::pin(pin_at.map_or("", cell)).map_err(|problem| ImportError::at(place, problem))?;
+        let pin = normalize::pin(pin_at.map_or("", cell))
+            .map_err(|problem| ImportError::at(line_number, problem))?;
         all.push(Assignment {
             serial: serial.to_owned(),
             login: login.to_owned(),
@@ -77,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_is_the_same_however_it_was_saved() {
+    fn parses_all_csv_dialects() {
         let row = |serial: &str, login: &str, pin: Option<&str>| {
             (serial.to_owned(), login.to_owned(), pin.map(str::to_owned))
         };
@@ -93,12 +96,15 @@ mod tests {
     }
 
     #[test]
-    fn half_a_list_is_none() {
+    fn invalid_line_rejects_whole_list() {
         let incomplete = "expected a serial number, a login and an optional PIN";
         for (text, problem) in [
             ("A1,alice\nA2 bob\n", format!("line 2: {incomplete}")),
             ("A1,alice\n,bob\n", format!("line 2: {incomplete}")),
-            ("Serial number;Employee;Department\nA1;alice;7\n", "line 1: missing a column named user, login, owner or upn".to_owned()),
+            (
+                "Serial number;Employee;Department\nA1;alice;7\n",
+                "line 1: missing a column named user, login, owner or upn".to_owned(),
+            ),
             ("serial,login\n", "line 1: the list contains no tokens".to_owned()),
             ("A1,\"alice\nA2,bob", "line 1: unclosed quote".to_owned()),
             (
@@ -107,8 +113,7 @@ mod tests {
             ),
             (
                 "A1,alice,1,2\n",
-                "line 1: too many columns; put a PIN in quotes if it contains the delimiter"
-                    .to_owned(),
+                "line 1: too many columns; put a PIN in quotes if it contains the delimiter".to_owned(),
             ),
         ] {
             assert_eq!(parse(text).unwrap_err().to_string(), problem);

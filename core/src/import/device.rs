@@ -6,7 +6,7 @@ use crate::secret::SecretText;
 use crate::token::init::{Init, OcraParams, SeedSource};
 
 /// Common strings that are shared instead of allocated for each row.
-const WORDS: [&str; 9] =
+const INTERNED: [&str; 9] =
     ["hmac", "totp", "ocra2", "dpw", "yubikey", "sha1", "sha256", "sha512", super::DESCRIPTION];
 
 /// A token as described in a file. An [`Init`] takes about 1.5 KB, which is too much for files with a million tokens.
@@ -41,7 +41,7 @@ pub struct Holder {
 impl Device {
     pub(super) fn new(token_type: &str, serial: &str, seed: &str) -> Self {
         Self {
-            token_type: word(token_type),
+            token_type: intern(token_type),
             serial: serial.into(),
             seed: SecretText::from(seed),
             description: Some(Cow::Borrowed(super::DESCRIPTION)),
@@ -50,7 +50,7 @@ impl Device {
     }
 
     /// Sets the owner and PIN. Empty strings are ignored.
-    pub(super) fn give_to(&mut self, user: &str, pin: &str) {
+    pub(super) fn set_holder(&mut self, user: &str, pin: &str) {
         let holder = Holder {
             user: Some(user.into()).filter(|_| !user.is_empty()),
             pin: Some(SecretText::from(pin)).filter(|_| !pin.is_empty()),
@@ -60,7 +60,7 @@ impl Device {
 
     /// Returns the enrollment parameters, without the owner.
     #[must_use]
-    pub fn enrolment(&self) -> Init {
+    pub fn enrollment(&self) -> Init {
         let text = |text: &Option<Cow<'static, str>>| text.as_deref().map(str::to_owned);
         Init {
             token_type: Some(self.token_type.to_string()),
@@ -82,8 +82,8 @@ impl Device {
 }
 
 /// Returns `text` without allocating if it is one of the common strings.
-pub(super) fn word(text: &str) -> Cow<'static, str> {
-    match WORDS.iter().find(|word| **word == text) {
+pub(super) fn intern(text: &str) -> Cow<'static, str> {
+    match INTERNED.iter().find(|word| **word == text) {
         Some(word) => Cow::Borrowed(word),
         None => Cow::Owned(text.to_owned()),
     }

@@ -1,33 +1,33 @@
 //! Day password token lists: a serial and a secret per line, separated by whitespace.
 
-use super::spelling::is_rounded;
+use super::normalize::is_rounded;
 use super::table::column_name;
-use super::{Device, ImportError, Parsed, Row, lines};
+use super::{Device, ImportError, ParsedTokens, Row, lines};
 
-pub fn parse(text: &str) -> Result<Parsed, ImportError> {
-    let mut parsed = Parsed::for_lines_of(text);
+pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
+    let mut parsed = ParsedTokens::with_capacity_for(text);
     for line in lines(text) {
-        let (place, line) = line?;
+        let (line_number, line) = line?;
         if line.starts_with('#') || line.trim().is_empty() {
             continue;
         }
         // Spreadsheets separate the fields with commas or semicolons and may quote them.
-        let is_between = |c: char| c.is_whitespace() || matches!(c, ',' | ';');
-        let cells = line.split_once(is_between).map(|(serial, secret)| {
-            (unquoted(serial), unquoted(secret.trim_start_matches(is_between).trim_end()))
+        let is_separator = |c: char| c.is_whitespace() || matches!(c, ',' | ';');
+        let cells = line.split_once(is_separator).map(|(serial, secret)| {
+            (unquoted(serial), unquoted(secret.trim_start_matches(is_separator).trim_end()))
         });
         match cells {
             Some((serial, _))
                 if matches!(column_name(serial).as_str(), "serial" | "serialnumber" | "seriennummer") => {}
             Some((_, secret)) if is_rounded(secret) => {
                 let problem = "a spreadsheet has rounded the secret as a number: format the column as text";
-                parsed.fail(ImportError::at(place, problem));
+                parsed.fail(ImportError::at(line_number, problem));
             }
             Some((serial, secret)) if !serial.is_empty() && !secret.is_empty() => {
                 let token = Device::new("dpw", serial, secret);
-                parsed.add(Row { place, token, counter: None, identity: None })?;
+                parsed.add(Row { line_number, token, counter: None, identity: None })?;
             }
-            _ => parsed.skip(place, "expected a serial and a secret, separated by a space"),
+            _ => parsed.skip(line_number, "expected a serial and a secret, separated by a space"),
         }
     }
     Ok(parsed)
@@ -39,15 +39,15 @@ fn unquoted(cell: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use super::super::shown;
+    use super::super::summarize;
     use super::*;
 
     #[test]
-    fn serial_ends_at_the_first_blank() {
+    fn serial_ends_at_first_whitespace() {
         let text = "DOTP1 3412\r\nDOTP2\t a b c  \n DOTP3 1234\nDOTP4\n\nDOTP5  \n";
         let parsed = parse(text).unwrap();
-        assert_eq!(shown(&parsed), ["1 dpw DOTP1 3412 desc=imported", "2 dpw DOTP2 a b c desc=imported"]);
-        let skipped: Vec<usize> = parsed.skipped.iter().map(|skipped| skipped.place).collect();
+        assert_eq!(summarize(&parsed), ["1 dpw DOTP1 3412 desc=imported", "2 dpw DOTP2 a b c desc=imported"]);
+        let skipped: Vec<usize> = parsed.skipped.iter().map(|skipped| skipped.line_number).collect();
         assert_eq!(skipped, [3, 4, 6]);
     }
 
@@ -56,6 +56,6 @@ mod tests {
         let text = "# of 12 November\nSerial Secret\n\"DOTP1\" \"3412\"\nDOTP2, 3413\nDOTP3;3414\n\"DOTP4\",\"3415\"\n";
         let expected = [1, 2, 3, 4]
             .map(|number| format!("{} dpw DOTP{number} 341{} desc=imported", number + 2, number + 1));
-        assert_eq!(shown(&parse(text).unwrap()), expected);
+        assert_eq!(summarize(&parse(text).unwrap()), expected);
     }
 }

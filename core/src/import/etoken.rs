@@ -1,26 +1,26 @@
 //! `eToken` and `SafeWord` DAT: blocks of `key: value` lines.
 
-use super::{Device, ImportError, LINE_MAX, Parsed, Row, lines, spelling};
+use super::{Device, ImportError, LINE_MAX, ParsedTokens, Row, lines, normalize};
 use crate::time::DateTime;
 
 /// Parses a DAT file. `start_date` is the epoch for devices that do not use Unix time.
-pub fn parse(text: &str, start_date: &str) -> Result<Parsed, ImportError> {
-    let start = start_of(start_date).unwrap_or(YEAR_2000);
-    let mut parsed = Parsed::default();
+pub fn parse(text: &str, start_date: &str) -> Result<ParsedTokens, ImportError> {
+    let start = parse_start_date(start_date).unwrap_or(YEAR_2000);
+    let mut parsed = ParsedTokens::default();
     let mut block = Block::default();
     // A line with its continuation lines.
     let mut entry = (0, String::new());
     for line in lines(text) {
-        let (place, line) = line?;
-        if let Some(more) = folded(line).filter(|_| !entry.1.trim().is_empty()) {
+        let (line_number, line) = line?;
+        if let Some(more) = continuation(line).filter(|_| !entry.1.trim().is_empty()) {
             if entry.1.len() + more.len() > LINE_MAX {
-                return Err(ImportError::at(place, format!("longer than {LINE_MAX} bytes")));
+                return Err(ImportError::at(line_number, format!("longer than {LINE_MAX} bytes")));
             }
             entry.1.push_str(more);
             continue;
         }
         block.line(&entry, start, &mut parsed)?;
-        entry = (place, line.to_owned());
+        entry = (line_number, line.to_owned());
     }
     block.line(&entry, start, &mut parsed)?;
     block.finish(&mut parsed)?;
@@ -28,7 +28,7 @@ pub fn parse(text: &str, start_date: &str) -> Result<Parsed, ImportError> {
 }
 
 /// Returns the content of a continuation line (RFC 2849, note 2), or `None` for an entry that is merely indented.
-fn folded(line: &str) -> Option<&str> {
+fn continuation(line: &str) -> Option<&str> {
     let more = line.strip_prefix(' ')?;
     let name = more.trim_start().split(':').next().filter(|name| name.len() < more.trim_start().len());
     let is_entry = name.is_some_and(|name| {
@@ -42,7 +42,7 @@ fn folded(line: &str) -> Option<&str> {
 #[derive(Default)]
 struct Block {
     /// The line of the first entry, or 0 if there is none yet.
-    place: usize,
+    line_number: usize,
     serial: Option<String>,
     key: Option<String>,
     kind: Option<&'static str>,
@@ -55,9 +55,9 @@ impl Block {
     /// Adds a line. A blank line ends the token, and so does the next serial.
     fn line(
         &mut self,
-        (place, line): &(usize, String),
+        (line_number, line): &(usize, String),
         start: i64,
-        parsed: &mut Parsed,
+        parsed: &mut ParsedTokens,
     ) -> Result<(), ImportError> {
         let content = line.split('#').next().unwrap_or_default();
         if line.trim().is_empty() {
@@ -68,21 +68,21 @@ impl Block {
         if key.eq_ignore_ascii_case("sccAuthenticatorId") && self.serial.is_some() {
             std::mem::take(self).finish(parsed)?;
         }
-        self.place = if self.place == 0 { *place } else { self.place };
-        if let Err(error) = self.add(*place, key, value, start) {
+        self.line_number = if self.line_number == 0 { *line_number } else { self.line_number };
+        if let Err(error) = self.add(*line_number, key, value, start) {
             self.problem.get_or_insert(error);
         }
         Ok(())
     }
 
-    fn add(&mut self, place: usize, key: &str, value: &str, start: i64) -> Result<(), ImportError> {
+    fn add(&mut self, line_number: usize, key: &str, value: &str, start: i64) -> Result<(), ImportError> {
         match key {
             "sccAuthenticatorId" => self.serial = Some(value.to_owned()),
-            "sccTokenType" => self.describe(value),
+            "sccTokenType" => self.append_description(value),
             "sccTokenData" => {
                 for pair in value.split(';') {
                     let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-                    self.add_data(place, name.trim(), value.trim(), start)?;
+                    self.add_data(line_number, name.trim(), value.trim(), start)?;
                 }
             }
             _ => {}
@@ -90,9 +90,16 @@ impl Block {
         Ok(())
     }
 
-    fn add_data(&mut self, place: usize, name: &str, value: &str, start: i64) -> Result<(), ImportError> {
-        let number =
-            || value.parse::<u32>().map_err(|_| ImportError::at(place, format!("{name} is not a number")));
+    fn add_data(
+        &mut self,
+        line_number: usize,
+        name: &str,
+        value: &str,
+        start: i64,
+    ) -> Result<(), ImportError> {
+        let number = || {
+            value.parse::<u32>().map_err(|_| ImportError::at(line_number, format!("{name} is not a number")))
+        };
         match name {
             "sccKey" => self.key = Some(value.to_owned()),
             "sccMode" if value == "T" => self.kind = Some("totp"),
@@ -100,12 +107,12 @@ impl Block {
             "sccPwLen" => self.rest.otplen = Some(number()?),
             "sccTick" => self.rest.time_step = Some(number()?.into()),
             "crypto" if !value.is_empty() => {
-                let hash = spelling::hash(value)
-                    .ok_or_else(|| ImportError::at(place, "unknown hash algorithm in 'crypto'"))?;
+                let hash = normalize::hash(value)
+                    .ok_or_else(|| ImportError::at(line_number, "unknown hash algorithm in 'crypto'"))?;
                 self.rest.hashlib = Some(hash.into());
             }
             "sccPrTime" => {
-                self.describe(value);
+                self.append_description(value);
                 self.rest.time_shift = Some(start.saturating_neg());
             }
             _ => {}
@@ -113,7 +120,7 @@ impl Block {
         Ok(())
     }
 
-    fn describe(&mut self, text: &str) {
+    fn append_description(&mut self, text: &str) {
         self.rest.description = Some(match self.rest.description.take() {
             Some(before) if !before.is_empty() => format!("{before} {text}").into(),
             _ => text.to_owned().into(),
@@ -121,16 +128,16 @@ impl Block {
     }
 
     /// Adds the block's token, unless the block contains only comments.
-    fn finish(self, parsed: &mut Parsed) -> Result<(), ImportError> {
-        if self.place == 0 { Ok(()) } else { parsed.take(self.row()) }
+    fn finish(self, parsed: &mut ParsedTokens) -> Result<(), ImportError> {
+        if self.line_number == 0 { Ok(()) } else { parsed.add_result(self.row()) }
     }
 
     fn row(self) -> Result<Row, ImportError> {
-        let Self { place, serial, key, kind, rest, problem } = self;
+        let Self { line_number, serial, key, kind, rest, problem } = self;
         if let Some(problem) = problem {
             return Err(problem);
         }
-        let missing = |what: &str| ImportError::at(place, format!("the token has no {what}"));
+        let missing = |what: &str| ImportError::at(line_number, format!("the token has no {what}"));
         let serial =
             serial.filter(|serial| !serial.is_empty()).ok_or_else(|| missing("sccAuthenticatorId"))?;
         let kind = kind.ok_or_else(|| missing("sccMode (T or E)"))?;
@@ -138,7 +145,7 @@ impl Block {
         let Device { token_type, serial, seed, .. } = Device::new(kind, &serial, &key);
         let time_step = rest.time_step.or(Some(30));
         let row = Device { token_type, serial, seed, time_step, ..rest };
-        Ok(Row { place, token: row, counter: None, identity: None })
+        Ok(Row { line_number, token: row, counter: None, identity: None })
     }
 }
 
@@ -147,7 +154,7 @@ const YEAR_2000: i64 = 946_684_800;
 
 /// Parses a start date into Unix seconds. Returns `None` if it is invalid or ambiguous, such as 12/3/2013.
 #[must_use]
-pub fn start_of(text: &str) -> Option<i64> {
+pub fn parse_start_date(text: &str) -> Option<i64> {
     let text = text.trim();
     if text.is_empty() {
         return Some(YEAR_2000);
@@ -174,7 +181,7 @@ pub fn start_of(text: &str) -> Option<i64> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::shown;
+    use super::super::summarize;
     use super::*;
 
     #[test]
@@ -194,7 +201,7 @@ mod tests {
             sccTokenData: sccKey=11223344;sccMode=E;sccPwLen=8;\n";
         let parsed = parse(text, "1.1.2000").unwrap();
         assert_eq!(
-            shown(&parsed),
+            summarize(&parsed),
             [
                 "2 totp F800574 1234567890123456789012345678901234567890123456789012345678901234 len=6 \
                  hash=sha256 step=30 shift=-946684800 desc=eToken-PASS-TS 2013/03/12 00:00:00",
@@ -211,7 +218,7 @@ mod tests {
                     sccAuthenticatorId: F3\nsccTokenData: sccKey=55667788;sccMode=E;\n";
         let parsed = parse(text, "").unwrap();
         assert_eq!(
-            shown(&parsed),
+            summarize(&parsed),
             ["1 totp F1 11223344 len=6 hash=sha256 step=30", "8 hmac F3 55667788 step=30"]
         );
         assert_eq!(parsed.failed.first().unwrap().to_string(), "line 7: unknown hash algorithm in 'crypto'");
@@ -247,10 +254,10 @@ mod tests {
             ("2013-03-12T11:20", 1_363_087_200),
             ("", 946_684_800),
         ] {
-            assert_eq!(start_of(text), Some(seconds), "{text}");
+            assert_eq!(parse_start_date(text), Some(seconds), "{text}");
         }
         for unclear in ["31.2.2013", "12/3/2013", "12.3.13", "20130312", "yesterday", "2013-03-12T11"] {
-            assert_eq!(start_of(unclear), None, "{unclear}");
+            assert_eq!(parse_start_date(unclear), None, "{unclear}");
         }
     }
 }

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::pskc::Protection;
-use super::{ImportError, Parsed, Row, Sharing, dpw, etoken, oath_csv, pskc, safenet, yubikey_csv};
+use super::{
+    ImportError, ParsedTokens, Row, SerialCollision, dpw, etoken, oath_csv, pskc, safenet, yubikey_csv,
+};
 use crate::facts::Random;
 
 /// The format of a token file: the `type` of `admin/loadtokens`.
@@ -74,7 +76,7 @@ pub fn read(
     text: &str,
     options: &Options,
     random: &mut Random,
-) -> Result<Parsed, ImportError> {
+) -> Result<ParsedTokens, ImportError> {
     let parsed = match format {
         Format::SafeNet => safenet::parse(text, &options.hashlib),
         Format::OathCsv => oath_csv::parse(text),
@@ -84,19 +86,19 @@ pub fn read(
         Format::Dpw => dpw::parse(text),
         Format::EToken => etoken::parse(text, &options.start_date),
     }?;
-    Ok(if format == Format::YubikeyCsv { without_overwritten(parsed) } else { without_repeated(parsed) })
+    Ok(if format == Format::YubikeyCsv { without_overwritten(parsed) } else { without_duplicates(parsed) })
 }
 
 /// Keeps the last row for each slot. Marks keys that share a serial but have different public IDs.
-fn without_overwritten(mut parsed: Parsed) -> Parsed {
+fn without_overwritten(mut parsed: ParsedTokens) -> ParsedTokens {
     let slot = |row: &Row| {
         let public_id = row.identity.as_ref().map(|identity| identity.public_id.clone());
         (row.serial().to_owned(), public_id)
     };
-    let last: BTreeMap<_, usize> = parsed.rows.iter().map(|row| (slot(row), row.place)).collect();
+    let last: BTreeMap<_, usize> = parsed.rows.iter().map(|row| (slot(row), row.line_number)).collect();
     let (mut rows, overwritten): (Vec<Row>, Vec<Row>) = std::mem::take(&mut parsed.rows)
         .into_iter()
-        .partition(|row| last.get(&slot(row)).is_none_or(|place| *place == row.place));
+        .partition(|row| last.get(&slot(row)).is_none_or(|place| *place == row.line_number));
     let mut keys: BTreeMap<String, usize> = BTreeMap::new();
     for (serial, _) in last.into_keys() {
         *keys.entry(serial).or_default() += 1;
@@ -107,7 +109,8 @@ fn without_overwritten(mut parsed: Parsed) -> Parsed {
         if let Some(identity) = &mut row.identity
             && keys.get(&serial).is_some_and(|count| *count > 1)
         {
-            identity.sharing = if seen.insert(serial) { Sharing::First } else { Sharing::Later };
+            identity.collision =
+                if seen.insert(serial) { SerialCollision::First } else { SerialCollision::Later };
         }
     }
     parsed.rows = rows;
@@ -118,7 +121,7 @@ fn without_overwritten(mut parsed: Parsed) -> Parsed {
             .as_ref()
             .is_none_or(|identity| identity.public_id.bytes().all(|digit| digit == b'c'));
         parsed.skip(
-            row.place,
+            row.line_number,
             if is_nameless {
                 "a later line has the same serial, and there is no public ID to tell the keys apart"
             } else {
@@ -126,20 +129,21 @@ fn without_overwritten(mut parsed: Parsed) -> Parsed {
             },
         );
     }
-    parsed.skipped.sort_by_key(|skipped| skipped.place);
+    parsed.skipped.sort_by_key(|skipped| skipped.line_number);
     parsed
 }
 
 /// Keeps the first token for each serial. Works in place, because there may be a million rows.
-fn without_repeated(mut parsed: Parsed) -> Parsed {
+fn without_duplicates(mut parsed: ParsedTokens) -> ParsedTokens {
     let mut by_serial: Vec<(usize, &Row)> = parsed.rows.iter().enumerate().collect();
     by_serial.sort_by_key(|(_, row)| row.serial());
     let mut repeated: BTreeMap<usize, ImportError> = BTreeMap::new();
     for same in by_serial.chunk_by(|(_, one), (_, other)| one.serial() == other.serial()) {
         let [(_, first), others @ ..] = same else { continue };
         for (index, row) in others {
-            let problem = format!("the serial {} already appears on line {}", row.serial(), first.place);
-            repeated.insert(*index, ImportError::at(row.place, problem));
+            let problem =
+                format!("the serial {} already appears on line {}", row.serial(), first.line_number);
+            repeated.insert(*index, ImportError::at(row.line_number, problem));
         }
     }
     let mut index = 0;
@@ -158,7 +162,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn formats_have_the_names_of_the_interface() {
+    fn format_names_match_api() {
         let names = Format::ALL.map(Format::name);
         assert_eq!(names, ["aladdin-xml", "oathcsv", "yubikeycsv", "feitian", "pskc", "dpw", "dat"]);
         assert_eq!(Format::find("pskc"), Some(Format::Pskc));
@@ -174,13 +178,13 @@ mod tests {
             read(Format::YubikeyCsv, &text, &Options::default(), &mut Random::new(&[1; 32])).unwrap();
         let keys: Vec<&str> = parsed.rows.iter().map(|row| row.token.seed.expose()).collect();
         assert_eq!(keys, [other, new]);
-        let skipped: Vec<usize> = parsed.skipped.iter().map(|skipped| skipped.place).collect();
+        let skipped: Vec<usize> = parsed.skipped.iter().map(|skipped| skipped.line_number).collect();
         assert_eq!((skipped, parsed.failed.len()), (vec![1, 2], 0));
     }
 
     /// The identities of these keys are `0138` and a number, in modhex.
     #[test]
-    fn keys_with_other_identities_are_other_keys() {
+    fn distinct_public_ids_are_distinct_keys() {
         let line = |public_id: &str, key: &str| format!("Yubico OTP,d,1,{public_id},,{key},,,0\n");
         let key = |byte: &str| byte.repeat(16);
         let text = [
@@ -192,37 +196,44 @@ mod tests {
         let parsed =
             read(Format::YubikeyCsv, &text.concat(), &Options::default(), &mut Random::new(&[1; 32]));
         let parsed = parsed.unwrap();
-        let rows: Vec<(usize, &str, Sharing)> = parsed
+        let rows: Vec<(usize, &str, SerialCollision)> = parsed
             .rows
             .iter()
-            .map(|row| (row.place, row.serial(), row.identity.as_ref().unwrap().sharing))
+            .map(|row| (row.line_number, row.serial(), row.identity.as_ref().unwrap().collision))
             .collect();
         let same = "UBAM808530744_1";
         let other = "UBAM808530745_1";
-        assert_eq!(rows, [(2, same, Sharing::First), (3, same, Sharing::Later), (4, other, Sharing::Nobody)]);
-        assert_eq!(parsed.skipped.iter().map(|skipped| skipped.place).collect::<Vec<_>>(), [1]);
+        assert_eq!(
+            rows,
+            [
+                (2, same, SerialCollision::First),
+                (3, same, SerialCollision::Later),
+                (4, other, SerialCollision::Unique)
+            ]
+        );
+        assert_eq!(parsed.skipped.iter().map(|skipped| skipped.line_number).collect::<Vec<_>>(), [1]);
         assert_eq!(parsed.failed, []);
     }
 
     /// Matches LinOTP. The file does not say whether a slot was rewritten or a different key was programmed.
     #[test]
-    fn of_keys_without_an_identity_the_last_one_is_kept() {
+    fn keeps_last_key_without_public_id() {
         let line = |public_id: &str, key: &str| format!("OATH-HOTP,d,1,{public_id},,{key},,,0,0,0,6\n");
         let text =
             [line("cccccccccccc", "11"), line("cccccccccccc", "22"), line("ecebeeejcccc", "33")].concat();
         let parsed =
             read(Format::YubikeyCsv, &text, &Options::default(), &mut Random::new(&[1; 32])).unwrap();
-        let places: Vec<usize> = parsed.rows.iter().map(|row| row.place).collect();
-        assert_eq!((places, parsed.failed.len()), (vec![2, 3], 0));
-        assert_eq!(parsed.skipped.iter().map(|skipped| skipped.place).collect::<Vec<_>>(), [1]);
+        let line_numbers: Vec<usize> = parsed.rows.iter().map(|row| row.line_number).collect();
+        assert_eq!((line_numbers, parsed.failed.len()), (vec![2, 3], 0));
+        assert_eq!(parsed.skipped.iter().map(|skipped| skipped.line_number).collect::<Vec<_>>(), [1]);
     }
 
     #[test]
-    fn a_serial_may_stand_in_a_file_once() {
+    fn rejects_duplicate_serial() {
         let text = "A,3132\nB,3132\nA,3133\n";
         let parsed = read(Format::OathCsv, text, &Options::default(), &mut Random::new(&[1; 32])).unwrap();
-        let places: Vec<usize> = parsed.rows.iter().map(|row| row.place).collect();
-        assert_eq!(places, [1, 2]);
+        let line_numbers: Vec<usize> = parsed.rows.iter().map(|row| row.line_number).collect();
+        assert_eq!(line_numbers, [1, 2]);
         let failed: Vec<String> = parsed.failed.iter().map(ToString::to_string).collect();
         assert_eq!(failed, ["line 3: the serial A already appears on line 1"]);
     }

@@ -7,7 +7,7 @@
 use std::borrow::Cow;
 
 use super::table::{self, column_name, without_apostrophe};
-use super::{Device, ImportError, Parsed, Row, hash_by_length, spelling};
+use super::{Device, ImportError, ParsedTokens, Row, hash_by_length, normalize};
 use crate::record::TokenType;
 
 /// The column of each value.
@@ -23,17 +23,17 @@ struct Columns {
     counter: Option<usize>,
     owner: Option<usize>,
     pin: Option<usize>,
-    are_named: bool,
+    has_header: bool,
     /// Whether all keys are in base32, even those that could be hexadecimal.
     is_base32: bool,
     /// Whether the file is for Microsoft Entra, where tokens without a hash use SHA-1 whatever the length of the key.
-    is_microsofts: bool,
+    is_entra: bool,
     /// The number of columns.
     count: usize,
 }
 
 /// The layout of files without a header.
-const USUAL: Columns = Columns {
+const DEFAULT_COLUMNS: Columns = Columns {
     serial: 0,
     key: 1,
     kind: Some(2),
@@ -43,9 +43,9 @@ const USUAL: Columns = Columns {
     counter: None,
     owner: None,
     pin: None,
-    are_named: false,
+    has_header: false,
     is_base32: false,
-    is_microsofts: false,
+    is_entra: false,
     count: usize::MAX,
 };
 
@@ -54,7 +54,7 @@ const TIME_STEPS: [u64; 3] = [0, 30, 60];
 
 impl Columns {
     /// Parses a header row. Returns `None` if the row is not a header.
-    fn named(cells: &[Cow<'_, str>]) -> Option<Self> {
+    fn from_header(cells: &[Cow<'_, str>]) -> Option<Self> {
         let names: Vec<String> = cells.iter().map(|cell| column_name(cell)).collect();
         let find = |known: &[&str]| names.iter().position(|name| known.contains(&name.as_str()));
         let key = find(&[
@@ -67,7 +67,7 @@ impl Columns {
             "secretkeybase32",
             "schlüssel",
         ])?;
-        let serial = find(&spelling::SERIAL)?;
+        let serial = find(&normalize::SERIAL)?;
         // Microsoft's format always uses base32 keys.
         let upn = find(&["upn", "userprincipalname"]);
         let mut columns = Self {
@@ -87,33 +87,35 @@ impl Columns {
             step: find(&["timestep", "timeinterval", "interval", "period", "step", "timeintervalseconds"]),
             hash: find(&["hash", "hashlib", "hashfunction", "hashalgorithm", "algorithm"]),
             counter: find(&["counter", "count", "movingfactor", "eventcounter"]),
-            owner: find(&spelling::OWNER),
-            pin: find(&spelling::PIN),
-            are_named: true,
+            owner: find(&normalize::OWNER),
+            pin: find(&normalize::PIN),
+            has_header: true,
             is_base32: upn.is_some() || names.get(key).is_some_and(|name| name.contains("base32")),
-            is_microsofts: upn.is_some(),
+            is_entra: upn.is_some(),
             count: names.len(),
         };
-        if (columns.serial, columns.key, columns.kind) == (USUAL.serial, USUAL.key, USUAL.kind) {
+        if (columns.serial, columns.key, columns.kind)
+            == (DEFAULT_COLUMNS.serial, DEFAULT_COLUMNS.key, DEFAULT_COLUMNS.kind)
+        {
             // If the first columns are in default order, unrecognized headers keep their default meaning.
             let taken =
                 [columns.length, columns.step, columns.hash, columns.counter, columns.owner, columns.pin];
             let free = |usual: Option<usize>| usual.filter(|_| !taken.contains(&usual));
-            columns.length = columns.length.or(free(USUAL.length));
-            columns.step = columns.step.or(free(USUAL.step));
-            columns.hash = columns.hash.or(free(USUAL.hash));
+            columns.length = columns.length.or(free(DEFAULT_COLUMNS.length));
+            columns.step = columns.step.or(free(DEFAULT_COLUMNS.step));
+            columns.hash = columns.hash.or(free(DEFAULT_COLUMNS.hash));
         }
         Some(columns)
     }
 }
 
-pub fn parse(text: &str) -> Result<Parsed, ImportError> {
-    let mut parsed = Parsed::for_lines_of(text);
-    let mut columns = USUAL;
+pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
+    let mut parsed = ParsedTokens::with_capacity_for(text);
+    let mut columns = DEFAULT_COLUMNS;
     for row in table::rows(text) {
-        let Some((place, cells)) = parsed.cells(row?) else { continue };
+        let Some((line_number, cells)) = parsed.cells(row?) else { continue };
         if parsed.rows.is_empty()
-            && let Some(named) = Columns::named(&cells)
+            && let Some(named) = Columns::from_header(&cells)
         {
             columns = named;
             continue;
@@ -122,20 +124,18 @@ pub fn parse(text: &str) -> Result<Parsed, ImportError> {
         if columns.owner.or(columns.pin).is_some()
             && cells.iter().skip(columns.count).any(|cell| !cell.is_empty())
         {
-            parsed.fail(ImportError::at(place, "the row has more columns than the header"));
+            parsed.fail(ImportError::at(line_number, "the row has more columns than the header"));
             continue;
         }
         let cell = |column: usize| cells.get(column).map_or("", |cell| cell.as_ref());
         let serial = cell(columns.serial);
-        if table::is_error(serial) {
-            parsed.fail(ImportError::at(
-                place,
-                "the serial number column contains a spreadsheet error",
-            ));
+        if table::is_spreadsheet_error(serial) {
+            parsed
+                .fail(ImportError::at(line_number, "the serial number column contains a spreadsheet error"));
             continue;
         }
         if serial.is_empty() && !cell(columns.key).is_empty() {
-            parsed.skip(place, "no serial number");
+            parsed.skip(line_number, "no serial number");
             continue;
         }
         // LinOTP only treats a lone `#` as a comment, but no real serial starts with `#`.
@@ -143,29 +143,29 @@ pub fn parse(text: &str) -> Result<Parsed, ImportError> {
             continue;
         }
         if cell(columns.key).is_empty() {
-            parsed.skip(place, "no key");
+            parsed.skip(line_number, "no key");
             continue;
         }
         let cell = |column: Option<usize>| column.map_or("", cell);
-        let kind = match kind(cell(columns.kind), &columns) {
+        let kind = match token_type(cell(columns.kind), &columns) {
             Some("ocra2") if cell(columns.length).is_empty() => {
-                parsed.skip(place, "no suite in the fourth column");
+                parsed.skip(line_number, "no suite in the fourth column");
                 continue;
             }
             Some(kind) => kind,
             None => {
                 // Do not echo the value: if the columns are mixed up, it may be the seed.
-                parsed.fail(ImportError::at(place, "unknown token type; expected hotp, totp or ocra2"));
+                parsed.fail(ImportError::at(line_number, "unknown token type; expected hotp, totp or ocra2"));
                 continue;
             }
         };
-        parsed.take(token(place, kind, &columns, &cell))?;
+        parsed.add_result(token(line_number, kind, &columns, &cell))?;
     }
     Ok(parsed)
 }
 
 /// Resolves a token type name. Defaults to TOTP if the file has a time step column but no type or counter column.
-fn kind(name: &str, columns: &Columns) -> Option<&'static str> {
+fn token_type(name: &str, columns: &Columns) -> Option<&'static str> {
     match name.to_ascii_lowercase().as_str() {
         "" if columns.kind.is_none() && columns.step.is_some() && columns.counter.is_none() => Some("totp"),
         "" | "hotp" | "hmac" => Some("hmac"),
@@ -174,75 +174,76 @@ fn kind(name: &str, columns: &Columns) -> Option<&'static str> {
 }
 
 fn token<'c>(
-    place: usize,
+    line_number: usize,
     kind: &'static str,
     columns: &Columns,
     cell: &impl Fn(Option<usize>) -> &'c str,
 ) -> Result<Row, ImportError> {
     let key = cell(Some(columns.key));
     let serial = without_apostrophe(cell(Some(columns.serial)));
-    if spelling::is_rounded(serial) {
+    if normalize::is_rounded(serial) {
         return Err(ImportError::at(
-            place,
+            line_number,
             "a spreadsheet has rounded the serial number: format the column as text",
         ));
     }
-    if spelling::is_formatted(serial) {
+    if normalize::is_formatted(serial) {
         return Err(ImportError::at(
-            place,
+            line_number,
             "a spreadsheet has formatted the serial number: format the column as text",
         ));
     }
-    if is_seed(serial) && (key.len() < serial.len() || key == serial) {
+    if looks_like_seed(serial) && (key.len() < serial.len() || key == serial) {
         return Err(ImportError::at(
-            place,
+            line_number,
             "the serial number column contains a seed; add a header row that names the columns: serial, key",
         ));
     }
     let mut token = Device::new(kind, serial, key);
     let is_oath = matches!(kind, "hmac" | "totp" | "ocra2");
     if is_oath {
-        token.seed =
-            spelling::seed(key, columns.is_base32).map_err(|problem| ImportError::at(place, problem))?;
+        token.seed = normalize::seed(key, columns.is_base32)
+            .map_err(|problem| ImportError::at(line_number, problem))?;
     }
     let (length, step) = (cell(columns.length), cell(columns.step));
     if kind == "ocra2" {
         token.ocra_suite = Some(length.into());
     } else {
-        token.otplen = Some(number(place, "otp length", length, 6)?);
+        token.otplen = Some(number(line_number, "otp length", length, 6)?);
     }
     if kind == "totp" {
-        token.time_step = Some(number(place, "time step", step, 30)?);
+        token.time_step = Some(number(line_number, "time step", step, 30)?);
     }
     let named = cell(columns.hash);
-    let hash = if named.is_empty() && columns.is_microsofts {
+    let hash = if named.is_empty() && columns.is_entra {
         "sha1"
     } else if named.is_empty() {
         hash_by_length(token.seed.expose().len())
     } else {
-        let unknown = || ImportError::at(place, "unknown hash algorithm; expected sha1, sha256 or sha512");
+        let unknown =
+            || ImportError::at(line_number, "unknown hash algorithm; expected sha1, sha256 or sha512");
         // Non-OATH tokens do not use a hash.
-        spelling::hash(named).or((!is_oath).then_some("sha1")).ok_or_else(unknown)?
+        normalize::hash(named).or((!is_oath).then_some("sha1")).ok_or_else(unknown)?
     };
     token.hashlib = Some(Cow::Borrowed(hash));
     let owner = cell(columns.owner);
-    if table::is_error(owner) {
-        return Err(ImportError::at(place, "the user column contains a spreadsheet error"));
+    if table::is_spreadsheet_error(owner) {
+        return Err(ImportError::at(line_number, "the user column contains a spreadsheet error"));
     }
-    let pin = spelling::pin(cell(columns.pin)).map_err(|problem| ImportError::at(place, problem))?;
-    token.give_to(owner, pin);
+    let pin = normalize::pin(cell(columns.pin)).map_err(|problem| ImportError::at(line_number, problem))?;
+    token.set_holder(owner, pin);
     let counter = match cell(columns.counter) {
-        "" if kind == "hmac" && !columns.are_named => {
+        "" if kind == "hmac" && !columns.has_header => {
             step.parse().ok().filter(|step| !TIME_STEPS.contains(step))
         }
         "" => None,
-        counter => Some(number(place, "counter", counter, 0)?),
+        counter => Some(number(line_number, "counter", counter, 0)?),
     };
-    Ok(Row { place, token, counter, identity: None })
+    Ok(Row { line_number, token, counter, identity: None })
 }
 
 /// Returns true if `text` has the alphabet and length of a typical seed: at least 16 bytes in hex, or 10 in base32.
-fn is_seed(text: &str) -> bool {
+fn looks_like_seed(text: &str) -> bool {
     let is_base32 = |byte: u8| matches!(byte, b'A'..=b'Z' | b'2'..=b'7');
     matches!(text.len(), 32 | 40 | 64 | 128) && text.bytes().all(|byte| byte.is_ascii_hexdigit())
         || matches!(text.len(), 16 | 24 | 26 | 32)
@@ -250,18 +251,23 @@ fn is_seed(text: &str) -> bool {
             && !text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-fn number<T: std::str::FromStr>(place: usize, what: &str, text: &str, fallback: T) -> Result<T, ImportError> {
+fn number<T: std::str::FromStr>(
+    line_number: usize,
+    what: &str,
+    text: &str,
+    fallback: T,
+) -> Result<T, ImportError> {
     if text.is_empty() {
         return Ok(fallback);
     }
-    spelling::whole_number(text)
+    normalize::whole_number(text)
         .parse()
-        .map_err(|_| ImportError::at(place, format!("the {what} is not a number")))
+        .map_err(|_| ImportError::at(line_number, format!("the {what} is not a number")))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Skipped, shown};
+    use super::super::{SkippedRow, summarize};
     use super::*;
 
     #[test]
@@ -282,42 +288,42 @@ mod tests {
             "8 ocra2 tok6 1212 hash=sha1 suite=OCRA-1:HOTP-SHA256-8:C-QN08 desc=imported".to_owned(),
             "12 motp tok9 1212 len=6 hash=sha1 desc=imported".to_owned(),
         ];
-        assert_eq!(shown(&parsed), expected);
-        let skipped: Vec<usize> = parsed.skipped.iter().map(|skipped| skipped.place).collect();
+        assert_eq!(summarize(&parsed), expected);
+        let skipped: Vec<usize> = parsed.skipped.iter().map(|skipped| skipped.line_number).collect();
         assert_eq!(skipped, [9, 10, 11]);
     }
 
     /// The columns that vendors of hardware tokens write for Microsoft Entra.
     #[test]
-    fn columns_may_stand_in_any_order_under_their_names() {
+    fn named_columns_may_appear_in_any_order() {
         let hex = "3132333435363738393031323334353637383930";
         let text = "Tokens of the order 4711\r\nupn,serial number,secret key,time interval,manufacturer,model\r\n\
                     alice@example.com,1000001,GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ,60,Example,T1\r\n";
         assert_eq!(
-            shown(&parse(text).unwrap()),
+            summarize(&parse(text).unwrap()),
             [format!("3 totp 1000001 {hex} len=6 hash=sha1 step=60 desc=imported user=alice@example.com")]
         );
         let text = format!("Hash;Seed;Serial;Counter\nSHA-256;{hex};A1;7\n");
         assert_eq!(
-            shown(&parse(&text).unwrap()),
+            summarize(&parse(&text).unwrap()),
             [format!("2 hmac A1 {hex} len=6 hash=sha256 count=7 desc=imported")]
         );
     }
 
     #[test]
-    fn users_and_pins_are_read_under_their_names() {
+    fn reads_user_and_pin_columns() {
         let text = "serial,key,type,digits,PIN,Login\nA1,1212,hotp,6,0815,alice\nA2,1212,hotp,6,,\nA3,1212,totp,6,'007,\n";
         let rows = [
             "2 hmac A1 1212 len=6 hash=sha1 desc=imported user=alice pin=0815",
             "3 hmac A2 1212 len=6 hash=sha1 desc=imported",
             "4 totp A3 1212 len=6 hash=sha1 step=30 desc=imported pin=007",
         ];
-        assert_eq!(shown(&parse(text).unwrap()), rows);
+        assert_eq!(summarize(&parse(text).unwrap()), rows);
     }
 
     /// Otherwise seeds would be exposed as serials in every token list.
     #[test]
-    fn seeds_in_the_column_of_serials_fail_their_row() {
+    fn rejects_seed_in_serial_column() {
         for seed in ["3132333435363738393031323334353637383930", "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ"] {
             let parsed = parse(&format!("{seed},DE000001,totp\n")).unwrap();
             let failed: Vec<String> = parsed.failed.iter().map(ToString::to_string).collect();
@@ -328,18 +334,18 @@ mod tests {
     }
 
     #[test]
-    fn the_usual_columns_may_be_called_anything() {
+    fn default_order_allows_unknown_headers() {
         let text = "serial,key,type,digits or OCRA suite,time step (s),function\nA1,1212,totp,8,60,sha256\nA2,1212,hotp,8,120\n";
         let rows = [
             "2 totp A1 1212 len=8 hash=sha256 step=60 desc=imported",
             "3 hmac A2 1212 len=8 hash=sha1 desc=imported",
         ];
-        assert_eq!(shown(&parse(text).unwrap()), rows);
+        assert_eq!(summarize(&parse(text).unwrap()), rows);
     }
 
     /// A file with mixed-up columns must not leak seeds in error messages.
     #[test]
-    fn what_is_not_known_fails_its_row_and_is_not_repeated() {
+    fn invalid_values_fail_row_without_being_echoed() {
         let text = "A1,1212,GEZDGNBVGY3TQOJQ\nA2,1212,hotp,6,,md5\nA3,3.13E+39,hotp\nA4,\"12,hotp\nA5,1212,hotp,6,250\nA6,1212,hotp,6,30";
         let parsed = parse(text).unwrap();
         let failed: Vec<String> = parsed.failed.iter().map(ToString::to_string).collect();
@@ -357,10 +363,10 @@ mod tests {
     }
 
     #[test]
-    fn a_serial_number_that_is_damaged_fails_its_row() {
+    fn rejects_serial_mangled_by_spreadsheet() {
         let text = "serial,key,type,digits\n#REF!,1212,hotp,6.0\n\"1,000,001\",1212,hotp,6\nA1,1212,hotp,6.0\n,1212,hotp,6\n";
         let parsed = parse(text).unwrap();
-        assert_eq!(shown(&parsed), ["4 hmac A1 1212 len=6 hash=sha1 desc=imported"]);
+        assert_eq!(summarize(&parsed), ["4 hmac A1 1212 len=6 hash=sha1 desc=imported"]);
         let failed: Vec<String> = parsed.failed.iter().map(ToString::to_string).collect();
         assert_eq!(
             failed,
@@ -369,13 +375,13 @@ mod tests {
                 "line 3: a spreadsheet has formatted the serial number: format the column as text",
             ]
         );
-        assert_eq!(parsed.skipped, [Skipped { place: 5, reason: "no serial number" }]);
+        assert_eq!(parsed.skipped, [SkippedRow { line_number: 5, reason: "no serial number" }]);
     }
 
     #[test]
-    fn numbers_that_are_none_fail_their_row_only() {
+    fn invalid_number_fails_only_its_row() {
         let parsed = parse("t1,12\nt2,12,hotp,six\nt3,12,totp,6,-30\nt4,12").unwrap();
-        assert_eq!(parsed.rows.iter().map(|row| row.place).collect::<Vec<_>>(), [1, 4]);
+        assert_eq!(parsed.rows.iter().map(|row| row.line_number).collect::<Vec<_>>(), [1, 4]);
         let failed: Vec<String> = parsed.failed.iter().map(ToString::to_string).collect();
         assert_eq!(
             failed,

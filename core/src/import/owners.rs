@@ -5,7 +5,7 @@ use crate::decide::directory::user::split_login;
 
 /// How to interpret a file's user column.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Owners {
+pub enum OwnerMode {
     /// Use the values as logins.
     #[default]
     AsWritten,
@@ -15,7 +15,7 @@ pub enum Owners {
     Ignored,
 }
 
-impl Owners {
+impl OwnerMode {
     pub const ALL: [Self; 3] = [Self::AsWritten, Self::WithoutDomain, Self::Ignored];
 
     /// Returns the name used in API requests.

@@ -8,11 +8,11 @@ use sha1::Sha1;
 use zeroize::Zeroizing;
 
 use super::xml::{Document, Element};
-use super::{Device, ImportError, Parsed, Row, spelling};
-use crate::algo::cbc::{decrypt, unpadded};
-use crate::algo::hotp::keyed;
+use super::{Device, ImportError, ParsedTokens, Row, normalize};
+use crate::algo::cbc::{decrypt, strip_padding};
+use crate::algo::hotp::keyed_mac;
 use crate::algo::pbkdf2::{self, ITERATIONS_MAX, LENGTH_MAX};
-use crate::secret::{SecretText, equal};
+use crate::secret::{SecretText, constant_time_eq};
 
 /// How the secrets in a file are encrypted.
 #[derive(Clone, Debug, Default)]
@@ -27,14 +27,14 @@ pub enum Protection {
 
 /// Reads a PSKC file. With `checks_serials`, serials other than four letters or digits followed by eight hex digits are
 /// skipped.
-pub fn parse(text: &str, protection: &Protection, checks_serials: bool) -> Result<Parsed, ImportError> {
-    Reading { package: "KeyPackage", id: "Id", protection, checks_serials, keys: None }.read(text)
+pub fn parse(text: &str, protection: &Protection, checks_serials: bool) -> Result<ParsedTokens, ImportError> {
+    Parser { package: "KeyPackage", id: "Id", protection, checks_serials, keys: None }.read(text)
 }
 
 /// Parses a Feitian file, which is unencrypted PSKC with different element names.
-pub fn parse_feitian(text: &str) -> Result<Parsed, ImportError> {
+pub fn parse_feitian(text: &str) -> Result<ParsedTokens, ImportError> {
     let protection = &Protection::Plain;
-    Reading { package: "Device", id: "KeyId", protection, checks_serials: false, keys: None }.read(text)
+    Parser { package: "Device", id: "KeyId", protection, checks_serials: false, keys: None }.read(text)
 }
 
 /// The keys of an encrypted file.
@@ -43,7 +43,7 @@ struct Keys {
     mac: Option<Zeroizing<Vec<u8>>>,
 }
 
-struct Reading<'a> {
+struct Parser<'a> {
     /// Name of the element that holds a token.
     package: &'static str,
     /// Name of the key ID attribute.
@@ -53,13 +53,13 @@ struct Reading<'a> {
     keys: Option<Keys>,
 }
 
-impl Reading<'_> {
-    fn read(mut self, text: &str) -> Result<Parsed, ImportError> {
+impl Parser<'_> {
+    fn read(mut self, text: &str) -> Result<ParsedTokens, ImportError> {
         let mut document = Document::open(text)?;
         if !document.root.eq_ignore_ascii_case("KeyContainer") {
             return Err(document.error("the root element is not KeyContainer"));
         }
-        let mut parsed = Parsed::default();
+        let mut parsed = ParsedTokens::default();
         let mut packages = 0_usize;
         while let Some(element) = document.child()? {
             match element.name.as_str() {
@@ -71,7 +71,7 @@ impl Reading<'_> {
                 name if name == self.package => {
                     packages += 1;
                     if let Some(row) = self.package(&mut parsed, &element).transpose() {
-                        parsed.take(row)?;
+                        parsed.add_result(row)?;
                     }
                 }
                 _ => {}
@@ -84,72 +84,76 @@ impl Reading<'_> {
     }
 
     fn encryption_key(&self, element: &Element) -> Result<Zeroizing<Vec<u8>>, ImportError> {
-        let refuse = |problem: &str| ImportError::at(element.line, problem);
+        let error = |problem: &str| ImportError::at(element.line, problem);
         match (self.protection, element.find("DerivedKey/KeyDerivationMethod")) {
-            (Protection::Plain, _) => Err(refuse("the file is encrypted; provide its key or password")),
+            (Protection::Plain, _) => Err(error("the file is encrypted; provide its key or password")),
             (Protection::Key(key), None) => {
                 let key = HEXLOWER.decode(key.expose().trim().to_ascii_lowercase().as_bytes());
-                key.map(Zeroizing::new).map_err(|_| refuse("the pre-shared key is not hexadecimal"))
+                key.map(Zeroizing::new).map_err(|_| error("the pre-shared key is not hexadecimal"))
             }
             (Protection::Password(password), Some(method)) => derive(element.line, method, password),
             (Protection::Key(_), Some(_)) => {
-                Err(refuse("the file is encrypted with a password, not with a key"))
+                Err(error("the file is encrypted with a password, not with a key"))
             }
             (Protection::Password(_), None) => {
-                Err(refuse("the file is encrypted with a key, not with a password"))
+                Err(error("the file is encrypted with a key, not with a password"))
             }
         }
     }
 
     fn set_mac_key(&mut self, element: &Element) -> Result<(), ImportError> {
-        let refuse = |problem: &str| ImportError::at(element.line, problem);
+        let error = |problem: &str| ImportError::at(element.line, problem);
         let Some(keys) = &mut self.keys else { return Ok(()) };
         if !is_algorithm(element, "#hmac-sha1") {
-            return Err(refuse("the MAC algorithm is not hmac-sha1"));
+            return Err(error("the MAC algorithm is not hmac-sha1"));
         }
-        let method = element.find("MACKey/EncryptionMethod").ok_or_else(|| refuse("there is no MACKey"))?;
+        let method = element.find("MACKey/EncryptionMethod").ok_or_else(|| error("there is no MACKey"))?;
         if !is_aes(method) {
-            return Err(refuse("the MAC key is not encrypted with AES in CBC mode"));
+            return Err(error("the MAC key is not encrypted with AES in CBC mode"));
         }
         let cipher = base64_at(element, "MACKey/CipherData/CipherValue")?
-            .ok_or_else(|| refuse("the MAC key has no CipherValue"))?;
-        let plain = decrypt(&keys.encryption, &cipher).map_err(|problem| refuse(&problem.to_string()))?;
-        keys.mac = Some(Zeroizing::new(unpadded(&plain).to_vec()));
+            .ok_or_else(|| error("the MAC key has no CipherValue"))?;
+        let plain = decrypt(&keys.encryption, &cipher).map_err(|problem| error(&problem.to_string()))?;
+        keys.mac = Some(Zeroizing::new(strip_padding(&plain).to_vec()));
         Ok(())
     }
 
     /// Parses a key package. Returns `None` if it was skipped.
-    fn package(&self, parsed: &mut Parsed, element: &Element) -> Result<Option<Row>, ImportError> {
-        let place = element.line;
-        let refuse = |problem: &str| ImportError::at(place, problem);
-        let key = element.child("Key").ok_or_else(|| refuse("the token has no Key"))?;
+    fn package(&self, parsed: &mut ParsedTokens, element: &Element) -> Result<Option<Row>, ImportError> {
+        let line_number = element.line;
+        let error = |problem: &str| ImportError::at(line_number, problem);
+        let key = element.child("Key").ok_or_else(|| error("the token has no Key"))?;
         let device = element.child("DeviceInfo").filter(|device| !device.children.is_empty());
         let serial = match device {
             Some(device) => device.text_at("SerialNo").unwrap_or_default(),
             None => key.attribute(self.id).unwrap_or_default().trim(),
         };
-        if serial.is_empty() || (self.checks_serials && !is_checked_serial(serial)) {
-            parsed.skip(place, "the serial is missing or is not four letters followed by eight hex digits");
+        if serial.is_empty() || (self.checks_serials && !is_oath_serial(serial)) {
+            parsed.skip(
+                line_number,
+                "the serial is missing or is not four letters followed by eight hex digits",
+            );
             return Ok(None);
         }
-        let Some(secret) = self.secret(place, serial, key)? else {
-            parsed.skip(place, "expected exactly one plain or encrypted secret");
+        let Some(secret) = self.secret(line_number, serial, key)? else {
+            parsed.skip(line_number, "expected exactly one plain or encrypted secret");
             return Ok(None);
         };
-        let kind = kind(key).map_err(|unknown| refuse(&format!("the algorithm '{unknown}' is not supported")))?;
+        let kind = token_type(key)
+            .map_err(|unknown| error(&format!("the algorithm '{unknown}' is not supported")))?;
         // The algorithms' defaults: 6 digits and SHA-1.
         let parameters = key.child("AlgorithmParameters");
         let mut row = Device::new(kind, serial, &HEXLOWER.encode(&secret));
         let format = parameters.and_then(|parameters| parameters.child("ResponseFormat"));
-        let asks = |name: &str| {
+        let format_attribute = |name: &str| {
             format.and_then(|format| format.attribute(name)).unwrap_or_default().trim().to_ascii_lowercase()
         };
         // Yubikey OTPs consist of letters, which that token type supports.
         if kind != "yubikey"
-            && (!matches!(asks("Encoding").as_str(), "" | "decimal")
-                || matches!(asks("CheckDigits").as_str(), "true" | "1"))
+            && (!matches!(format_attribute("Encoding").as_str(), "" | "decimal")
+                || matches!(format_attribute("CheckDigits").as_str(), "true" | "1"))
         {
-            return Err(refuse(
+            return Err(error(
                 "the OTPs of this device have letters or check digits, which are not supported",
             ));
         }
@@ -160,84 +164,85 @@ impl Reading<'_> {
         if kind == "ocra2" {
             row.ocra_suite = suite.map(Into::into);
         } else {
-            row.otplen =
-                Some(length.map_err(|_| refuse("the Length of the ResponseFormat is not a number"))?);
-            let unknown =
-                || refuse("unknown hash in Suite; expected HMAC-SHA1, HMAC-SHA256 or HMAC-SHA512");
-            let hash = suite.map(|suite| spelling::hash(suite).ok_or_else(unknown)).transpose()?;
+            row.otplen = Some(length.map_err(|_| error("the Length of the ResponseFormat is not a number"))?);
+            let unknown = || error("unknown hash in Suite; expected HMAC-SHA1, HMAC-SHA256 or HMAC-SHA512");
+            let hash = suite.map(|suite| normalize::hash(suite).ok_or_else(unknown)).transpose()?;
             row.hashlib = hash.map(Cow::Borrowed);
         }
         row.time_step = number_at(key, "Data/TimeInterval/PlainValue")?.filter(|_| kind == "totp");
         let counter = number_at(key, "Data/Counter/PlainValue")?;
-        Ok(Some(Row { place, token: row, counter, identity: None }))
+        Ok(Some(Row { line_number, token: row, counter, identity: None }))
     }
 
     /// Returns the decrypted secret, or `None` unless the key has exactly one.
     fn secret(
         &self,
-        place: usize,
+        line_number: usize,
         serial: &str,
         key: &Element,
     ) -> Result<Option<Zeroizing<Vec<u8>>>, ImportError> {
-        let refuse = |problem: &str| ImportError::at(place, problem);
+        let error = |problem: &str| ImportError::at(line_number, problem);
         let plain = base64_at(key, "Data/Secret/PlainValue")?;
         let cipher = base64_at(key, "Data/Secret/EncryptedValue/CipherData/CipherValue")?;
         let cipher = match (plain, cipher) {
             (Some(_), None) if key.text_at("Data/Secret/PlainValue").is_some_and(is_hexadecimal) => {
-                return Err(refuse("the PlainValue appears to be hex, but must be base64"));
+                return Err(error("the PlainValue appears to be hex, but must be base64"));
             }
             (Some(plain), None) => return Ok(Some(plain)),
             (None, Some(cipher)) => cipher,
             (Some(_), Some(_)) | (None, None) => return Ok(None),
         };
-        let keys = self.keys.as_ref().ok_or_else(|| refuse("the file has no EncryptionKey"))?;
-        let mac_key = keys.mac.as_ref().ok_or_else(|| refuse("the file has no MACMethod"))?;
+        let keys = self.keys.as_ref().ok_or_else(|| error("the file has no EncryptionKey"))?;
+        let mac_key = keys.mac.as_ref().ok_or_else(|| error("the file has no MACMethod"))?;
         let method = key.find("Data/Secret/EncryptedValue/EncryptionMethod");
         if method.is_some_and(|method| !is_aes(method)) {
-            return Err(refuse("the secret is not encrypted with AES in CBC mode"));
+            return Err(error("the secret is not encrypted with AES in CBC mode"));
         }
         let sent = base64_at(key, "Data/Secret/ValueMAC")?.unwrap_or_default();
-        let mac: Hmac<Sha1> = keyed(mac_key);
-        if !equal(&mac.chain_update(&*cipher).finalize().into_bytes(), &sent) {
-            return Err(refuse(&format!("The MAC value for {serial} does not fit: a wrong key or password")));
+        let mac: Hmac<Sha1> = keyed_mac(mac_key);
+        if !constant_time_eq(&mac.chain_update(&*cipher).finalize().into_bytes(), &sent) {
+            return Err(error(&format!("The MAC value for {serial} does not fit: a wrong key or password")));
         }
-        let plain = decrypt(&keys.encryption, &cipher).map_err(|problem| refuse(&problem.to_string()))?;
-        Ok(Some(Zeroizing::new(unpadded(&plain).to_vec())))
+        let plain = decrypt(&keys.encryption, &cipher).map_err(|problem| error(&problem.to_string()))?;
+        Ok(Some(Zeroizing::new(strip_padding(&plain).to_vec())))
     }
 }
 
 /// Derives the encryption key from a password.
-fn derive(place: usize, method: &Element, password: &SecretText) -> Result<Zeroizing<Vec<u8>>, ImportError> {
-    let refuse = |problem: &str| ImportError::at(place, problem);
+fn derive(
+    line_number: usize,
+    method: &Element,
+    password: &SecretText,
+) -> Result<Zeroizing<Vec<u8>>, ImportError> {
+    let error = |problem: &str| ImportError::at(line_number, problem);
     if !is_algorithm(method, "#pbkdf2") {
-        return Err(refuse("the key derivation is not pbkdf2"));
+        return Err(error("the key derivation is not pbkdf2"));
     }
     let password = password.expose();
     if !(6..=64).contains(&password.len()) || !password.is_ascii() {
-        return Err(refuse("the password must have 6 to 64 ASCII characters"));
+        return Err(error("the password must have 6 to 64 ASCII characters"));
     }
-    let parameters = method.child("PBKDF2-params").ok_or_else(|| refuse("there are no PBKDF2-params"))?;
-    let salt =
-        base64_at(parameters, "Salt/Specified")?.ok_or_else(|| refuse("there is no Salt/Specified"))?;
-    let number = |name| number_at(parameters, name)?.ok_or_else(|| refuse(&format!("there is no {name}")));
+    let parameters = method.child("PBKDF2-params").ok_or_else(|| error("there are no PBKDF2-params"))?;
+    let salt = base64_at(parameters, "Salt/Specified")?.ok_or_else(|| error("there is no Salt/Specified"))?;
+    let number = |name| number_at(parameters, name)?.ok_or_else(|| error(&format!("there is no {name}")));
     let (iterations, length) = (number("IterationCount")?, number("KeyLength")?);
     let iterations = u32::try_from(iterations).ok().filter(|count| (1..=ITERATIONS_MAX).contains(count));
     let length = usize::try_from(length).ok().filter(|length| (1..=LENGTH_MAX).contains(length));
     match (iterations, length) {
         (Some(iterations), Some(length)) => {
-            let derive = pseudorandom(parameters).map_err(|unknown| {
-                refuse(&format!("the pseudorandom function '{unknown}' is not supported"))
+            let derive = select_prf(parameters).map_err(|unknown| {
+                error(&format!("the pseudorandom function '{unknown}' is not supported"))
             })?;
             Ok(derive(password.as_bytes(), &salt, iterations, length))
         }
-        _ => Err(refuse("IterationCount or KeyLength is out of bounds")),
+        _ => Err(error("IterationCount or KeyLength is out of bounds")),
     }
 }
 
 type Derive = fn(&[u8], &[u8], u32, usize) -> Zeroizing<Vec<u8>>;
 
 /// Selects the PBKDF2 variant, HMAC-SHA-1 by default. The error is the unsupported name.
-fn pseudorandom(parameters: &Element) -> Result<Derive, String> {
+fn select_prf(parameters: &Element) -> Result<Derive, String> {
     let named = parameters.child("PRF").and_then(|prf| prf.attribute("Algorithm")).unwrap_or_default().trim();
     let name = named.rsplit(['#', ':']).next().unwrap_or_default();
     match name.to_ascii_lowercase().as_str() {
@@ -254,12 +259,12 @@ fn is_aes(method: &Element) -> bool {
 }
 
 /// Returns true if the element's algorithm URI ends with `suffix`.
-fn is_algorithm(element: &Element, end: &str) -> bool {
-    element.attribute("Algorithm").is_some_and(|algorithm| algorithm.to_ascii_lowercase().ends_with(end))
+fn is_algorithm(element: &Element, suffix: &str) -> bool {
+    element.attribute("Algorithm").is_some_and(|algorithm| algorithm.to_ascii_lowercase().ends_with(suffix))
 }
 
 /// Maps a key's algorithm to a token type, ignoring the URI prefix, which varies. The error is the unsupported name.
-fn kind(key: &Element) -> Result<&'static str, String> {
+fn token_type(key: &Element) -> Result<&'static str, String> {
     let algorithm = key.attribute("Algorithm").or_else(|| key.attribute("KeyAlgorithm")).unwrap_or_default();
     let name = algorithm.rsplit([':', '#', '/']).next().unwrap_or_default().trim();
     match name.to_ascii_lowercase().as_str() {
@@ -276,7 +281,7 @@ fn is_hexadecimal(text: &str) -> bool {
     matches!(text.len(), 32 | 40 | 64 | 128) && text.bytes().all(|digit| digit.is_ascii_hexdigit())
 }
 
-fn is_checked_serial(serial: &str) -> bool {
+fn is_oath_serial(serial: &str) -> bool {
     serial.len() == 12
         && serial.split_at_checked(4).is_some_and(|(letters, digits)| {
             letters.bytes().all(|byte| byte.is_ascii_alphanumeric())

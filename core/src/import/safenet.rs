@@ -1,51 +1,51 @@
 //! `SafeNet` and Aladdin XML.
 
-use super::device::word;
+use super::device::intern;
 use super::xml::Document;
-use super::{Device, ImportError, Parsed, Row, spelling};
+use super::{Device, ImportError, ParsedTokens, Row, normalize};
 
 /// Reads a file. `hashlib` overrides the hash of all tokens, unless it is `auto`.
-pub fn parse(text: &str, hashlib: &str) -> Result<Parsed, ImportError> {
+pub fn parse(text: &str, hashlib: &str) -> Result<ParsedTokens, ImportError> {
     let mut document = Document::open(text)?;
     if document.root != "Tokens" {
         return Err(document.error("No toplevel element Tokens"));
     }
-    let mut parsed = Parsed::default();
+    let mut parsed = ParsedTokens::default();
     while let Some(element) = document.child()? {
         if element.name != "Token" {
             continue;
         }
-        let place = element.line;
+        let line_number = element.line;
         let serial = element.attribute("serial").map(str::trim).filter(|serial| !serial.is_empty());
         let application = element.find("Applications/Application");
         // Scripts for the old command line client write the seed directly into the token.
         let seed = application.unwrap_or(&element).text_at("Seed").filter(|seed| !seed.is_empty());
         let (Some(serial), Some(seed)) = (serial, seed) else {
-            parsed.skip(place, "no serial or no seed");
+            parsed.skip(line_number, "no serial or no seed");
             continue;
         };
         let mut row = Device::new("hmac", serial, seed);
-        row.seed = match spelling::seed(seed, false) {
+        row.seed = match normalize::seed(seed, false) {
             Ok(seed) => seed,
             Err(problem) => {
-                parsed.fail(ImportError::at(place, problem));
+                parsed.fail(ImportError::at(line_number, problem));
                 continue;
             }
         };
         let by_length = if row.seed.expose().len() == 64 { "sha256" } else { "sha1" };
-        row.hashlib = Some(word(if matches!(hashlib, "" | "auto") { by_length } else { hashlib }));
+        row.hashlib = Some(intern(if matches!(hashlib, "" | "auto") { by_length } else { hashlib }));
         let counter =
             application.and_then(|found| found.text_at("MovingFactor")).filter(|text| !text.is_empty());
         let counter = counter.map(str::parse).transpose();
-        let counter = counter.map_err(|_| ImportError::at(place, "the MovingFactor is not a number"));
-        parsed.take(counter.map(|counter| Row { place, token: row, counter, identity: None }))?;
+        let counter = counter.map_err(|_| ImportError::at(line_number, "the MovingFactor is not a number"));
+        parsed.add_result(counter.map(|counter| Row { line_number, token: row, counter, identity: None }))?;
     }
     Ok(parsed)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::shown;
+    use super::super::summarize;
     use super::*;
 
     fn file() -> String {
@@ -65,7 +65,7 @@ mod tests {
         let long = "ab".repeat(32);
         let parsed = parse(&file(), "auto").unwrap();
         assert_eq!(
-            shown(&parsed),
+            summarize(&parsed),
             [
                 "3 hmac 00040008CFA5 123412354 hash=sha1 count=1 desc=imported".to_owned(),
                 format!("7 hmac 00040008CFA52 {long} hash=sha256 desc=imported"),
@@ -73,7 +73,7 @@ mod tests {
             ]
         );
         assert_eq!(parsed.skipped.len(), 2);
-        assert!(shown(&parse(&file(), "sha512").unwrap()).iter().all(|row| row.contains("hash=sha512")));
+        assert!(summarize(&parse(&file(), "sha512").unwrap()).iter().all(|row| row.contains("hash=sha512")));
     }
 
     #[test]

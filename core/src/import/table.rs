@@ -8,7 +8,7 @@ use crate::csv;
 /// Candidate delimiters, in order of preference.
 const DELIMITERS: [char; 3] = [',', ';', '\t'];
 /// Number of rows used to detect the delimiter.
-const LOOKED_AT: usize = 20;
+const SAMPLE_ROWS: usize = 20;
 /// A first line that tells spreadsheets the separator: `sep=;`.
 const SEPARATOR: &str = "sep=";
 
@@ -19,10 +19,11 @@ pub(super) type Row<'a> = (usize, Result<Vec<Cow<'a, str>>, ImportError>);
 pub(super) fn rows(text: &str) -> impl Iterator<Item = Result<Row<'_>, ImportError>> {
     let delimiter = delimiter(text);
     lines(text).filter_map(move |line| match line {
-        Ok((_, line)) if is_no_row(line) => None,
-        Ok((place, line)) => {
-            Some(Ok((place, cells(line, delimiter).map_err(|problem| ImportError::at(place, problem)))))
-        }
+        Ok((_, line)) if is_ignored_line(line) => None,
+        Ok((line_number, line)) => Some(Ok((
+            line_number,
+            cells(line, delimiter).map_err(|problem| ImportError::at(line_number, problem)),
+        ))),
         Err(error) => Some(Err(error)),
     })
 }
@@ -30,13 +31,13 @@ pub(super) fn rows(text: &str) -> impl Iterator<Item = Result<Row<'_>, ImportErr
 /// Spreadsheet formula errors. They start with `#` but must not be treated as comments.
 const ERRORS: [&str; 7] = ["#REF!", "#N/A", "#NAME?", "#VALUE!", "#DIV/0!", "#NUM!", "#NULL!"];
 
-pub(super) fn is_error(cell: &str) -> bool {
+pub(super) fn is_spreadsheet_error(cell: &str) -> bool {
     ERRORS.iter().any(|error| cell.starts_with(error))
 }
 
-fn is_no_row(line: &str) -> bool {
+fn is_ignored_line(line: &str) -> bool {
     line.trim().is_empty()
-        || (line.trim_start().starts_with('#') && !is_error(line.trim_start()))
+        || (line.trim_start().starts_with('#') && !is_spreadsheet_error(line.trim_start()))
         || separator(line.trim_matches(' ')).is_some()
 }
 
@@ -57,7 +58,7 @@ pub(crate) fn delimiter(text: &str) -> char {
         return given;
     }
     let count_of = |delimiter: char| {
-        let rows = all().filter(|line| !is_no_row(line)).take(LOOKED_AT);
+        let rows = all().filter(|line| !is_ignored_line(line)).take(SAMPLE_ROWS);
         rows.flat_map(outside_of_quotes).filter(|character| *character == delimiter).count()
     };
     let mut best = (DELIMITERS[0], 0);
@@ -87,7 +88,7 @@ fn cells(line: &str, delimiter: char) -> Result<Vec<Cow<'_, str>>, &'static str>
         if field.has_trailing_text {
             return Err("unexpected text after a closing quote");
         }
-        cells.push(cleaned(field.value));
+        cells.push(trim_cell(field.value));
         rest = field.rest.strip_prefix(delimiter);
     }
     Ok(cells)
@@ -98,7 +99,7 @@ pub(super) fn without_apostrophe(cell: &str) -> &str {
     cell.strip_prefix('\'').filter(|rest| !rest.is_empty()).unwrap_or(cell)
 }
 
-fn cleaned(cell: Cow<'_, str>) -> Cow<'_, str> {
+fn trim_cell(cell: Cow<'_, str>) -> Cow<'_, str> {
     fn clean(text: &str) -> &str {
         text.trim_matches(|c: char| c.is_whitespace() || matches!(c, '\u{feff}' | '\u{200b}'))
     }
@@ -120,11 +121,11 @@ mod tests {
 
     fn read(text: &str) -> Vec<(usize, Vec<String>)> {
         let cells = |cells: Vec<Cow<'_, str>>| cells.into_iter().map(Cow::into_owned).collect();
-        rows(text).map(Result::unwrap).map(|(place, row)| (place, cells(row.unwrap()))).collect()
+        rows(text).map(Result::unwrap).map(|(line_number, row)| (line_number, cells(row.unwrap()))).collect()
     }
 
     #[test]
-    fn a_table_is_the_same_however_it_was_saved() {
+    fn parses_all_csv_dialects() {
         let expected = [["A1", "31 32", "", "x"], ["A2", "33", "totp", "y"]];
         for text in [
             "A1,31 32,,x\nA2,33,totp,y\n",
@@ -152,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn quoted_cells_hold_everything() {
+    fn quoted_cells_may_contain_delimiters() {
         assert_eq!(read("\"a,b\";\"c\"\"d\";e\n\"x\";y;z")[0].1, ["a,b", "c\"d", "e"]);
         let problem = |text: &str| rows(text).next().unwrap().unwrap().1.unwrap_err().to_string();
         assert_eq!(problem("a,\"b,c\nd,e,f"), "line 1: unclosed quote");
@@ -162,7 +163,7 @@ mod tests {
     proptest! {
         /// RFC 4180 section 2: a quoted cell with doubled quotation marks inside is read unchanged.
         #[test]
-        fn what_is_written_is_read(cells in prop::collection::vec("[a-z,;\"]{1,5}", 2..5), at in 0..3_usize) {
+        fn quoted_cells_round_trip(cells in prop::collection::vec("[a-z,;\"]{1,5}", 2..5), at in 0..3_usize) {
             let delimiter = DELIMITERS[at];
             let quoted: Vec<String> = cells.iter().map(|cell| format!("\"{}\"", cell.replace('"', "\"\""))).collect();
             let text = quoted.join(&delimiter.to_string());

@@ -56,9 +56,9 @@ pub(super) struct Document<'a> {
     /// Name of the root, without prefix.
     pub(super) root: String,
     /// The byte offset up to which lines have been counted, and the line number there.
-    counted: (usize, usize),
+    line_cursor: (usize, usize),
     /// The root was empty or is closed.
-    over: bool,
+    finished: bool,
 }
 
 impl<'a> Document<'a> {
@@ -66,13 +66,13 @@ impl<'a> Document<'a> {
     pub(super) fn open(text: &'a str) -> Result<Self, ImportError> {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let reader = Reader::from_str(text);
-        let mut document = Self { text, reader, root: String::new(), counted: (0, 1), over: false };
+        let mut document = Self { text, reader, root: String::new(), line_cursor: (0, 1), finished: false };
         loop {
             match document.next()? {
                 Event::Start(start) => document.root = local_name(&start),
                 Event::Empty(start) => {
                     document.root = local_name(&start);
-                    document.over = true;
+                    document.finished = true;
                 }
                 Event::Eof => return Err(document.error("there is no XML element in the file")),
                 Event::Text(text) if !text.trim().is_empty() => {
@@ -91,11 +91,11 @@ impl<'a> Document<'a> {
 
     /// Reads the next child of the root.
     pub(super) fn child(&mut self) -> Result<Option<Element>, ImportError> {
-        while !self.over {
+        while !self.finished {
             match self.next()? {
-                Event::Start(start) => return self.complete(&start).map(Some),
+                Event::Start(start) => return self.read_subtree(&start).map(Some),
                 Event::Empty(start) => return self.element(&start).map(Some),
-                Event::End(_) => self.over = true,
+                Event::End(_) => self.finished = true,
                 Event::Eof => return Err(self.error("unexpected end of file")),
                 Event::Text(_)
                 | Event::CData(_)
@@ -110,7 +110,7 @@ impl<'a> Document<'a> {
     }
 
     /// Reads an element and all its descendants.
-    fn complete(&mut self, start: &BytesStart<'_>) -> Result<Element, ImportError> {
+    fn read_subtree(&mut self, start: &BytesStart<'_>) -> Result<Element, ImportError> {
         let mut open = vec![self.element(start)?];
         let (mut elements, mut length) = (1, 0);
         loop {
@@ -174,21 +174,21 @@ impl<'a> Document<'a> {
             let value = value.map_err(|_| self.error("an attribute is malformed"))?;
             attributes.push((attribute.key.local_name().as_ref().to_owned(), value.into_owned()));
         }
-        Ok(Element { name: local_name(start), line: self.counted.1, attributes, ..Element::default() })
+        Ok(Element { name: local_name(start), line: self.line_cursor.1, attributes, ..Element::default() })
     }
 
     /// Counts the lines up to the reader's position.
     fn count_lines(&mut self) {
-        let (from, lines) = self.counted;
+        let (from, lines) = self.line_cursor;
         let to = usize::try_from(self.reader.buffer_position()).unwrap_or(usize::MAX).min(self.text.len());
         let passed = self.text.as_bytes().get(from..to).unwrap_or_default();
         let breaks = passed.iter().filter(|byte| **byte == b'\n').count();
-        self.counted = (to.max(from), lines + breaks);
+        self.line_cursor = (to.max(from), lines + breaks);
     }
 
     /// Creates an error at the reader's position.
     pub(super) fn error(&self, problem: &str) -> ImportError {
-        ImportError::at(self.counted.1, problem)
+        ImportError::at(self.line_cursor.1, problem)
     }
 }
 
@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn children_come_one_by_one() {
+    fn streams_children_of_root() {
         let text = "\u{feff}<?xml version=\"1.0\"?>\n<!-- x --><p:Root xmlns:p=\"urn:x\">\n  <p:A Id=\"1 &lt; 2\">\n\
             <B> a&amp;b&#x43; <![CDATA[<d>]]></B><C/></p:A>\n<D/></p:Root>";
         let children = all(text).unwrap();
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_xml_or_too_much_is_refused() {
+    fn rejects_malformed_or_oversized_xml() {
         let deep = format!("<r>{}{}</r>", "<a>".repeat(100), "</a>".repeat(100));
         let many = format!("<r><a>{}</a></r>", "<b/>".repeat(ELEMENTS_MAX + 1));
         let long = format!("<r><a>{}</a></r>", "x".repeat(TEXT_MAX + 1));

@@ -1,44 +1,45 @@
 //! The two CSV dialects of Yubico's tools.
 
 use super::table::{self, column_name};
-use super::{Device, Identity, ImportError, Parsed, Row, Sharing};
+use super::{Device, ImportError, ParsedTokens, Row, SerialCollision, YubikeyIdentity};
 use crate::algo::yubikey::decode_modhex;
 use crate::facts::Random;
 
 /// Parses a file. Keys without a public ID get a random serial number.
-pub fn parse(text: &str, random: &mut Random) -> Result<Parsed, ImportError> {
-    let mut parsed = Parsed::for_lines_of(text);
+pub fn parse(text: &str, random: &mut Random) -> Result<ParsedTokens, ImportError> {
+    let mut parsed = ParsedTokens::with_capacity_for(text);
     for row in table::rows(text) {
-        let Some((place, cells)) = parsed.cells(row?) else { continue };
+        let Some((line_number, cells)) = parsed.cells(row?) else { continue };
         let columns: Vec<&str> = cells.iter().map(AsRef::as_ref).collect();
         let [kind, second, third, fourth, _, sixth, ..] = *columns.as_slice() else {
-            parsed.skip(place, "fewer than six columns");
+            parsed.skip(line_number, "fewer than six columns");
             continue;
         };
         if !kind.is_empty() && kind.bytes().all(|byte| byte.is_ascii_digit()) {
-            yubico(&mut parsed, place, kind, [second, third, fourth])?;
+            yubico(&mut parsed, line_number, kind, [second, third, fourth])?;
             continue;
         }
         let number = || number_of(fourth);
         match column_name(kind).as_str() {
             "yubicootp" => {
-                let serial = format!("UBAM{:08}_{third}", number().unwrap_or_else(|| any(random)));
+                let serial = format!("UBAM{:08}_{third}", number().unwrap_or_else(|| random_number(random)));
                 let identity = identity("UBAM", fourth, third);
-                parsed.add(Row { identity, ..aes(place, &serial, fourth, sixth) })?;
+                parsed.add(Row { identity, ..aes(line_number, &serial, fourth, sixth) })?;
             }
             "oathhotp" => {
-                let serial = format!("UBOM{:08}_{third}", number().unwrap_or_else(|| any(random)));
+                let serial = format!("UBOM{:08}_{third}", number().unwrap_or_else(|| random_number(random)));
                 let mut row = Device::new("hmac", &serial, sixth);
                 let length = columns.get(11).filter(|length| !length.is_empty()).unwrap_or(&"6").parse();
-                let length =
-                    length.map_err(|_| ImportError::at(place, "the otp length in column 12 is not a number"));
-                parsed.take(length.map(|length| {
+                let length = length
+                    .map_err(|_| ImportError::at(line_number, "the otp length in column 12 is not a number"));
+                parsed.add_result(length.map(|length| {
                     row.otplen = Some(length);
-                    Row { place, token: row, counter: None, identity: identity("UBOM", fourth, third) }
+                    Row { line_number, token: row, counter: None, identity: identity("UBOM", fourth, third) }
                 }))?;
             }
-            "staticpassword" => parsed.skip(place, "static passwords cannot be imported"),
-            _ => parsed.skip(place, "neither Yubico OTP, OATH-HOTP nor a serial number in the first column"),
+            "staticpassword" => parsed.skip(line_number, "static passwords cannot be imported"),
+            _ => parsed
+                .skip(line_number, "neither Yubico OTP, OATH-HOTP nor a serial number in the first column"),
         }
     }
     Ok(parsed)
@@ -46,36 +47,37 @@ pub fn parse(text: &str, random: &mut Random) -> Result<Parsed, ImportError> {
 
 /// Parses a row in Yubico's format: `serial, public id, private id, key, access code, date`.
 fn yubico(
-    parsed: &mut Parsed,
-    place: usize,
+    parsed: &mut ParsedTokens,
+    line_number: usize,
     serial: &str,
     [public_id, private_id, key]: [&str; 3],
 ) -> Result<(), ImportError> {
     match private_id {
-        "" => parsed.skip(place, "static passwords cannot be imported"),
+        "" => parsed.skip(line_number, "static passwords cannot be imported"),
         "0" => {
             let mut row = Device::new("hmac", &format!("UBOM{serial}_X"), key);
             row.otplen = Some(6);
-            parsed.add(Row { place, token: row, counter: None, identity: None })?;
+            parsed.add(Row { line_number, token: row, counter: None, identity: None })?;
         }
-        _ => parsed.add(aes(place, &format!("UBAM{serial}_X"), public_id, key))?,
+        _ => parsed.add(aes(line_number, &format!("UBAM{serial}_X"), public_id, key))?,
     }
     Ok(())
 }
 
 /// Builds the row for a key in AES mode, with the public ID as its description.
-fn aes(place: usize, serial: &str, public_id: &str, key: &str) -> Row {
+fn aes(line_number: usize, serial: &str, public_id: &str, key: &str) -> Row {
     let mut row = Device::new("yubikey", serial, key);
     row.otplen = u32::try_from(public_id.chars().count()).ok().map(|length| length.saturating_add(32));
     row.description = Some(public_id.to_owned().into());
-    Row { place, token: row, counter: None, identity: None }
+    Row { line_number, token: row, counter: None, identity: None }
 }
 
 /// Returns `None` for keys that send no public ID.
-fn identity(prefix: &str, public_id: &str, slot: &str) -> Option<Box<Identity>> {
+fn identity(prefix: &str, public_id: &str, slot: &str) -> Option<Box<YubikeyIdentity>> {
     let public_id = public_id.to_ascii_lowercase();
     let serial = format!("{prefix}{public_id}_{slot}");
-    (!public_id.is_empty()).then(|| Box::new(Identity { public_id, serial, sharing: Sharing::Nobody }))
+    (!public_id.is_empty())
+        .then(|| Box::new(YubikeyIdentity { public_id, serial, collision: SerialCollision::Unique }))
 }
 
 /// Returns the first four bytes of a public ID as a number.
@@ -84,22 +86,22 @@ fn number_of(public_id: &str) -> Option<u32> {
     Some(bytes.iter().take(4).fold(0, |number, byte| number << 8 | u32::from(*byte)))
 }
 
-fn any(random: &mut Random) -> u32 {
+fn random_number(random: &mut Random) -> u32 {
     u32::from_be_bytes(random.bytes())
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::shown;
+    use super::super::summarize;
     use super::*;
 
-    fn read(text: &str) -> Parsed {
+    fn read(text: &str) -> ParsedTokens {
         parse(text, &mut Random::new(&[1; 32])).unwrap()
     }
 
     /// `ecebeeej` is the modhex form of the bytes 30 31 33 38, which are 808530744.
     #[test]
-    fn log_of_the_personalisation_tool() {
+    fn parses_personalization_tool_log() {
         let key = "9163508031b20d2fbb1868954e041729";
         let text = format!(
             "LOGGING START,11.12.2013 18:55\n\
@@ -111,7 +113,7 @@ mod tests {
              oath-hotp,11.12.13 19:06,1,cccccccc,,00112233,,,\n"
         );
         let parsed = read(&text);
-        let rows = shown(&parsed);
+        let rows = summarize(&parsed);
         assert_eq!(rows[0], format!("2 yubikey UBAM808530744_1 {key} len=48 desc=ecebeeejedecebeg"));
         assert_eq!(
             rows[1],
@@ -120,12 +122,12 @@ mod tests {
         assert!(rows[2].starts_with("4 hmac UBOM") && rows[2].contains("_2 8474fc9f"), "{}", rows[2]);
         assert!(rows[2].ends_with("len=8 desc=imported"));
         assert_eq!(rows[3], "7 hmac UBOM00000000_1 00112233 len=6 desc=imported");
-        let skipped: Vec<usize> = parsed.skipped.iter().map(|skipped| skipped.place).collect();
+        let skipped: Vec<usize> = parsed.skipped.iter().map(|skipped| skipped.line_number).collect();
         assert_eq!(skipped, [1, 5, 6]);
     }
 
     #[test]
-    fn list_of_yubico() {
+    fn parses_yubico_key_list() {
         let key = "9163508031b20d2fbb1868954e041729";
         let text = format!(
             "1382015,ecebeeejedecebeg,adb0ee7dd24a,{key},000000000000,2013-12-12T11:10:00,\n\
@@ -134,7 +136,7 @@ mod tests {
         );
         let parsed = read(&text);
         assert_eq!(
-            shown(&parsed),
+            summarize(&parsed),
             [
                 format!("1 yubikey UBAM1382015_X {key} len=48 desc=ecebeeejedecebeg"),
                 "2 hmac UBOM1382016_X 11223344 len=6 desc=imported".to_owned(),

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::url::{Parts, STARS, masked};
+use crate::url::{SECRET_MASK, UrlParts, masked};
 
 /// A key that contains one of these strings holds a secret.
 const SECRET_NAMES: [&str; 9] =
@@ -24,11 +24,11 @@ fn walk(value: &mut Value, in_secret: bool) {
             }
         }
         Value::Array(elements) => elements.iter_mut().for_each(|element| walk(element, in_secret)),
-        Value::String(text) if in_secret || text.contains(PRIVATE_KEY) => *text = STARS.to_owned(),
-        Value::Number(_) if in_secret => *value = Value::from(STARS),
+        Value::String(text) if in_secret || text.contains(PRIVATE_KEY) => *text = SECRET_MASK.to_owned(),
+        Value::Number(_) if in_secret => *value = Value::from(SECRET_MASK),
         Value::String(text) => {
-            if let Some(shown) = masked(text) {
-                *text = shown;
+            if let Some(redacted) = masked(text) {
+                *text = redacted;
             }
         }
         Value::Null | Value::Bool(_) | Value::Number(_) => {}
@@ -44,30 +44,30 @@ pub fn is_secret(name: &str) -> bool {
 
 /// Masks any secret from `config` that appears verbatim in a server's response.
 #[must_use]
-pub fn cover(said: &str, config: &Value) -> String {
-    let (mut shown, mut covered) = (config.clone(), said.to_owned());
-    mask(&mut shown);
-    hide(&mut covered, config, &shown);
-    covered
+pub fn redact_response(response: &str, config: &Value) -> String {
+    let (mut redacted, mut output) = (config.clone(), response.to_owned());
+    mask(&mut redacted);
+    hide(&mut output, config, &redacted);
+    output
 }
 
-fn hide(text: &mut String, value: &Value, shown: &Value) {
-    match (value, shown) {
-        (Value::Object(members), Value::Object(shown)) => {
-            for (member, shown) in members.values().zip(shown.values()) {
-                hide(text, member, shown);
+fn hide(text: &mut String, value: &Value, redacted: &Value) {
+    match (value, redacted) {
+        (Value::Object(members), Value::Object(redacted)) => {
+            for (member, redacted) in members.values().zip(redacted.values()) {
+                hide(text, member, redacted);
             }
         }
-        (Value::Array(elements), Value::Array(shown)) => {
-            for (element, shown) in elements.iter().zip(shown) {
-                hide(text, element, shown);
+        (Value::Array(elements), Value::Array(redacted)) => {
+            for (element, redacted) in elements.iter().zip(redacted) {
+                hide(text, element, redacted);
             }
         }
-        (Value::String(secret), Value::String(shown)) if secret != shown => {
-            let in_url = Parts::of(secret).and_then(|url| url.clear_password());
+        (Value::String(secret), Value::String(redacted)) if secret != redacted => {
+            let in_url = UrlParts::parse(secret).and_then(|url| url.decoded_password());
             for secret in [secret.as_str(), in_url.as_deref().unwrap_or_default()] {
                 if !secret.is_empty() {
-                    *text = text.replace(secret, STARS);
+                    *text = text.replace(secret, SECRET_MASK);
                 }
             }
         }
@@ -76,7 +76,7 @@ fn hide(text: &mut String, value: &Value, shown: &Value) {
 }
 
 /// Settings that determine where secrets are sent. Stored secrets are not reused if one of these changes.
-const PLACES: [&str; 8] =
+const DESTINATION_KEYS: [&str; 8] =
     ["URL", "server_url", "push_url", "mailserver", "SMTP_SERVER", "PROXY", "proxy", "SERVER_CERTIFICATE"];
 
 /// A masked value cannot be restored.
@@ -89,32 +89,32 @@ pub struct SecretsNeeded;
 /// Fails if there is no stored secret or the destination has changed. Permission to edit a provider must not allow
 /// redirecting its secrets to another server.
 pub fn unmask(config: &mut Value, before: &Value) -> Result<(), SecretsNeeded> {
-    if !config.to_string().contains(STARS) {
+    if !config.to_string().contains(SECRET_MASK) {
         return Ok(());
     }
-    let mut shown = before.clone();
-    mask(&mut shown);
-    restore(config, &shown, before);
-    let moved = PLACES.iter().any(|place| config.get(place) != before.get(place));
-    if moved || config.to_string().contains(STARS) { Err(SecretsNeeded) } else { Ok(()) }
+    let mut redacted = before.clone();
+    mask(&mut redacted);
+    restore(config, &redacted, before);
+    let moved = DESTINATION_KEYS.iter().any(|key| config.get(key) != before.get(key));
+    if moved || config.to_string().contains(SECRET_MASK) { Err(SecretsNeeded) } else { Ok(()) }
 }
 
-fn restore(sent: &mut Value, shown: &Value, before: &Value) {
-    if sent == shown {
+fn restore(sent: &mut Value, redacted: &Value, before: &Value) {
+    if sent == redacted {
         *sent = before.clone();
         return;
     }
-    match (sent, shown, before) {
-        (Value::Object(sent), Value::Object(shown), Value::Object(before)) => {
+    match (sent, redacted, before) {
+        (Value::Object(sent), Value::Object(redacted), Value::Object(before)) => {
             for (name, member) in sent {
-                if let (Some(shown), Some(before)) = (shown.get(name), before.get(name)) {
-                    restore(member, shown, before);
+                if let (Some(redacted), Some(before)) = (redacted.get(name), before.get(name)) {
+                    restore(member, redacted, before);
                 }
             }
         }
-        (Value::Array(sent), Value::Array(shown), Value::Array(before)) => {
-            for ((member, shown), before) in sent.iter_mut().zip(shown).zip(before) {
-                restore(member, shown, before);
+        (Value::Array(sent), Value::Array(redacted), Value::Array(before)) => {
+            for ((member, redacted), before) in sent.iter_mut().zip(redacted).zip(before) {
+                restore(member, redacted, before);
             }
         }
         _ => {}
@@ -127,40 +127,50 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn what_a_server_says_is_told_without_secrets() {
+    fn redacts_secrets_in_server_response() {
         let config = json!({
             "URL": "https://me:wort@gw.example/", "PASSWORD": "geheim", "USERNAME": "me", "HEADERS": {"X-Token": "t0p"},
         });
-        let said = "ERR 7: me/geheim (wort, t0p) at gw.example";
-        assert_eq!(cover(said, &config), "ERR 7: me/******** (********, ********) at gw.example");
-        assert_eq!(cover(said, &json!({"PASSWORD": "", "USERNAME": "me"})), said);
+        let response = "ERR 7: me/geheim (wort, t0p) at gw.example";
+        assert_eq!(
+            redact_response(response, &config),
+            "ERR 7: me/******** (********, ********) at gw.example"
+        );
+        assert_eq!(redact_response(response, &json!({"PASSWORD": "", "USERNAME": "me"})), response);
     }
 
     #[test]
-    fn secrets_are_masked_and_come_back() {
+    fn masks_and_restores_secrets() {
         let before = json!({
             "URL": "https://me:geheim@gw.example/send?a=b@c", "PASSWORD": "geheim", "USERNAME": "me",
             "HEADERS": {"Authorization": "Bearer geheim", "X-Id": "7"},
             "twilioConfig": {"authToken": "geheim", "voice": "alice"}, "PARAMETER": {"api_key": 4711}, "n": 3,
             "CLIENT_CERTIFICATE_FILE": "-----BEGIN PRIVATE KEY-----\ngeheim\n-----END PRIVATE KEY-----",
         });
-        let mut shown = before.clone();
-        mask(&mut shown);
-        assert!(!shown.to_string().contains("geheim") && !shown.to_string().contains("4711"), "{shown}");
-        assert_eq!(shown["URL"], "https://me:********@gw.example/send?a=b@c");
+        let mut redacted = before.clone();
+        mask(&mut redacted);
+        assert!(
+            !redacted.to_string().contains("geheim") && !redacted.to_string().contains("4711"),
+            "{redacted}"
+        );
+        assert_eq!(redacted["URL"], "https://me:********@gw.example/send?a=b@c");
         assert_eq!(
-            (&shown["USERNAME"], &shown["HEADERS"]["X-Id"], &shown["n"]),
+            (&redacted["USERNAME"], &redacted["HEADERS"]["X-Id"], &redacted["n"]),
             (&json!("me"), &json!("7"), &json!(3))
         );
 
-        let mut sent = shown.clone();
+        let mut sent = redacted.clone();
         assert_eq!(unmask(&mut sent, &before), Ok(()));
         assert_eq!(sent, before);
-        let mut elsewhere = shown.clone();
+        let mut elsewhere = redacted.clone();
         elsewhere["URL"] = json!("https://evil.example/");
         assert_eq!(unmask(&mut elsewhere, &before), Err(SecretsNeeded));
-        assert_eq!(unmask(&mut shown.clone(), &json!({})), Err(SecretsNeeded), "there was no such provider");
-        let mut sent = shown;
+        assert_eq!(
+            unmask(&mut redacted.clone(), &json!({})),
+            Err(SecretsNeeded),
+            "there was no such provider"
+        );
+        let mut sent = redacted;
         sent["PASSWORD"] = json!("neu");
         sent["USERNAME"] = json!("you");
         assert_eq!(unmask(&mut sent, &before), Ok(()));

@@ -6,7 +6,7 @@ use crate::user::ProviderName;
 
 /// The outcome of one delivery attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Handover {
+pub enum SendOutcome {
     /// The provider accepted the message.
     Sent,
     /// The provider was reached but reported a failure. There is no failover, because the message may have been sent.
@@ -16,7 +16,7 @@ pub enum Handover {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Next {
+pub enum NextStep {
     /// Try this provider and report the outcome.
     Try(ProviderName),
     Sent,
@@ -39,30 +39,30 @@ impl Route {
     }
 
     /// Selects the next provider that is not in backoff.
-    pub fn begin(&mut self, backoff: &Backoff, now: UnixMillis) -> Next {
+    pub fn begin(&mut self, backoff: &Backoff, now: UnixMillis) -> NextStep {
         while let Some(provider) = self.providers.get(self.position) {
             if backoff.blocked_until(provider.as_str(), now).is_none() {
-                return Next::Try(provider.clone());
+                return NextStep::Try(provider.clone());
             }
             self.position += 1;
         }
-        Next::NoneReachable
+        NextStep::NoneReachable
     }
 
     /// Records the outcome of the last attempt and returns the next step.
-    pub fn report(&mut self, handover: Handover, backoff: &mut Backoff, now: UnixMillis) -> Next {
-        let Some(provider) = self.providers.get(self.position) else { return Next::NoneReachable };
-        match handover {
-            Handover::Sent => {
-                backoff.reached(provider.as_str());
-                Next::Sent
+    pub fn report(&mut self, outcome: SendOutcome, backoff: &mut Backoff, now: UnixMillis) -> NextStep {
+        let Some(provider) = self.providers.get(self.position) else { return NextStep::NoneReachable };
+        match outcome {
+            SendOutcome::Sent => {
+                backoff.record_success(provider.as_str());
+                NextStep::Sent
             }
-            Handover::Refused => {
-                backoff.reached(provider.as_str());
-                Next::Refused
+            SendOutcome::Refused => {
+                backoff.record_success(provider.as_str());
+                NextStep::Refused
             }
-            Handover::Unavailable => {
-                backoff.failed(provider.as_str(), now);
+            SendOutcome::Unavailable => {
+                backoff.record_failure(provider.as_str(), now);
                 self.position += 1;
                 self.begin(backoff, now)
             }

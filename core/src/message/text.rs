@@ -11,7 +11,7 @@ pub const OTP: &str = "<otp>";
 
 /// The values for a message's placeholders.
 #[derive(Clone, Copy, Debug)]
-pub struct Carried<'a> {
+pub struct MessageValues<'a> {
     pub otp: &'a SecretText,
     pub serial: &'a str,
     pub transaction: &'a str,
@@ -30,10 +30,10 @@ fn fill<'v>(text: &str, value_of: impl Fn(&str) -> Option<&'v str>) -> String {
         let close = if from.starts_with('<') { b'>' } else { b'}' };
         let end = from.bytes().take(PLACEHOLDER_MAX).position(|byte| byte == close);
         let named = end.and_then(|end| from.split_at_checked(end + 1));
-        match named.and_then(|(name, behind)| Some((value_of(name)?, behind))) {
-            Some((value, behind)) => {
+        match named.and_then(|(name, after)| Some((value_of(name)?, after))) {
+            Some((value, after)) => {
                 filled.push_str(value);
-                rest = behind;
+                rest = after;
             }
             None => {
                 let mut letters = from.chars();
@@ -55,11 +55,11 @@ pub struct Content {
     pub otp: SecretText,
     pub serial: String,
     pub transaction: String,
-    pub wording: Wording,
+    pub wording: MessageBody,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Wording {
+pub enum MessageBody {
     Sms(SmsText),
     Mail(MailText),
     Call(CallText),
@@ -71,8 +71,8 @@ pub enum Wording {
 
 impl Content {
     #[must_use]
-    pub fn carried(&self) -> Carried<'_> {
-        Carried { otp: &self.otp, serial: &self.serial, transaction: &self.transaction }
+    pub fn placeholder_values(&self) -> MessageValues<'_> {
+        MessageValues { otp: &self.otp, serial: &self.serial, transaction: &self.transaction }
     }
 }
 
@@ -101,11 +101,11 @@ impl SmsText {
 
     /// Expands the placeholders.
     #[must_use]
-    pub fn fill(&self, carried: Carried<'_>) -> SecretText {
+    pub fn fill(&self, placeholders: MessageValues<'_>) -> SecretText {
         SecretText::new(fill(&self.0, |name| match name {
-            OTP => Some(carried.otp.expose()),
-            "<serial>" => Some(carried.serial),
-            "<transactionid>" => Some(carried.transaction),
+            OTP => Some(placeholders.otp.expose()),
+            "<serial>" => Some(placeholders.serial),
+            "<transactionid>" => Some(placeholders.transaction),
             _ => None,
         }))
     }
@@ -136,10 +136,10 @@ pub struct Mail {
 impl MailText {
     /// Expands the subject and body. If the body has no OTP placeholder, the OTP is appended without a space.
     #[must_use]
-    pub fn fill(&self, carried: Carried<'_>, provider_subject: Option<&str>) -> Mail {
+    pub fn fill(&self, placeholders: MessageValues<'_>, provider_subject: Option<&str>) -> Mail {
         let value_of = |name: &str| match name {
-            OTP | "${otp}" => Some(carried.otp.expose()),
-            "<serial>" | "${serial}" => Some(carried.serial),
+            OTP | "${otp}" => Some(placeholders.otp.expose()),
+            "<serial>" | "${serial}" => Some(placeholders.serial),
             _ => {
                 let attribute = name.strip_prefix("${")?.strip_suffix('}')?;
                 self.attributes.get(attribute).map(String::as_str)
@@ -173,7 +173,7 @@ pub struct Headers<'a> {
 
 /// An e-mail rendered from a template, before the connector encodes it for transport.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Letter {
+pub struct RenderedMail {
     /// Header names and values. Values contain no line breaks but may contain the OTP.
     pub headers: Vec<(String, SecretText)>,
     pub body: SecretText,
@@ -183,11 +183,16 @@ impl MailText {
     /// Renders a provider's template, which includes headers and overrides policies. Missing headers are added, except
     /// for content headers.
     #[must_use]
-    pub fn render(&self, carried: Carried<'_>, template: &str, headers: &Headers<'_>) -> Letter {
+    pub fn render(
+        &self,
+        placeholders: MessageValues<'_>,
+        template: &str,
+        headers: &Headers<'_>,
+    ) -> RenderedMail {
         let subject = headers.subject.unwrap_or(SUBJECT);
         let values = |name: &str| match name {
-            "<otp>" | "${otp}" => Some(carried.otp.expose()),
-            "<serial>" | "${serial}" => Some(carried.serial),
+            "<otp>" | "${otp}" => Some(placeholders.otp.expose()),
+            "<serial>" | "${serial}" => Some(placeholders.serial),
             "${Subject}" => Some(subject),
             "${From}" => Some(headers.from),
             "${To}" => Some(headers.to),
@@ -195,7 +200,7 @@ impl MailText {
             _ => self.attributes.get(name.strip_prefix("${")?.strip_suffix('}')?).map(String::as_str),
         };
         let template = template.replace("\r\n", "\n");
-        let parts = template.split_once("\n\n").and_then(|(head, body)| Some((fields(head)?, body)));
+        let parts = template.split_once("\n\n").and_then(|(head, body)| Some((parse_headers(head)?, body)));
         let (head, body) = parts.unwrap_or((Vec::new(), &template));
         let mut filled: Vec<(String, String)> =
             head.into_iter().map(|(name, value)| (name.to_owned(), fill(&value, values))).collect();
@@ -213,7 +218,7 @@ impl MailText {
             }
         }
         let in_one_line = |value: String| SecretText::new(value.replace(['\r', '\n'], " "));
-        Letter {
+        RenderedMail {
             headers: filled.into_iter().map(|(name, value)| (name, in_one_line(value))).collect(),
             body: SecretText::new(fill(body, values)),
         }
@@ -221,7 +226,7 @@ impl MailText {
 }
 
 /// Parses headers and unfolds continuation lines. Returns `None` if any line is not a header.
-fn fields(head: &str) -> Option<Vec<(&str, String)>> {
+fn parse_headers(head: &str) -> Option<Vec<(&str, String)>> {
     let mut fields: Vec<(&str, String)> = Vec::new();
     for line in head.lines() {
         if line.starts_with([' ', '\t']) {
@@ -276,9 +281,9 @@ mod tests {
             id: "<1@example.org>",
             subject: None,
         };
-        let carried = Carried { otp: &otp, serial: "E1", transaction: "" };
+        let placeholders = MessageValues { otp: &otp, serial: "E1", transaction: "" };
         let rendered = |template: &str| {
-            let letter = text.render(carried, template, &headers);
+            let letter = text.render(placeholders, template, &headers);
             let head = letter.headers.iter().map(|(name, value)| format!("{name}: {}\n", value.expose()));
             format!("{}\n{}", head.collect::<String>(), letter.body.expose())
         };
@@ -299,7 +304,7 @@ mod tests {
         let mut text = MailText { subject: Some("${surname}".into()), ..MailText::default() };
         text.attributes.insert("surname".to_owned(), "X\r\nBcc: all@example.org".to_owned());
         let otp = SecretText::from("1");
-        let mail = text.fill(Carried { otp: &otp, serial: "E1", transaction: "" }, None);
+        let mail = text.fill(MessageValues { otp: &otp, serial: "E1", transaction: "" }, None);
         assert_eq!(mail.subject.expose(), "X  Bcc: all@example.org");
     }
 }

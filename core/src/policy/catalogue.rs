@@ -10,15 +10,15 @@ pub mod authentication;
 pub mod authorization;
 pub mod cluster;
 pub mod enrollment;
+mod pending;
 pub mod selfservice;
-mod waiting;
 
 use std::marker::PhantomData;
 
 use super::scope::Scope;
-use super::value::Kind;
+use super::value::ValueType;
 
-pub use waiting::Feature;
+pub use pending::Feature;
 
 /// A policy action whose value is read as a `T`.
 #[derive(Debug)]
@@ -36,13 +36,13 @@ impl<T> Action<T> {
 
 /// The values that an action accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Values {
+pub enum AllowedValues {
     Any,
     OneOf(&'static [&'static str]),
     /// A number in this inclusive range.
     Within(i64, i64),
     /// A space-separated list of these words.
-    Parts(&'static [&'static str]),
+    ListOf(&'static [&'static str]),
 }
 
 /// An action's metadata.
@@ -50,8 +50,8 @@ pub enum Values {
 pub struct Definition {
     pub scope: Scope,
     pub name: &'static str,
-    pub kind: Kind,
-    pub values: Values,
+    pub kind: ValueType,
+    pub values: AllowedValues,
     doc: &'static str,
 }
 
@@ -65,8 +65,8 @@ impl Definition {
 
     /// Returns the unimplemented feature that this action depends on, if any.
     #[must_use]
-    pub fn waits_for(&self) -> Option<Feature> {
-        waiting::feature(self.scope, self.name)
+    pub fn missing_feature(&self) -> Option<Feature> {
+        pending::feature(self.scope, self.name)
     }
 }
 
@@ -96,7 +96,7 @@ macro_rules! family {
                 scope: $scope,
                 name: concat!($prefix, $token_type),
                 kind: <$value as $crate::policy::value::ActionValue>::KIND,
-                values: $crate::policy::catalogue::Values::Any,
+                values: $crate::policy::catalogue::AllowedValues::Any,
                 doc: concat!($before, $token_type, $after),
             }
         ),+];
@@ -105,7 +105,7 @@ macro_rules! family {
 
 macro_rules! values {
     () => {
-        $crate::policy::catalogue::Values::Any
+        $crate::policy::catalogue::AllowedValues::Any
     };
     ($values:expr) => {
         $values
@@ -169,15 +169,15 @@ mod tests {
     }
 
     #[test]
-    fn sub_keys_lead_to_their_action() {
+    fn sub_keys_resolve_to_their_action() {
         assert_eq!(find(Scope::Authentication, "qrtanurl.app2").map(|found| found.name), Some("qrtanurl"));
         assert_eq!(find(Scope::Authentication, "nosuch"), None);
         assert_eq!(find(Scope::Enrollment, "otppin"), None);
     }
 
     #[test]
-    fn everything_that_waits_exists() {
-        for (scope, name) in waiting::names() {
+    fn pending_actions_are_defined() {
+        for (scope, name) in pending::names() {
             assert!(definitions(scope).any(|definition| definition.name == name), "{scope}/{name}");
         }
     }

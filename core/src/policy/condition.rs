@@ -8,7 +8,7 @@ pub mod user;
 
 /// How specifically a condition matches, in ascending order of precedence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Class {
+pub enum Specificity {
     /// Only `*` matched.
     Wildcard,
     /// A pattern, resolver or attribute matched. Applies only to user conditions.
@@ -18,7 +18,7 @@ pub enum Class {
 }
 
 /// Strips a leading `-` or `!` and returns whether there was one. No space may follow the sign.
-fn negation(entry: &str) -> (bool, &str) {
+fn split_negation(entry: &str) -> (bool, &str) {
     match entry.strip_prefix(['-', '!']) {
         Some(rest) => (true, rest),
         None => (false, entry),

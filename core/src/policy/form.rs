@@ -1,9 +1,9 @@
 //! Conversion between a policy's action string and form fields.
 
 use super::catalogue;
-use super::items::{ItemsError, Written, pieces, quoted, split};
+use super::items::{ActionParseError, RawValue, parse_items, quoted, split};
 use super::scope::Scope;
-use super::value::{ActionValue as _, Kind};
+use super::value::{ActionValue as _, ValueType};
 
 /// Form values for boolean actions.
 const ON: &str = "true";
@@ -21,60 +21,64 @@ pub struct Entry {
 /// A value that the grammar cannot express.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}: a value cannot contain both single and double quotes")]
-pub struct Inexpressible(pub String);
+pub struct UnquotableValue(pub String);
 
 /// Returns an action's value type. Unknown actions are treated as booleans.
-fn kind(scope: Option<Scope>, key: &str) -> Kind {
-    scope.and_then(|scope| catalogue::find(scope, key)).map_or(Kind::Bool, |definition| definition.kind)
+fn kind(scope: Option<Scope>, key: &str) -> ValueType {
+    scope.and_then(|scope| catalogue::find(scope, key)).map_or(ValueType::Bool, |definition| definition.kind)
 }
 
 /// Converts a raw value to its form value.
 #[must_use]
-pub fn value(scope: Option<Scope>, key: &str, written: &Written) -> String {
+pub fn value(scope: Option<Scope>, key: &str, raw: &RawValue) -> String {
     let is_known = scope.is_some_and(|scope| catalogue::find(scope, key).is_some());
-    match (kind(scope, key), written) {
-        (Kind::Bool, Written::Text(text)) if !is_known => text.to_string(),
-        (Kind::Bool, _) => if bool::read(written) == Some(true) { ON } else { OFF }.to_owned(),
-        (Kind::Int, Written::On) => "1".to_owned(),
-        (Kind::Int, Written::Off) => "0".to_owned(),
-        (Kind::Text | Kind::Set | Kind::IntOrDuration, Written::On) => String::new(),
-        (Kind::Text | Kind::Set | Kind::IntOrDuration, Written::Off) => OFF.to_owned(),
-        (_, Written::Text(text)) => text.to_string(),
+    match (kind(scope, key), raw) {
+        (ValueType::Bool, RawValue::Text(text)) if !is_known => text.to_string(),
+        (ValueType::Bool, _) => if bool::read(raw) == Some(true) { ON } else { OFF }.to_owned(),
+        (ValueType::Int, RawValue::On) => "1".to_owned(),
+        (ValueType::Int, RawValue::Off) => "0".to_owned(),
+        (ValueType::Text | ValueType::Set | ValueType::IntOrDuration, RawValue::On) => String::new(),
+        (ValueType::Text | ValueType::Set | ValueType::IntOrDuration, RawValue::Off) => OFF.to_owned(),
+        (_, RawValue::Text(text)) => text.to_string(),
     }
 }
 
 /// Parses an action string into form entries, in order.
-pub fn entries(scope: Option<Scope>, column: &str) -> Result<Vec<Entry>, ItemsError> {
-    let pieces = pieces(column)?.into_iter();
-    Ok(pieces.map(|(key, written)| Entry { value: value(scope, &key, &written), key: key.into() }).collect())
+pub fn entries(scope: Option<Scope>, column: &str) -> Result<Vec<Entry>, ActionParseError> {
+    let pieces = parse_items(column)?.into_iter();
+    Ok(pieces.map(|(key, raw)| Entry { value: value(scope, &key, &raw), key: key.into() }).collect())
 }
 
 /// Builds an action string from form entries. Unchanged entries keep their formatting from `previous`.
-pub fn column(scope: Option<Scope>, former: &str, wanted: &[Entry]) -> Result<String, Inexpressible> {
+pub fn to_action_string(
+    scope: Option<Scope>,
+    previous: &str,
+    actions: &[Entry],
+) -> Result<String, UnquotableValue> {
     let mut kept: Vec<(Entry, &str)> = Vec::new();
-    for piece in split(former).unwrap_or_default() {
+    for piece in split(previous).unwrap_or_default() {
         let entry = entries(scope, piece.text).unwrap_or_default().pop();
         kept.extend(entry.map(|entry| (entry, piece.text.trim())));
     }
-    let texts = wanted.iter().map(|entry| match kept.iter().find(|(known, _)| known == entry) {
+    let texts = actions.iter().map(|entry| match kept.iter().find(|(known, _)| known == entry) {
         Some((_, text)) => Ok((*text).to_owned()),
         None => item(scope, entry),
     });
     Ok(texts.collect::<Result<Vec<_>, _>>()?.join(", "))
 }
 
-fn item(scope: Option<Scope>, Entry { key, value }: &Entry) -> Result<String, Inexpressible> {
+fn item(scope: Option<Scope>, Entry { key, value }: &Entry) -> Result<String, UnquotableValue> {
     match (kind(scope, key), value.as_str()) {
-        (Kind::Bool, ON) => return Ok(key.clone()),
-        (Kind::Bool, OFF) => return Ok(format!("{key}={OFF}")),
+        (ValueType::Bool, ON) => return Ok(key.clone()),
+        (ValueType::Bool, OFF) => return Ok(format!("{key}={OFF}")),
         _ => {}
     }
     let expected =
-        if value.eq_ignore_ascii_case(OFF) { Written::Off } else { Written::Text(value.as_str().into()) };
-    let is_read_back = |text: &String| matches!(pieces(text).as_deref(), Ok([(name, read)]) if **name == **key && *read == expected);
-    let ways = [quoted(value), value.clone(), format!("\"{value}\""), format!("'{value}'")];
-    let mut texts = ways.into_iter().map(|way| format!("{key}={way}"));
-    texts.find(is_read_back).ok_or_else(|| Inexpressible(key.clone()))
+        if value.eq_ignore_ascii_case(OFF) { RawValue::Off } else { RawValue::Text(value.as_str().into()) };
+    let round_trips = |text: &String| matches!(parse_items(text).as_deref(), Ok([(name, read)]) if **name == **key && *read == expected);
+    let candidates = [quoted(value), value.clone(), format!("\"{value}\""), format!("'{value}'")];
+    let mut texts = candidates.into_iter().map(|candidate| format!("{key}={candidate}"));
+    texts.find(round_trips).ok_or_else(|| UnquotableValue(key.clone()))
 }
 
 #[cfg(test)]
@@ -105,11 +109,11 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_changed_stays_as_it_is_written() {
-        let former = "autosms=1,  smstext='a, b' ,passthru=no, smstext.x=\"y\"";
-        let same = entries(LOGIN, former).unwrap();
+    fn unchanged_entries_keep_formatting() {
+        let previous = "autosms=1,  smstext='a, b' ,passthru=no, smstext.x=\"y\"";
+        let same = entries(LOGIN, previous).unwrap();
         assert_eq!(
-            column(LOGIN, former, &same).unwrap(),
+            to_action_string(LOGIN, previous, &same).unwrap(),
             "autosms=1, smstext='a, b', passthru=no, smstext.x=\"y\""
         );
         let mut other = same;
@@ -119,19 +123,19 @@ mod tests {
             sms.value = "false".to_owned();
         }
         let expected = "autosms=false, smstext='a, b', smstext.x=\"y\", otppin=1";
-        assert_eq!(column(LOGIN, former, &other).unwrap(), expected);
+        assert_eq!(to_action_string(LOGIN, previous, &other).unwrap(), expected);
     }
 
     #[test]
-    fn every_text_is_read_back_or_refused() {
+    fn values_round_trip_or_are_rejected() {
         for value in
             ["plain", "a, b", "say \"x\", y", "it's", " outer ", "", "a=b", "x \"y\" 'z'", "false", "\"x\""]
         {
-            let wanted = [entry("smstext", value), entry("autosms", "true")];
-            let text = column(LOGIN, "", &wanted).unwrap();
-            assert_eq!(entries(LOGIN, &text).unwrap(), wanted, "{text}");
+            let actions = [entry("smstext", value), entry("autosms", "true")];
+            let text = to_action_string(LOGIN, "", &actions).unwrap();
+            assert_eq!(entries(LOGIN, &text).unwrap(), actions, "{text}");
         }
         let both = [entry("smstext", "it's \"x\"")];
-        assert_eq!(column(LOGIN, "", &both), Err(Inexpressible("smstext".to_owned())));
+        assert_eq!(to_action_string(LOGIN, "", &both), Err(UnquotableValue("smstext".to_owned())));
     }
 }

@@ -6,24 +6,24 @@
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 use super::catalogue::authentication::FORWARD_SERVER;
-use super::items::{ItemsError, Written, pieces, quoted, split};
+use super::items::{ActionParseError, RawValue, parse_items, quoted, split};
 use crate::secret::Sealed;
 use crate::settings::parse_auto;
-use crate::url::Parts;
+use crate::url::UrlParts;
 
 /// The associated data that the encrypted secrets are bound to.
-pub const SEALED_IN: &str = "forward_server";
+pub const SEAL_CONTEXT: &str = "forward_server";
 
 const SECRET: &str = "secret";
 const SEALED: &str = "encsecret";
-const SIGNS: &str = "require_message_authenticator";
+const REQUIRE_AUTHENTICATOR: &str = "require_message_authenticator";
 
 /// Why the secrets of an action field could not be replaced.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ForwardError<E> {
     /// The field cannot be parsed.
     #[error(transparent)]
-    Items(#[from] ItemsError),
+    Items(#[from] ActionParseError),
     #[error("failed to encrypt the secret")]
     Seal(E),
 }
@@ -58,7 +58,7 @@ pub enum Server {
         /// Scheme, host, port and path.
         url: String,
         /// True unless the query has `verify_ssl_certificate=false`.
-        verifies: bool,
+        verify_tls: bool,
         /// The URL's password, if it is stored encrypted.
         password: Option<Sealed>,
     },
@@ -70,7 +70,7 @@ pub enum Server {
         /// `None` if the secret is missing or malformed.
         secret: Option<Sealed>,
         /// Whether even the first reply must have a Message-Authenticator.
-        signs: bool,
+        require_message_authenticator: bool,
     },
 }
 
@@ -87,18 +87,19 @@ fn server(url: &str) -> Option<Server> {
     match scheme {
         "http" | "https" if !authority.is_empty() => {
             let unverified = |pair: &str| pair.eq_ignore_ascii_case("verify_ssl_certificate=false");
-            let names_user = Parts::of(base).is_some_and(|parts| parts.password.is_none());
+            let names_user = UrlParts::parse(base).is_some_and(|parts| parts.password.is_none());
             Some(Server::Http {
                 url: base.to_owned(),
-                verifies: !query.split('&').any(unverified),
+                verify_tls: !query.split('&').any(unverified),
                 password: encsecret(url).filter(|_| names_user),
             })
         }
         "radius" if path.is_empty() => {
             let (host, port) = host_and_port(authority)?;
             // Fail closed: an unrecognized value may be a typo.
-            let signs = parameter(query, SIGNS).is_some_and(|word| parse_auto(word) != Some(false));
-            Some(Server::Radius { host, port, secret: encsecret(url), signs })
+            let signs =
+                parameter(query, REQUIRE_AUTHENTICATOR).is_some_and(|word| parse_auto(word) != Some(false));
+            Some(Server::Radius { host, port, secret: encsecret(url), require_message_authenticator: signs })
         }
         _ => None,
     }
@@ -136,9 +137,9 @@ fn rewrite<E>(
 ) -> Result<String, ForwardError<E>> {
     let mut fields = Vec::new();
     for piece in split(action)? {
-        let value = pieces(piece.text)?.into_iter().find_map(|(key, written)| match written {
-            Written::Text(value) if *key == *FORWARD_SERVER.name => Some(value),
-            Written::Text(_) | Written::On | Written::Off => None,
+        let value = parse_items(piece.text)?.into_iter().find_map(|(key, raw)| match raw {
+            RawValue::Text(value) if *key == *FORWARD_SERVER.name => Some(value),
+            RawValue::Text(_) | RawValue::On | RawValue::Off => None,
         });
         let rewritten = match value {
             Some(value) => rewrite_urls(&value, &mut change).map_err(ForwardError::Seal)?,
@@ -146,8 +147,8 @@ fn rewrite<E>(
         };
         fields.push(match rewritten {
             Some(urls) => {
-                let blank = if piece.text.starts_with(' ') { " " } else { "" };
-                format!("{blank}{}={}", FORWARD_SERVER.name, quoted(&urls))
+                let space = if piece.text.starts_with(' ') { " " } else { "" };
+                format!("{space}{}={}", FORWARD_SERVER.name, quoted(&urls))
             }
             None => piece.text.to_owned(),
         });
@@ -176,8 +177,8 @@ fn seal_url<E>(
     passwords: bool,
     seal: &mut impl FnMut(&str) -> Result<String, E>,
 ) -> Result<Option<String>, E> {
-    if let Some(parts) = Parts::of(url).filter(|_| passwords && url.starts_with("http"))
-        && let Some(password) = parts.clear_password()
+    if let Some(parts) = UrlParts::parse(url).filter(|_| passwords && url.starts_with("http"))
+        && let Some(password) = parts.decoded_password()
     {
         return Ok(Some(with_sealed(&parts.without_password(), &seal(&password)?)));
     }
@@ -211,8 +212,8 @@ mod tests {
 
     /// Seals by reversing the text, so that a test can see what was sealed.
     fn sealed(action: &str) -> String {
-        let turn = |clear: &str| Ok::<_, Infallible>(clear.chars().rev().collect::<String>());
-        seal_secrets(action, true, turn).unwrap()
+        let reverse = |clear: &str| Ok::<_, Infallible>(clear.chars().rev().collect::<String>());
+        seal_secrets(action, true, reverse).unwrap()
     }
 
     #[test]
@@ -272,12 +273,12 @@ mod tests {
         let text = sample().to_text();
         let action =
             format!("otppin=1, forward_server=radius://a/?encsecret={} https://b/", text.replace(':', "%3A"));
-        let mut shown = Vec::new();
+        let mut visited = Vec::new();
         let same = replace_sealed(&action, |sealed| {
-            shown.push(sealed.clone());
+            visited.push(sealed.clone());
             Ok::<_, Infallible>(None)
         });
-        assert_eq!((same.as_ref(), shown), (Ok(&action), vec![sample()]));
+        assert_eq!((same.as_ref(), visited), (Ok(&action), vec![sample()]));
         let fresh = Sealed { key: KeyId(4), ..sample() };
         let replaced = replace_sealed(&action, |_| Ok::<_, Infallible>(Some(fresh.clone()))).unwrap();
         assert_eq!(replaced, action.replace("=3%3A", "=4%3A"));
@@ -290,9 +291,16 @@ mod tests {
 
     #[test]
     fn servers_are_read_from_urls() {
-        let http = |url: &str, verifies| vec![Server::Http { url: url.to_owned(), verifies, password: None }];
+        let http = |url: &str, verifies| {
+            vec![Server::Http { url: url.to_owned(), verify_tls: verifies, password: None }]
+        };
         let server = |host: &str, port, signs| {
-            vec![Server::Radius { host: host.to_owned(), port, secret: None, signs }]
+            vec![Server::Radius {
+                host: host.to_owned(),
+                port,
+                secret: None,
+                require_message_authenticator: signs,
+            }]
         };
         let radius = |host: &str, port| server(host, port, false);
         for (value, expected) in [

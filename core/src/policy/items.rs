@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 /// The value of an action as written. Its meaning depends on the action's type.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Written {
+pub enum RawValue {
     /// The bare key.
     On,
     /// `!key`, or the value `false` in any case.
@@ -20,11 +20,11 @@ pub enum Written {
 
 /// A parsed action field: values by key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Items(BTreeMap<Box<str>, Written>);
+pub struct ActionMap(BTreeMap<Box<str>, RawValue>);
 
 /// Why an action field cannot be parsed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum ItemsError {
+pub enum ActionParseError {
     /// A quote is never closed.
     #[error(
         "unclosed quote ({0}); to use this character in a value, enclose the value in the other kind of quotes"
@@ -32,15 +32,15 @@ pub enum ItemsError {
     OpenQuote(char),
     /// The same key has two values.
     #[error("'{0}' is given twice with different values")]
-    Contradiction(Box<str>),
+    ConflictingValues(Box<str>),
 }
 
-impl Items {
-    pub fn parse(text: &str) -> Result<Self, ItemsError> {
+impl ActionMap {
+    pub fn parse(text: &str) -> Result<Self, ActionParseError> {
         let mut items = Self::default();
-        for (key, written) in pieces(text)? {
+        for (key, written) in parse_items(text)? {
             match items.0.get(&key) {
-                Some(earlier) if *earlier != written => return Err(ItemsError::Contradiction(key)),
+                Some(earlier) if *earlier != written => return Err(ActionParseError::ConflictingValues(key)),
                 Some(_) => {}
                 None => {
                     items.0.insert(key, written);
@@ -51,9 +51,9 @@ impl Items {
     }
 
     /// Parses an action field that may repeat keys, as in scope `reporting`. The first value wins.
-    pub fn parse_repeating(text: &str) -> Result<Self, ItemsError> {
+    pub fn parse_repeating(text: &str) -> Result<Self, ActionParseError> {
         let mut items = Self::default();
-        for (key, written) in pieces(text)? {
+        for (key, written) in parse_items(text)? {
             items.0.entry(key).or_insert(written);
         }
         Ok(items)
@@ -61,18 +61,18 @@ impl Items {
 
     /// Looks up a key literally, without treating `*` as a wildcard.
     #[must_use]
-    pub fn get(&self, key: &str) -> Option<&Written> {
+    pub fn get(&self, key: &str) -> Option<&RawValue> {
         self.0.get(key)
     }
 
     /// Returns true if `*` is present. It matches every action name but supplies no value.
     #[must_use]
-    pub fn has_star(&self) -> bool {
+    pub fn has_wildcard(&self) -> bool {
         self.0.contains_key("*")
     }
 
     /// Iterates in key order.
-    pub fn iter(&self) -> impl Iterator<Item = (&str, &Written)> {
+    pub fn iter(&self) -> impl Iterator<Item = (&str, &RawValue)> {
         self.0.iter().map(|(key, written)| (&**key, written))
     }
 
@@ -83,7 +83,7 @@ impl Items {
 }
 
 /// Parses the items in their original order.
-pub fn pieces(text: &str) -> Result<Vec<(Box<str>, Written)>, ItemsError> {
+pub fn parse_items(text: &str) -> Result<Vec<(Box<str>, RawValue)>, ActionParseError> {
     let mut found = Vec::new();
     for piece in split(text)? {
         let (key, value) = match piece.equals {
@@ -97,12 +97,12 @@ pub fn pieces(text: &str) -> Result<Vec<(Box<str>, Written)>, ItemsError> {
             continue;
         }
         found.push(match value {
-            Some(value) => (key.into(), written(value)),
+            Some(value) => (key.into(), parse_value(value)),
             None => match key.strip_prefix('!') {
                 Some(rest) if !rest.is_empty() && !rest.starts_with(char::is_whitespace) => {
-                    (rest.into(), Written::Off)
+                    (rest.into(), RawValue::Off)
                 }
-                _ => (key.into(), Written::On),
+                _ => (key.into(), RawValue::On),
             },
         });
     }
@@ -111,7 +111,7 @@ pub fn pieces(text: &str) -> Result<Vec<(Box<str>, Written)>, ItemsError> {
 
 /// One item, untrimmed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Piece<'a> {
+pub(super) struct RawItem<'a> {
     /// The item without the surrounding commas.
     pub(super) text: &'a str,
     /// Offset of the `=` between key and value.
@@ -119,7 +119,7 @@ pub(super) struct Piece<'a> {
 }
 
 /// Splits at commas outside of quotes.
-pub(super) fn split(text: &str) -> Result<Vec<Piece<'_>>, ItemsError> {
+pub(super) fn split(text: &str) -> Result<Vec<RawItem<'_>>, ActionParseError> {
     let mut found = Vec::new();
     let mut quote: Option<char> = None;
     let mut start = 0;
@@ -131,43 +131,44 @@ pub(super) fn split(text: &str) -> Result<Vec<Piece<'_>>, ItemsError> {
             (None, '"' | '\'') => quote = Some(c),
             (None, '=') if equals.is_none() => equals = Some(at - start),
             (None, ',') => {
-                found.push(Piece { text: text.get(start..at).unwrap_or_default(), equals: equals.take() });
+                found.push(RawItem { text: text.get(start..at).unwrap_or_default(), equals: equals.take() });
                 start = at + 1;
             }
             (None, _) => {}
         }
     }
     if let Some(open) = quote {
-        return Err(ItemsError::OpenQuote(open));
+        return Err(ActionParseError::OpenQuote(open));
     }
-    found.push(Piece { text: text.get(start..).unwrap_or_default(), equals });
+    found.push(RawItem { text: text.get(start..).unwrap_or_default(), equals });
     Ok(found)
 }
 
 /// Parses a trimmed value, removing one enclosing pair of quotes.
-fn written(value: &str) -> Written {
+fn parse_value(value: &str) -> RawValue {
     let between = |quote: char| {
         let inner = value.strip_prefix(quote)?.strip_suffix(quote)?;
         (!inner.contains(quote)).then_some(inner)
     };
     let inner = between('"').or_else(|| between('\'')).unwrap_or(value);
-    if inner.eq_ignore_ascii_case("false") { Written::Off } else { Written::Text(inner.into()) }
+    if inner.eq_ignore_ascii_case("false") { RawValue::Off } else { RawValue::Text(inner.into()) }
 }
 
 /// Replaces legacy self-service action names and removes duplicates. Returns `None` if there are no legacy names or the
 /// field is invalid.
 #[must_use]
-pub fn with_present_names(action: &str) -> Option<String> {
-    const FORMER: [(&str, &str); 2] =
+pub fn replace_legacy_names(action: &str) -> Option<String> {
+    const LEGACY_NAMES: [(&str, &str); 2] =
         [("webprovisionGOOGLE", "enrollHMAC"), ("webprovisionGOOGLEtime", "enrollTOTP")];
-    let pieces = pieces(action).ok()?;
-    let is_former = |key: &str| FORMER.iter().any(|(former, _)| *former == key);
-    if !pieces.iter().any(|(key, _)| is_former(key)) {
+    let pieces = parse_items(action).ok()?;
+    let is_legacy = |key: &str| LEGACY_NAMES.iter().any(|(legacy, _)| *legacy == key);
+    if !pieces.iter().any(|(key, _)| is_legacy(key)) {
         return None;
     }
-    let mut kept: Vec<(&str, &Written)> = Vec::new();
+    let mut kept: Vec<(&str, &RawValue)> = Vec::new();
     for (key, written) in &pieces {
-        let name = FORMER.iter().find(|(former, _)| **former == **key).map_or(&**key, |(_, present)| present);
+        let name =
+            LEGACY_NAMES.iter().find(|(legacy, _)| **legacy == **key).map_or(&**key, |(_, present)| present);
         if !kept.iter().any(|(earlier, _)| *earlier == name) {
             kept.push((name, written));
         }
@@ -175,10 +176,10 @@ pub fn with_present_names(action: &str) -> Option<String> {
     let texts: Vec<String> = kept
         .into_iter()
         .map(|(key, written)| match written {
-            Written::On => key.to_owned(),
-            Written::Off => format!("{key}=false"),
-            Written::Text(text) if text.contains('"') => format!("{key}={}", quoted(text)),
-            Written::Text(text) => format!("{key}=\"{text}\""),
+            RawValue::On => key.to_owned(),
+            RawValue::Off => format!("{key}=false"),
+            RawValue::Text(text) if text.contains('"') => format!("{key}={}", quoted(text)),
+            RawValue::Text(text) => format!("{key}=\"{text}\""),
         })
         .collect();
     Some(texts.join(", "))
@@ -199,14 +200,14 @@ pub fn quoted(value: &str) -> String {
 mod tests {
     use super::*;
 
-    fn text(value: &str) -> Written {
-        Written::Text(value.into())
+    fn text(value: &str) -> RawValue {
+        RawValue::Text(value.into())
     }
 
     #[track_caller]
-    fn check(action: &str, expected: &[(&str, Written)]) {
-        let items = Items::parse(action).unwrap_or_else(|error| panic!("{action}: {error}"));
-        let expected: BTreeMap<Box<str>, Written> =
+    fn check(action: &str, expected: &[(&str, RawValue)]) {
+        let items = ActionMap::parse(action).unwrap_or_else(|error| panic!("{action}: {error}"));
+        let expected: BTreeMap<Box<str>, RawValue> =
             expected.iter().map(|(key, written)| ((*key).into(), written.clone())).collect();
         assert_eq!(items.0, expected, "{action}");
     }
@@ -214,7 +215,7 @@ mod tests {
     #[test]
     fn actions_are_split_at_commas_outside_quotes() {
         check(", otppin=  3 , ", &[("otppin", text("3"))]);
-        check("!delete", &[("delete", Written::Off)]);
+        check("!delete", &[("delete", RawValue::Off)]);
         check(
             "voice_message=\"Sir, your otp is {otp}\",",
             &[("voice_message", text("Sir, your otp is {otp}"))],
@@ -236,55 +237,55 @@ mod tests {
             "a=ur=asdad, !b,, pp='1,0', k='abc = 1' ppp = '1 ,0'",
             &[
                 ("a", text("ur=asdad")),
-                ("b", Written::Off),
+                ("b", RawValue::Off),
                 ("pp", text("1,0")),
                 ("k", text("'abc = 1' ppp = '1 ,0'")),
             ],
         );
         check("f =,", &[("f", text(""))]);
-        check("t,f = v,,,", &[("t", Written::On), ("f", text("v"))]);
+        check("t,f = v,,,", &[("t", RawValue::On), ("f", text("v"))]);
         check("a==b", &[("a", text("=b"))]);
         check("=a", &[]);
-        check("x='false'", &[("x", Written::Off)]);
+        check("x='false'", &[("x", RawValue::Off)]);
         check("del=1, del=1", &[("del", text("1"))]);
     }
 
     #[test]
-    fn rules_without_vector_hold() {
+    fn edge_cases() {
         check("!key=5", &[("!key", text("5"))]);
-        check("! key", &[("! key", Written::On)]);
-        check("!", &[("!", Written::On)]);
-        check("k=FALSE,l=True", &[("k", Written::Off), ("l", text("True"))]);
+        check("! key", &[("! key", RawValue::On)]);
+        check("!", &[("!", RawValue::On)]);
+        check("k=FALSE,l=True", &[("k", RawValue::Off), ("l", text("True"))]);
         check("k=\"\"", &[("k", text(""))]);
         check("k=a \"b\" c", &[("k", text("a \"b\" c"))]);
         check("k=\"a\" b", &[("k", text("\"a\" b"))]);
         check("k=a\\\"b\\\"c", &[("k", text("a\\\"b\\\"c"))]);
-        check("*", &[("*", Written::On)]);
+        check("*", &[("*", RawValue::On)]);
         check("", &[]);
         check(",,,", &[]);
-        assert!(Items::parse("a, *").unwrap().has_star());
-        assert!(!Items::parse("a*").unwrap().has_star());
+        assert!(ActionMap::parse("a, *").unwrap().has_wildcard());
+        assert!(!ActionMap::parse("a*").unwrap().has_wildcard());
     }
 
     #[test]
-    fn faults_are_named() {
+    fn reports_syntax_errors() {
         for (action, error) in [
-            ("delete=\"12 ,  3", ItemsError::OpenQuote('"')),
-            ("It's=1", ItemsError::OpenQuote('\'')),
-            ("smstext=It's <otp>", ItemsError::OpenQuote('\'')),
-            ("a=1,a=2", ItemsError::Contradiction("a".into())),
-            ("a, a=true", ItemsError::Contradiction("a".into())),
-            ("a, !a", ItemsError::Contradiction("a".into())),
-            ("a='b\"c'd\"", ItemsError::OpenQuote('"')),
-            ("a=x\"'\"'\"", ItemsError::OpenQuote('\'')),
-            ("a=\"'\"x'y'\"z\"'", ItemsError::OpenQuote('\'')),
+            ("delete=\"12 ,  3", ActionParseError::OpenQuote('"')),
+            ("It's=1", ActionParseError::OpenQuote('\'')),
+            ("smstext=It's <otp>", ActionParseError::OpenQuote('\'')),
+            ("a=1,a=2", ActionParseError::ConflictingValues("a".into())),
+            ("a, a=true", ActionParseError::ConflictingValues("a".into())),
+            ("a, !a", ActionParseError::ConflictingValues("a".into())),
+            ("a='b\"c'd\"", ActionParseError::OpenQuote('"')),
+            ("a=x\"'\"'\"", ActionParseError::OpenQuote('\'')),
+            ("a=\"'\"x'y'\"z\"'", ActionParseError::OpenQuote('\'')),
         ] {
-            assert_eq!(Items::parse(action), Err(error), "{action}");
+            assert_eq!(ActionMap::parse(action), Err(error), "{action}");
         }
     }
 
     #[test]
-    fn former_names_of_the_selfservice_are_replaced() {
+    fn replaces_legacy_selfservice_names() {
         for (before, after) in [
             (
                 "reset, webprovisionGOOGLE, enrollTOTP, webprovisionGOOGLEtime",
@@ -297,15 +298,15 @@ mod tests {
             ("reset, enrollHMAC", None),
             ("webprovisionGOOGLE='", None),
         ] {
-            assert_eq!(with_present_names(before).as_deref(), after, "{before}");
+            assert_eq!(replace_legacy_names(before).as_deref(), after, "{before}");
         }
     }
 
     #[test]
-    fn quoted_values_are_read_back() {
+    fn quoted_values_round_trip() {
         for value in ["plain", "with blank", " outer ", "a,b", "say \"x\"", "it's", "", "a=b"] {
             let action = format!("k={},l", quoted(value));
-            assert_eq!(Items::parse(&action).unwrap().get("k"), Some(&text(value)), "{action}");
+            assert_eq!(ActionMap::parse(&action).unwrap().get("k"), Some(&text(value)), "{action}");
         }
     }
 }

@@ -16,8 +16,8 @@ impl PolicySet {
                 written.and_then(OtpPinMode::read) == Some(OtpPinMode::Password)
             });
         pin_is_password
-            || self.may_say(Scope::Authentication, PASSTHRU.name)
-            || self.may_say(Scope::Enrollment, AUTOASSIGNMENT.name)
-            || self.may_say(Scope::Enrollment, AUTOENROLLMENT.name)
+            || self.may_set(Scope::Authentication, PASSTHRU.name)
+            || self.may_set(Scope::Enrollment, AUTOASSIGNMENT.name)
+            || self.may_set(Scope::Enrollment, AUTOENROLLMENT.name)
     }
 }

@@ -4,15 +4,15 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use super::catalogue::Action;
-use super::condition::Class;
-use super::condition::time::misread;
-use super::items::Written;
+use super::condition::Specificity;
+use super::condition::time::never_matches_warning;
+use super::items::RawValue;
 use super::scope::Scope;
-use super::set::{Fault, Policy, PolicySet};
+use super::set::{ColumnError, Policy, PolicySet};
 use super::value::ActionValue;
 use crate::decision::{Refusal, Stop};
 use crate::user::{PolicyName, UserEntry};
-use crate::zone::Moment;
+use crate::zone::WallTime;
 
 /// The user lookups that conditions need.
 pub trait Directory {
@@ -27,7 +27,7 @@ pub struct Identity<'a> {
     /// The login as spelled in the resolver.
     pub login: &'a str,
     /// The lowercase login, if the resolver is case-insensitive.
-    pub folded: Option<&'a str>,
+    pub lowercase_login: Option<&'a str>,
     /// The realm, in lower case.
     pub realm: Option<&'a str>,
     /// The resolver in which the user was found.
@@ -38,24 +38,24 @@ pub struct Identity<'a> {
 
 /// A condition's text, for exact comparison with a user's name.
 #[derive(Clone, Debug)]
-pub(super) struct Name {
-    written: Box<str>,
+pub(super) struct LiteralName {
+    original: Box<str>,
     /// For case-insensitive resolvers.
-    folded: Box<str>,
+    lowercase: Box<str>,
 }
 
-impl Name {
+impl LiteralName {
     pub(super) fn new(text: &str) -> Self {
-        Self { written: text.into(), folded: text.to_lowercase().into() }
+        Self { original: text.into(), lowercase: text.to_lowercase().into() }
     }
 }
 
 impl Identity<'_> {
     /// Returns true if `name` identifies this user exactly: `login`, `login@realm` or `login.resolver:`.
-    pub(super) fn is_named_by(&self, name: &Name) -> bool {
+    pub(super) fn is_named_by(&self, name: &LiteralName) -> bool {
         !self.login.is_empty()
-            && (self.has_name(self.login, &name.written)
-                || self.folded.is_some_and(|login| self.has_name(login, &name.folded)))
+            && (self.has_name(self.login, &name.original)
+                || self.lowercase_login.is_some_and(|login| self.has_name(login, &name.lowercase)))
     }
 
     fn has_name(&self, login: &str, text: &str) -> bool {
@@ -102,7 +102,7 @@ pub struct Subject<'a> {
     /// The realm, in lower case.
     pub realm: Option<&'a str>,
     pub client: Option<IpAddr>,
-    pub moment: Option<Moment>,
+    pub time: Option<WallTime>,
 }
 
 /// An action's value and the policy that set it.
@@ -118,12 +118,12 @@ pub struct PolicyValue<T> {
 #[derive(Clone, Copy, Debug)]
 pub struct Match<'s> {
     pub policy: &'s Policy,
-    pub user: Option<Class>,
-    pub realm: Option<Class>,
-    pub client: Option<Class>,
+    pub user: Option<Specificity>,
+    pub realm: Option<Specificity>,
+    pub client: Option<Specificity>,
 }
 
-type ClassOf = fn(&Match<'_>) -> Option<Class>;
+type SpecificityFn = fn(&Match<'_>) -> Option<Specificity>;
 
 /// How to select among matching policies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -161,13 +161,13 @@ impl Column {
 /// Whether a policy applies to a query and, if not, why.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Applicability {
-    Counts,
+    Applies,
     /// The policy matches, but another is more specific in this column.
-    Hidden(Column),
+    Overridden(Column),
     /// This column does not match.
-    Differs(Column),
+    Mismatch(Column),
     /// The time does not match, and part of the column never can. An older version stored it without validation.
-    Never(String),
+    NeverMatches(String),
     Inactive,
     /// A column cannot be parsed; the request fails.
     Broken(String),
@@ -215,9 +215,9 @@ impl PolicySet {
             }
         }
         if lookup.selection == Precedence::Strict && matches.len() > 1 {
-            keep_closest(&mut matches, |found| found.user);
-            keep_closest(&mut matches, |found| found.realm);
-            keep_closest(&mut matches, |found| found.client);
+            keep_most_specific(&mut matches, |found| found.user);
+            keep_most_specific(&mut matches, |found| found.realm);
+            keep_most_specific(&mut matches, |found| found.client);
         }
         Ok(matches)
     }
@@ -243,10 +243,10 @@ impl PolicySet {
         let lookup = Lookup::strict(scope, name);
         let mut first: Option<PolicyValue<T>> = None;
         for found in self.select(&lookup, subject, directory)? {
-            let Some(written) = found.policy.items.as_ref().ok().and_then(|items| items.get(name)) else {
+            let Some(raw) = found.policy.items.as_ref().ok().and_then(|items| items.get(name)) else {
                 continue;
             };
-            let value = T::read(written).ok_or_else(|| unreadable::<T>(found.policy, name, written))?;
+            let value = T::read(raw).ok_or_else(|| wrong_type_error::<T>(found.policy, name, raw))?;
             match &mut first {
                 None => {
                     let policy = found.policy.name.clone();
@@ -275,11 +275,11 @@ impl PolicySet {
                 subject,
                 directory,
             )? {
-                let Some(written) = found.policy.items().ok().and_then(|items| items.get(action.name)) else {
+                let Some(raw) = found.policy.items().ok().and_then(|items| items.get(action.name)) else {
                     continue;
                 };
                 let value =
-                    T::read(written).ok_or_else(|| unreadable::<T>(found.policy, action.name, written))?;
+                    T::read(raw).ok_or_else(|| wrong_type_error::<T>(found.policy, action.name, raw))?;
                 if !values.contains(&value) {
                     values.push(value);
                 }
@@ -309,40 +309,40 @@ impl PolicySet {
     ) -> Result<Vec<(Arc<Policy>, Applicability)>, Stop> {
         let mut explained = Vec::new();
         let mut matches = Vec::new();
-        for policy in self.iter().filter(|policy| policy.concerns(lookup)) {
-            let verdict = if policy.fields.active {
+        for policy in self.iter().filter(|policy| policy.is_relevant_to(lookup)) {
+            let applicability = if policy.fields.active {
                 match policy.matches(lookup, subject, directory) {
                     Ok(Ok(found)) => {
                         matches.push(found);
-                        Applicability::Counts
+                        Applicability::Applies
                     }
-                    Ok(Err(Column::Time)) => match misread(&policy.fields.time) {
-                        Some(problem) => Applicability::Never(problem),
-                        None => Applicability::Differs(Column::Time),
+                    Ok(Err(Column::Time)) => match never_matches_warning(&policy.fields.time) {
+                        Some(problem) => Applicability::NeverMatches(problem),
+                        None => Applicability::Mismatch(Column::Time),
                     },
-                    Ok(Err(column)) => Applicability::Differs(column),
+                    Ok(Err(column)) => Applicability::Mismatch(column),
                     Err(Stop::Refuse(refusal)) => Applicability::Broken(refusal.to_string()),
                     Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => return Err(stop),
                 }
             } else {
                 Applicability::Inactive
             };
-            explained.push((policy.clone(), verdict));
+            explained.push((policy.clone(), applicability));
         }
-        let stages: [(Column, ClassOf); 3] = [
+        let stages: [(Column, SpecificityFn); 3] = [
             (Column::User, |found| found.user),
             (Column::Realm, |found| found.realm),
             (Column::Client, |found| found.client),
         ];
         for (column, class) in stages {
             let before: Vec<PolicyName> = matches.iter().map(|found| found.policy.name.clone()).collect();
-            keep_closest(&mut matches, class);
+            keep_most_specific(&mut matches, class);
             for name in before {
                 let hidden = !matches.iter().any(|found| found.policy.name == name);
-                if let Some((_, verdict)) =
+                if let Some((_, applicability)) =
                     explained.iter_mut().find(|(policy, _)| hidden && policy.name == name)
                 {
-                    *verdict = Applicability::Hidden(column);
+                    *applicability = Applicability::Overridden(column);
                 }
             }
         }
@@ -359,22 +359,23 @@ impl PolicySet {
     #[must_use]
     pub fn mentions_realm(&self, action: &Action<bool>, realm: &str) -> bool {
         self.candidates(action.scope, Some(action.name)).iter().any(|policy| {
-            policy.sets(action.name).unwrap_or(true) && policy.realm.class(realm) == Some(Class::Exact)
+            policy.sets(action.name).unwrap_or(true)
+                && policy.realm.specificity(realm) == Some(Specificity::Exact)
         })
     }
 }
 
-fn keep_closest<'s>(matches: &mut Vec<Match<'s>>, class: impl Fn(&Match<'s>) -> Option<Class>) {
+fn keep_most_specific<'s>(matches: &mut Vec<Match<'s>>, class: impl Fn(&Match<'s>) -> Option<Specificity>) {
     let best = matches.iter().map(&class).max().flatten();
     matches.retain(|found| class(found) == best);
 }
 
-fn unreadable<T: ActionValue>(policy: &Policy, action: &str, written: &Written) -> Stop {
+fn wrong_type_error<T: ActionValue>(policy: &Policy, action: &str, raw: &RawValue) -> Stop {
     let kind = T::KIND.name();
-    let shown = match written {
-        Written::On => "nothing",
-        Written::Off => "false",
-        Written::Text(text) => text,
+    let shown = match raw {
+        RawValue::On => "nothing",
+        RawValue::Off => "false",
+        RawValue::Text(text) => text,
     };
     Refusal::Other(format!(
         "policy {}: the value of {action} is {shown}, but {kind} is expected",
@@ -383,8 +384,8 @@ fn unreadable<T: ActionValue>(policy: &Policy, action: &str, written: &Written) 
     .into()
 }
 
-fn broken(policy: &Policy, fault: &Fault) -> Stop {
-    Refusal::Other(format!("policy {} cannot be applied: {fault}", policy.name)).into()
+fn invalid_policy_error(policy: &Policy, error: &ColumnError) -> Stop {
+    Refusal::Other(format!("policy {} cannot be applied: {error}", policy.name)).into()
 }
 
 impl Policy {
@@ -395,23 +396,23 @@ impl Policy {
     }
 
     /// Returns true if the policy enables the action, by name or through `*`.
-    fn sets(&self, action: &str) -> Result<bool, &Fault> {
+    fn sets(&self, action: &str) -> Result<bool, &ColumnError> {
         let items = self.items.as_ref()?;
         Ok(match items.get(action) {
-            Some(written) => bool::read(written).unwrap_or(false),
-            None => items.has_star(),
+            Some(raw) => bool::read(raw).unwrap_or(false),
+            None => items.has_wildcard(),
         })
     }
 
     /// Returns true if the policy is valid and clearly does not match the user.
-    fn rules_out(&self, who: &Identity<'_>) -> bool {
-        self.is_sound && self.user.as_ref().is_ok_and(|users| users.rules_out(who))
+    fn rules_out(&self, identity: &Identity<'_>) -> bool {
+        self.is_valid && self.user.as_ref().is_ok_and(|users| users.rules_out(identity))
     }
 
     /// Returns true if the policy is in the scope and may contain the action.
-    fn concerns(&self, lookup: &Lookup<'_>) -> bool {
+    fn is_relevant_to(&self, lookup: &Lookup<'_>) -> bool {
         let has = |action: &str| {
-            self.items.as_ref().map_or(true, |items| items.get(action).is_some() || items.has_star())
+            self.items.as_ref().map_or(true, |items| items.get(action).is_some() || items.has_wildcard())
         };
         self.scope == Some(lookup.scope) && lookup.action.is_none_or(has)
     }
@@ -422,8 +423,8 @@ impl Policy {
         subject: &Subject<'_>,
         directory: &mut dyn Directory,
     ) -> Result<Result<Match<'_>, Column>, Stop> {
-        if let Err(fault) = &self.items {
-            return Err(broken(self, fault));
+        if let Err(error) = &self.items {
+            return Err(invalid_policy_error(self, error));
         }
         if lookup.set_only
             && let Some(action) = lookup.action
@@ -431,31 +432,41 @@ impl Policy {
         {
             return Ok(Err(Column::Action));
         }
-        let ignored = lookup.scope.ignores();
+        let ignored = lookup.scope.ignored_conditions();
         let realm = match subject.realm.filter(|_| lookup.complete || !ignored.realm) {
             None => None,
-            Some(realm) => match self.realm.class(realm) {
+            Some(realm) => match self.realm.specificity(realm) {
                 None => return Ok(Err(Column::Realm)),
                 class => class,
             },
         };
         let client = match subject.client.filter(|_| lookup.complete || !ignored.client) {
             None => None,
-            Some(client) => match self.client.as_ref().map_err(|fault| broken(self, fault))?.class(client) {
+            Some(client) => match self
+                .client
+                .as_ref()
+                .map_err(|error| invalid_policy_error(self, error))?
+                .specificity(client)
+            {
                 None => return Ok(Err(Column::Client)),
                 class => class,
             },
         };
-        if let Some(moment) = subject.moment
-            && !self.time.as_ref().map_err(|fault| broken(self, fault))?.holds(moment)
+        if let Some(moment) = subject.time
+            && !self.time.as_ref().map_err(|error| invalid_policy_error(self, error))?.matches(moment)
         {
             return Ok(Err(Column::Time));
         }
         // Check users last, because only user conditions may require a resolver query.
         let user = match &subject.user {
             None => None,
-            Some(who) => {
-                match self.user.as_ref().map_err(|fault| broken(self, fault))?.class(who, directory)? {
+            Some(identity) => {
+                match self
+                    .user
+                    .as_ref()
+                    .map_err(|error| invalid_policy_error(self, error))?
+                    .specificity(identity, directory)?
+                {
                     None => return Ok(Err(Column::User)),
                     class => class,
                 }

@@ -1,7 +1,7 @@
 //! The value of `radius_reply`: `Session-Timeout=3600; Class={groups:vpn-*}`.
 
-use super::items::Written;
-use super::value::{ActionValue, Kind};
+use super::items::RawValue;
+use super::value::{ActionValue, ValueType};
 use crate::algo::radius::dictionary::ReplyAttribute;
 use crate::pattern::matches_pattern;
 use crate::user::UserEntry;
@@ -34,9 +34,9 @@ struct Placeholder {
 }
 
 impl ActionValue for RadiusReply {
-    const KIND: Kind = Kind::Text;
+    const KIND: ValueType = ValueType::Text;
 
-    fn read(written: &Written) -> Option<Self> {
+    fn read(written: &RawValue) -> Option<Self> {
         Self::parse(&Box::<str>::read(written)?).ok()
     }
 }
@@ -88,15 +88,15 @@ impl Template {
         let Some(Placeholder { field, pattern, after }) = &self.placeholder else {
             return vec![self.text.clone()];
         };
-        let of = |field: &str| user.and_then(|user| user.values(field));
+        let values_of = |field: &str| user.and_then(|user| user.values(field));
         let mut found: Vec<String> = match field.as_str() {
-            GROUPS => of(GROUPS)
-                .or(of(MEMBER_OF))
+            GROUPS => values_of(GROUPS)
+                .or(values_of(MEMBER_OF))
                 .unwrap_or_default()
                 .iter()
                 .map(|group| short_name(group))
                 .collect(),
-            _ => of(field).unwrap_or_default().to_vec(),
+            _ => values_of(field).unwrap_or_default().to_vec(),
         };
         found.retain(|value| !value.is_empty() && matches_pattern(pattern, &value.to_lowercase()));
         found.iter().map(|value| format!("{}{value}{after}", self.text)).collect()
@@ -126,11 +126,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn placeholders_give_one_value_for_each_of_the_user() {
+    fn placeholders_expand_per_attribute_value() {
         let mut user =
             UserEntry::new("1".into(), "eva".to_owned(), [("phone".to_owned(), String::new())].into());
         let groups = [r"CN=VPN\, old,DC=example", r"CN=Lu\C4\8Di\C4\87", "cn=vpn; Class={phone},dc=example"];
-        user.several.insert(MEMBER_OF.to_owned(), groups.map(str::to_owned).into());
+        user.multi_valued.insert(MEMBER_OF.to_owned(), groups.map(str::to_owned).into());
         for (text, expected) in [
             ("Class={groups}", &["VPN, old", "Lučić", "vpn; Class={phone}"][..]),
             ("class = OU={groups:lu*};;; Idle-Timeout=5;", &["OU=Lučić;", "5"]),
@@ -145,8 +145,8 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_named() {
-        for (text, told) in [
+    fn errors_describe_expected_input() {
+        for (text, expected) in [
             ("staff", "a list such as"),
             ("State=1", "instead of State"),
             ("26.0.80=1", "instead of 26.0.80"),
@@ -157,7 +157,7 @@ mod tests {
             ("Class={a", "one placeholder"),
             (&format!("Cisco-AVPair={}", "x".repeat(248)), "a shorter string"),
         ] {
-            assert!(RadiusReply::parse(text).unwrap_err().contains(told), "{text}");
+            assert!(RadiusReply::parse(text).unwrap_err().contains(expected), "{text}");
         }
     }
 }

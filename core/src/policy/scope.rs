@@ -89,7 +89,7 @@ impl Scope {
 
     /// Returns true if an empty `user` or `client` field defaults to `*`.
     #[must_use]
-    pub const fn completes_empty_fields(self) -> bool {
+    pub const fn empty_means_wildcard(self) -> bool {
         match self {
             Self::Selfservice
             | Self::Admin
@@ -112,21 +112,21 @@ impl Scope {
 
     /// Returns true if the scope's user column refers to administrators.
     #[must_use]
-    pub const fn is_about_administrators(self) -> bool {
-        self.knows_star()
+    pub const fn applies_to_administrators(self) -> bool {
+        self.allows_wildcard_action()
     }
 
     /// Returns the conditions that this scope deliberately ignores.
     #[must_use]
-    pub const fn ignores(self) -> Ignored {
+    pub const fn ignored_conditions(self) -> IgnoredConditions {
         match self {
-            Self::Admin => Ignored { realm: false, client: true },
+            Self::Admin => IgnoredConditions { realm: false, client: true },
             Self::Audit
             | Self::Cluster
             | Self::Monitoring
             | Self::ReportingAccess
             | Self::System
-            | Self::Tools => Ignored { realm: true, client: false },
+            | Self::Tools => IgnoredConditions { realm: true, client: false },
             Self::Authentication
             | Self::Authorization
             | Self::Enrollment
@@ -135,13 +135,13 @@ impl Scope {
             | Self::Ocra
             | Self::Ocra2
             | Self::Reporting
-            | Self::Selfservice => Ignored { realm: false, client: false },
+            | Self::Selfservice => IgnoredConditions { realm: false, client: false },
         }
     }
 
     /// Returns true if `*` can be used to grant all actions.
     #[must_use]
-    pub const fn knows_star(self) -> bool {
+    pub const fn allows_wildcard_action(self) -> bool {
         match self {
             Self::Admin
             | Self::Audit
@@ -164,7 +164,7 @@ impl Scope {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Ignored {
+pub struct IgnoredConditions {
     pub realm: bool,
     pub client: bool,
 }
@@ -180,7 +180,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_found_exactly() {
+    fn lookup_requires_exact_name() {
         for scope in Scope::ALL {
             assert_eq!(Scope::find(scope.name()), Some(scope));
         }

@@ -8,7 +8,7 @@ use super::condition::client::{ClientCondition, InvalidClient};
 use super::condition::realm::RealmCondition;
 use super::condition::time::{InvalidTime, TimeCondition};
 use super::condition::user::{InvalidUser, UserCondition};
-use super::items::{Items, ItemsError};
+use super::items::{ActionMap, ActionParseError};
 use super::radius::RadiusReply;
 use super::scope::Scope;
 use super::value::ActionValue as _;
@@ -20,7 +20,7 @@ const ALWAYS: &str = "* * * * * *;";
 
 /// A policy's columns as displayed, with defaults filled in.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Fields {
+pub struct PolicyFields {
     /// True if the stored value is empty or `true`, ignoring case.
     pub active: bool,
     pub scope: Box<str>,
@@ -32,25 +32,25 @@ pub struct Fields {
     pub time: Box<str>,
 }
 
-impl Fields {
+impl PolicyFields {
     #[must_use]
-    pub fn of(record: &PolicyV1) -> Self {
-        let scope = given(&record.scope);
-        let completes = Scope::find(scope).is_some_and(Scope::completes_empty_fields);
+    pub fn from_record(record: &PolicyV1) -> Self {
+        let scope = none_as_empty(&record.scope);
+        let completes = Scope::find(scope).is_some_and(Scope::empty_means_wildcard);
         let or = |text: &str, fallback: &str| -> Box<str> {
-            let text = given(text);
+            let text = none_as_empty(text);
             if text.is_empty() { fallback.into() } else { text.into() }
         };
-        let everybody = if completes { "*" } else { "" };
+        let default_user = if completes { "*" } else { "" };
         // Tessera checks the client even in scopes where LinOTP ignores it, so existing policies leave it empty there.
         let any_client = Scope::find(scope).is_some_and(|scope| scope != Scope::Notification);
-        let active = given(&record.active);
+        let active = none_as_empty(&record.active);
         Self {
             active: active.is_empty() || active.eq_ignore_ascii_case("true"),
             scope: scope.into(),
-            action: given(&record.action).into(),
-            realm: given(&record.realm).to_lowercase().into(),
-            user: or(&record.user, everybody),
+            action: none_as_empty(&record.action).into(),
+            realm: none_as_empty(&record.realm).to_lowercase().into(),
+            user: or(&record.user, default_user),
             client: or(&record.client, if any_client { "*" } else { "" }),
             time: or(&record.time, ALWAYS),
         }
@@ -58,7 +58,7 @@ impl Fields {
 }
 
 /// Maps a blank column or `None`, which old exports contain, to the empty string.
-pub(super) fn given(text: &str) -> &str {
+pub(super) fn none_as_empty(text: &str) -> &str {
     match text.trim() {
         "" | "None" => "",
         _ => text,
@@ -67,9 +67,9 @@ pub(super) fn given(text: &str) -> &str {
 
 /// Why a stored policy cannot be applied. Every lookup that reaches the column fails.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Fault {
+pub enum ColumnError {
     #[error("action: {0}")]
-    Action(#[from] ItemsError),
+    Action(#[from] ActionParseError),
     #[error("user: {0}")]
     User(#[from] InvalidUser),
     #[error("client: {0}")]
@@ -82,54 +82,54 @@ pub enum Fault {
 #[derive(Clone, Debug)]
 pub struct Policy {
     pub name: PolicyName,
-    pub fields: Fields,
+    pub fields: PolicyFields,
     /// The stored record, without defaults.
     pub record: Arc<PolicyV1>,
     /// `None` if the scope is unknown.
     pub scope: Option<Scope>,
     /// Whether all columns can be parsed.
-    pub(super) is_sound: bool,
-    pub(super) items: Result<Items, Fault>,
+    pub(super) is_valid: bool,
+    pub(super) items: Result<ActionMap, ColumnError>,
     pub(super) realm: RealmCondition,
-    pub(super) user: Result<UserCondition, Fault>,
-    pub(super) client: Result<ClientCondition, Fault>,
-    pub(super) time: Result<TimeCondition, Fault>,
+    pub(super) user: Result<UserCondition, ColumnError>,
+    pub(super) client: Result<ClientCondition, ColumnError>,
+    pub(super) time: Result<TimeCondition, ColumnError>,
 }
 
 impl Policy {
     /// Compiles a record. Parse errors are stored per column instead of being returned.
     #[must_use]
     pub fn compile(name: PolicyName, record: Arc<PolicyV1>) -> Self {
-        let fields = Fields::of(&record);
+        let fields = PolicyFields::from_record(&record);
         let scope = Scope::find(&fields.scope);
         let items = match scope {
-            Some(Scope::Reporting) => Items::parse_repeating(&fields.action),
-            _ => Items::parse(&fields.action),
+            Some(Scope::Reporting) => ActionMap::parse_repeating(&fields.action),
+            _ => ActionMap::parse(&fields.action),
         };
         let mut policy = Self {
             name,
             scope,
-            is_sound: false,
-            items: items.map_err(Fault::from),
+            is_valid: false,
+            items: items.map_err(ColumnError::from),
             realm: RealmCondition::parse(&fields.realm),
-            user: UserCondition::parse(&fields.user).map_err(Fault::from),
-            client: ClientCondition::parse(&fields.client).map_err(Fault::from),
-            time: TimeCondition::parse(&fields.time).map_err(Fault::from),
+            user: UserCondition::parse(&fields.user).map_err(ColumnError::from),
+            client: ClientCondition::parse(&fields.client).map_err(ColumnError::from),
+            time: TimeCondition::parse(&fields.time).map_err(ColumnError::from),
             fields,
             record,
         };
-        policy.is_sound = policy.fault().is_none();
+        policy.is_valid = policy.first_error().is_none();
         policy
     }
 
     /// Returns the first parse error.
     #[must_use]
-    pub fn fault(&self) -> Option<&Fault> {
-        self.faults().next()
+    pub fn first_error(&self) -> Option<&ColumnError> {
+        self.errors().next()
     }
 
     /// Returns the parse errors of all columns.
-    pub fn faults(&self) -> impl Iterator<Item = &Fault> {
+    pub fn errors(&self) -> impl Iterator<Item = &ColumnError> {
         let faults = [
             self.items.as_ref().err(),
             self.user.as_ref().err(),
@@ -139,11 +139,11 @@ impl Policy {
         faults.into_iter().flatten()
     }
 
-    pub fn items(&self) -> Result<&Items, &Fault> {
+    pub fn items(&self) -> Result<&ActionMap, &ColumnError> {
         self.items.as_ref()
     }
 
-    pub fn user(&self) -> Result<&UserCondition, &Fault> {
+    pub fn user(&self) -> Result<&UserCondition, &ColumnError> {
         self.user.as_ref()
     }
 
@@ -154,7 +154,7 @@ impl Policy {
 }
 
 /// Pending policy changes by name. `None` means deletion.
-pub type Changes = BTreeMap<PolicyName, Option<Arc<Policy>>>;
+pub type PolicyChanges = BTreeMap<PolicyName, Option<Arc<Policy>>>;
 
 /// All policies, with the active ones indexed by scope and action.
 #[derive(Clone, Debug, Default)]
@@ -186,7 +186,7 @@ impl ScopeIndex {
         let mut index = Self { active, by_action: keys, any: Vec::new() };
         for policy in &index.active {
             match &policy.items {
-                Ok(items) if !items.has_star() => {
+                Ok(items) if !items.has_wildcard() => {
                     for (key, _) in items.iter() {
                         if let Some(list) = index.by_action.get_mut(key) {
                             list.push(policy.clone());
@@ -228,7 +228,7 @@ impl PolicySet {
 
     /// Returns a copy of the set with `changes` applied.
     #[must_use]
-    pub fn with(&self, changes: &Changes) -> Self {
+    pub fn with_changes(&self, changes: &PolicyChanges) -> Self {
         let mut all = self.all.clone();
         for (name, changed) in changes {
             match changed {
@@ -273,14 +273,14 @@ impl PolicySet {
 
     /// Returns true if an active policy might set the action for some user.
     #[must_use]
-    pub fn may_say(&self, scope: Scope, action: &str) -> bool {
+    pub fn may_set(&self, scope: Scope, action: &str) -> bool {
         !self.candidates(scope, Some(action)).is_empty()
     }
 
     /// Returns true if any active policy restricts administrators.
     #[must_use]
     pub fn limits_administrators(&self) -> bool {
-        self.scopes.keys().any(|scope| scope.is_about_administrators())
+        self.scopes.keys().any(|scope| scope.applies_to_administrators())
     }
 
     /// Returns the scope's active policies, optionally only those that may affect `action`.
@@ -302,24 +302,31 @@ mod tests {
     }
 
     #[test]
-    fn empty_columns_are_completed_by_scope() {
-        let open = Fields::of(&record("authentication", "autosms"));
+    fn column_defaults_depend_on_scope() {
+        let open = PolicyFields::from_record(&record("authentication", "autosms"));
         assert_eq!((&*open.user, &*open.client, &*open.time, &*open.realm), ("*", "*", ALWAYS, "r1"));
-        let closed = Fields::of(&record("notification", "enrollment"));
+        let closed = PolicyFields::from_record(&record("notification", "enrollment"));
         assert_eq!((&*closed.user, &*closed.client, &*closed.time), ("", "", ALWAYS));
-        let system = Fields::of(&record("system", "*"));
-        assert_eq!((&*system.user, &*system.client), ("", "*"), "an empty client must not lock out all administrators");
+        let system = PolicyFields::from_record(&record("system", "*"));
+        assert_eq!(
+            (&*system.user, &*system.client),
+            ("", "*"),
+            "an empty client must not lock out all administrators"
+        );
         let old = PolicyV1 {
             user: "None".into(),
             client: " None ".into(),
             time: "None".into(),
             ..record("selfservice", "reset")
         };
-        assert_eq!(Fields::of(&old), Fields::of(&record("selfservice", "reset")));
+        assert_eq!(
+            PolicyFields::from_record(&old),
+            PolicyFields::from_record(&record("selfservice", "reset"))
+        );
     }
 
     #[test]
-    fn only_the_word_true_or_nothing_makes_a_policy_active() {
+    fn active_only_if_true_or_empty() {
         for (text, active) in [
             ("", true),
             ("True", true),
@@ -331,12 +338,12 @@ mod tests {
             ("False", false),
         ] {
             let record = PolicyV1 { active: text.into(), ..record("system", "*") };
-            assert_eq!(Fields::of(&record).active, active, "{text}");
+            assert_eq!(PolicyFields::from_record(&record).active, active, "{text}");
         }
     }
 
     #[test]
-    fn actions_lead_to_the_policies_that_may_concern_them() {
+    fn indexes_candidates_by_action() {
         let named = |name: &str, action: &str| (PolicyName::from(name), Arc::new(record("admin", action)));
         let set = PolicySet::compile([
             named("c", "enable, disable"),
@@ -352,13 +359,13 @@ mod tests {
         assert_eq!(names(Some("remove")), ["a", "d"]);
         assert_eq!(names(None), ["a", "b", "c", "d"]);
         assert!(set.candidates(Scope::System, None).is_empty());
-        assert!(set.may_say(Scope::Admin, "remove") && !set.may_say(Scope::System, "read"));
+        assert!(set.may_set(Scope::Admin, "remove") && !set.may_set(Scope::System, "read"));
         assert!(set.has_active(Scope::Admin) && !set.has_active(Scope::System));
         assert_eq!(set.iter().count(), 4);
     }
 
     #[test]
-    fn changes_are_imagined_without_touching_the_set() {
+    fn with_changes_leaves_original_intact() {
         let policy = |name: &str, action: &str| {
             let policy = Policy::compile(PolicyName::from(name), Arc::new(record("admin", action)));
             (policy.name.clone(), Some(Arc::new(policy)))
@@ -368,7 +375,7 @@ mod tests {
             (PolicyName::from("b"), Arc::new(record("admin", "enable"))),
         ]);
         let changes = [policy("b", "disable"), policy("c", "enable"), (PolicyName::from("a"), None)];
-        let changed = set.with(&changes.into());
+        let changed = set.with_changes(&changes.into());
         let names = |set: &PolicySet, action| -> Vec<String> {
             set.candidates(Scope::Admin, Some(action)).iter().map(|policy| policy.name.to_string()).collect()
         };

@@ -2,13 +2,13 @@
 
 use super::catalogue::authentication::AUTH_CACHE;
 use super::catalogue::authorization::RADIUS_REPLY;
-use super::catalogue::{self, Definition, Values, admin};
+use super::catalogue::{self, AllowedValues, Definition, admin};
 use super::condition::time::{self, InvalidTime};
-use super::items::{Items, Written};
+use super::items::{ActionMap, RawValue};
 use super::radius::RadiusReply;
 use super::scope::Scope;
-use super::set::{Policy, given};
-use super::value::{ActionValue, AuthCache, IntOrDuration, Kind, words};
+use super::set::{Policy, none_as_empty};
+use super::value::{ActionValue, AuthCache, IntOrDuration, ValueType, words};
 use crate::record::PolicyV1;
 use crate::settings::parse_switch;
 
@@ -19,23 +19,16 @@ pub enum InvalidAction {
     Scope(Box<str>),
     /// The action does not exist in the scope.
     #[error("there is no action '{action}' in scope {scope}")]
-    Unknown {
-        scope: Scope,
-        action: Box<str>,
-    },
+    Unknown { scope: Scope, action: Box<str> },
     #[error("action '{0}' needs a value: use {0}=...")]
-    Bare(&'static str),
+    MissingValue(&'static str),
     #[error("action '{action}' cannot be '{value}': {expected} is expected")]
-    Value {
-        action: &'static str,
-        value: Box<str>,
-        expected: Box<str>,
-    },
+    Value { action: &'static str, value: Box<str>, expected: Box<str> },
 }
 
 /// An invalid `active` or `time` column.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum InvalidText {
+pub enum InvalidColumn {
     #[error("active: '{0}' is not a boolean; use True or False")]
     Active(Box<str>),
     #[error("time: {0}")]
@@ -43,21 +36,25 @@ pub enum InvalidText {
 }
 
 /// Normalizes the `active` column. In stored policies, `True` is the only word that means active.
-pub fn written_active(text: &str) -> Result<&str, InvalidText> {
-    if given(text).is_empty() || matches!(text.trim(), word if word.eq_ignore_ascii_case("true")) {
+pub fn normalize_active(text: &str) -> Result<&str, InvalidColumn> {
+    if none_as_empty(text).is_empty() || matches!(text.trim(), word if word.eq_ignore_ascii_case("true")) {
         return Ok(text.trim());
     }
     match parse_switch(text) {
         Some(true) => Ok("True"),
         Some(false) => Ok("False"),
-        None => Err(InvalidText::Active(text.into())),
+        None => Err(InvalidColumn::Active(text.into())),
     }
 }
 
 /// Converts a policy to its stored form, which nodes of all versions interpret identically.
-pub fn written(record: PolicyV1) -> Result<PolicyV1, InvalidText> {
-    let active = written_active(&record.active)?.into();
-    let time = if given(&record.time).is_empty() { record.time } else { time::written(&record.time)?.into() };
+pub fn normalize_policy(record: PolicyV1) -> Result<PolicyV1, InvalidColumn> {
+    let active = normalize_active(&record.active)?.into();
+    let time = if none_as_empty(&record.time).is_empty() {
+        record.time
+    } else {
+        time::normalize(&record.time)?.into()
+    };
     Ok(PolicyV1 { active, time, ..record })
 }
 
@@ -65,40 +62,35 @@ pub fn written(record: PolicyV1) -> Result<PolicyV1, InvalidText> {
 ///
 /// A string or set action without a value is always rejected. Action names and values are only checked if `strict` is
 /// set, which follows the `policy_action_validation` setting.
-pub fn check_actions(scope: &str, items: &Items, completely: bool) -> Result<(), InvalidAction> {
+pub fn check_actions(scope: &str, items: &ActionMap, strict: bool) -> Result<(), InvalidAction> {
     let known = Scope::find(scope);
-    if completely && known.is_none() && !is_misspelt(scope, items) {
+    if strict && known.is_none() && !is_misspelt(scope, items) {
         return Err(InvalidAction::Scope(scope.into()));
     }
     let Some(scope) = known else { return Ok(()) };
     if matches!(scope, Scope::Ocra | Scope::Ocra2) {
         return Ok(());
     }
-    items.iter().try_for_each(|(key, written)| check_action(scope, key, written, completely))
+    items.iter().try_for_each(|(key, written)| check_action(scope, key, written, strict))
 }
 
 /// Checks one action, as [`check_actions`] does.
-pub fn check_action(
-    scope: Scope,
-    key: &str,
-    written: &Written,
-    completely: bool,
-) -> Result<(), InvalidAction> {
+pub fn check_action(scope: Scope, key: &str, written: &RawValue, strict: bool) -> Result<(), InvalidAction> {
     let Some(definition) = catalogue::find(scope, key) else {
-        if completely && !is_known_without_definition(scope, key) {
+        if strict && !is_known_without_definition(scope, key) {
             return Err(InvalidAction::Unknown { scope, action: key.into() });
         }
         return Ok(());
     };
-    if *written == Written::On && matches!(definition.kind, Kind::Text | Kind::Set) {
-        return Err(InvalidAction::Bare(definition.name));
+    if *written == RawValue::On && matches!(definition.kind, ValueType::Text | ValueType::Set) {
+        return Err(InvalidAction::MissingValue(definition.name));
     }
     check_grammar(definition.name, written)?;
-    if completely { check_value(definition, written) } else { Ok(()) }
+    if strict { check_value(definition, written) } else { Ok(()) }
 }
 
 /// Checks values that have their own syntax. This always runs, because an error in them would fail every login.
-fn check_grammar(action: &'static str, written: &Written) -> Result<(), InvalidAction> {
+fn check_grammar(action: &'static str, written: &RawValue) -> Result<(), InvalidAction> {
     let value = Box::<str>::read(written).unwrap_or_default();
     let expected = if action == RADIUS_REPLY.name {
         RadiusReply::parse(&value).err()
@@ -112,30 +104,30 @@ fn check_grammar(action: &'static str, written: &Written) -> Result<(), InvalidA
 
 /// LinOTP's own list of scopes misspells `gettoken`, with `*` as its only action. Such policies are kept and have no
 /// effect, as in LinOTP.
-fn is_misspelt(scope: &str, items: &Items) -> bool {
+fn is_misspelt(scope: &str, items: &ActionMap) -> bool {
     scope == "getToken" && items.iter().all(|(key, _)| key == "*")
 }
 
 fn is_known_without_definition(scope: Scope, key: &str) -> bool {
-    (key == "*" && scope.knows_star()) || (scope == Scope::Admin && key == admin::INIT_ETNG)
+    (key == "*" && scope.allows_wildcard_action()) || (scope == Scope::Admin && key == admin::INIT_ETNG)
 }
 
-fn check_value(definition: &Definition, written: &Written) -> Result<(), InvalidAction> {
+fn check_value(definition: &Definition, written: &RawValue) -> Result<(), InvalidAction> {
     let text = match written {
-        Written::On => "1",
-        Written::Off if definition.kind == Kind::Int => "0",
-        Written::Off => "False",
-        Written::Text(text) => text,
+        RawValue::On => "1",
+        RawValue::Off if definition.kind == ValueType::Int => "0",
+        RawValue::Off => "False",
+        RawValue::Text(text) => text,
     };
-    let is_right = match definition.kind {
-        Kind::Bool => {
+    let has_valid_type = match definition.kind {
+        ValueType::Bool => {
             ["true", "false", "yes", "no", "1", "0"].iter().any(|word| word.eq_ignore_ascii_case(text.trim()))
         }
-        Kind::Int => text.trim().parse::<i64>().is_ok(),
-        Kind::IntOrDuration => IntOrDuration::read(written).is_some(),
-        Kind::Text | Kind::Set => true,
+        ValueType::Int => text.trim().parse::<i64>().is_ok(),
+        ValueType::IntOrDuration => IntOrDuration::read(written).is_some(),
+        ValueType::Text | ValueType::Set => true,
     };
-    if is_right && is_allowed(definition.values, text) {
+    if has_valid_type && is_allowed(definition.values, text) {
         return Ok(());
     }
     Err(InvalidAction::Value {
@@ -145,26 +137,26 @@ fn check_value(definition: &Definition, written: &Written) -> Result<(), Invalid
     })
 }
 
-fn is_allowed(values: Values, text: &str) -> bool {
+fn is_allowed(values: AllowedValues, text: &str) -> bool {
     match values {
-        Values::Any => true,
-        Values::OneOf(list) => list.contains(&text.trim()),
-        Values::Within(least, most) => {
-            text.trim().parse::<i64>().is_ok_and(|number| (least..=most).contains(&number))
+        AllowedValues::Any => true,
+        AllowedValues::OneOf(list) => list.contains(&text.trim()),
+        AllowedValues::Within(min, max) => {
+            text.trim().parse::<i64>().is_ok_and(|number| (min..=max).contains(&number))
         }
-        Values::Parts(list) => words(text).all(|word| list.contains(&word)),
+        AllowedValues::ListOf(list) => words(text).all(|word| list.contains(&word)),
     }
 }
 
 fn expectation(definition: &Definition) -> String {
     match (definition.values, definition.kind) {
-        (Values::OneOf(list), _) => format!("one of {}", list.join(", ")),
-        (Values::Within(least, most), _) => format!("a number from {least} to {most}"),
-        (Values::Parts(list), _) => format!("a space-separated list of {}", list.join(", ")),
-        (Values::Any, Kind::Bool) => "true or false".to_owned(),
-        (Values::Any, Kind::Int) => "a number".to_owned(),
-        (Values::Any, Kind::IntOrDuration) => "a number or a duration such as '8d 1m'".to_owned(),
-        (Values::Any, Kind::Text | Kind::Set) => "a string".to_owned(),
+        (AllowedValues::OneOf(list), _) => format!("one of {}", list.join(", ")),
+        (AllowedValues::Within(min, max), _) => format!("a number from {min} to {max}"),
+        (AllowedValues::ListOf(list), _) => format!("a space-separated list of {}", list.join(", ")),
+        (AllowedValues::Any, ValueType::Bool) => "true or false".to_owned(),
+        (AllowedValues::Any, ValueType::Int) => "a number".to_owned(),
+        (AllowedValues::Any, ValueType::IntOrDuration) => "a number or a duration such as '8d 1m'".to_owned(),
+        (AllowedValues::Any, ValueType::Text | ValueType::Set) => "a string".to_owned(),
     }
 }
 
@@ -185,7 +177,7 @@ pub enum Lockout {
 /// Checks whether a change to a system policy could lock administrators out.
 ///
 /// `changed` is the policy being written or deleted, and `others` are all remaining policies.
-pub fn lockout<'a, P: Iterator<Item = &'a Policy>>(
+pub fn lockout_risk<'a, P: Iterator<Item = &'a Policy>>(
     others: P,
     changed: &Policy,
     remains: bool,
@@ -222,13 +214,13 @@ mod tests {
     use std::sync::Arc;
 
     #[track_caller]
-    fn check(scope: &str, action: &str, completely: bool, expected: bool) {
-        let result = check_actions(scope, &Items::parse(action).unwrap(), completely);
+    fn check(scope: &str, action: &str, strict: bool, expected: bool) {
+        let result = check_actions(scope, &ActionMap::parse(action).unwrap(), strict);
         assert_eq!(result.is_ok(), expected, "{scope}: {action}: {result:?}");
     }
 
     #[test]
-    fn words_that_mean_yes_or_no_are_stored_as_every_node_reads_them() {
+    fn normalizes_active_flag() {
         for (text, stored) in [
             ("True", "True"),
             ("TRUE ", "TRUE"),
@@ -243,10 +235,10 @@ mod tests {
             ("0", "False"),
         ] {
             let record = PolicyV1 { active: text.into(), ..PolicyV1::default() };
-            assert_eq!(written(record).map(|record| record.active), Ok(stored.into()), "{text}");
+            assert_eq!(normalize_policy(record).map(|record| record.active), Ok(stored.into()), "{text}");
         }
         for text in ["2", "maybe", "Flase", "wahr"] {
-            assert_eq!(written_active(text), Err(InvalidText::Active(text.into())));
+            assert_eq!(normalize_active(text), Err(InvalidColumn::Active(text.into())));
         }
     }
 
@@ -342,33 +334,33 @@ mod tests {
     }
 
     #[test]
-    fn a_change_that_may_lock_out_is_found() {
+    fn detects_lockout() {
         let writer = policy("w", "system", "read, write", "admin", "True");
         let all = policy("w", "system", "*", "admin", "");
         let reader = policy("r", "system", "read", "bob", "True");
-        let sleeping = policy("w", "system", "write", "admin", "False");
+        let inactive = policy("w", "system", "write", "admin", "False");
         let other = policy("o", "admin", "*", "bob", "True");
-        let nobody = policy("n", "system", "write", "", "False");
+        let no_user = policy("n", "system", "write", "", "False");
         for (others, changed, remains, expected) in [
             (vec![], &reader, true, Some(Lockout::NoWriter)),
             (vec![], &writer, true, None),
             (vec![], &all, true, None),
             (vec![&writer], &reader, true, None),
-            (vec![&sleeping], &reader, true, Some(Lockout::NoWriter)),
+            (vec![&inactive], &reader, true, Some(Lockout::NoWriter)),
             (vec![&reader], &writer, false, Some(Lockout::NoWriter)),
-            (vec![&reader], &sleeping, true, Some(Lockout::NoWriter)),
+            (vec![&reader], &inactive, true, Some(Lockout::NoWriter)),
             (vec![&other], &writer, false, None),
             (vec![], &writer, false, None),
-            (vec![&writer], &nobody, true, Some(Lockout::NoUser)),
-            (vec![], &nobody, false, Some(Lockout::NoUser)),
+            (vec![&writer], &no_user, true, Some(Lockout::NoUser)),
+            (vec![], &no_user, false, Some(Lockout::NoUser)),
             (vec![&reader], &other, true, Some(Lockout::NoWriter)),
             (vec![], &other, true, None),
         ] {
-            let reason = lockout(others.iter().copied(), changed, remains);
+            let reason = lockout_risk(others.iter().copied(), changed, remains);
             assert_eq!(reason, expected, "{} {}", changed.fields.action, changed.fields.user);
         }
-        let mut nowhere = writer;
-        nowhere.fields.realm = " ".into();
-        assert_eq!(lockout([].iter().copied(), &nowhere, true), Some(Lockout::NoRealm));
+        let mut no_realm = writer;
+        no_realm.fields.realm = " ".into();
+        assert_eq!(lockout_risk([].iter().copied(), &no_realm, true), Some(Lockout::NoRealm));
     }
 }

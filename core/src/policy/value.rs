@@ -1,10 +1,10 @@
 //! Typed action values and their parsers.
 
-use super::items::Written;
+use super::items::RawValue;
 use crate::settings::parse_duration;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum ValueType {
     Bool,
     Int,
     Text,
@@ -13,7 +13,7 @@ pub enum Kind {
     IntOrDuration,
 }
 
-impl Kind {
+impl ValueType {
     /// Returns the type name used by `getPolicyDef`.
     #[must_use]
     pub const fn name(self) -> &'static str {
@@ -28,21 +28,21 @@ impl Kind {
 
 /// A type that an action's value can be read as.
 pub trait ActionValue: Sized + PartialEq {
-    const KIND: Kind;
+    const KIND: ValueType;
 
     /// Parses a raw value. `None` means that it has the wrong type, which fails the request.
-    fn read(written: &Written) -> Option<Self>;
+    fn read(raw: &RawValue) -> Option<Self>;
 }
 
 /// `true`, `yes`, `on` and positive numbers count as true.
 impl ActionValue for bool {
-    const KIND: Kind = Kind::Bool;
+    const KIND: ValueType = ValueType::Bool;
 
-    fn read(written: &Written) -> Option<Self> {
-        Some(match written {
-            Written::On => true,
-            Written::Off => false,
-            Written::Text(text) => match text.trim().to_ascii_lowercase().as_str() {
+    fn read(raw: &RawValue) -> Option<Self> {
+        Some(match raw {
+            RawValue::On => true,
+            RawValue::Off => false,
+            RawValue::Text(text) => match text.trim().to_ascii_lowercase().as_str() {
                 "true" | "yes" | "on" => true,
                 number => !number.is_empty() && is_digits(number) && number.bytes().any(|byte| byte != b'0'),
             },
@@ -51,40 +51,40 @@ impl ActionValue for bool {
 }
 
 impl ActionValue for i64 {
-    const KIND: Kind = Kind::Int;
+    const KIND: ValueType = ValueType::Int;
 
-    fn read(written: &Written) -> Option<Self> {
-        match written {
-            Written::On => Some(1),
-            Written::Off => Some(0),
-            Written::Text(text) => text.trim().parse().ok(),
+    fn read(raw: &RawValue) -> Option<Self> {
+        match raw {
+            RawValue::On => Some(1),
+            RawValue::Off => Some(0),
+            RawValue::Text(text) => text.trim().parse().ok(),
         }
     }
 }
 
 impl ActionValue for Box<str> {
-    const KIND: Kind = Kind::Text;
+    const KIND: ValueType = ValueType::Text;
 
-    fn read(written: &Written) -> Option<Self> {
-        Some(match written {
-            Written::On => "True".into(),
-            Written::Off => "False".into(),
-            Written::Text(text) => text.clone(),
+    fn read(raw: &RawValue) -> Option<Self> {
+        Some(match raw {
+            RawValue::On => "True".into(),
+            RawValue::Off => "False".into(),
+            RawValue::Text(text) => text.clone(),
         })
     }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Words(pub Vec<Box<str>>);
+pub struct WordList(pub Vec<Box<str>>);
 
-impl ActionValue for Words {
-    const KIND: Kind = Kind::Set;
+impl ActionValue for WordList {
+    const KIND: ValueType = ValueType::Set;
 
-    fn read(written: &Written) -> Option<Self> {
-        Some(Self(match written {
-            Written::On => vec!["True".into()],
-            Written::Off => Vec::new(),
-            Written::Text(text) => words(text).map(Box::from).collect(),
+    fn read(raw: &RawValue) -> Option<Self> {
+        Some(Self(match raw {
+            RawValue::On => vec!["True".into()],
+            RawValue::Off => Vec::new(),
+            RawValue::Text(text) => words(text).map(Box::from).collect(),
         }))
     }
 }
@@ -104,15 +104,15 @@ pub enum IntOrDuration {
 }
 
 impl ActionValue for IntOrDuration {
-    const KIND: Kind = Kind::IntOrDuration;
+    const KIND: ValueType = ValueType::IntOrDuration;
 
-    fn read(written: &Written) -> Option<Self> {
-        if let Some(number) = i64::read(written) {
+    fn read(raw: &RawValue) -> Option<Self> {
+        if let Some(number) = i64::read(raw) {
             return Some(Self::Int(number));
         }
-        match written {
-            Written::Text(text) => parse_duration(text).map(Self::Seconds),
-            Written::On | Written::Off => None,
+        match raw {
+            RawValue::Text(text) => parse_duration(text).map(Self::Seconds),
+            RawValue::On | RawValue::Off => None,
         }
     }
 }
@@ -136,14 +136,14 @@ pub enum OtpPinMode {
 }
 
 impl ActionValue for OtpPinMode {
-    const KIND: Kind = Kind::Set;
+    const KIND: ValueType = ValueType::Set;
 
     /// Unknown values select the token PIN, as in LinOTP.
-    fn read(written: &Written) -> Option<Self> {
-        let text = match written {
-            Written::On => "1",
-            Written::Off => "0",
-            Written::Text(text) => text.trim(),
+    fn read(raw: &RawValue) -> Option<Self> {
+        let text = match raw {
+            RawValue::On => "1",
+            RawValue::Off => "0",
+            RawValue::Text(text) => text.trim(),
         };
         Some(match text {
             "1" | "password" => Self::Password,
@@ -155,19 +155,19 @@ impl ActionValue for OtpPinMode {
 }
 
 /// The lock duration if `lock_ends` has no value.
-pub(crate) const USUAL: u64 = 15 * 60;
+pub(crate) const DEFAULT_LOCK_SECONDS: u64 = 15 * 60;
 
 /// The value of `lock_ends`: the duration of the first lock in seconds, or `None` to stay locked until a reset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct LockEnds(pub Option<u64>);
+pub struct LockDuration(pub Option<u64>);
 
-impl ActionValue for LockEnds {
-    const KIND: Kind = Kind::IntOrDuration;
+impl ActionValue for LockDuration {
+    const KIND: ValueType = ValueType::IntOrDuration;
 
     /// 0 and `false` mean that locks never expire. Taken literally, 0 seconds would disable locking.
-    fn read(written: &Written) -> Option<Self> {
-        let seconds = match (written, IntOrDuration::read(written)) {
-            (Written::On, _) => USUAL,
+    fn read(raw: &RawValue) -> Option<Self> {
+        let seconds = match (raw, IntOrDuration::read(raw)) {
+            (RawValue::On, _) => DEFAULT_LOCK_SECONDS,
             (_, Some(IntOrDuration::Int(number))) => u64::try_from(number).unwrap_or(0),
             (_, Some(IntOrDuration::Seconds(seconds))) => seconds,
             (_, None) => return None,
@@ -186,14 +186,14 @@ pub struct AuthCache {
 }
 
 impl ActionValue for AuthCache {
-    const KIND: Kind = Kind::Text;
+    const KIND: ValueType = ValueType::Text;
 
-    fn read(written: &Written) -> Option<Self> {
+    fn read(raw: &RawValue) -> Option<Self> {
         const DAY: u64 = 86_400;
-        let text = match written {
-            Written::On => return None,
-            Written::Off => "0",
-            Written::Text(text) => text,
+        let text = match raw {
+            RawValue::On => return None,
+            RawValue::Off => "0",
+            RawValue::Text(text) => text,
         };
         let (time, repeats) = match text.split_once('/') {
             Some((time, repeats)) => (time, repeats.trim().parse().ok()?),
@@ -206,15 +206,15 @@ impl ActionValue for AuthCache {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::policy::items::Items;
+    use crate::policy::items::ActionMap;
 
     fn read<T: ActionValue>(action: &str) -> Option<T> {
-        let items = Items::parse(action).unwrap();
+        let items = ActionMap::parse(action).unwrap();
         T::read(items.get("k").unwrap())
     }
 
     #[test]
-    fn written_values_are_converted_by_type() {
+    fn raw_values_convert_by_type() {
         let text = |value: &str| Some(Box::<str>::from(value));
         for (action, bool, int, string) in [
             ("k", true, Some(1), text("True")),
@@ -239,9 +239,9 @@ mod tests {
 
     #[test]
     fn sets_and_durations_are_read() {
-        let set = |list: &[&str]| Some(Words(list.iter().map(|word| (*word).into()).collect()));
-        assert_eq!(read::<Words>("k=qr  u2f "), set(&["qr", "u2f"]));
-        assert_eq!(read::<Words>("k="), set(&[]));
+        let set = |list: &[&str]| Some(WordList(list.iter().map(|word| (*word).into()).collect()));
+        assert_eq!(read::<WordList>("k=qr  u2f "), set(&["qr", "u2f"]));
+        assert_eq!(read::<WordList>("k="), set(&[]));
         assert_eq!(read::<IntOrDuration>("k=10"), Some(IntOrDuration::Int(10)));
         assert_eq!(read::<IntOrDuration>("k=8d 1m"), Some(IntOrDuration::Seconds(8 * 86_400 + 60)));
         assert_eq!(read::<IntOrDuration>("k=P1DT2H"), Some(IntOrDuration::Seconds(93_600)));

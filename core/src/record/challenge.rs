@@ -34,7 +34,7 @@ pub struct ChallengeV1 {
 impl ChallengeV1 {
     /// Returns true if both challenges have the same token, data and creation time, as copies do.
     #[must_use]
-    pub fn asks_the_same(&self, other: &Self) -> bool {
+    pub fn is_copy_of(&self, other: &Self) -> bool {
         (&self.serial, &self.data, self.created_at) == (&other.serial, &other.data, other.created_at)
     }
 }

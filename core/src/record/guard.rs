@@ -34,7 +34,7 @@ pub struct ChallengeOriginV1 {
     /// The client's address.
     pub client: Box<str>,
     /// The name of the RADIUS client.
-    pub gateway: Option<Box<str>>,
+    pub radius_client: Option<Box<str>>,
     /// The end user's address: Calling-Station-Id or `PAM_RHOST`.
     pub station: Option<Box<str>>,
     /// When the last of its challenges expires.

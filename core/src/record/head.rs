@@ -16,9 +16,9 @@ use crate::user::Owner;
 /// A borrowed string with deferred UTF-8 validation. Lists only compare most strings, which is cheaper than validating
 /// them.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct HeldText<'a>(&'a [u8]);
+pub struct RawStr<'a>(&'a [u8]);
 
-impl<'a> HeldText<'a> {
+impl<'a> RawStr<'a> {
     pub(super) const fn new(encoding: &'a [u8]) -> Self {
         Self(encoding)
     }
@@ -36,25 +36,25 @@ impl<'a> HeldText<'a> {
     }
 }
 
-impl<'a> From<&'a str> for HeldText<'a> {
+impl<'a> From<&'a str> for RawStr<'a> {
     fn from(text: &'a str) -> Self {
         Self(text.as_bytes())
     }
 }
 
-impl PartialEq<str> for HeldText<'_> {
+impl PartialEq<str> for RawStr<'_> {
     fn eq(&self, text: &str) -> bool {
         self.0 == text.as_bytes()
     }
 }
 
-impl fmt::Debug for HeldText<'_> {
+impl fmt::Debug for RawStr<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.as_str().fmt(f)
     }
 }
 
-impl<'de: 'a, 'a> Deserialize<'de> for HeldText<'a> {
+impl<'de: 'a, 'a> Deserialize<'de> for RawStr<'a> {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
         Deserialize::deserialize(from).map(Self)
     }
@@ -92,9 +92,9 @@ pub struct TokenHead<'a> {
     pub owner: Option<OwnerHead<'a>>,
     /// The names of the realms, in order.
     #[serde(borrow)]
-    pub realms: Names<'a>,
+    pub realms: NameList<'a>,
     #[serde(borrow)]
-    pub description: HeldText<'a>,
+    pub description: RawStr<'a>,
     /// Number of failures after which the token is locked.
     #[serde(deserialize_with = "last_number")]
     pub fail_count_max: u32,
@@ -102,7 +102,7 @@ pub struct TokenHead<'a> {
     pub created_at: UnixMillis,
     /// The unparsed `validity_period_end` from the token info.
     #[serde(borrow, deserialize_with = "end_of_validity")]
-    pub ends: Option<HeldText<'a>>,
+    pub validity_end: Option<RawStr<'a>>,
 }
 
 /// A borrowed [`Owner`].
@@ -110,24 +110,24 @@ pub struct TokenHead<'a> {
 pub struct OwnerHead<'a> {
     /// The specification of the user's resolver.
     #[serde(borrow)]
-    pub resolver: HeldText<'a>,
+    pub resolver: RawStr<'a>,
     /// The user's id inside that resolver.
     #[serde(borrow)]
-    pub user_id: HeldText<'a>,
+    pub user_id: RawStr<'a>,
 }
 
 /// Borrowed names. Avoids allocating in the common case of at most one realm.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Names<'a> {
-    One(HeldText<'a>),
+pub enum NameList<'a> {
+    One(RawStr<'a>),
     /// Zero names, or more than one.
-    Several(Vec<HeldText<'a>>),
+    Several(Vec<RawStr<'a>>),
 }
 
-impl<'a> Deref for Names<'a> {
-    type Target = [HeldText<'a>];
+impl<'a> Deref for NameList<'a> {
+    type Target = [RawStr<'a>];
 
-    fn deref(&self) -> &[HeldText<'a>] {
+    fn deref(&self) -> &[RawStr<'a>] {
         match self {
             Self::One(name) => slice::from_ref(name),
             Self::Several(names) => names,
@@ -135,8 +135,8 @@ impl<'a> Deref for Names<'a> {
     }
 }
 
-impl<'a> FromIterator<HeldText<'a>> for Names<'a> {
-    fn from_iter<I: IntoIterator<Item = HeldText<'a>>>(names: I) -> Self {
+impl<'a> FromIterator<RawStr<'a>> for NameList<'a> {
+    fn from_iter<I: IntoIterator<Item = RawStr<'a>>>(names: I) -> Self {
         let mut names = names.into_iter();
         match (names.next(), names.next()) {
             (Some(name), None) => Self::One(name),
@@ -145,7 +145,7 @@ impl<'a> FromIterator<HeldText<'a>> for Names<'a> {
     }
 }
 
-impl<'de: 'a, 'a> Deserialize<'de> for Names<'a> {
+impl<'de: 'a, 'a> Deserialize<'de> for NameList<'a> {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
         from.deserialize_seq(NamesVisitor)
     }
@@ -154,20 +154,20 @@ impl<'de: 'a, 'a> Deserialize<'de> for Names<'a> {
 struct NamesVisitor;
 
 impl<'de> Visitor<'de> for NamesVisitor {
-    type Value = Names<'de>;
+    type Value = NameList<'de>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("names")
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut names: A) -> Result<Names<'de>, A::Error> {
-        let Some(first) = names.next_element()? else { return Ok(Names::Several(Vec::new())) };
-        let Some(second) = names.next_element()? else { return Ok(Names::One(first)) };
+    fn visit_seq<A: SeqAccess<'de>>(self, mut names: A) -> Result<NameList<'de>, A::Error> {
+        let Some(first) = names.next_element()? else { return Ok(NameList::Several(Vec::new())) };
+        let Some(second) = names.next_element()? else { return Ok(NameList::One(first)) };
         let mut all = vec![first, second];
         while let Some(name) = names.next_element()? {
             all.push(name);
         }
-        Ok(Names::Several(all))
+        Ok(NameList::Several(all))
     }
 }
 
@@ -197,7 +197,7 @@ impl<'a> From<&'a TokenV1> for TokenHead<'a> {
             fail_count_max: token.fail_count_max,
             active: token.active,
             created_at: token.created_at,
-            ends: match token.info.get(END) {
+            validity_end: match token.info.get(VALIDITY_END_KEY) {
                 Some(InfoValue::Text(text)) => Some((&**text).into()),
                 Some(InfoValue::Integer(_) | InfoValue::Json(_)) | None => None,
             },
@@ -208,7 +208,7 @@ impl<'a> From<&'a TokenV1> for TokenHead<'a> {
 /// Mirrors the encoding of [`crate::secret::Sealed`].
 #[derive(Deserialize)]
 #[expect(dead_code, reason = "decoded only to be skipped")]
-struct SealedForm<'a> {
+struct SealedLayout<'a> {
     key: KeyId,
     #[serde(deserialize_with = "encoding::octets")]
     nonce: [u8; 12],
@@ -218,42 +218,42 @@ struct SealedForm<'a> {
 /// Mirrors the encoding of [`super::Pin`].
 #[derive(Deserialize)]
 #[expect(dead_code, reason = "decoded only to be skipped")]
-enum PinForm<'a> {
+enum PinLayout<'a> {
     Unset,
     Hashed(PinHash),
     #[serde(borrow)]
-    Reversible(SealedForm<'a>),
+    Reversible(SealedLayout<'a>),
 }
 
 fn pass_sealed<'de, D: Deserializer<'de>>(from: D) -> Result<(), D::Error> {
-    Option::<SealedForm<'de>>::deserialize(from).map(drop)
+    Option::<SealedLayout<'de>>::deserialize(from).map(drop)
 }
 
 fn pass_pin<'de, D: Deserializer<'de>>(from: D) -> Result<(), D::Error> {
-    PinForm::deserialize(from).map(drop)
+    PinLayout::deserialize(from).map(drop)
 }
 
-const END: &str = "validity_period_end";
+const VALIDITY_END_KEY: &str = "validity_period_end";
 
 /// Mirrors the encoding of [`super::InfoValue`].
 #[derive(Deserialize)]
 #[expect(dead_code, reason = "only string values are read")]
-enum InfoForm<'a> {
+enum InfoLayout<'a> {
     #[serde(borrow)]
-    Text(HeldText<'a>),
+    Text(RawStr<'a>),
     Integer(i64),
     #[serde(borrow)]
-    Json(HeldText<'a>),
+    Json(RawStr<'a>),
 }
 
-fn end_of_validity<'de: 'a, 'a, D: Deserializer<'de>>(from: D) -> Result<Option<HeldText<'a>>, D::Error> {
+fn end_of_validity<'de: 'a, 'a, D: Deserializer<'de>>(from: D) -> Result<Option<RawStr<'a>>, D::Error> {
     from.deserialize_map(EndVisitor)
 }
 
 struct EndVisitor;
 
 impl<'de> Visitor<'de> for EndVisitor {
-    type Value = Option<HeldText<'de>>;
+    type Value = Option<RawStr<'de>>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("token information")
@@ -261,8 +261,8 @@ impl<'de> Visitor<'de> for EndVisitor {
 
     fn visit_map<A: MapAccess<'de>>(self, mut info: A) -> Result<Self::Value, A::Error> {
         let mut end = None;
-        while let Some((key, value)) = info.next_entry::<HeldText<'de>, InfoForm<'de>>()? {
-            if let (true, InfoForm::Text(text)) = (key == *END, value) {
+        while let Some((key, value)) = info.next_entry::<RawStr<'de>, InfoLayout<'de>>()? {
+            if let (true, InfoLayout::Text(text)) = (key == *VALIDITY_END_KEY, value) {
                 end = Some(text);
             }
         }

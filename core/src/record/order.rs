@@ -5,7 +5,7 @@
 
 use std::str;
 
-use super::{HeldText, IndexKey, Key};
+use super::{IndexKey, Key, RawStr};
 use crate::record::Channel;
 
 impl Key {
@@ -39,8 +39,8 @@ impl Key {
             Self::Gateway(name) => (20, name.as_str()),
             Self::CachedLogin(hash) => (21, &**hash),
             Self::ChallengeOrigin(id) => (22, id.as_str()),
-            Self::Quota(whose) => (23, &**whose),
-            Self::SignedOut(who) => (24, &**who),
+            Self::Quota(owner) => (23, &**owner),
+            Self::SignedOut(admin) => (24, &**admin),
         };
         to.push(kind);
         to.extend_from_slice(text.as_bytes());
@@ -94,8 +94,8 @@ pub fn token_serial(ordered: &[u8]) -> Option<&str> {
 
 /// Extracts the serial from an encoded [`Key::Usage`]. Returns `None` for other keys.
 #[must_use]
-pub fn usage_serial(ordered: &[u8]) -> Option<HeldText<'_>> {
-    ordered.strip_prefix(&[1]).map(HeldText::new)
+pub fn usage_serial(ordered: &[u8]) -> Option<RawStr<'_>> {
+    ordered.strip_prefix(&[1]).map(RawStr::new)
 }
 
 impl IndexKey {
@@ -105,33 +105,33 @@ impl IndexKey {
             Self::Configuration => to.push(0),
             Self::TokensOfOwner(owner) => {
                 to.push(1);
-                ended(owner.resolver.as_str(), to);
-                ended(owner.user_id.as_str(), to);
+                write_terminated(owner.resolver.as_str(), to);
+                write_terminated(owner.user_id.as_str(), to);
             }
             Self::TokensInRealm(realm) => {
                 to.push(2);
-                ended(realm.as_str(), to);
+                write_terminated(realm.as_str(), to);
             }
             Self::TokensOfType(token_type) => to.extend([3, *token_type as u8]),
             Self::ChallengesOfToken(serial) => {
                 to.push(4);
-                ended(serial.as_str(), to);
+                write_terminated(serial.as_str(), to);
             }
             Self::ChallengesOfTransaction(id) => {
                 to.push(5);
-                ended(id.as_str(), to);
+                write_terminated(id.as_str(), to);
             }
             Self::Admins => to.push(6),
             Self::Outbox => to.push(7),
             Self::ApiKeys => to.push(8),
             Self::TokensWithCredential(id) => {
                 to.push(9);
-                ended(id, to);
+                write_terminated(id, to);
             }
             Self::SessionsOfOwner(owner) => {
                 to.push(10);
-                ended(owner.resolver.as_str(), to);
-                ended(owner.user_id.as_str(), to);
+                write_terminated(owner.resolver.as_str(), to);
+                write_terminated(owner.user_id.as_str(), to);
             }
         }
     }
@@ -139,7 +139,7 @@ impl IndexKey {
 
 /// Appends a string and a zero terminator. Each byte is incremented so that the terminator sorts first, which is safe
 /// because UTF-8 never uses 0xff.
-fn ended(text: &str, to: &mut Vec<u8>) {
+fn write_terminated(text: &str, to: &mut Vec<u8>) {
     to.extend(text.bytes().map(|byte| byte.saturating_add(1)));
     to.push(0);
 }
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn ordered_keys_are_in_order_and_can_be_read() {
+    fn encoding_preserves_order_and_round_trips() {
         let ordered = |key: &Key| {
             let mut bytes = Vec::new();
             key.write_ordered(&mut bytes);

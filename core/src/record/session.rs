@@ -18,18 +18,18 @@ pub struct SessionV1 {
     pub client: Box<str>,
     /// Absolute expiry, regardless of activity.
     pub expires_at: UnixMillis,
-    pub stage: Stage,
+    pub stage: SessionStage,
     /// When a second factor was last verified.
     pub confirmed_at: Option<UnixMillis>,
     /// The challenge that the session is waiting on.
-    pub asked: Option<TransactionId>,
+    pub pending_challenge: Option<TransactionId>,
     /// The token being enrolled in this session.
     pub setting_up: Option<Serial>,
 }
 
 /// A session's access level. Variants are stored by position, so only append new ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Stage {
+pub enum SessionStage {
     /// The password is verified, but the second factor is not.
     Password,
     /// Fully authenticated.

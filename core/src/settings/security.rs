@@ -18,19 +18,19 @@ impl Settings {
     /// See [`USERSERVICE_FACTOR`].
     #[must_use]
     pub fn userservice_needs_factor(&self) -> bool {
-        self.switch(USERSERVICE_FACTOR, false)
+        self.flag(USERSERVICE_FACTOR, false)
     }
 
     /// See [`PASSKEY_ORIGINS`].
     #[must_use]
     pub fn restricts_passkey_origins(&self) -> bool {
-        self.switch(PASSKEY_ORIGINS, false)
+        self.flag(PASSKEY_ORIGINS, false)
     }
 
     /// See [`ADMIN_TOKEN_PIN`].
     #[must_use]
     pub fn admins_use_token_pin(&self) -> bool {
-        self.switch(ADMIN_TOKEN_PIN, false)
+        self.flag(ADMIN_TOKEN_PIN, false)
     }
 
     /// `security.max_push_prompts`: prompts per user in 15 minutes, since the user last answered a challenge.

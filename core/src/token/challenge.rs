@@ -5,7 +5,7 @@ use crate::record::{ChallengeV1, Key, Record, TokenV1};
 use crate::secret::SecretText;
 use crate::settings::Settings;
 use crate::time::UnixMillis;
-use crate::token::Posed;
+use crate::token::NewChallenge;
 use crate::token_info;
 use crate::user::{Serial, TransactionId};
 use std::sync::Arc;
@@ -39,13 +39,13 @@ pub(crate) fn store(
     serial: &Serial,
     token: &TokenV1,
     id: &TransactionId,
-    posed: &Posed,
+    challenge: &NewChallenge,
 ) {
     let validity = validity_seconds(&cx.view.configuration().settings, token);
     let record = ChallengeV1 {
         serial: serial.clone(),
-        message: posed.message.as_str().into(),
-        data: posed.data.as_str().into(),
+        message: challenge.message.as_str().into(),
+        data: challenge.data.as_str().into(),
         created_at: UnixMillis::from_seconds(cx.facts.now.seconds()),
         expires_at: cx.facts.now.plus_seconds(validity.saturating_add(1)),
         open: true,

@@ -1,13 +1,16 @@
 //! `dpw`: a password that changes every day.
 
-use super::{Attempt, Draft, Memory, Modes, Profile, Proof, TokenFault, TokenRules, Verification, seed_text};
+use super::{
+    Attempt, LoginModes, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules, Verification,
+    seed_text,
+};
 use crate::algo::dpw::{DIGITS, code};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::MAX_COUNT_DPW;
-use crate::secret::{SecretText, equal};
+use crate::secret::{SecretText, constant_time_eq};
 use crate::time::DateTime;
-use crate::token::Foretold;
+use crate::token::UpcomingOtps;
 use crate::token::init::Init;
 
 pub(super) struct Dpw;
@@ -15,15 +18,15 @@ pub(super) struct Dpw;
 impl TokenRules for Dpw {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
-            is_found_by_otp: true,
+            supports_otp_lookup: true,
             listing_limit: Some(&MAX_COUNT_DPW),
-            ..Profile::new("dpw", "DPW", "DOTP", Modes::Both)
+            ..Profile::new("dpw", "DPW", "DOTP", LoginModes::Both)
         };
         &PROFILE
     }
 
     /// The seed is used verbatim. It must match the printed password list, so it cannot be generated.
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         let seed = request.seed.given.clone().ok_or(Refusal::MissingParameter("otpkey"))?;
         let digits = request.otplen.unwrap_or_else(|| cx.view.configuration().settings.default_digits());
         if !DIGITS.contains(&digits) {
@@ -34,31 +37,31 @@ impl TokenRules for Dpw {
             .into());
         }
         draft.token.digits = digits;
-        draft.set_shown_seed(seed);
+        draft.set_and_reveal_seed(seed);
         Ok(())
     }
 
     /// Today's password is valid all day, however often it is sent. The day begins at midnight UTC on every node.
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let seed = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
-        let today = code(&seed, DateTime::of(attempt.now), attempt.token.digits).ok_or(DIGITS_FAULT)?;
-        Ok(if equal(today.as_bytes(), attempt.otp.as_bytes()) {
+        let today = code(&seed, DateTime::of(attempt.now), attempt.token.digits).ok_or(INVALID_DIGITS)?;
+        Ok(if constant_time_eq(today.as_bytes(), attempt.otp.as_bytes()) {
             Verification::Accepted(Proof::at(1))
         } else {
-            Verification::Refused(Memory::Keep)
+            Verification::Refused(ResyncUpdate::Keep)
         })
     }
 
-    fn foretell(&self, attempt: &Attempt<'_>, count: u32) -> Result<Foretold, TokenFault> {
+    fn upcoming_otps(&self, attempt: &Attempt<'_>, count: u32) -> Result<UpcomingOtps, TokenError> {
         let seed = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
         let value = |day: u32| {
             let date = DateTime::of(attempt.now.plus_seconds(u64::from(day) * DAY));
-            let password = code(&seed, date, attempt.token.digits).ok_or(DIGITS_FAULT)?;
+            let password = code(&seed, date, attempt.token.digits).ok_or(INVALID_DIGITS)?;
             Ok((date, SecretText::new(password)))
         };
-        Ok(Foretold::Days((0..count).map(value).collect::<Result<_, TokenFault>>()?))
+        Ok(UpcomingOtps::Days((0..count).map(value).collect::<Result<_, TokenError>>()?))
     }
 }
 
 const DAY: u64 = 86_400;
-const DIGITS_FAULT: TokenFault = TokenFault::Unusable("a day password cannot have that many digits");
+const INVALID_DIGITS: TokenError = TokenError::Unusable("a day password cannot have that many digits");

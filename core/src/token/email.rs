@@ -5,17 +5,17 @@
 use serde_json::Value;
 
 use super::hmac::{hotp_of_token, is_last_code};
-use super::sms::{HASH, code, given, set_seed, submitted};
+use super::sms::{HASH, code, non_blank, sent_challenge, set_seed};
 use super::{
-    Answering, Attempt, Draft, Memory, Modes, Posed, Profile, Proof, Rest, TokenFault, TokenRules,
-    Verification,
+    Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, ResyncUpdate, TokenDraft,
+    TokenError, TokenRules, Verification,
 };
 use crate::context::Context;
+use crate::decide::messages::compose::mail_text;
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::messages::outbox::{Sending, When, send};
-use crate::decide::messages::wording::mail_text;
+use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, send};
 use crate::decision::{Refusal, Stop};
-use crate::message::text::Wording;
+use crate::message::text::MessageBody;
 use crate::record::Channel;
 use crate::record::InfoValue;
 use crate::settings::Settings;
@@ -33,15 +33,15 @@ impl TokenRules for Email {
         const PROFILE: Profile = Profile {
             is_challenged_by_pin: true,
             binds_transactions: true,
-            answering: Answering::WheneverOpen,
+            response_mode: ResponseMode::WheneverOpen,
             prompt: "e-mail with otp submitted",
-            ..Profile::new("email", "email", "LSEM", Modes::Challenge)
+            ..Profile::new("email", "email", "LSEM", LoginModes::Challenge)
         };
         &PROFILE
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
-        let address = given(request.email_address.as_deref());
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
+        let address = non_blank(request.email_address.as_deref());
         // LinOTP does not use its missing-parameter error code here.
         let address = address.ok_or_else(|| Refusal::Other(format!("Missing parameter: '{ADDRESS}'")))?;
         set_seed(cx, request, draft)?;
@@ -49,35 +49,37 @@ impl TokenRules for Email {
         Ok(())
     }
 
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let hotp = hotp_of_token(attempt.keyring, attempt.serial, attempt.token, HASH)?;
         let sent = attempt.challenge.and_then(|challenge| sent_counter(challenge.data, COUNTER));
         Ok(match sent {
-            Some(counter) if hotp.is_code(attempt.otp, counter) => Verification::Accepted(Proof::at(counter)),
-            Some(_) | None => Verification::Refused(Memory::Keep),
+            Some(counter) if hotp.verify(attempt.otp, counter) => Verification::Accepted(Proof::at(counter)),
+            Some(_) | None => Verification::Refused(ResyncUpdate::Keep),
         })
     }
 
-    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
+    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
         is_last_code(attempt, HASH)
     }
 
-    fn rest(&self, settings: &Settings) -> Option<Rest> {
+    fn cooldown(&self, settings: &Settings) -> Option<Cooldown> {
         let seconds = settings.number("EmailBlockingTimeout", 120);
-        Some(Rest { seconds, message: "e-mail with otp already submitted" })
+        Some(Cooldown { seconds, message: "e-mail with otp already submitted" })
     }
 
-    fn pose(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<Posed, Stop> {
+    fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
         let mut usage = (*cx.view.usage(trigger.serial)).clone();
         usage.next_counter = usage.next_counter.saturating_add(1);
         let counter = usage.next_counter;
         let otp = code(cx, trigger, counter)?;
-        let sending = Sending { channel: Channel::Email, trigger, otp, address: ADDRESS };
-        send(cx, sending, When::WithReply, |cx, recipient| mail_text(cx, recipient).map(Wording::Mail))?;
+        let sending = OtpMessage { channel: Channel::Email, trigger, otp, address_key: ADDRESS };
+        send(cx, sending, DeliveryMode::BeforeReply, |cx, recipient| {
+            mail_text(cx, recipient).map(MessageBody::Mail)
+        })?;
         cx.view.put_usage(trigger.serial, usage);
         let data = serde_json::json!({ COUNTER: counter.to_string() }).to_string();
-        let message = self.prompt_in(&cx.view.configuration().settings);
-        Ok(submitted(trigger, message, data))
+        let message = self.challenge_prompt(&cx.view.configuration().settings);
+        Ok(sent_challenge(trigger, message, data))
     }
 }
 

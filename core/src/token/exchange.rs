@@ -10,13 +10,13 @@ use crate::secret::{Keyring, SealError, SecretText};
 use crate::seed::SeedError;
 use crate::settings::Settings;
 use crate::token::challenge::Attribute;
-use crate::token::init::Shown;
-use crate::token_info::InfoFault;
+use crate::token::init::EnrollmentDetail;
+use crate::token_info::InvalidTokenInfo;
 use crate::user::Serial;
 
 /// The login modes that a token type supports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Modes {
+pub enum LoginModes {
     /// PIN and OTP in one request.
     Authenticate,
     /// A challenge has to be triggered first.
@@ -36,7 +36,7 @@ pub struct Attempt<'a> {
     /// The user's login and realm, if the request specifies a user.
     pub login: Option<(&'a str, &'a str)>,
     /// The challenge being answered, if any.
-    pub challenge: Option<Answered<'a>>,
+    pub challenge: Option<AnsweredChallenge<'a>>,
     /// The answer to the query from `TokenRules::question`.
     pub answer: Option<&'a Answer>,
     /// Cluster time.
@@ -48,7 +48,7 @@ pub struct Attempt<'a> {
 
 impl<'a> Attempt<'a> {
     /// Creates an attempt that checks an OTP without a user or a challenge.
-    pub(crate) const fn alone(
+    pub(crate) const fn standalone(
         (serial, token, usage): (&'a Serial, &'a TokenV1, &'a UsageV1),
         otp: &'a str,
         facts: &Facts<'a>,
@@ -61,12 +61,12 @@ impl<'a> Attempt<'a> {
 
 /// A challenge that an attempt answers.
 #[derive(Clone, Copy, Debug)]
-pub struct Answered<'a> {
+pub struct AnsweredChallenge<'a> {
     /// The type-specific data stored with the challenge.
     pub data: &'a str,
     /// Whether the request included the transaction ID.
     pub by_transaction: bool,
-    pub posed_at: UnixMillis,
+    pub issued_at: UnixMillis,
 }
 
 /// Two consecutive OTPs for a resynchronisation.
@@ -81,7 +81,7 @@ pub struct OtpPair<'a> {
 
 /// The period after a challenge during which the client gets the existing challenge instead of a new one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Rest {
+pub struct Cooldown {
     pub seconds: u32,
     /// The message returned during the cooldown.
     pub message: &'static str,
@@ -89,7 +89,7 @@ pub struct Rest {
 
 /// A challenge created by a token type.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Posed {
+pub struct NewChallenge {
     /// The prompt or URL returned to the client.
     pub message: String,
     /// JSON data needed to verify the response.
@@ -100,7 +100,7 @@ pub struct Posed {
 
 /// How a token type recognizes a response to a challenge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Answering {
+pub enum ResponseMode {
     /// The request names the transaction; the whole submission is the OTP.
     ByTransaction,
     /// While a challenge is open, any input other than the bare PIN is a response, including PIN plus OTP.
@@ -110,12 +110,12 @@ pub enum Answering {
     /// The phone responds directly, and the client only polls for the result.
     OnPhone,
     /// Like [`Self::ByTransaction`], with an optional leading PIN that must be correct if present.
-    BehindPin,
+    OptionalPin,
 }
 
 /// A change to the automatic resync state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Memory {
+pub enum ResyncUpdate {
     #[default]
     Keep,
     Remember(AutoResync),
@@ -124,8 +124,8 @@ pub enum Memory {
 
 /// The confirmation status of a phone challenge.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Heard {
-    Nothing,
+pub enum PhoneStatus {
+    Pending,
     /// The user approved, and this login may proceed. Holds the updated challenge data.
     Accepted(String),
     /// The user declined, or the approval has already been consumed.
@@ -138,7 +138,7 @@ pub enum Heard {
 
 /// Device data learned from an accepted OTP, to be stored in the usage info.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Learned {
+pub struct InfoUpdate {
     /// LinOTP's token info key.
     pub key: &'static str,
     pub value: InfoValue,
@@ -151,8 +151,8 @@ pub struct Proof {
     pub counter: u64,
     /// The drift of the device's clock in seconds, for time-based tokens.
     pub time_shift: Option<i64>,
-    pub memory: Memory,
-    pub learned: Vec<Learned>,
+    pub resync: ResyncUpdate,
+    pub info_updates: Vec<InfoUpdate>,
     /// The lengths of PIN and OTP, if a remote server split them.
     pub lengths: Option<Vec<(String, u32)>>,
 }
@@ -161,7 +161,13 @@ impl Proof {
     /// Creates a proof for the OTP at `counter`.
     #[must_use]
     pub const fn at(counter: u64) -> Self {
-        Self { counter, time_shift: None, memory: Memory::Keep, learned: Vec::new(), lengths: None }
+        Self {
+            counter,
+            time_shift: None,
+            resync: ResyncUpdate::Keep,
+            info_updates: Vec::new(),
+            lengths: None,
+        }
     }
 
     /// The proof for types without a counter.
@@ -173,24 +179,24 @@ impl Proof {
 pub enum Verification {
     Accepted(Proof),
     /// The OTP is wrong, or is only the first of a resync pair.
-    Refused(Memory),
+    Refused(ResyncUpdate),
     /// The remote server responded with a challenge.
-    Asked(Posed),
+    Challenged(NewChallenge),
     /// The owner declined the login.
     Declined {
-        reason: Decline,
+        reason: DeclineReason,
     },
     /// Verification failed for a reason that belongs in the audit row.
     Rejected {
         reason: String,
         /// Set if the device was provably cloned, which disables the token.
-        is_copied: bool,
+        is_cloned: bool,
     },
 }
 
 /// Why a token cannot be used at all. Concerns only this token; a login continues with the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum TokenFault {
+pub enum TokenError {
     /// The seed failed to decrypt.
     #[error("{0}")]
     Seal(#[from] SealError),
@@ -205,7 +211,7 @@ pub enum TokenFault {
     Length(#[from] UnsupportedLength),
     /// The token info is invalid for this type.
     #[error("{0}")]
-    Info(#[from] InfoFault),
+    Info(#[from] InvalidTokenInfo),
     /// Any other problem with the stored token.
     #[error("{0}")]
     Unusable(&'static str),
@@ -213,7 +219,7 @@ pub enum TokenFault {
 
 /// A token being enrolled, before its secrets are encrypted.
 #[derive(Clone, Debug)]
-pub struct Draft {
+pub struct TokenDraft {
     pub serial: Serial,
     /// The stored definition, or the defaults for a new token.
     pub token: TokenV1,
@@ -224,19 +230,19 @@ pub struct Draft {
     /// The new device PIN.
     pub device_pin: Option<SecretText>,
     /// The seed to include in the reply. `None` for types whose seed never leaves the server.
-    pub shown_seed: Option<SecretText>,
+    pub reply_seed: Option<SecretText>,
     /// Additional reply fields.
-    pub detail: Vec<(&'static str, Shown)>,
+    pub detail: Vec<(&'static str, EnrollmentDetail)>,
     /// The issuer name displayed on devices.
     pub issuer: String,
     /// The account label displayed on devices: the login, the serial or a policy-defined label.
     pub account: String,
 }
 
-impl Draft {
+impl TokenDraft {
     /// Sets the seed and includes it in the reply.
-    pub fn set_shown_seed(&mut self, seed: SecretText) {
-        self.shown_seed = Some(seed.clone());
+    pub fn set_and_reveal_seed(&mut self, seed: SecretText) {
+        self.reply_seed = Some(seed.clone());
         self.seed = Some(seed);
     }
 }
@@ -251,7 +257,7 @@ pub struct UriNames<'a> {
 
 /// The range of OTPs that may have been used since a backup was taken.
 #[derive(Clone, Copy, Debug)]
-pub struct Spent<'a> {
+pub struct RestoreWindow<'a> {
     /// The number of OTPs to skip for counter-based tokens.
     pub counters: u64,
     /// Time-based tokens skip all OTPs up to this time.
@@ -261,7 +267,7 @@ pub struct Spent<'a> {
 
 /// Future OTPs in the order in which they become valid.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Foretold {
+pub enum UpcomingOtps {
     /// Counter and OTP, for counter-based tokens.
     Counters(Vec<(u64, SecretText)>),
     /// For time-based tokens.
@@ -277,7 +283,7 @@ pub enum Foretold {
     Days(Vec<(DateTime, SecretText)>),
 }
 
-impl Foretold {
+impl UpcomingOtps {
     /// Returns the currently valid OTP.
     #[must_use]
     pub fn first(&self) -> Option<&SecretText> {
@@ -305,7 +311,7 @@ impl Foretold {
 
 /// How a request was turned down on a phone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Decline {
+pub enum DeclineReason {
     /// The user declined.
     Plain,
     /// The user reported that the login is not theirs.

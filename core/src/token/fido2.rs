@@ -3,21 +3,22 @@
 //! The authenticator generates the key, so enrollment takes two steps: the first returns the options for the browser,
 //! and the second submits its response. To log in, the authenticator signs a challenge.
 
-mod answer;
 pub(super) mod credential;
 mod login;
 mod options;
 mod origins;
 mod registration;
+mod response;
 
 use serde_json::{Value, json};
 
-pub(crate) use self::answer::Assertion;
-pub(crate) use self::login::{FIRST_FACTOR, Question, require_allowed_model};
+pub(crate) use self::login::{FIRST_FACTOR, Fido2Challenge, require_allowed_model};
 pub(crate) use self::registration::domain_of;
+pub(crate) use self::response::Assertion;
 
 use super::{
-    Answering, Attempt, Draft, Memory, Modes, Posed, Profile, Spent, TokenFault, TokenRules, Verification,
+    Attempt, LoginModes, NewChallenge, Profile, ResponseMode, RestoreWindow, ResyncUpdate, TokenDraft,
+    TokenError, TokenRules, Verification,
 };
 use crate::context::{Context, PHONES_LEVEL};
 use crate::decide::messages::outbox::Trigger;
@@ -35,18 +36,18 @@ const DIGITS: u32 = 32;
 impl TokenRules for Fido2 {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
-            skips_blanks: false,
+            ignores_whitespace: false,
             is_challenged_by_pin: true,
             binds_transactions: true,
-            answering: Answering::BehindPin,
+            response_mode: ResponseMode::OptionalPin,
             prompt: "FIDO2 authentication challenge",
             format_level: PHONES_LEVEL,
-            ..Profile::new("fido2", "fido2", "FIDO2", Modes::Challenge)
+            ..Profile::new("fido2", "fido2", "FIDO2", LoginModes::Challenge)
         };
         &PROFILE
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         draft.token.digits = DIGITS;
         match &request.attestation {
             None => registration::begin(cx, draft),
@@ -54,7 +55,7 @@ impl TokenRules for Fido2 {
         }
     }
 
-    fn completes(&self, request: &Init) -> bool {
+    fn completes_enrollment(&self, request: &Init) -> bool {
         request.attestation.is_some()
     }
 
@@ -62,30 +63,35 @@ impl TokenRules for Fido2 {
         split_before_json(submitted)
     }
 
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         match attempt.challenge {
             Some(answered) => login::verify(attempt, answered),
-            None => Ok(Verification::Refused(Memory::Keep)),
+            None => Ok(Verification::Refused(ResyncUpdate::Keep)),
         }
     }
 
     /// Challenges are random and not backed up, so they cannot be replayed. Raising the counter would only make the
     /// next login look like a cloned device.
-    fn give_up(&self, _: &TokenV1, _: &mut UsageV1, _: Spent<'_>) -> Result<(), TokenFault> {
+    fn invalidate_after_restore(
+        &self,
+        _: &TokenV1,
+        _: &mut UsageV1,
+        _: RestoreWindow<'_>,
+    ) -> Result<(), TokenError> {
         Ok(())
     }
 
-    fn pose(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<Posed, Stop> {
-        let message = self.prompt_in(&cx.view.configuration().settings);
-        login::pose(cx, trigger, message)
+    fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
+        let message = self.challenge_prompt(&cx.view.configuration().settings);
+        login::issue_challenge(cx, trigger, message)
     }
 
     fn is_connected(&self, info: &TokenInfo) -> bool {
         info.contains_key(credential::CREDENTIAL)
     }
 
-    fn offline(&self, token: &TokenV1, usage: &UsageV1) -> Option<Value> {
-        let stored = credential::Stored::of(token).ok()?;
+    fn offline_data(&self, token: &TokenV1, usage: &UsageV1) -> Option<Value> {
+        let stored = credential::StoredCredential::from_token(token).ok()?;
         Some(json!({
             "public_key": stored.public_key,
             "credential_id": stored.credential_id,

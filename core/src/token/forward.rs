@@ -2,14 +2,16 @@
 //!
 //! [`crate::decide::login::attempt`] handles what a login does to the target.
 
-use super::{Attempt, Draft, Modes, Posed, Profile, Proof, TokenFault, TokenRules, Verification};
+use super::{
+    Attempt, LoginModes, NewChallenge, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification,
+};
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::rights::require_target;
 use crate::decision::{Refusal, Stop};
 use crate::record::TokenV1;
 use crate::record::{InfoValue, TokenType, UsageV1};
-use crate::token::Memory;
+use crate::token::ResyncUpdate;
 use crate::token::challenge::Attribute;
 use crate::token::init::Init;
 use crate::token_info;
@@ -20,20 +22,22 @@ pub(super) struct Forward;
 
 impl TokenRules for Forward {
     fn profile(&self) -> &'static Profile {
-        const PROFILE: Profile =
-            Profile { is_challenged_by_pin: true, ..Profile::new("forward", "forward", "LSFW", Modes::Both) };
+        const PROFILE: Profile = Profile {
+            is_challenged_by_pin: true,
+            ..Profile::new("forward", "forward", "LSFW", LoginModes::Both)
+        };
         &PROFILE
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         let invalid = |problem: &str| {
             Stop::from(Refusal::InvalidParameter {
                 name: FORWARD_SERIAL.to_owned(),
                 problem: problem.to_owned(),
             })
         };
-        let wanted = request.forward_serial.as_deref().filter(|serial| !serial.is_empty());
-        let serial = Serial::from(wanted.ok_or(Refusal::MissingParameter(FORWARD_SERIAL))?);
+        let requested = request.forward_serial.as_deref().filter(|serial| !serial.is_empty());
+        let serial = Serial::from(requested.ok_or(Refusal::MissingParameter(FORWARD_SERIAL))?);
         require_target(cx, &serial)?;
         let target = cx.view.token(&serial).ok_or_else(|| invalid("there is no token with this serial"))?;
         if target.token_type == TokenType::Forward {
@@ -44,8 +48,8 @@ impl TokenRules for Forward {
         Ok(())
     }
 
-    fn verify(&self, _: &Attempt<'_>) -> Result<Verification, TokenFault> {
-        Err(TokenFault::Unusable("a forward token has no OTPs of its own"))
+    fn verify(&self, _: &Attempt<'_>) -> Result<Verification, TokenError> {
+        Err(TokenError::Unusable("a forward token has no OTPs of its own"))
     }
 
     /// The forward token's counter only mirrors the target's.
@@ -54,19 +58,20 @@ impl TokenRules for Forward {
     }
 
     /// Issues the target's challenge and adds the target's details.
-    fn pose(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<Posed, Stop> {
-        let refuse = |fault: TokenFault| Stop::from(Refusal::Other(fault.to_string()));
+    fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
+        let refuse = |fault: TokenError| Stop::from(Refusal::Other(fault.to_string()));
         let Some(Target { serial, token, .. }) = find(cx, trigger.token).map_err(refuse)? else {
-            return Err(refuse(TokenFault::Unusable("not a forward token")));
+            return Err(refuse(TokenError::Unusable("not a forward token")));
         };
         let rules = token.token_type.rules();
-        let mut posed = rules.pose(cx, &Trigger { serial: &serial, token: &token, ..*trigger })?;
-        posed.attributes.extend([
+        let mut challenge =
+            rules.issue_challenge(cx, &Trigger { serial: &serial, token: &token, ..*trigger })?;
+        challenge.attributes.extend([
             ("linotp_forward_tokenserial", Attribute::Text(serial.to_string())),
             ("linotp_forward_tokentype", Attribute::Text(rules.profile().stored_name.to_owned())),
             ("linotp_forward_tokendescription", Attribute::Text(token.description.to_string())),
         ]);
-        Ok(posed)
+        Ok(challenge)
     }
 }
 
@@ -80,20 +85,20 @@ pub(crate) struct Target {
     pub(crate) token: Arc<TokenV1>,
     pub(crate) usage: Arc<UsageV1>,
     /// The resync state change caused by a rejected OTP.
-    pub(crate) memory: Memory,
+    pub(crate) resync: ResyncUpdate,
 }
 
 /// Returns a forward token's target, or `None` for other token types. Fails if the target does not exist.
-pub(crate) fn find(cx: &mut Context<'_>, token: &TokenV1) -> Result<Option<Target>, TokenFault> {
+pub(crate) fn find(cx: &mut Context<'_>, token: &TokenV1) -> Result<Option<Target>, TokenError> {
     if token.token_type != TokenType::Forward {
         return Ok(None);
     }
-    let missing = TokenFault::Unusable("the token it forwards to does not exist");
+    let missing = TokenError::Unusable("the token it forwards to does not exist");
     let serial = token_info::text(&token.info, FORWARD_SERIAL).map(Serial::from).ok_or(missing)?;
     let token = cx.view.token(&serial).ok_or(missing)?;
     if token.token_type == TokenType::Forward {
-        return Err(TokenFault::Unusable("the token it forwards to is a forward token itself"));
+        return Err(TokenError::Unusable("the token it forwards to is a forward token itself"));
     }
     let usage = cx.view.usage(&serial);
-    Ok(Some(Target { serial, token, usage, memory: Memory::Keep }))
+    Ok(Some(Target { serial, token, usage, resync: ResyncUpdate::Keep }))
 }

@@ -1,12 +1,12 @@
 //! `hmac`: event-based OTP, RFC 4226.
 
 use super::{
-    Attempt, Draft, Memory, Modes, OTP_PROMPT, OtpPair, Profile, Proof, TokenFault, TokenRules, UriNames,
-    Verification, seed_text,
+    Attempt, LoginModes, OTP_PROMPT, OtpPair, Profile, Proof, ResyncUpdate, TokenDraft, TokenError,
+    TokenRules, UriNames, Verification, seed_text,
 };
 use crate::algo::HashAlgorithm;
 use crate::algo::hotp::Hotp;
-use crate::algo::otpauth::{self, Moving, Otpauth};
+use crate::algo::otpauth::{self, MovingFactor, Otpauth};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::MAX_COUNT_HOTP;
@@ -14,7 +14,7 @@ use crate::record::{AutoResync, InfoValue, TokenV1};
 use crate::secret::{Keyring, SecretText};
 use crate::seed;
 use crate::settings::Settings;
-use crate::token::Foretold;
+use crate::token::UpcomingOtps;
 use crate::token::init::Init;
 use crate::token_info;
 use crate::user::Serial;
@@ -24,37 +24,37 @@ pub(super) struct Hmac;
 impl TokenRules for Hmac {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
-            is_found_by_otp: true,
+            supports_otp_lookup: true,
             listing_limit: Some(&MAX_COUNT_HOTP),
             resync_resets_failures: true,
             is_challenged_by_pin: true,
             prompt: OTP_PROMPT,
-            ..Profile::new("hmac", "HMAC", "OATH", Modes::Both)
+            ..Profile::new("hmac", "HMAC", "OATH", LoginModes::Both)
         };
         &PROFILE
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         if request.seed.given.is_some() && request.seed.generate {
             return Err(Refusal::SeedGivenAndGenerated.into());
         }
         let hash_name = request.hashlib.as_deref().unwrap_or("sha1");
         let seed = match &request.seed.given {
-            Some(typed) => typed_seed(typed)?,
+            Some(input) => parse_seed(input)?,
             None if request.seed.generate => {
-                seed::generate(&mut cx.random, seed_bytes(known_hash(hash_name).unwrap_or_default()))
+                seed::generate(&mut cx.random, seed_bytes(parse_hash(hash_name).unwrap_or_default()))
             }
             None => return Err(Refusal::MissingParameter("otpkey").into()),
         };
         set_oath(request, draft, &cx.view.configuration().settings, hash_name);
-        draft.set_shown_seed(seed);
+        draft.set_and_reveal_seed(seed);
         if !request.card_pins.is_empty() {
             draft.device_pin = Some(request.card_pins.joined());
         }
         Ok(())
     }
 
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let hotp = hotp_of(attempt, attempt.settings.hotp_hash())?;
         let next = attempt.usage.next_counter;
         let end = next.saturating_add(attempt.token.count_window.into());
@@ -62,34 +62,34 @@ impl TokenRules for Hmac {
             return Ok(Verification::Accepted(Proof::at(counter)));
         }
         if !attempt.settings.resyncs_automatically() {
-            return Ok(Verification::Refused(Memory::Keep));
+            return Ok(Verification::Refused(ResyncUpdate::Keep));
         }
         // The search continues where the normal window ends, which contained no match.
         let sync_end = end.saturating_add(attempt.token.sync_window.into());
         Ok(match hotp.find(attempt.otp, end..sync_end) {
             Some(counter) => auto_resync(attempt, counter),
-            None => Verification::Refused(Memory::Keep),
+            None => Verification::Refused(ResyncUpdate::Keep),
         })
     }
 
-    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
+    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
         is_last_code(attempt, attempt.settings.hotp_hash())
     }
 
-    fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenFault> {
+    fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenError> {
         let hotp = hotp_of(attempt, attempt.settings.hotp_hash())?;
         let next = attempt.usage.next_counter;
         let end = next.saturating_add(attempt.token.sync_window.into());
         let second = hotp.find(pair.first, next..end).and_then(|first| first.checked_add(1));
-        Ok(second.filter(|counter| hotp.is_code(pair.second, *counter)).map(Proof::at))
+        Ok(second.filter(|counter| hotp.verify(pair.second, *counter)).map(Proof::at))
     }
 
-    fn foretell(&self, attempt: &Attempt<'_>, count: u32) -> Result<Foretold, TokenFault> {
+    fn upcoming_otps(&self, attempt: &Attempt<'_>, count: u32) -> Result<UpcomingOtps, TokenError> {
         let hotp = hotp_of(attempt, attempt.settings.hotp_hash())?;
         let next = attempt.usage.next_counter;
         let counters = next..next.saturating_add(count.into());
         let value = |counter| (counter, SecretText::from(hotp.code(counter).as_str()));
-        Ok(Foretold::Counters(counters.map(value).collect()))
+        Ok(UpcomingOtps::Counters(counters.map(value).collect()))
     }
 
     fn otpauth_uri(
@@ -98,7 +98,7 @@ impl TokenRules for Hmac {
         seed: &SecretText,
         names: UriNames<'_>,
     ) -> Result<Option<SecretText>, Refusal> {
-        oath_uri(token, seed, names, Moving::Counter).map(Some)
+        oath_uri(token, seed, names, MovingFactor::Counter).map(Some)
     }
 }
 
@@ -109,12 +109,12 @@ fn auto_resync(attempt: &Attempt<'_>, counter: u64) -> Verification {
         None => {
             let timeout = attempt.settings.auto_resync_timeout_seconds();
             let due_at = Some(now.saturating_add(timeout.into()));
-            Verification::Refused(Memory::Remember(AutoResync { counter, due_at }))
+            Verification::Refused(ResyncUpdate::Remember(AutoResync { counter, due_at }))
         }
         Some(first) if follows(first, counter) && first.due_at.is_some_and(|due_at| due_at > now) => {
-            Verification::Accepted(Proof { memory: Memory::Forget, ..Proof::at(counter) })
+            Verification::Accepted(Proof { resync: ResyncUpdate::Forget, ..Proof::at(counter) })
         }
-        Some(_) => Verification::Refused(Memory::Forget),
+        Some(_) => Verification::Refused(ResyncUpdate::Forget),
     }
 }
 
@@ -123,14 +123,14 @@ fn follows(first: AutoResync, counter: u64) -> bool {
 }
 
 /// Returns the token's HOTP generator. `hash` is the default for tokens that specify none.
-pub(super) fn hotp_of(attempt: &Attempt<'_>, hash: &str) -> Result<Hotp, TokenFault> {
+pub(super) fn hotp_of(attempt: &Attempt<'_>, hash: &str) -> Result<Hotp, TokenError> {
     hotp_of_token(attempt.keyring, attempt.serial, attempt.token, hash)
 }
 
 /// Returns true if the OTP belongs to the most recently used counter or time step.
-pub(super) fn is_last_code(attempt: &Attempt<'_>, hash: &str) -> Result<bool, TokenFault> {
+pub(super) fn is_last_code(attempt: &Attempt<'_>, hash: &str) -> Result<bool, TokenError> {
     let Some(last) = attempt.usage.next_counter.checked_sub(1) else { return Ok(false) };
-    Ok(hotp_of(attempt, hash)?.is_code(attempt.otp, last))
+    Ok(hotp_of(attempt, hash)?.verify(attempt.otp, last))
 }
 
 /// Like [`hotp_of`], but without a login attempt.
@@ -139,18 +139,18 @@ pub(super) fn hotp_of_token(
     serial: &Serial,
     token: &TokenV1,
     hash: &str,
-) -> Result<Hotp, TokenFault> {
+) -> Result<Hotp, TokenError> {
     let text = seed_text(keyring, serial, token)?;
     let key = seed::key_bytes(&text)?;
     Ok(Hotp::new(&key, hash_of(token, hash), token.digits)?)
 }
 
 /// Returns the token's hash; an unknown name is treated as SHA-1.
-fn hash_of(token: &TokenV1, otherwise: &str) -> HashAlgorithm {
-    known_hash(token_info::text(&token.info, "hashlib").unwrap_or(otherwise)).unwrap_or_default()
+fn hash_of(token: &TokenV1, fallback: &str) -> HashAlgorithm {
+    parse_hash(token_info::text(&token.info, "hashlib").unwrap_or(fallback)).unwrap_or_default()
 }
 
-pub(super) fn known_hash(name: &str) -> Option<HashAlgorithm> {
+pub(super) fn parse_hash(name: &str) -> Option<HashAlgorithm> {
     let name = name.trim();
     [("sha1", HashAlgorithm::Sha1), ("sha256", HashAlgorithm::Sha256), ("sha512", HashAlgorithm::Sha512)]
         .into_iter()
@@ -167,8 +167,8 @@ pub(super) const fn seed_bytes(hash: HashAlgorithm) -> usize {
 }
 
 /// Validates and normalizes a user-supplied hex seed.
-pub(super) fn typed_seed(typed: &SecretText) -> Result<SecretText, Refusal> {
-    seed::clean_hex(typed).map_err(|problem| match problem {
+pub(super) fn parse_seed(input: &SecretText) -> Result<SecretText, Refusal> {
+    seed::clean_hex(input).map_err(|problem| match problem {
         seed::SeedError::Empty => Refusal::MissingParameter("otpkey"),
         seed::SeedError::NotHex | seed::SeedError::OddLength | seed::SeedError::TooLong => {
             Refusal::Other(problem.to_string())
@@ -177,9 +177,9 @@ pub(super) fn typed_seed(typed: &SecretText) -> Result<SecretText, Refusal> {
 }
 
 /// Sets digits and hash, which all OATH types have.
-pub(super) fn set_oath(request: &Init, draft: &mut Draft, settings: &Settings, hash_name: &str) {
+pub(super) fn set_oath(request: &Init, draft: &mut TokenDraft, settings: &Settings, hash_name: &str) {
     draft.token.digits = request.otplen.unwrap_or_else(|| settings.default_digits());
-    let name = match known_hash(hash_name) {
+    let name = match parse_hash(hash_name) {
         Some(_) => hash_name.trim().to_ascii_lowercase(),
         None => hash_name.to_owned(),
     };
@@ -202,7 +202,7 @@ pub(super) fn oath_uri(
     token: &TokenV1,
     seed: &SecretText,
     names: UriNames<'_>,
-    moving: Moving,
+    moving: MovingFactor,
 ) -> Result<SecretText, Refusal> {
     check_uri_digits(token)?;
     let key =
@@ -211,7 +211,7 @@ pub(super) fn oath_uri(
         key: &key,
         digits: token.digits,
         hash: hash_of(token, "sha1"),
-        moving,
+        moving_factor: moving,
         issuer: names.issuer,
         account: names.account,
     }))

@@ -2,7 +2,7 @@
 
 use crate::decide::directory::user::UserParams;
 use crate::secret::SecretText;
-use crate::token::ocra2::callback::CallbackWish;
+use crate::token::ocra2::callback::CallbackParams;
 
 /// Where the seed comes from. Not an enum, because requests can have both, which most types refuse.
 #[derive(Clone, Debug, Default)]
@@ -111,12 +111,12 @@ pub struct OcraParams {
     /// `message`: the text that the second phase's challenge signs.
     pub message: Option<String>,
     /// `callback.id` and related parameters: where the app sends its response.
-    pub callback: CallbackWish,
+    pub callback: CallbackParams,
 }
 
 /// An additional field in an enrollment reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Shown {
+pub enum EnrollmentDetail {
     Text(SecretText),
     /// A string that is also shown as a QR code.
     Code(SecretText),

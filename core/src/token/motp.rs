@@ -3,15 +3,15 @@
 use data_encoding::HEXUPPER;
 use zeroize::Zeroizing;
 
-use super::hmac::{set_oath, typed_seed};
+use super::hmac::{parse_seed, set_oath};
 use super::{
-    Attempt, Draft, Memory, Modes, OTP_PROMPT, Profile, Proof, Spent, TokenFault, TokenRules, UriNames,
-    Verification, device_pin, seed_text,
+    Attempt, LoginModes, OTP_PROMPT, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft, TokenError,
+    TokenRules, UriNames, Verification, device_pin, seed_text,
 };
 use crate::algo::HashAlgorithm;
 use crate::algo::motp::{Motp as Device, SLOT_SECONDS};
-use crate::algo::otpauth::{self, Moving, Otpauth};
-use crate::algo::totp::around;
+use crate::algo::otpauth::{self, MovingFactor, Otpauth};
+use crate::algo::totp::window_around;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::record::{TokenV1, UsageV1};
@@ -27,33 +27,33 @@ impl TokenRules for Motp {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
             has_device_pin: true,
-            is_found_by_otp: true,
+            supports_otp_lookup: true,
             is_challenged_by_pin: true,
             prompt: OTP_PROMPT,
-            ..Profile::new("motp", "mOTP", "LSMO", Modes::Both)
+            ..Profile::new("motp", "mOTP", "LSMO", LoginModes::Both)
         };
         &PROFILE
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         // As for `totp`, a request to generate a seed takes precedence over a given one.
         let seed = match &request.seed.given {
             _ if request.seed.generate => {
                 let key = Zeroizing::new(cx.random.bytes::<SEED_BYTES>());
                 SecretText::new(HEXUPPER.encode(&*key))
             }
-            Some(typed) => typed_seed(typed)?,
+            Some(input) => parse_seed(input)?,
             None => return Err(Refusal::MissingParameter("otpkey").into()),
         };
         let pin = request.device_pin.clone().filter(|pin| !pin.expose().is_empty());
         draft.device_pin = Some(pin.ok_or(Refusal::MissingParameter("otppin"))?);
         set_oath(request, draft, &cx.view.configuration().settings, "sha1");
-        draft.set_shown_seed(seed);
+        draft.set_and_reveal_seed(seed);
         Ok(())
     }
 
     /// The stored counter is the last slot used, not the next one, so a slot has to be greater.
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let now = attempt.now.seconds() / SLOT_SECONDS;
         let window = u64::from(attempt.token.count_window).saturating_mul(2);
         let slot = find(attempt, now, window)?;
@@ -61,16 +61,21 @@ impl TokenRules for Motp {
             match slot.filter(|slot| *slot > attempt.usage.next_counter).and_then(|slot| slot.checked_sub(1))
             {
                 Some(before) => Verification::Accepted(Proof::at(before)),
-                None => Verification::Refused(Memory::Keep),
+                None => Verification::Refused(ResyncUpdate::Keep),
             },
         )
     }
 
-    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
+    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
         Ok(find(attempt, attempt.usage.next_counter, 0)?.is_some())
     }
 
-    fn give_up(&self, _: &TokenV1, usage: &mut UsageV1, spent: Spent<'_>) -> Result<(), TokenFault> {
+    fn invalidate_after_restore(
+        &self,
+        _: &TokenV1,
+        usage: &mut UsageV1,
+        spent: RestoreWindow<'_>,
+    ) -> Result<(), TokenError> {
         usage.next_counter = usage.next_counter.max(spent.now.seconds() / SLOT_SECONDS);
         Ok(())
     }
@@ -87,7 +92,7 @@ impl TokenRules for Motp {
             key: seed.expose().as_bytes(),
             digits: token.digits,
             hash: HashAlgorithm::Sha1,
-            moving: Moving::Slot,
+            moving_factor: MovingFactor::Slot,
             issuer: names.issuer,
             account: names.account,
         })))
@@ -95,9 +100,9 @@ impl TokenRules for Motp {
 }
 
 /// Returns the time slot of the OTP, if it is at most `window` slots away from `middle`.
-fn find(attempt: &Attempt<'_>, middle: u64, window: u64) -> Result<Option<u64>, TokenFault> {
+fn find(attempt: &Attempt<'_>, middle: u64, window: u64) -> Result<Option<u64>, TokenError> {
     let seed = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
     let pin = device_pin(attempt.keyring, attempt.serial, attempt.token)?;
     let device = Device::new(&seed, &pin, attempt.token.digits)?;
-    Ok(device.find(attempt.otp, around(middle, window, window)))
+    Ok(device.find(attempt.otp, window_around(middle, window, window)))
 }

@@ -4,7 +4,7 @@ pub mod callback;
 mod question;
 mod rollout;
 
-pub(crate) use rollout::{SHARED_SECRET, shared_secret_place};
+pub(crate) use rollout::{SHARED_SECRET, shared_secret_context};
 
 use std::collections::BTreeMap;
 
@@ -12,14 +12,14 @@ use data_encoding::HEXLOWER;
 use serde::Deserialize;
 use zeroize::Zeroizing;
 
-use self::callback::CallbackWish;
-use super::hmac::typed_seed;
+use self::callback::CallbackParams;
+use super::hmac::parse_seed;
 use super::{
-    Answering, Attempt, Draft, Memory, Modes, OtpPair, Posed, Profile, Proof, Spent, TokenFault, TokenRules,
-    Verification, device_pin, seed_text,
+    Attempt, LoginModes, NewChallenge, OtpPair, Profile, Proof, ResponseMode, RestoreWindow, ResyncUpdate,
+    TokenDraft, TokenError, TokenRules, Verification, device_pin, seed_text,
 };
 use crate::algo::hotp::WINDOW_MAX;
-use crate::algo::ocra::{Input, Suite, is_code, sign};
+use crate::algo::ocra::{Input, Suite, sign, verify_code};
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
 use crate::decision::{Refusal, Stop};
@@ -29,7 +29,7 @@ use crate::seed;
 use crate::settings::Settings;
 use crate::token::challenge::Attribute;
 use crate::token::init::Init;
-use crate::token_info::{self, InfoFault};
+use crate::token_info::{self, InvalidTokenInfo};
 use crate::user::Serial;
 
 pub(super) struct Ocra2;
@@ -43,7 +43,7 @@ const DIGITS_WHOLE: u32 = 10;
 
 /// The data stored with a challenge.
 #[derive(Deserialize)]
-struct Question {
+struct ChallengeData {
     challenge: String,
     #[serde(default)]
     session: String,
@@ -54,10 +54,10 @@ impl TokenRules for Ocra2 {
         const PROFILE: Profile = Profile {
             has_device_pin: true,
             is_challenged_by_pin: true,
-            resync_answers_challenges: true,
+            resync_needs_challenges: true,
             binds_transactions: true,
-            answering: Answering::WheneverOpen,
-            ..Profile::new("ocra2", "ocra2", "LSO2", Modes::Challenge)
+            response_mode: ResponseMode::WheneverOpen,
+            ..Profile::new("ocra2", "ocra2", "LSO2", LoginModes::Challenge)
         };
         &PROFILE
     }
@@ -69,12 +69,12 @@ impl TokenRules for Ocra2 {
         }
     }
 
-    fn unfinished<'t>(&self, info: &'t TokenInfo) -> Option<&'t str> {
+    fn pending_state<'t>(&self, info: &'t TokenInfo) -> Option<&'t str> {
         rollout::phase(info)
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
-        let suite = wanted_suite(request, &draft.token, &cx.view.configuration().settings)?;
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
+        let suite = select_suite(request, &draft.token, &cx.view.configuration().settings)?;
         draft.token.digits = if suite.digits == 0 { DIGITS_WHOLE } else { suite.digits };
         draft.token.info.insert(SUITE.into(), InfoValue::Text(suite.text().into()));
         if let Some(pin) = &request.device_pin {
@@ -90,14 +90,14 @@ impl TokenRules for Ocra2 {
             return Err(Refusal::SeedGivenAndGenerated.into());
         }
         let seed = match &request.seed.given {
-            Some(typed) => typed_seed(typed)?,
+            Some(input) => parse_seed(input)?,
             None if request.seed.generate => seed::generate(&mut cx.random, SEED_BYTES),
             None => return Err(Refusal::MissingParameter("otpkey").into()),
         };
         // An odd number of digits would make a token that can never be used.
         seed::key_bytes(seed.expose().as_bytes()).map_err(|problem| Refusal::Other(problem.to_string()))?;
-        rollout::forget(&mut draft.token.info);
-        draft.set_shown_seed(seed);
+        rollout::clear(&mut draft.token.info);
+        draft.set_and_reveal_seed(seed);
         Ok(())
     }
 
@@ -110,7 +110,7 @@ impl TokenRules for Ocra2 {
     }
 
     /// Allowed only if the suite includes a counter or time, which prevents replays.
-    fn posed_by_client(&self, token: &TokenV1, options: &BTreeMap<String, String>) -> Option<String> {
+    fn client_challenge(&self, token: &TokenV1, options: &BTreeMap<String, String>) -> Option<String> {
         let suite = stored_suite(token).ok()?;
         if !suite.counter && suite.step_seconds.is_none() {
             return None;
@@ -120,7 +120,7 @@ impl TokenRules for Ocra2 {
         Some(serde_json::json!({ "challenge": challenge, "session": session }).to_string())
     }
 
-    fn pose(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<Posed, Stop> {
+    fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
         let suite = stored_suite(trigger.token).map_err(|fault| Refusal::Other(fault.to_string()))?;
         let option =
             |name: &str| trigger.options.get(name).map(String::as_str).filter(|text| !text.is_empty());
@@ -130,21 +130,23 @@ impl TokenRules for Ocra2 {
         if suite.session.is_some_and(|length| session.len() > length) {
             return Err(question::invalid("ocra_session", "longer than the suite allows").into());
         }
-        let challenge = question::make(&mut cx.random, &suite, option("challenge_type"), input)?;
+        let challenge = question::generate(&mut cx.random, &suite, option("challenge_type"), input)?;
         let key = open_key(cx, trigger.serial, trigger.token)?;
         let transaction = trigger.transaction_id.as_str();
-        let wish = CallbackWish::of(trigger.options);
-        let callback = callback::url(cx, &QRTANURL, &wish, (trigger.serial, trigger.token), transaction)?
-            .unwrap_or_default();
+        let callback_params = CallbackParams::from_options(trigger.options);
+        let callback =
+            callback::url(cx, &QRTANURL, &callback_params, (trigger.serial, trigger.token), transaction)?
+                .unwrap_or_default();
         // The default text is not part of the challenge, which would otherwise be the same at every login.
-        let shown = if input.is_empty() { super::phone::wanted_text(cx, trigger)? } else { input.to_owned() };
-        let mut parameters = vec![("tr", transaction), ("ch", challenge.as_str()), ("me", shown.as_str())];
+        let display =
+            if input.is_empty() { super::phone::display_text(cx, trigger)? } else { input.to_owned() };
+        let mut parameters = vec![("tr", transaction), ("ch", challenge.as_str()), ("me", display.as_str())];
         if !callback.is_empty() {
             parameters.push(("u", callback.as_str()));
         }
         let url = signed(&suite, &key, &form_url("req", &parameters));
-        Ok(Posed {
-            data: stored_question(trigger.serial, (&challenge, &callback), input, session),
+        Ok(NewChallenge {
+            data: challenge_data(trigger.serial, (&challenge, &callback), input, session),
             attributes: vec![
                 ("request", Attribute::Text(input.to_owned())),
                 ("url", Attribute::Text(callback)),
@@ -155,30 +157,35 @@ impl TokenRules for Ocra2 {
         })
     }
 
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
-        if rollout::is_unfinished(&attempt.token.info) {
-            return Ok(Verification::Refused(Memory::Keep));
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
+        if rollout::awaits_activation(&attempt.token.info) {
+            return Ok(Verification::Refused(ResyncUpdate::Keep));
         }
-        let Some(answered) = attempt.challenge else { return Ok(Verification::Refused(Memory::Keep)) };
+        let Some(answered) = attempt.challenge else { return Ok(Verification::Refused(ResyncUpdate::Keep)) };
         let device = Device::of(attempt)?;
-        let question = parse_question(answered.data)?;
+        let question = parse_challenge_data(answered.data)?;
         let search = device.window(attempt, answered.by_transaction)?;
-        if let Some(place) = device.find(&question, attempt.otp, &search) {
+        if let Some(position) = device.find(&question, attempt.otp, &search) {
             let lowest = attempt.usage.next_counter;
-            let too_old = device.suite.counter && place.saturating_add(device.retry) < lowest;
+            let too_old = device.suite.counter && position.saturating_add(device.retry) < lowest;
             return Ok(if too_old {
-                Verification::Refused(Memory::Keep)
+                Verification::Refused(ResyncUpdate::Keep)
             } else {
-                device.accept(attempt, place)
+                device.accept(attempt, position)
             });
         }
         if !attempt.settings.resyncs_automatically() {
-            return Ok(Verification::Refused(Memory::Keep));
+            return Ok(Verification::Refused(ResyncUpdate::Keep));
         }
         Ok(device.auto_resync(attempt, &question))
     }
 
-    fn give_up(&self, token: &TokenV1, usage: &mut UsageV1, spent: Spent<'_>) -> Result<(), TokenFault> {
+    fn invalidate_after_restore(
+        &self,
+        token: &TokenV1,
+        usage: &mut UsageV1,
+        spent: RestoreWindow<'_>,
+    ) -> Result<(), TokenError> {
         let suite = stored_suite(token)?;
         if suite.counter {
             usage.next_counter = usage.next_counter.saturating_add(spent.counters);
@@ -191,51 +198,51 @@ impl TokenRules for Ocra2 {
     }
 
     /// Needs two answers and the challenges they belong to.
-    fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenFault> {
+    fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenError> {
         let Some((first, second)) = pair.challenges else { return Ok(None) };
         let device = Device::of(attempt)?;
-        let (first_question, second_question) = (parse_question(first)?, parse_question(second)?);
+        let (first_question, second_question) = (parse_challenge_data(first)?, parse_challenge_data(second)?);
         let search = device.sync_window(attempt);
         let Some(first) = device.find(&first_question, pair.first, &search) else { return Ok(None) };
         let Some(second) = device.find(&second_question, pair.second, &search) else { return Ok(None) };
-        let apart = second.checked_sub(first);
+        let distance = second.checked_sub(first);
         let in_step = match device.suite.step_seconds {
-            _ if device.suite.counter => apart == Some(1) && first >= attempt.usage.next_counter,
-            Some(step) => apart.is_some_and(|apart| apart <= step.saturating_mul(2)),
+            _ if device.suite.counter => distance == Some(1) && first >= attempt.usage.next_counter,
+            Some(step) => distance.is_some_and(|distance| distance <= step.saturating_mul(2)),
             None => false,
         };
         Ok(in_step.then(|| Proof { time_shift: device.shift_to(attempt, second), ..Proof::at(second) }))
     }
 
-    fn accepted(&self, token: &TokenV1) -> Option<TokenV1> {
+    fn on_success(&self, token: &TokenV1) -> Option<TokenV1> {
         rollout::finish(token)
     }
 
-    fn refused(&self, token: &TokenV1, settings: &Settings, wrong_answers: u32) -> Option<TokenV1> {
+    fn on_wrong_answer(&self, token: &TokenV1, settings: &Settings, wrong_answers: u32) -> Option<TokenV1> {
         rollout::fall_back(token, settings, wrong_answers)
     }
 }
 
 /// Selects the suite for enrollment. An existing token keeps its suite.
-fn wanted_suite(request: &Init, token: &TokenV1, settings: &Settings) -> Result<Suite, Refusal> {
+fn select_suite(request: &Init, token: &TokenV1, settings: &Settings) -> Result<Suite, Refusal> {
     let by_app = request.ocra.shared_secret || request.ocra.activation_code.is_some();
     let default = if by_app {
         settings.text("QrOcraDefaultSuite").unwrap_or("OCRA-1:HOTP-SHA256-6:C-QA64")
     } else {
         settings.text("OcraDefaultSuite").unwrap_or("OCRA-1:HOTP-SHA256-8:C-QN08")
     };
-    let wanted = request.ocra.suite.as_deref().filter(|suite| !suite.is_empty());
-    let text = token_info::text(&token.info, SUITE).or(wanted).unwrap_or(default);
+    let requested = request.ocra.suite.as_deref().filter(|suite| !suite.is_empty());
+    let text = token_info::text(&token.info, SUITE).or(requested).unwrap_or(default);
     Suite::parse(text).map_err(|problem| question::invalid(SUITE, &problem.to_string()))
 }
 
-fn stored_suite(token: &TokenV1) -> Result<Suite, TokenFault> {
-    let fault = InfoFault { key: SUITE, expected: "an OCRA suite" };
+fn stored_suite(token: &TokenV1) -> Result<Suite, TokenError> {
+    let fault = InvalidTokenInfo { key: SUITE, expected: "an OCRA suite" };
     let text = token_info::text(&token.info, SUITE).ok_or(fault)?;
     Suite::parse(text).map_err(|_| fault.into())
 }
 
-fn stored_question(
+fn challenge_data(
     serial: &Serial,
     (challenge, callback): (&str, &str),
     input: &str,
@@ -250,21 +257,21 @@ fn stored_question(
     data.to_string()
 }
 
-fn parse_question(data: &str) -> Result<Question, TokenFault> {
-    serde_json::from_str(data).map_err(|_| TokenFault::Unusable("the stored challenge is corrupt"))
+fn parse_challenge_data(data: &str) -> Result<ChallengeData, TokenError> {
+    serde_json::from_str(data).map_err(|_| TokenError::Unusable("the stored challenge is corrupt"))
 }
 
 /// Decrypts the token's key, refusing the request if the key is unusable.
 fn open_key(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<Zeroizing<Vec<u8>>, Stop> {
     let refuse = |problem: String| Stop::from(Refusal::Other(problem));
     let text = seed_text(cx.facts.keyring, serial, token).map_err(|fault| match fault {
-        TokenFault::Seal(error) => error.into(),
-        TokenFault::NoSeed
-        | TokenFault::Seed(_)
-        | TokenFault::Digits(_)
-        | TokenFault::Length(_)
-        | TokenFault::Info(_)
-        | TokenFault::Unusable(_) => refuse(fault.to_string()),
+        TokenError::Seal(error) => error.into(),
+        TokenError::NoSeed
+        | TokenError::Seed(_)
+        | TokenError::Digits(_)
+        | TokenError::Length(_)
+        | TokenError::Info(_)
+        | TokenError::Unusable(_) => refuse(fault.to_string()),
     })?;
     seed::key_bytes(&text).map_err(|problem| refuse(problem.to_string()))
 }
@@ -288,7 +295,7 @@ fn signature(suite: &Suite, key: &[u8], url: &str) -> String {
 }
 
 /// The ranges to search for a response.
-struct Search {
+struct SearchWindow {
     /// A single value if the suite has no counter.
     counters: std::ops::Range<u64>,
     /// A single value if the suite has no time step.
@@ -305,7 +312,7 @@ struct Device {
 }
 
 impl Device {
-    fn of(attempt: &Attempt<'_>) -> Result<Self, TokenFault> {
+    fn of(attempt: &Attempt<'_>) -> Result<Self, TokenError> {
         let text = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
         let retry = token_info::limit(&attempt.token.info, "max_check_challenge_retry")?
             .unwrap_or_else(|| attempt.settings.number("ocra2.max_check_challenge_retry", 0).into());
@@ -319,16 +326,19 @@ impl Device {
 
     /// Returns the login window. A response tied to a transaction cannot be a replay, so its window extends further
     /// back.
-    fn window(&self, attempt: &Attempt<'_>, by_transaction: bool) -> Result<Search, TokenFault> {
+    fn window(&self, attempt: &Attempt<'_>, by_transaction: bool) -> Result<SearchWindow, TokenError> {
         let next = attempt.usage.next_counter;
         if self.suite.counter {
             let window = u64::from(attempt.token.count_window);
             let back = if by_transaction { window / 2 } else { 0 };
             let from = next.saturating_sub(back);
-            return Ok(Search { counters: from..next.saturating_add(window), seconds: self.now(attempt) });
+            return Ok(SearchWindow {
+                counters: from..next.saturating_add(window),
+                seconds: self.now(attempt),
+            });
         }
         let Some(step) = self.suite.step_seconds else {
-            return Ok(Search { counters: next..next.saturating_add(1), seconds: 0..1 });
+            return Ok(SearchWindow { counters: next..next.saturating_add(1), seconds: 0..1 });
         };
         let seconds = match token_info::limit(&attempt.token.info, "timeWindow")? {
             Some(seconds) => seconds,
@@ -339,17 +349,18 @@ impl Device {
         if !by_transaction {
             range.start = range.start.max(next);
         }
-        Ok(Search { counters: 0..1, seconds: range })
+        Ok(SearchWindow { counters: 0..1, seconds: range })
     }
 
-    fn sync_window(&self, attempt: &Attempt<'_>) -> Search {
+    fn sync_window(&self, attempt: &Attempt<'_>) -> SearchWindow {
         let sync = u64::from(attempt.token.sync_window);
         let next = attempt.usage.next_counter;
         match self.suite.step_seconds {
-            Some(step) if !self.suite.counter => {
-                Search { counters: 0..1, seconds: self.around(attempt, (sync / 10).saturating_mul(step)) }
-            }
-            _ => Search { counters: next..next.saturating_add(sync), seconds: self.now(attempt) },
+            Some(step) if !self.suite.counter => SearchWindow {
+                counters: 0..1,
+                seconds: self.around(attempt, (sync / 10).saturating_mul(step)),
+            },
+            _ => SearchWindow { counters: next..next.saturating_add(sync), seconds: self.now(attempt) },
         }
     }
 
@@ -365,7 +376,7 @@ impl Device {
     }
 
     /// Returns the first counter, or the first second of the time step, that produces `otp`.
-    fn find(&self, question: &Question, otp: &str, search: &Search) -> Option<u64> {
+    fn find(&self, question: &ChallengeData, otp: &str, search: &SearchWindow) -> Option<u64> {
         let length = self.suite.step_seconds.unwrap_or(1).max(1);
         let last = search.seconds.end.saturating_sub(1);
         let first = search.seconds.start;
@@ -384,7 +395,7 @@ impl Device {
                     session: &question.session,
                     step,
                 };
-                if is_code(&self.suite, &self.key, &input, otp) {
+                if verify_code(&self.suite, &self.key, &input, otp) {
                     let by_time = !self.suite.counter && self.suite.step_seconds.is_some();
                     return Some(if by_time { step.saturating_mul(length).max(first) } else { counter });
                 }
@@ -393,41 +404,44 @@ impl Device {
         None
     }
 
-    fn accept(&self, attempt: &Attempt<'_>, place: u64) -> Verification {
+    fn accept(&self, attempt: &Attempt<'_>, position: u64) -> Verification {
         let uncounted = !self.suite.counter && self.suite.step_seconds.is_none();
-        Verification::Accepted(Proof::at(if uncounted { attempt.usage.next_counter } else { place }))
+        Verification::Accepted(Proof::at(if uncounted { attempt.usage.next_counter } else { position }))
     }
 
     /// Remembers a response beyond the window, and accepts the next one if it follows closely.
-    fn auto_resync(&self, attempt: &Attempt<'_>, question: &Question) -> Verification {
+    fn auto_resync(&self, attempt: &Attempt<'_>, question: &ChallengeData) -> Verification {
         let by_time = !self.suite.counter && self.suite.step_seconds.is_some();
         if !self.suite.counter && !by_time {
-            return Verification::Refused(Memory::Keep);
+            return Verification::Refused(ResyncUpdate::Keep);
         }
-        let Some(place) = self.find(question, attempt.otp, &self.sync_window(attempt)) else {
-            return Verification::Refused(Memory::Keep);
+        let Some(position) = self.find(question, attempt.otp, &self.sync_window(attempt)) else {
+            return Verification::Refused(ResyncUpdate::Keep);
         };
         let closest = if by_time { self.suite.step_seconds.unwrap_or(1).saturating_mul(2) } else { 2 };
         let follows = attempt
             .usage
             .auto_resync
-            .and_then(|seen| place.checked_sub(seen.counter))
-            .is_some_and(|apart| (u64::from(!by_time)..closest).contains(&apart));
-        if !follows || place < attempt.usage.next_counter {
-            return Verification::Refused(Memory::Remember(AutoResync { counter: place, due_at: None }));
+            .and_then(|seen| position.checked_sub(seen.counter))
+            .is_some_and(|distance| (u64::from(!by_time)..closest).contains(&distance));
+        if !follows || position < attempt.usage.next_counter {
+            return Verification::Refused(ResyncUpdate::Remember(AutoResync {
+                counter: position,
+                due_at: None,
+            }));
         }
         Verification::Accepted(Proof {
-            memory: Memory::Forget,
-            time_shift: self.shift_to(attempt, place),
-            ..Proof::at(place)
+            resync: ResyncUpdate::Forget,
+            time_shift: self.shift_to(attempt, position),
+            ..Proof::at(position)
         })
     }
 
     /// Returns the clock drift implied by a match at this second, or `None` if the suite is not time-based.
-    fn shift_to(&self, attempt: &Attempt<'_>, place: u64) -> Option<i64> {
+    fn shift_to(&self, attempt: &Attempt<'_>, position: u64) -> Option<i64> {
         if self.suite.counter || self.suite.step_seconds.is_none() {
             return None;
         }
-        i64::try_from(i128::from(place) - i128::from(attempt.now.seconds())).ok()
+        i64::try_from(i128::from(position) - i128::from(attempt.now.seconds())).ok()
     }
 }

@@ -2,10 +2,10 @@
 
 pub(crate) mod pairing;
 
-use crate::algo::phone::{SMS_MAX, URL_MAX, Unfit};
+use crate::algo::phone::{PhoneError, SMS_MAX, URL_MAX};
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::policies::{agreed, known_owner};
+use crate::decide::policies::{resolve_owner, value_for_token};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::Action;
 use crate::record::{InfoValue, PAIRING, TokenInfo, TokenV1};
@@ -20,7 +20,7 @@ pub(crate) const WAS_PAIRED: &str = "was_paired";
 
 /// LinOTP's names for the intermediate pairing states.
 pub(super) const KEY_RECEIVED: &str = "pairing_response_received";
-pub(super) const ASKED: &str = "pairing_challenge_sent";
+pub(super) const CHALLENGE_SENT: &str = "pairing_challenge_sent";
 
 /// Returns the app's URL scheme.
 pub(super) fn scheme(settings: &Settings) -> &str {
@@ -39,14 +39,14 @@ pub(super) fn set_text(info: &mut TokenInfo, key: &str, value: &str) {
     info.insert(key.into(), InfoValue::Text(value.into()));
 }
 
-pub(super) fn unfit(problem: Unfit) -> Stop {
+pub(super) fn phone_refusal(problem: PhoneError) -> Stop {
     Refusal::Other(problem.to_string()).into()
 }
 
 /// Returns the token disabled and ready to pair again. If it counted as the owner's second factor, it still does.
 pub(super) fn unpaired(token: &TokenV1) -> TokenV1 {
     let mut unpaired = TokenV1 { active: false, ..token.clone() };
-    if token.token_type.rules().unfinished(&token.info).is_none() {
+    if token.token_type.rules().pending_state(&token.info).is_none() {
         set_text(&mut unpaired.info, WAS_PAIRED, "true");
     }
     pairing::reset(&mut unpaired);
@@ -62,7 +62,7 @@ pub(super) struct Callback {
 
 impl Callback {
     /// Reads the callback from policies. Fails if none is set or the token's realms disagree.
-    pub(super) fn of(
+    pub(super) fn from_policies(
         cx: &mut Context<'_>,
         token: &TokenV1,
         url: &Action<Box<str>>,
@@ -70,16 +70,17 @@ impl Callback {
     ) -> Result<Self, Stop> {
         let text = |found: Option<Box<str>>| found.map(|text| text.trim().to_owned());
         let found = Self {
-            url: text(agreed(cx, url.name, token)?),
+            url: text(value_for_token(cx, url.name, token)?),
             sms: match sms {
-                Some(sms) => text(agreed(cx, sms.name, token)?),
+                Some(sms) => text(value_for_token(cx, sms.name, token)?),
                 None => None,
             },
         };
         for (action, text, most) in [(Some(url), &found.url, URL_MAX), (sms, &found.sms, SMS_MAX)] {
             let (Some(action), Some(text)) = (action, text) else { continue };
             if text.len() > most {
-                let text = format!("policy action {}: the phone app accepts at most {most} bytes", action.name);
+                let text =
+                    format!("policy action {}: the phone app accepts at most {most} bytes", action.name);
                 return Err(Refusal::Other(text).into());
             }
         }
@@ -102,14 +103,14 @@ pub(super) fn client_text<'a>(trigger: &Trigger<'a>) -> Option<&'a String> {
 }
 
 /// Returns the text to display on the phone: the client's text, or a default that names the user.
-pub(super) fn wanted_text(cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<String, Stop> {
+pub(super) fn display_text(cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<String, Stop> {
     if let Some(text) = client_text(trigger) {
         return Ok(text.clone());
     }
     let login = match trigger.auth.user {
         Some(user) => user.login.clone(),
         None => {
-            known_owner(cx, trigger.token)?.map_or_else(|| trigger.serial.to_string(), |owner| owner.login)
+            resolve_owner(cx, trigger.token)?.map_or_else(|| trigger.serial.to_string(), |owner| owner.login)
         }
     };
     Ok(format!("Login request\n{login}"))

@@ -1,6 +1,6 @@
 //! Static properties of token types.
 
-use super::{Answering, Modes};
+use super::{LoginModes, ResponseMode};
 use crate::policy::catalogue::Action;
 
 /// The properties shared by all tokens of a type.
@@ -12,28 +12,28 @@ pub struct Profile {
     pub stored_name: &'static str,
     /// The prefix of generated serials, upper case.
     pub serial_prefix: &'static str,
-    pub modes: Modes,
+    pub modes: LoginModes,
     /// Whether whitespace in an OTP is ignored, since apps display digits in groups. False for user-chosen values and
     /// values that a remote server checks.
-    pub skips_blanks: bool,
+    pub ignores_whitespace: bool,
     /// Whether the token's PIN is checked even if the policy allows anything before the OTP.
     pub always_checks_pin: bool,
     /// Whether the type has a device PIN, which `admin/setPin` changes.
     pub has_device_pin: bool,
     /// Whether a token can be identified by an OTP alone. False if OTPs are checked remotely, depend on a challenge, or
     /// are chosen by users.
-    pub is_found_by_otp: bool,
+    pub supports_otp_lookup: bool,
     /// The policy action that limits how many future OTPs can be listed, or `None` if listing is unsupported.
     pub listing_limit: Option<&'static Action<i64>>,
     /// Whether a resynchronisation needs the challenges that the two OTPs answer.
-    pub resync_answers_challenges: bool,
+    pub resync_needs_challenges: bool,
     /// Whether a resynchronisation may reset the fail counter (setting `DefaultResetFailCount`).
     pub resync_resets_failures: bool,
     /// Whether the PIN alone triggers a challenge. Otherwise the request must contain `data` or `challenge` as well.
     pub is_challenged_by_pin: bool,
     /// Whether a wrong answer counts only against the challenges of its own transaction.
     pub binds_transactions: bool,
-    pub answering: Answering,
+    pub response_mode: ResponseMode,
     /// The default challenge prompt.
     pub prompt: &'static str,
     /// The minimum format level for this type.
@@ -46,23 +46,23 @@ impl Profile {
         name: &'static str,
         stored_name: &'static str,
         serial_prefix: &'static str,
-        modes: Modes,
+        modes: LoginModes,
     ) -> Self {
         Self {
             name,
             stored_name,
             serial_prefix,
             modes,
-            skips_blanks: true,
+            ignores_whitespace: true,
             always_checks_pin: false,
             has_device_pin: false,
-            is_found_by_otp: false,
+            supports_otp_lookup: false,
             listing_limit: None,
-            resync_answers_challenges: false,
+            resync_needs_challenges: false,
             resync_resets_failures: false,
             is_challenged_by_pin: false,
             binds_transactions: false,
-            answering: Answering::ByTransaction,
+            response_mode: ResponseMode::ByTransaction,
             prompt: "Otp:",
             format_level: 1,
         }

@@ -3,28 +3,28 @@
 //! Two apps are supported. LinOTP's app is reached through its vendor's push service. The free privacyIDEA
 //! Authenticator polls the server and needs no push service.
 
-mod free;
 mod linotp;
+mod privacyidea;
 
-pub use self::free::push_wish;
-pub(crate) use self::free::{Enrolling, Phone, listed, may_poll};
+pub use self::privacyidea::parse_push_prompt;
+pub(crate) use self::privacyidea::{Phone, PhoneEnrollment, is_fresh_timestamp, poll_entry};
 
 use serde::{Deserialize, Serialize};
 
-use super::phone::{ASKED, KEY_RECEIVED, set_state, state, unpaired, wanted_text};
+use super::phone::{CHALLENGE_SENT, KEY_RECEIVED, display_text, set_state, state, unpaired};
 use super::{
-    Answering, Attempt, Decline, Draft, Heard, Memory, Modes, Posed, Profile, Proof, TokenFault, TokenRules,
-    Verification,
+    Attempt, DeclineReason, LoginModes, NewChallenge, PhoneStatus, Profile, Proof, ResponseMode,
+    ResyncUpdate, TokenDraft, TokenError, TokenRules, Verification,
 };
-use crate::algo::phone::{MESSAGE_MAX, Paired};
+use crate::algo::phone::{MESSAGE_MAX, PairingResponse};
 use crate::context::{Context, PHONES_LEVEL};
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::policies::{Who, known_owner, value};
-use crate::decide::stored::quota::{Quota, Sent};
+use crate::decide::policies::{PolicyTarget, resolve_owner, value};
+use crate::decide::stored::quota::{Quota, QuotaKind};
 use crate::decision::{Refusal, Stop};
 use crate::policy::NO_REALM;
 use crate::policy::catalogue::enrollment::PUSH_APP;
-use crate::policy::value::Words;
+use crate::policy::value::WordList;
 use crate::record::{ChallengeV1, TokenInfo, TokenV1};
 use crate::secret::Keyring;
 use crate::settings::Settings;
@@ -46,12 +46,12 @@ const UNPAIRED: &str = "unpaired";
 const ACTIVE: &str = "active";
 /// Tessera's token info key for the app. Absent for LinOTP's app.
 const APP: &str = "push_app";
-const FREE: &str = "privacyidea";
+const PRIVACYIDEA_APP: &str = "privacyidea";
 
 /// The data stored with a push challenge.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Asked {
+pub(crate) struct PushChallengeData {
     /// 1 until the login has collected the phone's confirmation.
     logins: u32,
     /// The data that LinOTP's app signs.
@@ -59,12 +59,12 @@ pub(crate) struct Asked {
     sig_base: Option<String>,
     /// The prompt for the privacyIDEA Authenticator.
     #[serde(skip_serializing_if = "Option::is_none")]
-    question: Option<free::Question>,
+    question: Option<privacyidea::PushPrompt>,
 }
 
-impl Asked {
-    pub(crate) fn read(data: &str) -> Result<Self, TokenFault> {
-        serde_json::from_str(data).map_err(|_| TokenFault::Unusable("the stored challenge is corrupt"))
+impl PushChallengeData {
+    pub(crate) fn read(data: &str) -> Result<Self, TokenError> {
+        serde_json::from_str(data).map_err(|_| TokenError::Unusable("the stored challenge is corrupt"))
     }
 
     fn to_text(&self) -> String {
@@ -75,7 +75,7 @@ impl Asked {
 /// The user's signed decision.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Word {
+pub(crate) struct PushResponse {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) accept: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -91,25 +91,25 @@ pub(crate) struct Word {
 /// The decline reason that means the user did not start this login.
 const ALARM: &str = "unknown_trigger";
 
-pub(crate) fn is_free(info: &TokenInfo) -> bool {
-    token_info::text(info, APP) == Some(FREE)
+pub(crate) fn uses_privacyidea_app(info: &TokenInfo) -> bool {
+    token_info::text(info, APP) == Some(PRIVACYIDEA_APP)
 }
 
 impl TokenRules for Push {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
-            skips_blanks: false,
+            ignores_whitespace: false,
             is_challenged_by_pin: true,
             binds_transactions: true,
-            answering: Answering::OnPhone,
+            response_mode: ResponseMode::OnPhone,
             prompt: "Please confirm on your phone",
             format_level: PHONES_LEVEL,
-            ..Profile::new("push", "push", "KIPT", Modes::Challenge)
+            ..Profile::new("push", "push", "KIPT", LoginModes::Challenge)
         };
         &PROFILE
     }
 
-    fn unfinished<'t>(&self, info: &'t TokenInfo) -> Option<&'t str> {
+    fn pending_state<'t>(&self, info: &'t TokenInfo) -> Option<&'t str> {
         Some(state(info)).filter(|state| *state != ACTIVE)
     }
 
@@ -117,31 +117,33 @@ impl TokenRules for Push {
         state(info) != UNPAIRED
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, _: &Init, draft: &mut Draft) -> Result<(), Stop> {
-        let wanted = match known_owner(cx, &draft.token)? {
-            Some(owner) => value(cx, &PUSH_APP, Who::user(&owner))?,
+    fn enroll(&self, cx: &mut Context<'_>, _: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
+        let configured = match resolve_owner(cx, &draft.token)? {
+            Some(owner) => value(cx, &PUSH_APP, PolicyTarget::user(&owner))?,
             None => {
                 let realm = draft.token.realms.first().cloned().unwrap_or_else(|| NO_REALM.into());
-                value(cx, &PUSH_APP, Who::realm(&realm))?
+                value(cx, &PUSH_APP, PolicyTarget::realm(&realm))?
             }
         };
-        let wants_free = matches!(wanted, Some(Words(words)) if words.iter().any(|word| &**word == FREE));
+        let prefers_privacyidea = matches!(configured, Some(WordList(words)) if words.iter().any(|word| &**word == PRIVACYIDEA_APP));
         // A token that is being paired again keeps its app.
-        if is_free(&draft.token.info) || (wants_free && state(&draft.token.info).is_empty()) {
-            free::begin(cx, draft)
+        if uses_privacyidea_app(&draft.token.info)
+            || (prefers_privacyidea && state(&draft.token.info).is_empty())
+        {
+            privacyidea::begin(cx, draft)
         } else {
             linotp::begin(cx, draft)
         }
     }
 
-    fn pair(&self, _: &mut Context<'_>, token: &TokenV1, paired: &Paired) -> Result<TokenV1, Stop> {
+    fn pair(&self, _: &mut Context<'_>, token: &TokenV1, paired: &PairingResponse) -> Result<TokenV1, Stop> {
         linotp::pair(token, paired)
     }
 
     fn unpair(&self, token: &TokenV1) -> Option<TokenV1> {
         let mut token = unpaired(token);
-        linotp::forget(&mut token.info);
-        free::forget(&mut token.info);
+        linotp::clear_pairing(&mut token.info);
+        privacyidea::clear_pairing(&mut token.info);
         set_state(&mut token.info, UNPAIRED);
         Some(token)
     }
@@ -150,70 +152,78 @@ impl TokenRules for Push {
         wrong_answers <= settings.number("PushMaxChallenges", 3)
     }
 
-    fn pose(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<Posed, Stop> {
-        let text = wanted_text(cx, trigger)?;
+    fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
+        let text = display_text(cx, trigger)?;
         if text.len() > MESSAGE_MAX {
             let problem = format!("the phone app accepts at most {MESSAGE_MAX} bytes");
             return Err(Refusal::InvalidParameter { name: "data".to_owned(), problem }.into());
         }
-        Quota::of_token(trigger.serial, trigger.token).spend(cx, Sent::Prompt)?;
-        let prompt = self.prompt_in(&cx.view.configuration().settings);
-        let mut asked = Asked { logins: 1, ..Asked::default() };
-        let message = if is_free(&trigger.token.info) {
-            let (message, question) = free::ask(cx, trigger, &text, prompt)?;
-            asked.question = Some(question);
+        Quota::of_token(trigger.serial, trigger.token).spend(cx, QuotaKind::Prompt)?;
+        let prompt = self.challenge_prompt(&cx.view.configuration().settings);
+        let mut stored = PushChallengeData { logins: 1, ..PushChallengeData::default() };
+        let message = if uses_privacyidea_app(&trigger.token.info) {
+            let (message, question) = privacyidea::issue_challenge(cx, trigger, &text, prompt)?;
+            stored.question = Some(question);
             message
         } else {
-            asked.sig_base = Some(linotp::ask(cx, trigger, &text)?);
+            stored.sig_base = Some(linotp::issue_challenge(cx, trigger, &text)?);
             prompt
         };
         if state(&trigger.token.info) == KEY_RECEIVED {
             let mut token = trigger.token.clone();
-            set_state(&mut token.info, ASKED);
+            set_state(&mut token.info, CHALLENGE_SENT);
             cx.view.put_token(trigger.serial, token);
         }
-        Ok(Posed { message, data: asked.to_text(), attributes: Vec::new() })
+        Ok(NewChallenge { message, data: stored.to_text(), attributes: Vec::new() })
     }
 
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
-        let refused = Ok(Verification::Refused(Memory::Keep));
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
+        let refused = Ok(Verification::Refused(ResyncUpdate::Keep));
         let Some(answered) = attempt.challenge else { return refused };
-        let asked = Asked::read(answered.data)?;
-        let Ok(word) = serde_json::from_str::<Word>(attempt.otp) else { return refused };
-        let is_signed = match &asked.question {
-            Some(question) => free::has_signed(attempt, question, &word),
-            None => linotp::has_signed(attempt.token, &asked, &word),
+        let stored = PushChallengeData::read(answered.data)?;
+        let Ok(response) = serde_json::from_str::<PushResponse>(attempt.otp) else { return refused };
+        let is_signed = match &stored.question {
+            Some(question) => privacyidea::has_signed(attempt, question, &response),
+            None => linotp::has_signed(attempt.token, &stored, &response),
         };
-        let is_wrong_button = asked.question.as_ref().is_some_and(|question| question.right != word.answer);
-        Ok(match (is_signed, &word.accept) {
-            (false, _) => Verification::Refused(Memory::Keep),
-            (true, Some(_)) if is_wrong_button => Verification::Declined { reason: Decline::WrongButton },
-            (true, Some(_)) => Verification::Accepted(Proof::at(1)),
-            (true, None) if word.reason.as_deref() == Some(ALARM) => {
-                Verification::Declined { reason: Decline::Alarm }
+        let is_wrong_button =
+            stored.question.as_ref().is_some_and(|question| question.right != response.answer);
+        Ok(match (is_signed, &response.accept) {
+            (false, _) => Verification::Refused(ResyncUpdate::Keep),
+            (true, Some(_)) if is_wrong_button => {
+                Verification::Declined { reason: DeclineReason::WrongButton }
             }
-            (true, None) => Verification::Declined { reason: Decline::Plain },
+            (true, Some(_)) => Verification::Accepted(Proof::at(1)),
+            (true, None) if response.reason.as_deref() == Some(ALARM) => {
+                Verification::Declined { reason: DeclineReason::Alarm }
+            }
+            (true, None) => Verification::Declined { reason: DeclineReason::Plain },
         })
     }
 
-    fn hear(&self, keyring: &Keyring, earlier: &ChallengeV1, submitted: &str) -> Result<Heard, TokenFault> {
-        let mut asked = Asked::read(&earlier.data)?;
-        if earlier.open {
-            return match &asked.question {
-                Some(question) if question.shows_code() => question.hear(keyring, submitted),
-                Some(_) | None => Ok(Heard::Nothing),
+    fn poll_phone(
+        &self,
+        keyring: &Keyring,
+        challenge: &ChallengeV1,
+        submitted: &str,
+    ) -> Result<PhoneStatus, TokenError> {
+        let mut stored = PushChallengeData::read(&challenge.data)?;
+        if challenge.open {
+            return match &stored.question {
+                Some(question) if question.shows_code() => question.check_code(keyring, submitted),
+                Some(_) | None => Ok(PhoneStatus::Pending),
             };
         }
-        if earlier.confirmed != Some(true) || asked.logins == 0 {
-            return Ok(Heard::Refused);
+        if challenge.confirmed != Some(true) || stored.logins == 0 {
+            return Ok(PhoneStatus::Refused);
         }
-        asked.logins = 0;
-        Ok(Heard::Accepted(asked.to_text()))
+        stored.logins = 0;
+        Ok(PhoneStatus::Accepted(stored.to_text()))
     }
 
     /// The first approval completes the pairing.
-    fn accepted(&self, token: &TokenV1) -> Option<TokenV1> {
-        (state(&token.info) == ASKED).then(|| {
+    fn on_success(&self, token: &TokenV1) -> Option<TokenV1> {
+        (state(&token.info) == CHALLENGE_SENT).then(|| {
             let mut token = token.clone();
             set_state(&mut token.info, ACTIVE);
             token.active = true;

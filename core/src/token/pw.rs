@@ -5,8 +5,8 @@
 use data_encoding::HEXLOWER;
 
 use super::{
-    Attempt, Draft, Memory, Modes, OTP_PROMPT, Profile, Proof, TokenFault, TokenRules, Verification,
-    seed_text,
+    Attempt, LoginModes, OTP_PROMPT, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
+    Verification, seed_text,
 };
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
@@ -20,20 +20,20 @@ pub(super) struct Pw;
 const LENGTH_MAX: u32 = 255;
 
 /// Version tag of the stored hash.
-const FORM: &str = "pin-hash-1";
+const FORMAT_TAG: &str = "pin-hash-1";
 
 impl TokenRules for Pw {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
-            skips_blanks: false,
+            ignores_whitespace: false,
             is_challenged_by_pin: true,
             prompt: OTP_PROMPT,
-            ..Profile::new("pw", "pw", "KIPW", Modes::Both)
+            ..Profile::new("pw", "pw", "KIPW", LoginModes::Both)
         };
         &PROFILE
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         if request.seed.generate {
             return Err(Refusal::InvalidParameter {
                 name: "genkey".to_owned(),
@@ -45,24 +45,24 @@ impl TokenRules for Pw {
         draft.token.digits = length(password)?;
         let salt = cx.random.bytes();
         draft.seed = Some(stored_form(&cx.facts.keyring.hash_pin(password.expose(), salt)?));
-        draft.shown_seed = Some(password.clone());
+        draft.reply_seed = Some(password.clone());
         set_once(request, draft);
         Ok(())
     }
 
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let stored = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
         let hash =
-            parse_stored(&stored).ok_or(TokenFault::Unusable("the stored password hash is malformed"))?;
+            parse_stored(&stored).ok_or(TokenError::Unusable("the stored password hash is malformed"))?;
         Ok(match attempt.keyring.verify_pin(&hash, attempt.otp)? {
             true => Verification::Accepted(Proof::UNCOUNTED),
-            false => Verification::Refused(Memory::Keep),
+            false => Verification::Refused(ResyncUpdate::Keep),
         })
     }
 }
 
 /// Applies `onetime`, which allows exactly one more successful login.
-pub(super) fn set_once(request: &Init, draft: &mut Draft) {
+pub(super) fn set_once(request: &Init, draft: &mut TokenDraft) {
     if request.once {
         draft.token.info.insert("count_auth_success_max".into(), InfoValue::Integer(1));
         draft.usage.count_auth_success = None;
@@ -84,12 +84,12 @@ fn length(password: &SecretText) -> Result<u32, Refusal> {
 
 pub(super) fn stored_form(hash: &PinHash) -> SecretText {
     let (salt, mac) = (HEXLOWER.encode(&hash.salt), HEXLOWER.encode(&hash.mac));
-    SecretText::new(format!("{FORM}:{}:{salt}:{mac}", hash.key.0))
+    SecretText::new(format!("{FORMAT_TAG}:{}:{salt}:{mac}", hash.key.0))
 }
 
 pub(super) fn parse_stored(stored: &[u8]) -> Option<PinHash> {
     let mut parts = std::str::from_utf8(stored).ok()?.split(':');
-    if parts.next()? != FORM {
+    if parts.next()? != FORMAT_TAG {
         return None;
     }
     let key = KeyId(parts.next()?.parse().ok()?);
@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn stored_form_is_read_back_and_nothing_else_is() {
+    fn stored_form_round_trips_and_rejects_garbage() {
         let hash = PinHash { key: KeyId(7), salt: [1; 16], mac: [2; 32] };
         let text = stored_form(&hash);
         assert_eq!(parse_stored(text.expose().as_bytes()), Some(hash));

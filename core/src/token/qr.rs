@@ -6,10 +6,16 @@ use serde_json::{Value, json};
 
 use super::phone::pairing::{self, partition_of, server_key};
 use super::phone::{
-    ASKED, Callback, KEY_RECEIVED, TOKEN_ID, scheme, set_state, set_text, state, unfit, unpaired, wanted_text,
+    CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, display_text, phone_refusal, scheme, set_state,
+    set_text, state, unpaired,
 };
-use super::{Attempt, Draft, Memory, Modes, Posed, Profile, Proof, TokenFault, TokenRules, Verification};
-use crate::algo::phone::{Content, Kind, Paired, Pairing, Phone, Question, tan, transaction_number};
+use super::{
+    Attempt, LoginModes, NewChallenge, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
+    Verification,
+};
+use crate::algo::phone::{
+    PairedPhone, Pairing, PairingResponse, PhoneTokenType, QrChallenge, QrContent, tan, transaction_number,
+};
 use crate::base64url;
 use crate::context::{Context, PHONES_LEVEL};
 use crate::decide::messages::outbox::Trigger;
@@ -18,9 +24,9 @@ use crate::policy::catalogue::authentication::{
     QRTOKEN_CHALLENGE_SMS, QRTOKEN_CHALLENGE_URL, QRTOKEN_PAIRING_SMS, QRTOKEN_PAIRING_URL,
 };
 use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
-use crate::secret::{Keyring, SealError, SecretText, equal};
+use crate::secret::{Keyring, SealError, SecretText, constant_time_eq};
 use crate::settings::Settings;
-use crate::token::init::{Init, Shown};
+use crate::token::init::{EnrollmentDetail, Init};
 use crate::token_info;
 
 pub(super) struct Qr;
@@ -36,7 +42,7 @@ const DIGITS: std::ops::RangeInclusive<u32> = 6..=12;
 /// The data stored with a challenge. Expected responses are stored only as fingerprints, because administrators can
 /// view challenges.
 #[derive(Serialize, Deserialize)]
-struct Expected {
+struct QrChallengeData {
     message: String,
     /// The phone's signature.
     answer: String,
@@ -50,19 +56,20 @@ impl TokenRules for Qr {
             is_challenged_by_pin: true,
             binds_transactions: true,
             format_level: PHONES_LEVEL,
-            ..Profile::new("qr", "qr", "LSQR", Modes::Challenge)
+            ..Profile::new("qr", "qr", "LSQR", LoginModes::Challenge)
         };
         &PROFILE
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         if !matches!(state(&draft.token.info), "" | URL_SENT) {
             let text = format!("token {} is already paired: unpair it first", draft.serial);
             return Err(Refusal::Other(text).into());
         }
-        let callback = Callback::of(cx, &draft.token, &QRTOKEN_PAIRING_URL, Some(&QRTOKEN_PAIRING_SMS))?;
+        let callback =
+            Callback::from_policies(cx, &draft.token, &QRTOKEN_PAIRING_URL, Some(&QRTOKEN_PAIRING_SMS))?;
         // Without a challenge callback, the token could be paired but never used.
-        Callback::of(cx, &draft.token, &QRTOKEN_CHALLENGE_URL, Some(&QRTOKEN_CHALLENGE_SMS))?;
+        Callback::from_policies(cx, &draft.token, &QRTOKEN_CHALLENGE_URL, Some(&QRTOKEN_CHALLENGE_SMS))?;
         let settings = cx.view.configuration();
         let digits = request.otplen.unwrap_or_else(|| settings.settings.number("QRTokenOtpLen", 8));
         if !DIGITS.contains(&digits) {
@@ -72,7 +79,7 @@ impl TokenRules for Qr {
         let partition = pairing::begin(cx, &mut draft.token)?;
         let key = server_key(cx, partition)?;
         let pairing = Pairing {
-            kind: Kind::Qr,
+            kind: PhoneTokenType::Qr,
             partition,
             serial: draft.serial.as_str(),
             callback_url: callback.url.as_deref(),
@@ -80,12 +87,12 @@ impl TokenRules for Qr {
             digits: u8::try_from(digits).ok(),
         };
         let scheme = scheme(&settings.settings);
-        let url = pairing.url(scheme, &key, false).map_err(unfit)?;
-        let signed = pairing.url(scheme, &key, true).map_err(unfit)?;
+        let url = pairing.url(scheme, &key, false).map_err(phone_refusal)?;
+        let signed = pairing.url(scheme, &key, true).map_err(phone_refusal)?;
         draft.detail = vec![
-            ("pairing_url", Shown::Text(SecretText::new(url.clone()))),
-            ("lse_qr_url", Shown::Pairing(0, "QRToken Pairing Url", url)),
-            ("lse_qr_cert", Shown::Pairing(1, "QRToken Certificate", signed)),
+            ("pairing_url", EnrollmentDetail::Text(SecretText::new(url.clone()))),
+            ("lse_qr_url", EnrollmentDetail::Pairing(0, "QRToken Pairing Url", url)),
+            ("lse_qr_cert", EnrollmentDetail::Pairing(1, "QRToken Certificate", signed)),
         ];
         draft.token.digits = digits;
         draft.token.active = false;
@@ -93,7 +100,7 @@ impl TokenRules for Qr {
         Ok(())
     }
 
-    fn pair(&self, _: &mut Context<'_>, token: &TokenV1, paired: &Paired) -> Result<TokenV1, Stop> {
+    fn pair(&self, _: &mut Context<'_>, token: &TokenV1, paired: &PairingResponse) -> Result<TokenV1, Stop> {
         if state(&token.info) != URL_SENT {
             return Err(Refusal::Other("the token is already paired".to_owned()).into());
         }
@@ -116,60 +123,62 @@ impl TokenRules for Qr {
         wrong_answers <= settings.number("QRMaxChallenges", 3)
     }
 
-    fn pose(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<Posed, Stop> {
+    fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
         let (token_id, public_key) =
             phone_of(trigger.token).map_err(|fault| Refusal::Other(fault.to_string()))?;
-        let callback = Callback::of(cx, trigger.token, &QRTOKEN_CHALLENGE_URL, Some(&QRTOKEN_CHALLENGE_SMS))?;
+        let callback =
+            Callback::from_policies(cx, trigger.token, &QRTOKEN_CHALLENGE_URL, Some(&QRTOKEN_CHALLENGE_SMS))?;
         let is_login = trigger.options.get("content_type").is_some_and(|kind| kind == "2");
-        let message = wanted_text(cx, trigger)?;
+        let message = display_text(cx, trigger)?;
         let content = match state(&trigger.token.info) {
-            KEY_RECEIVED | ASKED => Content::Pairing(trigger.serial.as_str()),
+            KEY_RECEIVED | CHALLENGE_SENT => QrContent::Pairing(trigger.serial.as_str()),
             _ if is_login && !message.contains('@') => {
                 let problem = "a login is expected, such as alice@vpn.example.com".to_owned();
                 return Err(Refusal::InvalidParameter { name: "data".to_owned(), problem }.into());
             }
-            _ if is_login => Content::Login(&message),
-            _ => Content::Free(&message),
+            _ if is_login => QrContent::Login(&message),
+            _ => QrContent::FreeText(&message),
         };
-        let question = Question {
+        let question = QrChallenge {
             content,
             transaction: transaction_number(trigger.transaction_id.as_str()).unwrap_or_default(),
             callback_url: callback.url.as_deref(),
             callback_sms: callback.sms.as_deref(),
         };
         let key = server_key(cx, partition_of(trigger.token))?;
-        let phone = Phone { token_id, public_key: &public_key };
+        let phone = PairedPhone { token_id, public_key: &public_key };
         let settings = cx.view.configuration();
-        let asked =
-            question.ask(scheme(&settings.settings), &key, phone, cx.random.bytes()).map_err(unfit)?;
+        let encrypted = question
+            .encrypt(scheme(&settings.settings), &key, phone, cx.random.bytes())
+            .map_err(phone_refusal)?;
         if state(&trigger.token.info) == KEY_RECEIVED {
             let mut token = trigger.token.clone();
-            set_state(&mut token.info, ASKED);
+            set_state(&mut token.info, CHALLENGE_SENT);
             cx.view.put_token(trigger.serial, token);
         }
         let keyring = cx.facts.keyring;
-        let expected = Expected {
+        let expected = QrChallengeData {
             message: message.clone(),
-            answer: mark(keyring, &base64url::encode(&asked.answer))?,
-            tan: mark(keyring, &tan(&asked.answer, trigger.token.digits))?,
+            answer: fingerprint(keyring, &base64url::encode(&encrypted.answer))?,
+            tan: fingerprint(keyring, &tan(&encrypted.answer, trigger.token.digits))?,
         };
-        Ok(Posed { message: asked.url, data: json!(expected).to_string(), attributes: Vec::new() })
+        Ok(NewChallenge { message: encrypted.url, data: json!(expected).to_string(), attributes: Vec::new() })
     }
 
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
-        let refused = Ok(Verification::Refused(Memory::Keep));
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
+        let refused = Ok(Verification::Refused(ResyncUpdate::Keep));
         let Some(answered) = attempt.challenge else { return refused };
-        let expected: Expected = serde_json::from_str(answered.data)
-            .map_err(|_| TokenFault::Unusable("the stored challenge is corrupt"))?;
-        let sent = mark(attempt.keyring, attempt.otp.trim_end_matches('='))?;
-        let is_right =
-            [&expected.answer, &expected.tan].map(|right| equal(right.as_bytes(), sent.as_bytes()));
+        let expected: QrChallengeData = serde_json::from_str(answered.data)
+            .map_err(|_| TokenError::Unusable("the stored challenge is corrupt"))?;
+        let sent = fingerprint(attempt.keyring, attempt.otp.trim_end_matches('='))?;
+        let is_right = [&expected.answer, &expected.tan]
+            .map(|right| constant_time_eq(right.as_bytes(), sent.as_bytes()));
         if is_right.contains(&true) { Ok(Verification::Accepted(Proof::at(1))) } else { refused }
     }
 
     /// The first correct response completes the pairing.
-    fn accepted(&self, token: &TokenV1) -> Option<TokenV1> {
-        (state(&token.info) == ASKED).then(|| {
+    fn on_success(&self, token: &TokenV1) -> Option<TokenV1> {
+        (state(&token.info) == CHALLENGE_SENT).then(|| {
             let mut token = token.clone();
             set_state(&mut token.info, COMPLETE);
             token.active = true;
@@ -177,7 +186,7 @@ impl TokenRules for Qr {
         })
     }
 
-    fn unfinished<'t>(&self, info: &'t TokenInfo) -> Option<&'t str> {
+    fn pending_state<'t>(&self, info: &'t TokenInfo) -> Option<&'t str> {
         Some(state(info)).filter(|state| *state != COMPLETE)
     }
 
@@ -185,20 +194,20 @@ impl TokenRules for Qr {
         info.contains_key(PUBLIC_KEY)
     }
 
-    fn offline(&self, token: &TokenV1, _: &UsageV1) -> Option<Value> {
+    fn offline_data(&self, token: &TokenV1, _: &UsageV1) -> Option<Value> {
         let key = token_info::text(&token.info, PUBLIC_KEY)?;
         let number = token_info::integer(&token.info, TOKEN_ID).ok().flatten()?;
         Some(json!({ "public_key": key, "user_token_id": number }))
     }
 }
 
-fn mark(keyring: &Keyring, answer: &str) -> Result<String, SealError> {
+fn fingerprint(keyring: &Keyring, answer: &str) -> Result<String, SealError> {
     Ok(base64url::encode(&keyring.fingerprint(answer.as_bytes())?))
 }
 
 /// Returns the token's ID on the phone and the phone's public key.
-fn phone_of(token: &TokenV1) -> Result<(u32, [u8; 32]), TokenFault> {
-    let missing = TokenFault::Unusable("the token is not paired with a phone");
+fn phone_of(token: &TokenV1) -> Result<(u32, [u8; 32]), TokenError> {
+    let missing = TokenError::Unusable("the token is not paired with a phone");
     let number = token_info::integer(&token.info, TOKEN_ID)?.and_then(|number| u32::try_from(number).ok());
     let key = token_info::text(&token.info, PUBLIC_KEY).and_then(|text| BASE64.decode(text.as_bytes()).ok());
     let key = key.and_then(|key| <[u8; 32]>::try_from(key).ok());

@@ -3,7 +3,7 @@
 use data_encoding::HEXLOWER;
 
 use super::remote::{Upstream, answered_transaction, set};
-use super::{Attempt, Draft, TokenFault, seed_text};
+use super::{Attempt, TokenDraft, TokenError, seed_text};
 use crate::context::Context;
 use crate::decision::Refusal;
 use crate::facts::{ForwardedLogin, Question, RemoteServer};
@@ -28,7 +28,7 @@ impl Upstream for Radius {
         &self,
         _: &mut Context<'_>,
         request: &Init,
-        draft: &mut Draft,
+        draft: &mut TokenDraft,
     ) -> Result<Option<bool>, Refusal> {
         let UpstreamParams { server, user, secret, checks_pin, .. } = &request.radius;
         let server = server.as_deref().ok_or(Refusal::MissingParameter(SERVER))?;
@@ -45,15 +45,15 @@ impl Upstream for Radius {
         Ok(*checks_pin)
     }
 
-    fn ask(&self, attempt: &Attempt<'_>, _: bool) -> Result<Question, TokenFault> {
+    fn build_query(&self, attempt: &Attempt<'_>, _: bool) -> Result<Question, TokenError> {
         let text = |key| token_info::text(&attempt.token.info, key).filter(|text| !text.is_empty());
         let server = text(SERVER).and_then(host_and_port);
         let (Some((host, port)), Some(user)) = (server, text(USER)) else {
-            return Err(TokenFault::Unusable("radius.server or radius.user is missing"));
+            return Err(TokenError::Unusable("radius.server or radius.user is missing"));
         };
         let seed = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
         let secret = HEXLOWER.decode(&seed).ok().and_then(|secret| String::from_utf8(secret).ok());
-        let secret = secret.ok_or(TokenFault::Unusable("radius.secret cannot be read"))?;
+        let secret = secret.ok_or(TokenError::Unusable("radius.secret cannot be read"))?;
         let nas_identifier = attempt.settings.radius_nas_identifier().to_owned();
         let login = ForwardedLogin {
             user: user.to_owned(),
@@ -63,7 +63,8 @@ impl Upstream for Radius {
         };
         let signs = attempt.settings.requires_message_authenticator();
         let secret = SecretText::new(secret);
-        let server = RemoteServer::Radius { host, port, secret, nas_identifier, signs };
-        Ok(Question::AskServer { servers: vec![server], login })
+        let server =
+            RemoteServer::Radius { host, port, secret, nas_identifier, require_message_authenticator: signs };
+        Ok(Question::ForwardLogin { servers: vec![server], login })
     }
 }

@@ -9,7 +9,8 @@
 use serde_json::{Value, json};
 
 use super::{
-    Attempt, Draft, Memory, Modes, Posed, Profile, Proof, TokenFault, TokenRules, Verification, seed_text,
+    Attempt, LoginModes, NewChallenge, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
+    Verification, seed_text,
 };
 use crate::context::Context;
 use crate::context::seals_urls;
@@ -23,7 +24,7 @@ use crate::secret::{Keyring, Purpose, SealError, SecretText};
 use crate::settings::Settings;
 use crate::token::init::{Init, UpstreamParams};
 use crate::token_info;
-use crate::url::{Parts, STARS, all_masked};
+use crate::url::{SECRET_MASK, UrlParts, all_masked};
 use crate::user::Serial;
 
 pub(super) struct Remote;
@@ -52,9 +53,9 @@ pub(super) trait Upstream: Sync {
     const LOCAL_PIN: (&'static str, bool);
 
     const PROFILE: Profile = Profile {
-        skips_blanks: false,
+        ignores_whitespace: false,
         is_challenged_by_pin: true,
-        ..Profile::new(Self::NAMES.0, Self::NAMES.0, Self::NAMES.1, Modes::Both)
+        ..Profile::new(Self::NAMES.0, Self::NAMES.0, Self::NAMES.1, LoginModes::Both)
     };
 
     /// Stores the server settings. Returns whether to check the PIN locally, if the request specifies it.
@@ -62,11 +63,11 @@ pub(super) trait Upstream: Sync {
         &self,
         cx: &mut Context<'_>,
         request: &Init,
-        draft: &mut Draft,
+        draft: &mut TokenDraft,
     ) -> Result<Option<bool>, Refusal>;
 
     /// Builds the query for the remote server.
-    fn ask(&self, attempt: &Attempt<'_>, checks_pin: bool) -> Result<Question, TokenFault>;
+    fn build_query(&self, attempt: &Attempt<'_>, checks_pin: bool) -> Result<Question, TokenError>;
 }
 
 impl<T: Upstream> TokenRules for T {
@@ -74,7 +75,7 @@ impl<T: Upstream> TokenRules for T {
         &T::PROFILE
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         draft.token.digits = request.otplen.unwrap_or(DIGITS_DEFAULT);
         let (key, default) = T::LOCAL_PIN;
         let checks_pin = self.set_up(cx, request, draft)?.unwrap_or(default);
@@ -102,21 +103,21 @@ impl<T: Upstream> TokenRules for T {
         Split::by_mode(submitted, mode, token.digits, prepend_pin)
     }
 
-    fn question(&self, attempt: &Attempt<'_>) -> Result<Option<Question>, TokenFault> {
+    fn question(&self, attempt: &Attempt<'_>) -> Result<Option<Question>, TokenError> {
         if attempt.otp.is_empty() {
             return Ok(None);
         }
-        self.ask(attempt, self.checks_pin(attempt.token)).map(Some)
+        self.build_query(attempt, self.checks_pin(attempt.token)).map(Some)
     }
 
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
-        judge(attempt)
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
+        interpret_reply(attempt)
     }
 
     /// Issues a local challenge without involving the remote server.
-    fn pose(&self, _: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<Posed, Stop> {
+    fn issue_challenge(&self, _: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
         let data = json!({ "serial": trigger.serial.as_str() }).to_string();
-        Ok(Posed { message: PROMPT.to_owned(), data, attributes: Vec::new() })
+        Ok(NewChallenge { message: PROMPT.to_owned(), data, attributes: Vec::new() })
     }
 }
 
@@ -128,7 +129,7 @@ impl Upstream for Remote {
         &self,
         cx: &mut Context<'_>,
         request: &Init,
-        draft: &mut Draft,
+        draft: &mut TokenDraft,
     ) -> Result<Option<bool>, Refusal> {
         let UpstreamParams { server, path, user, serial, realm, res_conf, checks_pin, .. } = &request.remote;
         let server = server.as_deref().ok_or(Refusal::MissingParameter(SERVER))?;
@@ -143,12 +144,12 @@ impl Upstream for Remote {
         }
         // The password of an earlier enrollment must not survive a change of the server.
         draft.token.seed = None;
-        let shown = all_masked(server).filter(|_| seals_urls(cx));
-        if shown.is_some() {
+        let masked = all_masked(server).filter(|_| seals_urls(cx));
+        if masked.is_some() {
             draft.seed = Some(SecretText::from(server));
         }
         let info = &mut draft.token.info;
-        set(info, SERVER, Some(shown.as_deref().unwrap_or(server)));
+        set(info, SERVER, Some(masked.as_deref().unwrap_or(server)));
         for (key, value) in
             [(PATH, path), (SERIAL, serial), (USER, user), (REALM, realm), (RES_CONF, res_conf)]
         {
@@ -157,11 +158,11 @@ impl Upstream for Remote {
         Ok(*checks_pin)
     }
 
-    fn ask(&self, attempt: &Attempt<'_>, checks_pin: bool) -> Result<Question, TokenFault> {
+    fn build_query(&self, attempt: &Attempt<'_>, checks_pin: bool) -> Result<Question, TokenError> {
         let info = &attempt.token.info;
-        let text = |key| given(info, key);
+        let text = |key| non_empty(info, key);
         let server = server_of(attempt.keyring, attempt.serial, attempt.token)?
-            .ok_or(TokenFault::Unusable("remote.server is missing"))?;
+            .ok_or(TokenError::Unusable("remote.server is missing"))?;
         let mut parameters: Vec<(String, String)> = Vec::new();
         let mut add = |name: &str, value: Option<&str>| {
             parameters.extend(value.map(|value| (name.to_owned(), value.to_owned())));
@@ -181,7 +182,7 @@ impl Upstream for Remote {
                 add("realm", Some(realm));
                 (login, "")
             }
-            (None, None, None) => return Err(TokenFault::Unusable("the token has no remote user or serial")),
+            (None, None, None) => return Err(TokenError::Unusable("the token has no remote user or serial")),
         };
         let transaction = answered_transaction(attempt);
         add("state", transaction.as_deref());
@@ -196,24 +197,24 @@ impl Upstream for Remote {
             transaction,
             parameters,
         };
-        Ok(Question::AskServer { servers, login })
+        Ok(Question::ForwardLogin { servers, login })
     }
 }
 
-fn given<'i>(info: &'i TokenInfo, key: &str) -> Option<&'i str> {
+fn non_empty<'i>(info: &'i TokenInfo, key: &str) -> Option<&'i str> {
     token_info::text(info, key).filter(|text| !text.is_empty())
 }
 
 /// Returns true if the passwords in these URLs are masked.
 fn is_sealed(urls: &str) -> bool {
-    servers(urls).filter_map(Parts::of).any(|parts| parts.password == Some(STARS))
+    servers(urls).filter_map(UrlParts::parse).any(|parts| parts.password == Some(SECRET_MASK))
 }
 
 /// Returns the server URLs, including their decrypted passwords.
-fn server_of(keyring: &Keyring, serial: &Serial, token: &TokenV1) -> Result<Option<SecretText>, TokenFault> {
-    let Some(shown) = given(&token.info, SERVER) else { return Ok(None) };
-    if !is_sealed(shown) {
-        return Ok(Some(SecretText::from(shown)));
+fn server_of(keyring: &Keyring, serial: &Serial, token: &TokenV1) -> Result<Option<SecretText>, TokenError> {
+    let Some(masked) = non_empty(&token.info, SERVER) else { return Ok(None) };
+    if !is_sealed(masked) {
+        return Ok(Some(SecretText::from(masked)));
     }
     let urls = seed_text(keyring, serial, token)?;
     Ok(Some(SecretText::new(String::from_utf8_lossy(&urls).into_owned())))
@@ -226,19 +227,19 @@ pub fn with_sealed_server(
     token: &TokenV1,
     nonce: [u8; 12],
 ) -> Result<Option<TokenV1>, SealError> {
-    let server = given(&token.info, SERVER).filter(|urls| !is_sealed(urls));
+    let server = non_empty(&token.info, SERVER).filter(|urls| !is_sealed(urls));
     let Some(server) = server.filter(|_| token.token_type == TokenType::Remote) else { return Ok(None) };
-    let Some(shown) = all_masked(server) else { return Ok(None) };
+    let Some(masked) = all_masked(server) else { return Ok(None) };
     let seed = keyring.seal(Purpose::Seed, serial.as_str(), server.as_bytes(), nonce)?;
     let mut token = TokenV1 { seed: Some(seed), ..token.clone() };
-    set(&mut token.info, SERVER, Some(&shown));
+    set(&mut token.info, SERVER, Some(&masked));
     Ok(Some(token))
 }
 
 /// Masks passwords that are not encrypted yet.
 pub(crate) fn mask(info: &mut TokenInfo) {
-    if let Some(shown) = given(info, SERVER).and_then(all_masked) {
-        set(info, SERVER, Some(&shown));
+    if let Some(masked) = non_empty(info, SERVER).and_then(all_masked) {
+        set(info, SERVER, Some(&masked));
     }
 }
 
@@ -246,14 +247,14 @@ fn at_path(server: &str, path: &str, settings: &Settings) -> Vec<RemoteServer> {
     let verifies = settings.verifies_remote_servers();
     let all = servers(server).map(|base| {
         let base = if path.is_empty() { base } else { base.trim_end_matches('/') };
-        RemoteServer::Http { url: format!("{base}{path}"), verifies }
+        RemoteServer::Http { url: format!("{base}{path}"), verify_tls: verifies }
     });
     all.collect()
 }
 
 /// Builds the query that checks whether an unassigned token belongs to this user, by forwarding the login and the
 /// entire input (policy `autoassignment_forward`).
-pub(crate) fn claim(
+pub(crate) fn autoassignment_query(
     (serial, token): (&Serial, &TokenV1),
     keyring: &Keyring,
     settings: &Settings,
@@ -261,30 +262,32 @@ pub(crate) fn claim(
     submitted: &SecretText,
 ) -> Option<Question> {
     let server = server_of(keyring, serial, token).ok()??;
-    let path = given(&token.info, PATH).unwrap_or("/validate/check");
+    let path = non_empty(&token.info, PATH).unwrap_or("/validate/check");
     let servers = at_path(server.expose(), path, settings);
-    let realm = given(&token.info, REALM).map(|realm| ("realm".to_owned(), realm.to_owned()));
+    let realm = non_empty(&token.info, REALM).map(|realm| ("realm".to_owned(), realm.to_owned()));
     let login = ForwardedLogin {
         user: login.to_owned(),
         pass: submitted.clone(),
         transaction: None,
         parameters: realm.into_iter().collect(),
     };
-    Some(Question::AskServer { servers, login })
+    Some(Question::ForwardLogin { servers, login })
 }
 
 /// Returns true if the remote server accepted the login.
 pub(crate) fn is_accepted(answer: &Answer) -> bool {
     let Answer::Remote(RemoteReply::Http(body)) = answer else { return false };
-    serde_json::from_str::<Value>(body).is_ok_and(|reply| says_yes(&reply))
+    serde_json::from_str::<Value>(body).is_ok_and(|reply| is_success(&reply))
 }
 
-fn says_yes(reply: &Value) -> bool {
-    ["/result/status", "/result/value"].iter().all(|place| reply.pointer(place) == Some(&Value::Bool(true)))
+fn is_success(reply: &Value) -> bool {
+    ["/result/status", "/result/value"]
+        .iter()
+        .all(|pointer| reply.pointer(pointer) == Some(&Value::Bool(true)))
 }
 
 /// `detail.auth_info`: pairs of a name and a length.
-fn told_lengths(reply: &Value) -> Option<Vec<(String, u32)>> {
+fn reported_lengths(reply: &Value) -> Option<Vec<(String, u32)>> {
     let pairs = reply.pointer("/detail/auth_info")?.as_array()?;
     let pair = |pair: &Value| {
         let length = u32::try_from(pair.get(1)?.as_u64()?).ok()?;
@@ -306,41 +309,41 @@ pub(super) fn set(info: &mut TokenInfo, key: &str, value: Option<&str>) {
 }
 
 /// Interprets the remote server's reply. An unreachable server does not count as a failed attempt.
-fn judge(attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
+fn interpret_reply(attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
     let reply = match attempt.answer {
         Some(Answer::Remote(reply)) => reply,
         Some(Answer::Unavailable(_)) => {
-            return Err(TokenFault::Unusable("the remote OTP server did not respond"));
+            return Err(TokenError::Unusable("the remote OTP server did not respond"));
         }
-        _ => return Ok(Verification::Refused(Memory::Keep)),
+        _ => return Ok(Verification::Refused(ResyncUpdate::Keep)),
     };
     Ok(match reply {
         RemoteReply::Accepted => Verification::Accepted(Proof::UNCOUNTED),
-        RemoteReply::Rejected => Verification::Refused(Memory::Keep),
-        RemoteReply::Challenged { state, message } => asked(attempt, state, message),
+        RemoteReply::Rejected => Verification::Refused(ResyncUpdate::Keep),
+        RemoteReply::Challenged { state, message } => relay_challenge(attempt, state, message),
         RemoteReply::Http(body) => match serde_json::from_str::<Value>(body) {
             Ok(reply) => {
-                let text = |place: &str| reply.pointer(place).and_then(Value::as_str);
+                let text = |pointer: &str| reply.pointer(pointer).and_then(Value::as_str);
                 match text("/detail/transactionid") {
-                    _ if says_yes(&reply) => {
-                        let lengths = told_lengths(&reply);
+                    _ if is_success(&reply) => {
+                        let lengths = reported_lengths(&reply);
                         Verification::Accepted(Proof { lengths, ..Proof::UNCOUNTED })
                     }
-                    Some(id) => asked(attempt, id, text("/detail/message").unwrap_or_default()),
-                    None => Verification::Refused(Memory::Keep),
+                    Some(id) => relay_challenge(attempt, id, text("/detail/message").unwrap_or_default()),
+                    None => Verification::Refused(ResyncUpdate::Keep),
                 }
             }
-            Err(_) => Verification::Refused(Memory::Keep),
+            Err(_) => Verification::Refused(ResyncUpdate::Keep),
         },
     })
 }
 
 /// Wraps the remote server's challenge in a local one.
-fn asked(attempt: &Attempt<'_>, transaction: &str, message: &str) -> Verification {
+fn relay_challenge(attempt: &Attempt<'_>, transaction: &str, message: &str) -> Verification {
     let reply = json!({ "transactionid": transaction, "message": message });
     let data = json!({ "serial": attempt.serial.as_str(), "remote_reply": reply }).to_string();
     let message = if message.is_empty() { PROMPT } else { message }.to_owned();
-    Verification::Asked(Posed { message, data, attributes: Vec::new() })
+    Verification::Challenged(NewChallenge { message, data, attributes: Vec::new() })
 }
 
 /// Returns the remote transaction ID, if the remote server issued the challenge.

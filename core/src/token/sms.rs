@@ -5,19 +5,19 @@
 
 use std::collections::BTreeMap;
 
-use super::hmac::{hotp_of_token, is_last_code, typed_seed};
+use super::hmac::{hotp_of_token, is_last_code, parse_seed};
 use super::{
-    Answering, Attempt, Draft, Memory, Modes, Posed, Profile, Proof, Rest, TokenFault, TokenRules,
-    Verification,
+    Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, ResyncUpdate, TokenDraft,
+    TokenError, TokenRules, Verification,
 };
 use crate::context::Context;
 use crate::decide::authentication::AuthContext;
+use crate::decide::messages::compose::{may_trigger_sms, sends_next_sms, sms_text};
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::messages::outbox::{Sending, When, send};
-use crate::decide::messages::wording::{may_trigger_sms, sends_next_sms, sms_text};
+use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, send};
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Refusal, Stop};
-use crate::message::text::Wording;
+use crate::message::text::MessageBody;
 use crate::record::Channel;
 use crate::record::{InfoValue, TokenV1};
 use crate::secret::SecretText;
@@ -43,37 +43,37 @@ impl TokenRules for Sms {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
             is_challenged_by_pin: true,
-            answering: Answering::Anytime,
+            response_mode: ResponseMode::Anytime,
             prompt: "sms submitted",
-            ..Profile::new("sms", "sms", "LSSM", Modes::Challenge)
+            ..Profile::new("sms", "sms", "LSSM", LoginModes::Challenge)
         };
         &PROFILE
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
-        let phone = given(request.phone.as_deref()).ok_or(Refusal::MissingParameter(PHONE))?;
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
+        let phone = non_blank(request.phone.as_deref()).ok_or(Refusal::MissingParameter(PHONE))?;
         set_seed(cx, request, draft)?;
         draft.token.info.insert(PHONE.into(), InfoValue::Text(phone.into()));
         Ok(())
     }
 
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let until = token_info::integer(&attempt.usage.info, UNTIL)?;
         let now = i64::try_from(attempt.now.seconds()).unwrap_or(i64::MAX);
         if until.is_some_and(|until| until < now) {
-            return Ok(Verification::Refused(Memory::Keep));
+            return Ok(Verification::Refused(ResyncUpdate::Keep));
         }
         let hotp = hotp_of_token(attempt.keyring, attempt.serial, attempt.token, HASH)?;
         let next = attempt.usage.next_counter;
         let end = next.saturating_add(attempt.token.count_window.into());
         // The OTP at counter 0 is never sent.
         let found = hotp.find(attempt.otp, next.max(1)..end);
-        Ok(found.map_or(Verification::Refused(Memory::Keep), |counter| {
+        Ok(found.map_or(Verification::Refused(ResyncUpdate::Keep), |counter| {
             Verification::Accepted(Proof::at(counter))
         }))
     }
 
-    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
+    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
         is_last_code(attempt, HASH)
     }
 
@@ -81,21 +81,21 @@ impl TokenRules for Sms {
         may_trigger_sms(cx, token)
     }
 
-    fn rest(&self, settings: &Settings) -> Option<Rest> {
+    fn cooldown(&self, settings: &Settings) -> Option<Cooldown> {
         let seconds = settings.number("SMSBlockingTimeout", 60);
-        Some(Rest { seconds, message: "sms with otp already submitted" })
+        Some(Cooldown { seconds, message: "sms with otp already submitted" })
     }
 
-    fn pose(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<Posed, Stop> {
+    fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
         let counter = cx.view.usage(trigger.serial).next_counter.saturating_add(1);
-        let until = submit(cx, trigger, counter, When::WithReply)?;
+        let until = submit(cx, trigger, counter, DeliveryMode::BeforeReply)?;
         let data = serde_json::json!({ "valid_until": until }).to_string();
-        let message = self.prompt_in(&cx.view.configuration().settings);
-        Ok(submitted(trigger, message, data))
+        let message = self.challenge_prompt(&cx.view.configuration().settings);
+        Ok(sent_challenge(trigger, message, data))
     }
 
     /// Sends the next OTP if a policy requests it. A failure does not affect the login.
-    fn follow_up(
+    fn after_login(
         &self,
         cx: &mut Context<'_>,
         (serial, token): (&Serial, &TokenV1),
@@ -108,7 +108,7 @@ impl TokenRules for Sms {
         let id: TransactionId = fresh_id(cx, 0)?;
         let counter = cx.view.usage(serial).next_counter;
         let trigger = Trigger { serial, token, options, transaction_id: &id, auth };
-        match submit(cx, &trigger, counter, When::Later) {
+        match submit(cx, &trigger, counter, DeliveryMode::Background) {
             Err(Stop::Refuse(refusal)) => cx.note(&format!("no automatic SMS: {refusal}")),
             outcome => {
                 outcome?;
@@ -119,10 +119,15 @@ impl TokenRules for Sms {
 }
 
 /// Sends the OTP for `counter`, moves the token to that counter, and returns the OTP's expiry.
-fn submit(cx: &mut Context<'_>, trigger: &Trigger<'_>, counter: u64, when: When) -> Result<u64, Stop> {
+fn submit(
+    cx: &mut Context<'_>,
+    trigger: &Trigger<'_>,
+    counter: u64,
+    when: DeliveryMode,
+) -> Result<u64, Stop> {
     let otp = code(cx, trigger, counter)?;
-    let sending = Sending { channel: Channel::Sms, trigger, otp, address: PHONE };
-    send(cx, sending, when, |cx, recipient| sms_text(cx, recipient, trigger.options).map(Wording::Sms))?;
+    let sending = OtpMessage { channel: Channel::Sms, trigger, otp, address_key: PHONE };
+    send(cx, sending, when, |cx, recipient| sms_text(cx, recipient, trigger.options).map(MessageBody::Sms))?;
     let valid = cx.view.configuration().settings.number("SMSProviderTimeout", 300);
     let until = cx.facts.now.plus_seconds(valid.into()).seconds();
     let mut usage = (*cx.view.usage(trigger.serial)).clone();
@@ -133,9 +138,9 @@ fn submit(cx: &mut Context<'_>, trigger: &Trigger<'_>, counter: u64, when: When)
 }
 
 /// Builds the challenge for a sent OTP. Clients that do not support `transactionid` use `state`.
-pub(super) fn submitted(trigger: &Trigger<'_>, message: String, data: String) -> Posed {
+pub(super) fn sent_challenge(trigger: &Trigger<'_>, message: String, data: String) -> NewChallenge {
     let state = Attribute::Text(trigger.transaction_id.to_string());
-    Posed { message, data, attributes: vec![("state", state)] }
+    NewChallenge { message, data, attributes: vec![("state", state)] }
 }
 
 pub(super) fn code(cx: &Context<'_>, trigger: &Trigger<'_>, counter: u64) -> Result<SecretText, Stop> {
@@ -144,17 +149,17 @@ pub(super) fn code(cx: &Context<'_>, trigger: &Trigger<'_>, counter: u64) -> Res
 }
 
 /// Trims a parameter, treating blank values as absent.
-pub(super) fn given(parameter: Option<&str>) -> Option<&str> {
+pub(super) fn non_blank(parameter: Option<&str>) -> Option<&str> {
     parameter.map(str::trim).filter(|text| !text.is_empty())
 }
 
 /// Uses the given seed or generates one. The seed never leaves the server.
-pub(super) fn set_seed(cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+pub(super) fn set_seed(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
     if request.seed.given.is_some() && request.seed.generate {
         return Err(Refusal::SeedGivenAndGenerated.into());
     }
     draft.seed = Some(match &request.seed.given {
-        Some(typed) => typed_seed(typed)?,
+        Some(input) => parse_seed(input)?,
         None => seed::generate(&mut cx.random, SEED_BYTES),
     });
     draft.token.digits = request.otplen.unwrap_or_else(|| cx.view.configuration().settings.default_digits());

@@ -1,7 +1,7 @@
 //! `spass`: the PIN alone is the credential.
 
 use super::pw::set_once;
-use super::{Attempt, Draft, Modes, Profile, Proof, TokenFault, TokenRules, Verification};
+use super::{Attempt, LoginModes, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification};
 use crate::context::Context;
 use crate::decide::pin::Split;
 use crate::decision::Stop;
@@ -19,17 +19,17 @@ impl TokenRules for Spass {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
             always_checks_pin: true,
-            ..Profile::new("spass", "spass", "LSSP", Modes::Authenticate)
+            ..Profile::new("spass", "spass", "LSSP", LoginModes::Authenticate)
         };
         &PROFILE
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         let seed = match &request.seed.given {
             Some(given) => given.clone(),
             None => seed::generate(&mut cx.random, SEED_BYTES),
         };
-        draft.set_shown_seed(seed);
+        draft.set_and_reveal_seed(seed);
         set_once(request, draft);
         Ok(())
     }
@@ -40,7 +40,7 @@ impl TokenRules for Spass {
     }
 
     /// There is no OTP that could be wrong.
-    fn verify(&self, _: &Attempt<'_>) -> Result<Verification, TokenFault> {
+    fn verify(&self, _: &Attempt<'_>) -> Result<Verification, TokenError> {
         Ok(Verification::Accepted(Proof::UNCOUNTED))
     }
 }

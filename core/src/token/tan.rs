@@ -8,15 +8,15 @@ use serde_json::json;
 
 use super::pw::{parse_stored, stored_form};
 use super::{
-    Attempt, Draft, Learned, Memory, Modes, OTP_PROMPT, Profile, Proof, Spent, TokenFault, TokenRules,
-    Verification, seed_text,
+    Attempt, InfoUpdate, LoginModes, OTP_PROMPT, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft,
+    TokenError, TokenRules, Verification, seed_text,
 };
 use crate::context::{Context, PHONES_LEVEL};
 use crate::decision::{Refusal, Stop};
 use crate::random_text;
 use crate::record::{InfoValue, TokenV1, UsageV1};
 use crate::secret::SecretText;
-use crate::token::init::{Init, Shown};
+use crate::token::init::{EnrollmentDetail, Init};
 use crate::token_info;
 
 pub(super) struct Tan;
@@ -25,7 +25,7 @@ const COUNT: usize = 10;
 /// With ten eight-digit codes, a guess succeeds with a probability of one in ten million.
 const DIGITS: u32 = 8;
 /// Users are warned when this many codes or fewer remain.
-const FEW: usize = 2;
+const LOW_THRESHOLD: usize = 2;
 /// Tessera's usage info key for the indexes of used codes, one digit each.
 const USED: &str = "used_codes";
 
@@ -35,20 +35,20 @@ impl TokenRules for Tan {
             is_challenged_by_pin: true,
             prompt: OTP_PROMPT,
             format_level: PHONES_LEVEL,
-            ..Profile::new("tan", "tan", "KITN", Modes::Both)
+            ..Profile::new("tan", "tan", "KITN", LoginModes::Both)
         };
         &PROFILE
     }
 
     /// New codes replace those that are left.
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         if request.seed.given.is_some() {
             let problem = "recovery codes are always generated".to_owned();
             return Err(Refusal::InvalidParameter { name: "otpkey".to_owned(), problem }.into());
         }
         let mut codes: Vec<SecretText> = Vec::with_capacity(COUNT);
         while codes.len() < COUNT {
-            let code = random_text::make(&mut cx.random, DIGITS, "0123456789");
+            let code = random_text::generate(&mut cx.random, DIGITS, "0123456789");
             if !codes.contains(&code) {
                 codes.push(code);
             }
@@ -62,28 +62,28 @@ impl TokenRules for Tan {
         draft.seed = Some(SecretText::new(lines.join("\n")));
         draft.usage.info.remove(USED);
         draft.token.digits = DIGITS;
-        let shown: Vec<&str> = codes.iter().map(SecretText::expose).collect();
-        draft.detail = vec![("codes", Shown::Json(json!(shown).to_string()))];
+        let plaintext: Vec<&str> = codes.iter().map(SecretText::expose).collect();
+        draft.detail = vec![("codes", EnrollmentDetail::Json(json!(plaintext).to_string()))];
         Ok(())
     }
 
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let stored = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
         let used = used(attempt.usage);
         for (number, line) in stored.split(|byte| *byte == b'\n').enumerate() {
-            let hash = parse_stored(line).ok_or(TokenFault::Unusable("a stored code is malformed"))?;
+            let hash = parse_stored(line).ok_or(TokenError::Unusable("a stored code is malformed"))?;
             if !used.contains(&number) && attempt.keyring.verify_pin(&hash, attempt.otp)? {
                 let numbers = used.into_iter().chain([number]);
                 let value =
                     InfoValue::Text(numbers.map(|number| number.to_string()).collect::<String>().into());
-                let learned = vec![Learned { key: USED, value }];
-                return Ok(Verification::Accepted(Proof { learned, ..Proof::UNCOUNTED }));
+                let learned = vec![InfoUpdate { key: USED, value }];
+                return Ok(Verification::Accepted(Proof { info_updates: learned, ..Proof::UNCOUNTED }));
             }
         }
-        Ok(Verification::Refused(Memory::Keep))
+        Ok(Verification::Refused(ResyncUpdate::Keep))
     }
 
-    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
+    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
         let stored = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
         // The most recently used index comes last.
         let number =
@@ -95,7 +95,12 @@ impl TokenRules for Tan {
     }
 
     /// Any code may have been used since the backup, so invalidate all of them.
-    fn give_up(&self, _: &TokenV1, usage: &mut UsageV1, _: Spent<'_>) -> Result<(), TokenFault> {
+    fn invalidate_after_restore(
+        &self,
+        _: &TokenV1,
+        usage: &mut UsageV1,
+        _: RestoreWindow<'_>,
+    ) -> Result<(), TokenError> {
         let all: String = (0..COUNT).map(|number| number.to_string()).collect();
         usage.info.insert(USED.into(), InfoValue::Text(all.into()));
         Ok(())
@@ -109,7 +114,7 @@ impl TokenRules for Tan {
         match self.codes_left(usage)? {
             0 => Some("that was the last recovery code: get new ones".to_owned()),
             1 => Some("one recovery code is left: get new ones".to_owned()),
-            left if left <= FEW => Some(format!("{left} recovery codes are left: get new ones")),
+            left if left <= LOW_THRESHOLD => Some(format!("{left} recovery codes are left: get new ones")),
             _ => None,
         }
     }

@@ -1,13 +1,13 @@
 //! `totp`: time-based OTP, RFC 6238.
 
-use super::hmac::{hotp_of, known_hash, oath_uri, seed_bytes, set_oath, typed_seed};
+use super::hmac::{hotp_of, oath_uri, parse_hash, parse_seed, seed_bytes, set_oath};
 use super::{
-    Attempt, Draft, Memory, Modes, OTP_PROMPT, OtpPair, Profile, Proof, Spent, TokenFault, TokenRules,
-    UriNames, Verification,
+    Attempt, LoginModes, OTP_PROMPT, OtpPair, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft,
+    TokenError, TokenRules, UriNames, Verification,
 };
 use crate::algo::hotp::Hotp;
-use crate::algo::otpauth::Moving;
-use crate::algo::totp::{around, shift_of, step_at};
+use crate::algo::otpauth::MovingFactor;
+use crate::algo::totp::{shift_of, step_at, window_around};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::MAX_COUNT_TOTP;
@@ -16,9 +16,9 @@ use crate::secret::SecretText;
 use crate::seed;
 use crate::settings::Settings;
 use crate::time::UnixMillis;
-use crate::token::Foretold;
+use crate::token::UpcomingOtps;
 use crate::token::init::Init;
-use crate::token_info::{self, InfoFault};
+use crate::token_info::{self, InvalidTokenInfo};
 
 pub(super) struct Totp;
 
@@ -28,16 +28,16 @@ const AUTO_RESYNC_STEPS_MAX: u64 = 3;
 impl TokenRules for Totp {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
-            is_found_by_otp: true,
+            supports_otp_lookup: true,
             listing_limit: Some(&MAX_COUNT_TOTP),
             is_challenged_by_pin: true,
             prompt: OTP_PROMPT,
-            ..Profile::new("totp", "TOTP", "TOTP", Modes::Both)
+            ..Profile::new("totp", "TOTP", "TOTP", LoginModes::Both)
         };
         &PROFILE
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         let configuration = cx.view.configuration();
         let settings = &configuration.settings;
         let fallback = settings.totp_hash();
@@ -45,7 +45,7 @@ impl TokenRules for Totp {
         // Unlike for `hmac`, a request to generate a seed takes precedence over a given one.
         let seed = match &request.seed.given {
             _ if request.seed.generate => seed::generate(&mut cx.random, generated_bytes(hash_name)?),
-            Some(typed) => typed_seed(typed)?,
+            Some(input) => parse_seed(input)?,
             None => return Err(Refusal::MissingParameter("otpkey").into()),
         };
         set_oath(request, draft, settings, hash_name);
@@ -55,36 +55,36 @@ impl TokenRules for Totp {
         info.insert("timeStep".into(), integer("timeStep", step)?);
         info.insert("timeWindow".into(), integer("timeWindow", window)?);
         draft.usage.time_shift = request.time_shift.unwrap_or_else(|| settings.totp_time_shift_seconds());
-        draft.set_shown_seed(seed);
+        draft.set_and_reveal_seed(seed);
         Ok(())
     }
 
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let hotp = hotp_of(attempt, attempt.settings.totp_hash())?;
         let clock = Clock::of(attempt)?;
         let window = attempt.token.count_window.into();
-        Ok(match hotp.find(attempt.otp, around(clock.current, window, window)) {
-            Some(step) if step < attempt.usage.next_counter => Verification::Refused(Memory::Keep),
-            Some(step) => clock.accept(step, Memory::Keep),
+        Ok(match hotp.find(attempt.otp, window_around(clock.current, window, window)) {
+            Some(step) if step < attempt.usage.next_counter => Verification::Refused(ResyncUpdate::Keep),
+            Some(step) => clock.accept(step, ResyncUpdate::Keep),
             None if attempt.settings.resyncs_automatically() => auto_resync(attempt, &hotp, &clock),
-            None => Verification::Refused(Memory::Keep),
+            None => Verification::Refused(ResyncUpdate::Keep),
         })
     }
 
-    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
+    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
         super::hmac::is_last_code(attempt, attempt.settings.totp_hash())
     }
 
-    fn shown_before(&self, attempt: &Attempt<'_>, seconds: u64) -> Result<Option<(u64, u64)>, TokenFault> {
+    fn find_past_step(&self, attempt: &Attempt<'_>, seconds: u64) -> Result<Option<(u64, u64)>, TokenError> {
         let hotp = hotp_of(attempt, attempt.settings.totp_hash())?;
         let clock = Clock::of(attempt)?;
         let steps = seconds / clock.step;
-        let found = hotp.find(attempt.otp, around(clock.current, steps, 0));
+        let found = hotp.find(attempt.otp, window_around(clock.current, steps, 0));
         Ok(found.map(|step| (step, clock.step)))
     }
 
     /// Adds the time shift, as logins do. LinOTP subtracts it here.
-    fn foretell(&self, attempt: &Attempt<'_>, count: u32) -> Result<Foretold, TokenFault> {
+    fn upcoming_otps(&self, attempt: &Attempt<'_>, count: u32) -> Result<UpcomingOtps, TokenError> {
         let hotp = hotp_of(attempt, attempt.settings.totp_hash())?;
         let clock = Clock::of(attempt)?;
         let shift = attempt.usage.time_shift;
@@ -93,16 +93,18 @@ impl TokenRules for Totp {
             (step, UnixMillis::from_seconds(begins), SecretText::from(hotp.code(step).as_str()))
         };
         let steps = clock.current..clock.current.saturating_add(count.into());
-        Ok(Foretold::Steps { values: steps.map(value).collect(), shift, length: clock.step })
+        Ok(UpcomingOtps::Steps { values: steps.map(value).collect(), shift, length: clock.step })
     }
 
-    fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenFault> {
+    fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenError> {
         let hotp = hotp_of(attempt, attempt.settings.totp_hash())?;
         let clock = Clock::of(attempt)?;
         let sync = attempt.token.sync_window.into();
-        let second = hotp.find(pair.second, around(clock.current, sync, sync));
-        let first =
-            clock.current.checked_sub(1).and_then(|before| hotp.find(pair.first, around(before, sync, sync)));
+        let second = hotp.find(pair.second, window_around(clock.current, sync, sync));
+        let first = clock
+            .current
+            .checked_sub(1)
+            .and_then(|before| hotp.find(pair.first, window_around(before, sync, sync)));
         let consecutive = |first: &u64, second: u64| {
             *first >= attempt.usage.next_counter && first.checked_add(1) == Some(second)
         };
@@ -113,7 +115,12 @@ impl TokenRules for Totp {
         }))
     }
 
-    fn give_up(&self, token: &TokenV1, usage: &mut UsageV1, spent: Spent<'_>) -> Result<(), TokenFault> {
+    fn invalidate_after_restore(
+        &self,
+        token: &TokenV1,
+        usage: &mut UsageV1,
+        spent: RestoreWindow<'_>,
+    ) -> Result<(), TokenError> {
         let step = stored_step(token)?.unwrap_or_else(|| default_step(spent.settings));
         let current = step_at(spent.now.seconds(), usage.time_shift, step).ok_or(BAD_STEP)?;
         usage.next_counter = usage.next_counter.max(current.saturating_add(1));
@@ -149,7 +156,7 @@ impl TokenRules for Totp {
         if !matches!(step, 30 | 60) {
             return Err(bad_step(step));
         }
-        oath_uri(token, seed, names, Moving::Period(step)).map(Some)
+        oath_uri(token, seed, names, MovingFactor::Period(step)).map(Some)
     }
 }
 
@@ -164,7 +171,7 @@ struct Clock {
 }
 
 impl Clock {
-    fn of(attempt: &Attempt<'_>) -> Result<Self, TokenFault> {
+    fn of(attempt: &Attempt<'_>) -> Result<Self, TokenError> {
         let step = stored_step(attempt.token)?.unwrap_or_else(|| default_step(attempt.settings));
         let now = attempt.now.seconds();
         let current = step_at(now, attempt.usage.time_shift, step).ok_or(BAD_STEP)?;
@@ -172,12 +179,12 @@ impl Clock {
     }
 
     /// Accepts a match at `step` and updates the clock drift accordingly.
-    fn accept(&self, step: u64, memory: Memory) -> Verification {
+    fn accept(&self, step: u64, memory: ResyncUpdate) -> Verification {
         match shift_of(step, self.now, self.step) {
             Some(shift) => {
-                Verification::Accepted(Proof { time_shift: Some(shift), memory, ..Proof::at(step) })
+                Verification::Accepted(Proof { time_shift: Some(shift), resync: memory, ..Proof::at(step) })
             }
-            None => Verification::Refused(Memory::Keep),
+            None => Verification::Refused(ResyncUpdate::Keep),
         }
     }
 
@@ -195,22 +202,22 @@ fn auto_resync(attempt: &Attempt<'_>, hotp: &Hotp, clock: &Clock) -> Verificatio
     // The search is centred on the end of the window already searched.
     let centre = clock.current.saturating_add(attempt.token.count_window.into());
     let sync = attempt.token.sync_window.into();
-    let Some(step) = hotp.find(attempt.otp, around(centre, sync, sync)) else {
-        return Verification::Refused(Memory::Keep);
+    let Some(step) = hotp.find(attempt.otp, window_around(centre, sync, sync)) else {
+        return Verification::Refused(ResyncUpdate::Keep);
     };
     if step < attempt.usage.next_counter {
-        return Verification::Refused(Memory::Keep);
+        return Verification::Refused(ResyncUpdate::Keep);
     }
-    let seen = Memory::Remember(AutoResync { counter: step, due_at: None });
+    let seen = ResyncUpdate::Remember(AutoResync { counter: step, due_at: None });
     match attempt.usage.auto_resync.map(|first| step.checked_sub(first.counter)) {
         None => Verification::Refused(seen),
-        Some(None | Some(0)) => Verification::Refused(Memory::Keep),
+        Some(None | Some(0)) => Verification::Refused(ResyncUpdate::Keep),
         Some(Some(distance)) if distance > AUTO_RESYNC_STEPS_MAX => Verification::Refused(seen),
-        Some(Some(_)) => clock.accept(step, Memory::Forget),
+        Some(Some(_)) => clock.accept(step, ResyncUpdate::Forget),
     }
 }
 
-const BAD_STEP: InfoFault = InfoFault { key: "timeStep", expected: "a number of seconds" };
+const BAD_STEP: InvalidTokenInfo = InvalidTokenInfo { key: "timeStep", expected: "a number of seconds" };
 
 fn bad_step(seconds: u64) -> Refusal {
     Refusal::InvalidParameter {
@@ -220,7 +227,7 @@ fn bad_step(seconds: u64) -> Refusal {
 }
 
 /// Returns the token's own time step in seconds, at least 1.
-fn stored_step(token: &TokenV1) -> Result<Option<u64>, InfoFault> {
+fn stored_step(token: &TokenV1) -> Result<Option<u64>, InvalidTokenInfo> {
     match token_info::integer(&token.info, "timeStep")? {
         None => Ok(None),
         Some(step) => u64::try_from(step).ok().filter(|step| *step > 0).map(Some).ok_or(BAD_STEP),
@@ -232,7 +239,7 @@ fn default_step(settings: &Settings) -> u64 {
 }
 
 fn generated_bytes(hash_name: &str) -> Result<usize, Refusal> {
-    known_hash(hash_name).map(seed_bytes).ok_or_else(|| Refusal::InvalidParameter {
+    parse_hash(hash_name).map(seed_bytes).ok_or_else(|| Refusal::InvalidParameter {
         name: "hashlib".to_owned(),
         problem: format!("no seed can be generated for '{hash_name}', expected sha1, sha256 or sha512"),
     })

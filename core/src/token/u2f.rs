@@ -4,26 +4,28 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::fido2::credential::{LAST_AT, moment};
+use super::fido2::credential::{LAST_AT, format_timestamp};
 use super::fido2::{Assertion, domain_of, split_before_json};
 use super::phone::set_text;
 use super::{
-    Answered, Answering, Attempt, Draft, Learned, Memory, Modes, Posed, Profile, Proof, Spent, TokenFault,
-    TokenRules, Verification,
+    AnsweredChallenge, Attempt, InfoUpdate, LoginModes, NewChallenge, Profile, Proof, ResponseMode,
+    RestoreWindow, ResyncUpdate, TokenDraft, TokenError, TokenRules, Verification,
 };
-use crate::algo::u2f::{Client, Fault, challenge_text, log_in, of_browser, register};
+use crate::algo::u2f::{
+    ExpectedClientData, U2fError, challenge_text, from_webauthn, register, verify_assertion,
+};
 use crate::base64url;
 use crate::context::{Context, PHONES_LEVEL};
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::pin::{PinCheck, Split};
-use crate::decide::policies::{Who, value};
+use crate::decide::policies::{PolicyTarget, value};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::enrollment::{U2F_APP_ID, U2F_VALID_FACETS};
 use crate::policy::value::OtpPinMode;
 use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::settings::Settings;
 use crate::token::challenge::{Attribute, validity_seconds};
-use crate::token::init::{Init, Shown};
+use crate::token::init::{EnrollmentDetail, Init};
 use crate::token_info;
 use crate::user::RealmName;
 
@@ -45,18 +47,18 @@ const WRAP: u64 = 1000;
 impl TokenRules for U2f {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
-            skips_blanks: false,
+            ignores_whitespace: false,
             is_challenged_by_pin: true,
             binds_transactions: true,
-            answering: Answering::BehindPin,
+            response_mode: ResponseMode::OptionalPin,
             prompt: "U2F challenge",
             format_level: PHONES_LEVEL,
-            ..Profile::new("u2f", "u2f", "U2F", Modes::Challenge)
+            ..Profile::new("u2f", "u2f", "U2F", LoginModes::Challenge)
         };
         &PROFILE
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         draft.token.digits = DIGITS;
         match request.phase.as_deref() {
             Some("registration1") => begin(cx, request, draft),
@@ -66,7 +68,7 @@ impl TokenRules for U2f {
         }
     }
 
-    fn completes(&self, request: &Init) -> bool {
+    fn completes_enrollment(&self, request: &Init) -> bool {
         request.phase.as_deref() == Some("registration2")
     }
 
@@ -79,7 +81,7 @@ impl TokenRules for U2f {
         wrong_answers == 0
     }
 
-    fn pose(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<Posed, Stop> {
+    fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
         let info = &trigger.token.info;
         let registered = token_info::text(info, HANDLE).zip(token_info::text(info, APP_ID));
         let Some((handle, app_id)) = registered else {
@@ -100,8 +102,8 @@ impl TokenRules for U2f {
             "extensions": { "appid": app_id },
         });
         let facets = facets(cx, trigger.token.realms.first())?;
-        Ok(Posed {
-            message: self.prompt_in(&settings.settings),
+        Ok(NewChallenge {
+            message: self.challenge_prompt(&settings.settings),
             data: json!({ "challenge": challenge, "facets": facets, "signrequest": request }).to_string(),
             attributes: vec![
                 ("signrequest", Attribute::Json(request.to_string())),
@@ -110,17 +112,22 @@ impl TokenRules for U2f {
         })
     }
 
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
-        let Some(answered) = attempt.challenge else { return Ok(Verification::Refused(Memory::Keep)) };
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
+        let Some(answered) = attempt.challenge else { return Ok(Verification::Refused(ResyncUpdate::Keep)) };
         let known = counter_of(attempt.token, attempt.usage)?;
-        match answer_of(attempt, answered)? {
-            Ok(counter) => Ok(compare(attempt, answered, known, counter)),
-            Err(fault) => Ok(Verification::Rejected { reason: fault.to_string(), is_copied: false }),
+        match verify_response(attempt, answered)? {
+            Ok(counter) => Ok(check_counter(attempt, answered, known, counter)),
+            Err(fault) => Ok(Verification::Rejected { reason: fault.to_string(), is_cloned: false }),
         }
     }
 
     /// Challenges are random and not part of a backup, so none can be answered again.
-    fn give_up(&self, _: &TokenV1, _: &mut UsageV1, _: Spent<'_>) -> Result<(), TokenFault> {
+    fn invalidate_after_restore(
+        &self,
+        _: &TokenV1,
+        _: &mut UsageV1,
+        _: RestoreWindow<'_>,
+    ) -> Result<(), TokenError> {
         Ok(())
     }
 
@@ -128,7 +135,7 @@ impl TokenRules for U2f {
         info.contains_key(PUBLIC_KEY)
     }
 
-    fn offline(&self, token: &TokenV1, usage: &UsageV1) -> Option<Value> {
+    fn offline_data(&self, token: &TokenV1, usage: &UsageV1) -> Option<Value> {
         Some(json!({
             "public_key": token_info::text(&token.info, PUBLIC_KEY)?,
             "key_handle": token_info::text(&token.info, HANDLE)?,
@@ -143,7 +150,7 @@ fn invalid(name: &str, problem: &str) -> Stop {
 }
 
 /// Returns the counter from the last login, or from registration if there has been no login.
-fn counter_of(token: &TokenV1, usage: &UsageV1) -> Result<u64, TokenFault> {
+fn counter_of(token: &TokenV1, usage: &UsageV1) -> Result<u64, TokenError> {
     let counter = match token_info::integer(&usage.info, COUNTER)? {
         Some(counter) => Some(counter),
         None => token_info::integer(&token.info, COUNTER)?,
@@ -154,7 +161,7 @@ fn counter_of(token: &TokenV1, usage: &UsageV1) -> Result<u64, TokenFault> {
 /// Returns the origins that policies allow for a realm. For a token, pass its first realm.
 pub(crate) fn facets(cx: &mut Context<'_>, realm: Option<&RealmName>) -> Result<Vec<String>, Stop> {
     let Some(realm) = realm else { return Ok(Vec::new()) };
-    let listed = value(cx, &U2F_VALID_FACETS, Who::realm(realm))?.unwrap_or_default();
+    let listed = value(cx, &U2F_VALID_FACETS, PolicyTarget::realm(realm))?.unwrap_or_default();
     Ok(listed.split(';').map(str::trim).filter(|facet| !facet.is_empty()).map(str::to_owned).collect())
 }
 
@@ -165,13 +172,14 @@ fn app_id(cx: &mut Context<'_>, request: &Init, token: &TokenV1) -> Result<Strin
     }
     let mut found: Option<Box<str>> = None;
     for realm in &token.realms {
-        let wanted = value(cx, &U2F_APP_ID, Who::realm(realm))?.filter(|text| !text.trim().is_empty());
-        match (&found, wanted) {
+        let configured =
+            value(cx, &U2F_APP_ID, PolicyTarget::realm(realm))?.filter(|text| !text.trim().is_empty());
+        match (&found, configured) {
             (Some(one), Some(other)) if *one != other => {
                 let text = format!("the token's realms have different values for u2f_app_id: {one}, {other}");
                 return Err(Refusal::Other(text).into());
             }
-            (_, Some(wanted)) => found = Some(wanted),
+            (_, Some(configured)) => found = Some(configured),
             (_, None) => {}
         }
     }
@@ -179,19 +187,19 @@ fn app_id(cx: &mut Context<'_>, request: &Init, token: &TokenV1) -> Result<Strin
     Ok(found.ok_or_else(missing)?.trim().to_owned())
 }
 
-fn begin(cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+fn begin(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
     if draft.token.info.contains_key(HANDLE) {
         let text = format!("token {} already has a key: enroll another token", draft.serial);
         return Err(Refusal::Other(text).into());
     }
     let app_id = app_id(cx, request, &draft.token)?;
     let challenge = challenge_text(&cx.random.bytes());
-    let wished = json!({ "challenge": challenge, "version": VERSION, "appId": app_id });
+    let options = json!({ "challenge": challenge, "version": VERSION, "appId": app_id });
     for (key, text) in [(PHASE, "registration"), (CHALLENGE, &challenge), (APP_ID, &app_id)] {
         set_text(&mut draft.token.info, key, text);
     }
     draft.token.active = false;
-    draft.detail = vec![("registerrequest", Shown::Json(wished.to_string()))];
+    draft.detail = vec![("registerrequest", EnrollmentDetail::Json(options.to_string()))];
     Ok(())
 }
 
@@ -199,7 +207,7 @@ fn begin(cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 #[derive(Default)]
-struct Sent {
+struct ClientResponse {
     registration_data: String,
     client_data: String,
     signature_data: String,
@@ -217,10 +225,9 @@ const ERRORS: [&str; 6] = [
     "timeout waiting for the user to touch the key",
 ];
 
-impl Sent {
+impl ClientResponse {
     fn read(text: &str) -> Result<Self, &'static str> {
-        let sent: Self =
-            serde_json::from_str(text).map_err(|_| "expected the key's response as JSON")?;
+        let sent: Self = serde_json::from_str(text).map_err(|_| "expected the key's response as JSON")?;
         match usize::try_from(sent.error_code).ok().and_then(|code| ERRORS.get(code)) {
             Some(&"") => Ok(sent),
             Some(problem) => Err(problem),
@@ -229,30 +236,30 @@ impl Sent {
     }
 }
 
-fn finish(cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+fn finish(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
     let pin = request.pin.as_ref().map_or("", |pin| pin.expose());
     if !PinCheck::new(OtpPinMode::TokenPin, None).accepts(cx, &draft.serial, &draft.token, pin)? {
         return Err(invalid("pin", "does not match the PIN from the first step"));
     }
     let answer = request.seed.given.as_ref().ok_or(Refusal::MissingParameter("otpkey"))?;
-    let sent = Sent::read(answer.expose()).map_err(|problem| invalid("otpkey", problem))?;
+    let sent = ClientResponse::read(answer.expose()).map_err(|problem| invalid("otpkey", problem))?;
     let info = &draft.token.info;
-    let begun = token_info::text(info, CHALLENGE).zip(token_info::text(info, APP_ID));
-    let Some((challenge, app_id)) = begun else {
+    let pending = token_info::text(info, CHALLENGE).zip(token_info::text(info, APP_ID));
+    let Some((challenge, app_id)) = pending else {
         let text = format!("no registration is pending for token {}", draft.serial);
         return Err(Refusal::Other(text).into());
     };
     let (challenge, app_id) = (challenge.to_owned(), app_id.to_owned());
     let facets = facets(cx, draft.token.realms.first())?;
-    let refuse = |fault: Fault| invalid("otpkey", &fault.to_string());
+    let refuse = |fault: U2fError| invalid("otpkey", &fault.to_string());
     let client_data = base64url::decode(&sent.client_data).unwrap_or_default();
-    let asked = Client { challenge: &challenge, facets: &facets, app_id: &app_id };
-    asked.check(&client_data, &["navigator.id.finishEnrollment"]).map_err(refuse)?;
+    let expected = ExpectedClientData { challenge: &challenge, facets: &facets, app_id: &app_id };
+    expected.check(&client_data, &["navigator.id.finishEnrollment"]).map_err(refuse)?;
     let message = base64url::decode(&sent.registration_data).unwrap_or_default();
-    let made = register(&message, &app_id, &client_data).map_err(refuse)?;
+    let registered = register(&message, &app_id, &client_data).map_err(refuse)?;
     let info = &mut draft.token.info;
-    set_text(info, HANDLE, &base64url::encode(made.handle));
-    set_text(info, PUBLIC_KEY, &data_encoding::BASE64URL.encode(made.public_key));
+    set_text(info, HANDLE, &base64url::encode(registered.handle));
+    set_text(info, PUBLIC_KEY, &data_encoding::BASE64URL.encode(registered.public_key));
     info.insert(COUNTER.into(), InfoValue::Text("0".into()));
     set_text(info, PHASE, "authentication");
     info.remove(CHALLENGE);
@@ -262,55 +269,63 @@ fn finish(cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(),
 
 /// Verifies a response and returns its counter. Unparsable input gives the outer error, which does not count as a
 /// failed attempt.
-fn answer_of(attempt: &Attempt<'_>, answered: Answered<'_>) -> Result<Result<u32, Fault>, TokenFault> {
+fn verify_response(
+    attempt: &Attempt<'_>,
+    answered: AnsweredChallenge<'_>,
+) -> Result<Result<u32, U2fError>, TokenError> {
     #[derive(Deserialize)]
-    struct Asked {
+    struct ChallengeData {
         challenge: String,
         #[serde(default)]
         facets: Vec<String>,
     }
-    let asked: Asked = serde_json::from_str(answered.data)
-        .map_err(|_| TokenFault::Unusable("the stored challenge is corrupt"))?;
+    let expected: ChallengeData = serde_json::from_str(answered.data)
+        .map_err(|_| TokenError::Unusable("the stored challenge is corrupt"))?;
     let info = &attempt.token.info;
     let app_id = token_info::text(info, APP_ID).unwrap_or_default();
     let handle = token_info::text(info, HANDLE).and_then(base64url::decode);
     let key = token_info::text(info, PUBLIC_KEY).and_then(base64url::decode);
     let (Some(handle), Some(key)) = (handle, key) else {
-        return Err(TokenFault::Unusable("the security key is not registered yet"));
+        return Err(TokenError::Unusable("the security key is not registered yet"));
     };
     let (client_data, sent_handle, message) = match Assertion::read(attempt.otp) {
         Some(answer) => {
-            let message = of_browser(app_id, &answer.authenticator_data, &answer.signature);
+            let message = from_webauthn(app_id, &answer.authenticator_data, &answer.signature);
             (answer.client_data, answer.id, message.unwrap_or_default())
         }
         None => {
-            let sent = Sent::read(attempt.otp).map_err(TokenFault::Unusable)?;
+            let sent = ClientResponse::read(attempt.otp).map_err(TokenError::Unusable)?;
             let bytes = |text: &str| base64url::decode(text).unwrap_or_default();
             (bytes(&sent.client_data), bytes(&sent.key_handle), bytes(&sent.signature_data))
         }
     };
     if sent_handle != handle {
-        return Ok(Err(Fault::Signature));
+        return Ok(Err(U2fError::Signature));
     }
-    let client = Client { challenge: &asked.challenge, facets: &asked.facets, app_id };
+    let client = ExpectedClientData { challenge: &expected.challenge, facets: &expected.facets, app_id };
     let checked = client.check(&client_data, &["navigator.id.getAssertion", "webauthn.get"]);
-    Ok(checked.and_then(|()| log_in(&key, app_id, &client_data, &message)))
+    Ok(checked.and_then(|()| verify_assertion(&key, app_id, &client_data, &message)))
 }
 
 /// Checks that the counter has increased or wrapped around. A stale counter indicates a cloned key, unless responses
 /// arrived out of order.
-fn compare(attempt: &Attempt<'_>, answered: Answered<'_>, known: u64, counter: u32) -> Verification {
-    let begins_anew = known >= u64::from(u32::MAX) + 1 - WRAP && u64::from(counter) <= WRAP;
-    if u64::from(counter) <= known && !begins_anew {
+fn check_counter(
+    attempt: &Attempt<'_>,
+    answered: AnsweredChallenge<'_>,
+    known: u64,
+    counter: u32,
+) -> Verification {
+    let has_wrapped = known >= u64::from(u32::MAX) + 1 - WRAP && u64::from(counter) <= WRAP;
+    if u64::from(counter) <= known && !has_wrapped {
         let last = token_info::text(&attempt.usage.info, LAST_AT).unwrap_or_default();
-        let is_copied = *moment(answered.posed_at) > *last;
+        let is_copied = *format_timestamp(answered.issued_at) > *last;
         let consequence = if is_copied { ": the key was cloned, so the token is disabled" } else { "" };
         let reason = format!("the key's counter went from {known} to {counter}{consequence}");
-        return Verification::Rejected { reason, is_copied };
+        return Verification::Rejected { reason, is_cloned: is_copied };
     }
     let learned = vec![
-        Learned { key: COUNTER, value: InfoValue::Integer(counter.into()) },
-        Learned { key: LAST_AT, value: InfoValue::Text(moment(attempt.now).into()) },
+        InfoUpdate { key: COUNTER, value: InfoValue::Integer(counter.into()) },
+        InfoUpdate { key: LAST_AT, value: InfoValue::Text(format_timestamp(attempt.now).into()) },
     ];
-    Verification::Accepted(Proof { learned, ..Proof::at(counter.into()) })
+    Verification::Accepted(Proof { info_updates: learned, ..Proof::at(counter.into()) })
 }

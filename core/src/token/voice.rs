@@ -4,17 +4,17 @@
 
 use super::email::sent_counter;
 use super::hmac::hotp_of_token;
-use super::sms::{PHONE, given, submitted};
+use super::sms::{PHONE, non_blank, sent_challenge};
 use super::{
-    Answering, Attempt, Draft, Memory, Modes, Posed, Profile, Proof, Rest, TokenFault, TokenRules,
-    Verification,
+    Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, ResyncUpdate, TokenDraft,
+    TokenError, TokenRules, Verification,
 };
 use crate::context::Context;
+use crate::decide::messages::compose::call_text;
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::messages::outbox::{Sending, When, send};
-use crate::decide::messages::wording::call_text;
+use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, send};
 use crate::decision::{Refusal, Stop};
-use crate::message::text::Wording;
+use crate::message::text::MessageBody;
 use crate::record::Channel;
 use crate::record::InfoValue;
 use crate::secret::SecretText;
@@ -34,15 +34,15 @@ impl TokenRules for Voice {
         const PROFILE: Profile = Profile {
             is_challenged_by_pin: true,
             binds_transactions: true,
-            answering: Answering::WheneverOpen,
+            response_mode: ResponseMode::WheneverOpen,
             prompt: "voice call triggered",
-            ..Profile::new("voice", "voice", "KIVO", Modes::Challenge)
+            ..Profile::new("voice", "voice", "KIVO", LoginModes::Challenge)
         };
         &PROFILE
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
-        let phone = given(request.phone.as_deref()).ok_or(Refusal::MissingParameter(PHONE))?;
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
+        let phone = non_blank(request.phone.as_deref()).ok_or(Refusal::MissingParameter(PHONE))?;
         if request.seed.given.is_some() {
             let problem = "the seed of a voice token is always generated".to_owned();
             return Err(Refusal::InvalidParameter { name: "otpkey".to_owned(), problem }.into());
@@ -55,27 +55,29 @@ impl TokenRules for Voice {
         Ok(())
     }
 
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let hotp = hotp_of_token(attempt.keyring, attempt.serial, attempt.token, HASH)?;
         let called = attempt.challenge.and_then(|challenge| sent_counter(challenge.data, COUNTER));
         Ok(match called {
-            Some(counter) if hotp.is_code(attempt.otp, counter) => Verification::Accepted(Proof::UNCOUNTED),
-            Some(_) | None => Verification::Refused(Memory::Keep),
+            Some(counter) if hotp.verify(attempt.otp, counter) => Verification::Accepted(Proof::UNCOUNTED),
+            Some(_) | None => Verification::Refused(ResyncUpdate::Keep),
         })
     }
 
-    fn rest(&self, settings: &Settings) -> Option<Rest> {
+    fn cooldown(&self, settings: &Settings) -> Option<Cooldown> {
         let seconds = settings.number("VoiceBlockingTimeout", 60);
-        Some(Rest { seconds, message: "voice call with otp already submitted" })
+        Some(Cooldown { seconds, message: "voice call with otp already submitted" })
     }
 
-    fn pose(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<Posed, Stop> {
+    fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
         let counter = u64::from_be_bytes(cx.random.bytes());
         let hotp = hotp_of_token(cx.facts.keyring, trigger.serial, trigger.token, HASH)?;
         let otp = SecretText::from(hotp.code(counter).as_str());
-        let sending = Sending { channel: Channel::Voice, trigger, otp, address: PHONE };
-        send(cx, sending, When::WithReply, |cx, recipient| call_text(cx, recipient).map(Wording::Call))?;
+        let sending = OtpMessage { channel: Channel::Voice, trigger, otp, address_key: PHONE };
+        send(cx, sending, DeliveryMode::BeforeReply, |cx, recipient| {
+            call_text(cx, recipient).map(MessageBody::Call)
+        })?;
         let data = serde_json::json!({ COUNTER: counter.to_string() }).to_string();
-        Ok(submitted(trigger, self.profile().prompt.to_owned(), data))
+        Ok(sent_challenge(trigger, self.profile().prompt.to_owned(), data))
     }
 }

@@ -5,13 +5,16 @@ use hmac::{Hmac, Mac};
 use sha1::Sha1;
 use zeroize::Zeroizing;
 
-use super::{Attempt, Draft, Memory, Modes, OtpPair, Profile, Proof, TokenFault, TokenRules, Verification};
-use crate::algo::hotp::keyed;
+use super::{
+    Attempt, LoginModes, OtpPair, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
+    Verification,
+};
+use crate::algo::hotp::keyed_mac;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::facts::{Answer, Question};
 use crate::record::InfoValue;
-use crate::secret::{SecretText, equal};
+use crate::secret::{SecretText, constant_time_eq};
 use crate::settings::Settings;
 use crate::token::init::Init;
 use crate::token_info;
@@ -31,11 +34,11 @@ const URL: &str = "https://api.yubico.com/wsapi/2.0/verify";
 
 impl TokenRules for Yubico {
     fn profile(&self) -> &'static Profile {
-        const PROFILE: Profile = Profile::new("yubico", "yubico", "UBCM", Modes::Both);
+        const PROFILE: Profile = Profile::new("yubico", "yubico", "UBCM", LoginModes::Both);
         &PROFILE
     }
 
-    fn enroll(&self, _: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+    fn enroll(&self, _: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         let id = request.yubico_id.as_deref().ok_or(Refusal::MissingParameter(TOKEN_ID))?;
         let id: String = id.chars().take(ID_CHARS).collect();
         if id.chars().count() < ID_CHARS {
@@ -51,38 +54,36 @@ impl TokenRules for Yubico {
     }
 
     /// The server is asked only about OTPs of this token.
-    fn question(&self, attempt: &Attempt<'_>) -> Result<Option<Question>, TokenFault> {
+    fn question(&self, attempt: &Attempt<'_>) -> Result<Option<Question>, TokenError> {
         let Some(otp) = own_otp(attempt) else { return Ok(None) };
         let client_id = attempt.settings.text("yubico.id").map(str::trim).filter(|id| !id.is_empty());
         let (Some(client_id), Some(secret)) = (client_id, secret(attempt)?) else {
-            return Err(TokenFault::Unusable("yubico.id and yubico.secret are not configured"));
+            return Err(TokenError::Unusable("yubico.id and yubico.secret are not configured"));
         };
         let (urls, client_id) = (urls(attempt.settings)?, client_id.to_owned());
         Ok(Some(Question::ValidateYubico { urls, client_id, secret, otp }))
     }
 
     /// An inconclusive reply is a server failure and does not count as a failed attempt.
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
-        let refused = Ok(Verification::Refused(Memory::Keep));
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
+        let refused = Ok(Verification::Refused(ResyncUpdate::Keep));
         match (attempt.answer, secret(attempt)?, own_otp(attempt)) {
             (Some(Answer::Yubico { nonce, body }), Some(secret), Some(otp)) => {
                 match verdict(body, otp.expose(), nonce, &secret) {
                     Some(true) => Ok(Verification::Accepted(Proof::at(1))),
                     Some(false) => refused,
-                    None => Err(TokenFault::Unusable(
-                        "the validation server's reply was inconclusive",
-                    )),
+                    None => Err(TokenError::Unusable("the validation server's reply was inconclusive")),
                 }
             }
             (Some(Answer::Unavailable(_)), ..) => {
-                Err(TokenFault::Unusable("no Yubico validation server responded"))
+                Err(TokenError::Unusable("no Yubico validation server responded"))
             }
             _ => refused,
         }
     }
 
-    fn resync(&self, _: &Attempt<'_>, _: OtpPair<'_>) -> Result<Option<Proof>, TokenFault> {
-        Err(TokenFault::Unusable("tokens of type yubico cannot be resynchronised"))
+    fn resync(&self, _: &Attempt<'_>, _: OtpPair<'_>) -> Result<Option<Proof>, TokenError> {
+        Err(TokenError::Unusable("tokens of type yubico cannot be resynchronised"))
     }
 }
 
@@ -94,27 +95,27 @@ fn own_otp(attempt: &Attempt<'_>) -> Option<SecretText> {
     let begin = attempt.otp.get(..id.len())?;
     let otp = SecretText::new(attempt.otp.to_ascii_lowercase());
     let is_complete = otp.expose().len() >= ID_CHARS + CODE_CHARS;
-    let is_typed = otp.expose().chars().all(|letter| MODHEX.contains(letter));
-    (begin.eq_ignore_ascii_case(id) && is_complete && is_typed).then_some(otp)
+    let is_modhex = otp.expose().chars().all(|letter| MODHEX.contains(letter));
+    (begin.eq_ignore_ascii_case(id) && is_complete && is_modhex).then_some(otp)
 }
 
 /// Returns the validation URLs. Rejects Yubico's legacy HTTP URL, which would send the OTP in plaintext.
-fn urls(settings: &Settings) -> Result<Vec<String>, TokenFault> {
+fn urls(settings: &Settings) -> Result<Vec<String>, TokenError> {
     let configured = settings.text("yubico.url").filter(|urls| !urls.trim().is_empty());
     let Some(configured) = configured else { return Ok(vec![URL.to_owned()]) };
     let urls: Vec<String> =
         configured.split(',').map(|url| url.trim().to_owned()).filter(|url| !url.is_empty()).collect();
     if urls.iter().any(|url| url.starts_with("http://") && url.contains("yubico.com")) {
-        return Err(TokenFault::Unusable("yubico.url: Yubico's servers require https"));
+        return Err(TokenError::Unusable("yubico.url: Yubico's servers require https"));
     }
     Ok(urls)
 }
 
 /// Returns the base64-encoded API key. An empty key counts as unset, because anyone could sign with it.
-fn secret(attempt: &Attempt<'_>) -> Result<Option<SecretText>, TokenFault> {
-    let Some(text) = attempt.settings.opened("yubico.secret", attempt.keyring)? else { return Ok(None) };
+fn secret(attempt: &Attempt<'_>) -> Result<Option<SecretText>, TokenError> {
+    let Some(text) = attempt.settings.decrypted("yubico.secret", attempt.keyring)? else { return Ok(None) };
     let text = SecretText::from(text.expose().trim());
-    key_of(&text).ok_or(TokenFault::Unusable("yubico.secret is not base64"))?;
+    key_of(&text).ok_or(TokenError::Unusable("yubico.secret is not base64"))?;
     Ok((!text.expose().is_empty()).then_some(text))
 }
 
@@ -137,17 +138,17 @@ pub fn verdict(body: &str, otp: &str, nonce: &str, secret: &SecretText) -> Optio
     };
     let signature = BASE64.decode(value("h")?.as_bytes()).ok()?;
     let named = [(value("nonce"), nonce), (value("otp"), otp)];
-    let is_about_it = named.iter().all(|(named, asked)| named.as_deref() == Some(*asked));
-    let is_about_another =
-        named.iter().any(|(named, asked)| named.as_deref().is_some_and(|named| named != *asked));
+    let matches_request = named.iter().all(|(named, sent)| named.as_deref() == Some(*sent));
+    let is_for_other_request =
+        named.iter().any(|(named, sent)| named.as_deref().is_some_and(|named| named != *sent));
     let status = value("status")?;
     lines.retain(|line| !line.starts_with("h="));
     lines.sort_unstable();
-    let mac: Hmac<Sha1> = keyed(&key);
+    let mac: Hmac<Sha1> = keyed_mac(&key);
     let expected = mac.chain_update(lines.join("&")).finalize().into_bytes();
     match status.as_str() {
-        _ if !equal(&expected, &signature) || is_about_another => None,
-        "OK" if is_about_it => Some(true),
+        _ if !constant_time_eq(&expected, &signature) || is_for_other_request => None,
+        "OK" if matches_request => Some(true),
         "BAD_OTP" | "REPLAYED_OTP" => Some(false),
         _ => None,
     }
@@ -169,16 +170,16 @@ mod tests {
     }
 
     #[test]
-    fn only_signed_answers_to_the_question_decide() {
+    fn requires_signed_reply_matching_request() {
         let key = SecretText::from("c2VjcmV0");
-        let says = |body: &str| verdict(body, OTP, NONCE, &key);
-        assert_eq!(says(&reply("OK", SIGNED_OK)), Some(true));
-        assert_eq!(says(&reply("REPLAYED_OTP", SIGNED_REPLAYED)), Some(false));
-        assert_eq!(says(&reply("OK", SIGNED_REPLAYED)), None, "tampered");
-        assert_eq!(says(&reply("REPLAYED_OTP", SIGNED_OK)), None, "tampered");
-        assert_eq!(says(&reply("OK", "")), None);
-        assert_eq!(says(&reply("OK", SIGNED_OK).replace("h=", "x=")), None);
-        assert_eq!((says("status=OK"), says("")), (None, None));
+        let check = |body: &str| verdict(body, OTP, NONCE, &key);
+        assert_eq!(check(&reply("OK", SIGNED_OK)), Some(true));
+        assert_eq!(check(&reply("REPLAYED_OTP", SIGNED_REPLAYED)), Some(false));
+        assert_eq!(check(&reply("OK", SIGNED_REPLAYED)), None, "tampered");
+        assert_eq!(check(&reply("REPLAYED_OTP", SIGNED_OK)), None, "tampered");
+        assert_eq!(check(&reply("OK", "")), None);
+        assert_eq!(check(&reply("OK", SIGNED_OK).replace("h=", "x=")), None);
+        assert_eq!((check("status=OK"), check("")), (None, None));
         let body = reply("OK", SIGNED_OK);
         assert_eq!(verdict(&body, OTP, "another nonce", &key), None);
         assert_eq!(verdict(&body, &OTP.replace('v', "c"), NONCE, &key), None);
@@ -189,19 +190,19 @@ mod tests {
 
     /// Mimics `sendResp(S_BAD_OTP, …)` in `ykval-verify.php`. Signatures are computed as above.
     #[test]
-    fn a_no_need_not_say_what_it_is_about() {
+    fn rejection_may_omit_otp_and_nonce() {
         let key = SecretText::from("c2VjcmV0");
-        let says = |status: &str, signature: &str, more: &str| {
+        let check = |status: &str, signature: &str, more: &str| {
             let body =
                 format!("h={signature}\r\nt=2026-11-22T02:00:00Z0123\r\n{more}status={status}\r\n\r\n");
             verdict(&body, OTP, NONCE, &key)
         };
-        assert_eq!(says("BAD_OTP", "iJyGYI5YLUnEXRqqrZghnug6q4I=", ""), Some(false));
-        assert_eq!(says("REPLAYED_OTP", "d6wpWKw9UayYIGJfR66qf8Qllcg=", ""), Some(false));
-        assert_eq!(says("OK", "WOUhvm3F/GTVZUg7yLFkSyxyxWc=", ""), None, "OK requires OTP and nonce");
-        assert_eq!(says("BAD_OTP", "WOUhvm3F/GTVZUg7yLFkSyxyxWc=", ""), None, "tampered");
+        assert_eq!(check("BAD_OTP", "iJyGYI5YLUnEXRqqrZghnug6q4I=", ""), Some(false));
+        assert_eq!(check("REPLAYED_OTP", "d6wpWKw9UayYIGJfR66qf8Qllcg=", ""), Some(false));
+        assert_eq!(check("OK", "WOUhvm3F/GTVZUg7yLFkSyxyxWc=", ""), None, "OK requires OTP and nonce");
+        assert_eq!(check("BAD_OTP", "WOUhvm3F/GTVZUg7yLFkSyxyxWc=", ""), None, "tampered");
         let another = "LGnreWOkM+y3jVKpvL9tvFBfF0w=";
-        assert_eq!(says("BAD_OTP", another, "nonce=another\r\n"), None, "reply to another request");
+        assert_eq!(check("BAD_OTP", another, "nonce=another\r\n"), None, "reply to another request");
     }
 
     const SIGNED_OK: &str = "wAkSCXBszAsgFYZpZY+zhhviOz4=";

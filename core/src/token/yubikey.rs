@@ -5,16 +5,16 @@
 use data_encoding::HEXLOWER;
 use zeroize::Zeroizing;
 
-use super::hmac::typed_seed;
+use super::hmac::parse_seed;
 use super::{
-    Attempt, Draft, Learned, Memory, Modes, OtpPair, Profile, Proof, Spent, TokenFault, TokenRules,
-    Verification, seed_text,
+    Attempt, InfoUpdate, LoginModes, OtpPair, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft,
+    TokenError, TokenRules, Verification, seed_text,
 };
-use crate::algo::yubikey::{OTP_CHARS, SESSION_COUNTS, Token, decrypt, is_modhex};
+use crate::algo::yubikey::{OTP_CHARS, OtpPayload, SESSION_COUNTS, decrypt, is_modhex};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
-use crate::secret::equal;
+use crate::secret::constant_time_eq;
 use crate::seed;
 use crate::token::init::Init;
 use crate::token_info;
@@ -38,19 +38,19 @@ const PUBLIC_ID_MAX: usize = 32;
 impl TokenRules for Yubikey {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
-            is_found_by_otp: true,
+            supports_otp_lookup: true,
             is_challenged_by_pin: true,
-            ..Profile::new("yubikey", "yubikey", "UBAM", Modes::Both)
+            ..Profile::new("yubikey", "yubikey", "UBAM", LoginModes::Both)
         };
         &PROFILE
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
+    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         if request.seed.given.is_some() && request.seed.generate {
             return Err(Refusal::SeedGivenAndGenerated.into());
         }
         let key = match &request.seed.given {
-            Some(typed) => typed_seed(typed)?,
+            Some(input) => parse_seed(input)?,
             None if request.seed.generate => seed::generate(&mut cx.random, KEY_BYTES),
             None => return Err(Refusal::MissingParameter("otpkey").into()),
         };
@@ -62,52 +62,59 @@ impl TokenRules for Yubikey {
         draft.token.info.remove(PRIVATE_ID);
         draft.token.info.remove(PUBLIC_ID);
         let public_id = request.public_uid.as_deref().map(|id| id.trim().to_ascii_lowercase());
-        draft.token.digits = chars(request.otplen, public_id.as_deref())?;
+        draft.token.digits = otp_length(request.otplen, public_id.as_deref())?;
         if let Some(id) = public_id.filter(|id| !id.is_empty()) {
             draft.token.info.insert(PUBLIC_ID.into(), InfoValue::Text(id.into()));
         }
-        draft.set_shown_seed(key);
+        draft.set_and_reveal_seed(key);
         Ok(())
     }
 
-    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
-        let Some(token) = read(attempt, attempt.otp)? else {
-            return Ok(Verification::Refused(Memory::Keep));
+    fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
+        let Some(token) = decode_otp(attempt, attempt.otp)? else {
+            return Ok(Verification::Refused(ResyncUpdate::Keep));
         };
         if token.counter < attempt.usage.next_counter {
-            return Ok(Verification::Refused(Memory::Keep));
+            return Ok(Verification::Refused(ResyncUpdate::Keep));
         }
         let value = InfoValue::Text(HEXLOWER.encode(&token.private_id).into());
-        let learned = known_private_id(attempt).is_none().then_some(Learned { key: PRIVATE_ID, value });
+        let learned = known_private_id(attempt).is_none().then_some(InfoUpdate { key: PRIVATE_ID, value });
         let learned = learned.into_iter().collect();
-        Ok(Verification::Accepted(Proof { learned, ..Proof::at(token.counter) }))
+        Ok(Verification::Accepted(Proof { info_updates: learned, ..Proof::at(token.counter) }))
     }
 
-    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
-        Ok(read(attempt, attempt.otp)?
+    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
+        Ok(decode_otp(attempt, attempt.otp)?
             .is_some_and(|token| token.counter.checked_add(1) == Some(attempt.usage.next_counter)))
     }
 
-    fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenFault> {
-        let (Some(first), Some(second)) = (read(attempt, pair.first)?, read(attempt, pair.second)?) else {
+    fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenError> {
+        let (Some(first), Some(second)) =
+            (decode_otp(attempt, pair.first)?, decode_otp(attempt, pair.second)?)
+        else {
             return Ok(None);
         };
         let consecutive = first.counter >= attempt.usage.next_counter
             && first.counter.checked_add(1) == Some(second.counter)
-            && equal(&first.private_id, &second.private_id);
+            && constant_time_eq(&first.private_id, &second.private_id);
         Ok(consecutive.then(|| Proof::at(second.counter)))
     }
 
     /// Each OTP may have been the first one after the key was plugged in.
-    fn give_up(&self, _: &TokenV1, usage: &mut UsageV1, spent: Spent<'_>) -> Result<(), TokenFault> {
-        let given_up = spent.counters.saturating_mul(SESSION_COUNTS);
-        usage.next_counter = usage.next_counter.saturating_add(given_up);
+    fn invalidate_after_restore(
+        &self,
+        _: &TokenV1,
+        usage: &mut UsageV1,
+        spent: RestoreWindow<'_>,
+    ) -> Result<(), TokenError> {
+        let skipped = spent.counters.saturating_mul(SESSION_COUNTS);
+        usage.next_counter = usage.next_counter.saturating_add(skipped);
         Ok(())
     }
 }
 
 /// Decrypts an OTP and checks its public and private IDs, but not its counter.
-fn read(attempt: &Attempt<'_>, otp: &str) -> Result<Option<Token>, TokenFault> {
+fn decode_otp(attempt: &Attempt<'_>, otp: &str) -> Result<Option<OtpPayload>, TokenError> {
     let otp = otp.to_ascii_lowercase();
     let long_enough = usize::try_from(attempt.token.digits).is_ok_and(|chars| otp.len() >= chars);
     let Some((public_id, encrypted)) =
@@ -122,12 +129,13 @@ fn read(attempt: &Attempt<'_>, otp: &str) -> Result<Option<Token>, TokenFault> {
     let key = seed::key_bytes(&text)?;
     let key: Zeroizing<[u8; KEY_BYTES]> = match key.as_slice().try_into() {
         Ok(key) => Zeroizing::new(key),
-        Err(_) => return Err(TokenFault::Unusable("the AES key does not have 16 bytes")),
+        Err(_) => return Err(TokenError::Unusable("the AES key does not have 16 bytes")),
     };
     // Malformed text and a wrong checksum both just mean a wrong OTP.
     let Ok(token) = decrypt(&key, encrypted) else { return Ok(None) };
-    let same_device = known_private_id(attempt)
-        .is_none_or(|known| equal(known.as_bytes(), HEXLOWER.encode(&token.private_id).as_bytes()));
+    let same_device = known_private_id(attempt).is_none_or(|known| {
+        constant_time_eq(known.as_bytes(), HEXLOWER.encode(&token.private_id).as_bytes())
+    });
     Ok(same_device.then_some(token))
 }
 
@@ -138,10 +146,10 @@ fn known_private_id<'a>(attempt: &Attempt<'a>) -> Option<&'a str> {
 }
 
 /// Returns the OTP length. An empty `public_id` means that the key is known to send no prefix.
-fn chars(wanted: Option<u32>, public_id: Option<&str>) -> Result<u32, Refusal> {
+fn otp_length(requested: Option<u32>, public_id: Option<&str>) -> Result<u32, Refusal> {
     let Some(id) = public_id.filter(|id| !id.is_empty()) else {
         let default = if public_id.is_some() { BARE_CHARS } else { CHARS_DEFAULT };
-        return match wanted.unwrap_or(default) {
+        return match requested.unwrap_or(default) {
             chars @ 32..=64 => Ok(chars),
             chars => Err(invalid("otplen", &format!("{chars} is not between 32 and 64"))),
         };

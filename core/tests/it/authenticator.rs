@@ -25,12 +25,12 @@ pub(crate) struct Authenticator {
     user_handle: Option<String>,
 }
 
-fn text(bytes: &[u8]) -> String {
+fn base64url(bytes: &[u8]) -> String {
     BASE64URL_NOPAD.encode(bytes)
 }
 
 /// Encodes a CBOR header for a length below 65536.
-fn head(major: u8, length: usize) -> Vec<u8> {
+fn cbor_header(major: u8, length: usize) -> Vec<u8> {
     match u8::try_from(length) {
         Ok(length @ 0..24) => vec![major << 5 | length],
         Ok(length) => vec![major << 5 | 24, length],
@@ -62,9 +62,9 @@ impl Authenticator {
     }
 
     /// `navigator.credentials.create`.
-    pub(crate) fn create(&mut self, wished: &Value) -> String {
-        self.user_handle = wished["user"]["id"].as_str().map(str::to_owned);
-        let mut data = self.data(&wished["rp"]["id"], CREDENTIAL);
+    pub(crate) fn create(&mut self, options: &Value) -> String {
+        self.user_handle = options["user"]["id"].as_str().map(str::to_owned);
+        let mut data = self.data(&options["rp"]["id"], CREDENTIAL);
         data.extend([7; 16]);
         data.extend(u16::try_from(self.id.len()).unwrap().to_be_bytes());
         data.extend(&self.id);
@@ -72,14 +72,14 @@ impl Authenticator {
         data.extend([0xa4, 0x01, 0x01, 0x03, 0x27, 0x20, 0x06, 0x21, 0x58, 0x20]);
         data.extend(self.key.public_key().as_ref());
         let mut object = b"\xa3cfmtdnonegattStmt\xa0hauthData".to_vec();
-        object.extend(head(2, data.len()));
+        object.extend(cbor_header(2, data.len()));
         object.extend(data);
-        let client_data = self.client_data("webauthn.create", &wished["challenge"]);
+        let client_data = self.client_data("webauthn.create", &options["challenge"]);
         self.counter += u32::from(self.counter > 0);
         json!({
-            "id": text(&self.id), "rawId": text(&self.id), "type": "public-key",
+            "id": base64url(&self.id), "rawId": base64url(&self.id), "type": "public-key",
             "response": {
-                "clientDataJSON": text(&client_data), "attestationObject": text(&object), "transports": ["internal"],
+                "clientDataJSON": base64url(&client_data), "attestationObject": base64url(&object), "transports": ["internal"],
             },
             "clientExtensionResults": { "credProps": { "rk": true } },
         })
@@ -87,17 +87,17 @@ impl Authenticator {
     }
 
     /// `navigator.credentials.get`.
-    pub(crate) fn get(&mut self, wished: &Value) -> String {
-        let data = self.data(&wished["rpId"], 0);
-        let client_data = self.client_data("webauthn.get", &wished["challenge"]);
+    pub(crate) fn get(&mut self, options: &Value) -> String {
+        let data = self.data(&options["rpId"], 0);
+        let client_data = self.client_data("webauthn.get", &options["challenge"]);
         let signed = [&data[..], &Sha256::digest(&client_data)].concat();
         let signature = self.key.sign(&signed);
         self.counter += u32::from(self.counter > 0);
         json!({
-            "id": text(&self.id), "rawId": text(&self.id), "type": "public-key",
+            "id": base64url(&self.id), "rawId": base64url(&self.id), "type": "public-key",
             "response": {
-                "clientDataJSON": text(&client_data), "authenticatorData": text(&data),
-                "signature": text(signature.as_ref()), "userHandle": self.user_handle,
+                "clientDataJSON": base64url(&client_data), "authenticatorData": base64url(&data),
+                "signature": base64url(signature.as_ref()), "userHandle": self.user_handle,
             },
         })
         .to_string()

@@ -36,7 +36,7 @@ fn trigger(state: &mut TestState) -> ChallengeReply {
     verdict.challenge.expect("a challenge")
 }
 
-fn one(reply: ChallengeReply) -> String {
+fn single_id(reply: ChallengeReply) -> String {
     match reply {
         ChallengeReply::One(token) => token.transaction_id.as_str().to_owned(),
         several @ ChallengeReply::Several { .. } => panic!("{several:?}"),
@@ -85,7 +85,7 @@ fn password_triggers_and_the_bare_otp_answers() {
     assert_eq!(token.message, "Please enter your otp value: ");
     assert_eq!((token.serial.as_str(), token.token_type), ("A", "HMAC"));
     assert_eq!(state.usage("A").fail_count, 0);
-    let transaction = one(reply);
+    let transaction = single_id(reply);
     assert!(!run(&mut state, &answer(&transaction, "000000")).accepted);
     assert!(
         !run(&mut state, &answer(&transaction, &format!("{PASSWORD}{}", OTPS[0]))).accepted,
@@ -99,7 +99,7 @@ fn password_triggers_and_the_bare_otp_answers() {
 #[test]
 fn password_and_otp_together_still_log_in() {
     let mut state = state(false);
-    let transaction = one(trigger(&mut state));
+    let transaction = single_id(trigger(&mut state));
     assert!(check(&mut state, "alice", &format!("{PASSWORD}{}", OTPS[0])));
     assert!(!check(&mut state, "alice", &format!("{PASSWORD}{}", OTPS[0])));
     assert!(run(&mut state, &answer(&transaction, OTPS[1])).accepted, "the challenge is still open");
@@ -161,9 +161,9 @@ fn transaction_is_checked_as_one_list() {
 }
 
 #[test]
-fn challenges_of_another_type_are_none_of_the_request() {
+fn type_filter_excludes_other_challenges() {
     let mut state = state(false);
-    let transaction = one(trigger(&mut state));
+    let transaction = single_id(trigger(&mut state));
     let request = CheckTransaction {
         transaction_id: Some(transaction),
         pass: Some(SecretText::from(OTPS[0])),
@@ -179,9 +179,9 @@ fn challenges_of_another_type_are_none_of_the_request() {
 /// In a one-step login, a transaction that did not challenge the token is ignored. One that did must be answered with
 /// the bare OTP.
 #[test]
-fn transaction_of_another_login_does_not_disturb() {
+fn unrelated_transaction_id_is_ignored() {
     let mut state = state(false);
-    let transaction = one(trigger(&mut state));
+    let transaction = single_id(trigger(&mut state));
     enroll(&mut state, &init("A", SEED, "pin", "alice"));
     pin_policy(&mut state, "otppin=token_pin");
     let stale = "98765432101234567";
@@ -195,7 +195,7 @@ fn transaction_of_another_login_does_not_disturb() {
 #[test]
 fn shortened_ids_find_nothing() {
     let mut state = state(false);
-    let transaction = one(trigger(&mut state));
+    let transaction = single_id(trigger(&mut state));
     for other in [&transaction[..16], &format!("{transaction}.01"), "*", ""] {
         assert!(!run(&mut state, &answer(other, OTPS[0])).accepted, "{other}");
     }
@@ -203,43 +203,43 @@ fn shortened_ids_find_nothing() {
 }
 
 #[test]
-fn length_of_ids_is_configured() {
+fn id_length_is_configurable() {
     for (length, legal) in [("11", false), ("12", true), ("17", true), ("18", false)] {
         let mut state = state(false);
         state.set("TransactionIdLength", length);
         let reply = state.run(&check_request("alice", PASSWORD));
         assert_eq!(reply.is_ok(), legal, "{length}");
         if let Ok(verdict) = reply {
-            assert_eq!(one(verdict.challenge.unwrap()).len().to_string(), length);
+            assert_eq!(single_id(verdict.challenge.unwrap()).len().to_string(), length);
         }
     }
 }
 
 /// LinOTP also counts wrong answers in closed challenges; we do not.
 #[test]
-fn status_tells_how_far_a_challenge_is() {
+fn status_tracks_challenge_progress() {
     let mut state = state(false);
-    let transaction = one(trigger(&mut state));
-    let told = |state: &mut TestState| {
+    let transaction = single_id(trigger(&mut state));
+    let progress = |state: &mut TestState| {
         let shown = status(state, &transaction);
         assert_eq!(shown.len(), 1);
         (shown[0].received_count, shown[0].received, shown[0].valid, shown[0].open)
     };
-    assert_eq!(told(&mut state), (0, false, false, true));
+    assert_eq!(progress(&mut state), (0, false, false, true));
     assert!(!run(&mut state, &answer(&transaction, "000000")).accepted);
-    assert_eq!(told(&mut state), (1, true, false, true));
+    assert_eq!(progress(&mut state), (1, true, false, true));
     assert!(run(&mut state, &answer(&transaction, OTPS[0])).accepted);
-    assert_eq!(told(&mut state), (2, true, true, false));
+    assert_eq!(progress(&mut state), (2, true, true, false));
     assert!(!run(&mut state, &answer(&transaction, "000000")).accepted);
-    assert_eq!(told(&mut state), (2, true, true, false));
+    assert_eq!(progress(&mut state), (2, true, true, false));
     state.now = state.now.plus_seconds(121);
     assert_eq!(status(&mut state, &transaction), []);
 }
 
 #[test]
-fn status_is_told_to_whoever_knows_the_pin() {
+fn status_requires_the_pin() {
     let mut state = state(false);
-    let transaction = one(trigger(&mut state));
+    let transaction = single_id(trigger(&mut state));
     let request = |user: &str, pass: &str, serial: Option<&str>| CheckStatus {
         offline: false,
         transaction_id: Some(transaction.clone()),
@@ -255,17 +255,17 @@ fn status_is_told_to_whoever_knows_the_pin() {
         ("bob", "bob-password", None, 0),
         ("nobody", PASSWORD, None, 0),
     ];
-    for (user, pass, serial, shown) in table {
+    for (user, pass, serial, expected) in table {
         let found = state.run(&request(user, pass, serial)).unwrap().challenges;
-        assert_eq!(found.len(), shown, "{user} {pass} {serial:?}");
+        assert_eq!(found.len(), expected, "{user} {pass} {serial:?}");
     }
     assert_eq!(state.usage("A").fail_count, 0);
 }
 
 #[test]
-fn overtaken_answer_conflicts() {
+fn concurrent_answers_conflict() {
     let mut state = state(false);
-    let transaction = one(trigger(&mut state));
+    let transaction = single_id(trigger(&mut state));
     let decisions = [OTPS[0], OTPS[1]].map(|otp| state.decide(&answer(&transaction, otp)));
     let [winner, loser] = decisions;
     assert!(winner.reply.unwrap().accepted && loser.reply.unwrap().accepted);
@@ -276,7 +276,7 @@ fn overtaken_answer_conflicts() {
 
 /// The OTP is explained in `types/yubikey.rs`.
 #[test]
-fn yubikey_names_its_token() {
+fn yubikey_otp_identifies_its_token() {
     use tessera_core::decide::login::transaction::CheckYubikey;
     use tessera_core::token::init::Init;
     let mut state = TestState::with_users();
@@ -299,24 +299,28 @@ fn yubikey_names_its_token() {
 
 /// PAM leaves the realm out of the second request.
 #[test]
-fn answer_without_realm_is_that_of_the_challenged_owner() {
+fn answer_without_realm_uses_the_challenged_users_realm() {
     let mut state = state(false);
     state.add_user("guests", "alice", "g1");
-    let there = UserParams { user: "alice".to_owned(), realm: Some("lab".to_owned()), res_conf: None };
-    enroll(&mut state, &Init { user: there.clone(), ..init("L", RFC_SEED, "", "") });
-    let verdict = run(&mut state, &Check { user: there, ..check_request("", PASSWORD) });
-    let transaction = one(verdict.challenge.expect("a challenge"));
+    let in_lab = UserParams { user: "alice".to_owned(), realm: Some("lab".to_owned()), res_conf: None };
+    enroll(&mut state, &Init { user: in_lab.clone(), ..init("L", RFC_SEED, "", "") });
+    let verdict = run(&mut state, &Check { user: in_lab, ..check_request("", PASSWORD) });
+    let transaction = single_id(verdict.challenge.expect("a challenge"));
     assert!(!run(&mut state, &answer(&transaction, "000000")).accepted);
-    assert_eq!((state.usage("L").fail_count, state.usage("A").fail_count), (1, 0), "the other alice is unaffected");
+    assert_eq!(
+        (state.usage("L").fail_count, state.usage("A").fail_count),
+        (1, 0),
+        "the other alice is unaffected"
+    );
     assert!(run(&mut state, &answer(&transaction, RFC_OTPS[0])).accepted);
     let audit = state.last_audit();
     assert_eq!((&*audit.user, &*audit.realm, &*audit.serial), ("alice", "lab", "L"));
 }
 
 #[test]
-fn expired_challenge_is_none_and_costs_nothing() {
+fn expired_challenge_does_not_count_as_a_failure() {
     let mut state = state(false);
-    let transaction = one(trigger(&mut state));
+    let transaction = single_id(trigger(&mut state));
     state.now = state.now.plus_seconds(3600);
     assert_eq!(summary(&check_t(&mut state, &transaction, "000000")), None);
     assert_eq!(state.usage("A").fail_count, 0);

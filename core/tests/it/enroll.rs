@@ -69,7 +69,7 @@ fn seed_is_stored_as_typed_and_sealed_for_its_token() {
 }
 
 #[test]
-fn settings_give_the_defaults_of_new_tokens() {
+fn new_tokens_use_configured_defaults() {
     let mut state = TestState::with_users();
     for (key, value) in [
         ("DefaultOtpLen", "8"),
@@ -143,7 +143,7 @@ fn generated_seeds_differ() {
 }
 
 #[test]
-fn unknown_hash_behaves_as_sha1_unless_a_seed_must_fit_it() {
+fn unknown_hash_falls_back_to_sha1_except_for_generated_totp_seeds() {
     let mut state = TestState::with_users();
     let odd = Init { hashlib: Some("whirlpool".to_owned()), ..init("A", RFC_SEED, "", "alice") };
     let url = enroll(&mut state, &odd).otpauth_url.unwrap();
@@ -157,7 +157,7 @@ fn unknown_hash_behaves_as_sha1_unless_a_seed_must_fit_it() {
 }
 
 #[test]
-fn seed_must_come_from_one_place() {
+fn seed_needs_exactly_one_source() {
     let both = SeedSource { given: Some(SecretText::from(SEED)), generate: true };
     let typed = |token_type: &str, seed: SeedSource| Init {
         token_type: Some(token_type.to_owned()),
@@ -189,7 +189,7 @@ fn unusable_seeds_are_refused() {
 }
 
 #[test]
-fn only_what_authenticator_apps_know_is_enrolled() {
+fn rejects_parameters_that_authenticator_apps_do_not_support() {
     for digits in [0, 5, 7, 9, 10, u32::MAX] {
         let request = Init { otplen: Some(digits), ..init("A", SEED, "", "") };
         assert!(matches!(refused(&request), Refusal::InvalidParameter { .. }), "{digits} digits");
@@ -205,7 +205,7 @@ fn only_what_authenticator_apps_know_is_enrolled() {
 }
 
 #[test]
-fn refused_enrolment_leaves_nothing_behind() {
+fn rejected_enrollment_writes_nothing() {
     let mut state = TestState::with_users();
     let decision = state.decide(&Init { otplen: Some(7), ..init("A", SEED, "", "") });
     assert!(decision.reply.is_err());
@@ -213,7 +213,7 @@ fn refused_enrolment_leaves_nothing_behind() {
 }
 
 #[test]
-fn type_must_be_known_and_stay() {
+fn type_must_be_known_and_cannot_change() {
     let unknown = Init { token_type: Some("tagespasswort".to_owned()), ..init("A", SEED, "", "") };
     assert_eq!(refused(&unknown), Refusal::UnknownTokenType("tagespasswort".to_owned()));
     let mut state = alice_with_token();
@@ -257,7 +257,7 @@ fn the_realm_is_the_one_named_or_the_default_one() {
 }
 
 #[test]
-fn second_enrolment_keeps_what_it_does_not_set() {
+fn reenrollment_keeps_unspecified_fields() {
     let mut state = alice_with_token();
     state.change_token("A", |token| {
         token.description = "blue one".into();
@@ -303,14 +303,14 @@ fn token_may_be_enrolled_disabled() {
 }
 
 #[test]
-fn description_is_cut_at_eighty_characters() {
+fn description_is_truncated_to_eighty_characters() {
     let mut state = TestState::with_users();
     enroll(&mut state, &Init { description: Some("ü".repeat(81)), ..init("A", SEED, "", "") });
     assert_eq!(&*state.token("A").description, "ü".repeat(80));
 }
 
 #[test]
-fn scope_is_stored_and_described() {
+fn scope_is_stored_and_sets_the_default_description() {
     let path = |list: &str| Some(format!(r#"{{"path":[{list}]}}"#));
     for (scope, rollout, description, stored, expected) in [
         (None, false, None, None, ""),
@@ -343,8 +343,8 @@ fn secrets_are_not_in_debug_output() {
     let mut state = TestState::with_users();
     let request = init("A", SEED, "geheim", "");
     let enrolled = enroll(&mut state, &request);
-    let shown = format!("{request:?} {enrolled:?} {:?} {:?}", state.token("A"), state.last_audit());
+    let output = format!("{request:?} {enrolled:?} {:?} {:?}", state.token("A"), state.last_audit());
     for secret in [SEED, "geheim", "secret="] {
-        assert!(!shown.contains(secret), "{shown}");
+        assert!(!output.contains(secret), "{output}");
     }
 }

@@ -1,7 +1,7 @@
 //! Finding the token, or the time, that an OTP belongs to: `getSerialByOtp`, `totp_lookup`.
 
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::tokens::find::{OtpMoment, OtpOwner, SerialByOtp, TotpLookup};
+use tessera_core::decide::tokens::find::{OtpOwner, OtpTimeStep, SerialByOtp, TotpLookup};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;
@@ -30,7 +30,7 @@ fn search(otp: &str) -> SerialByOtp {
 
 /// RFC 4226 appendix D: counter 0 is 755224, counter 9 is 520489.
 #[test]
-fn an_otp_in_the_next_ten_finds_its_token_and_stays_good() {
+fn search_finds_the_token_without_consuming_the_otp() {
     let mut state = TestState::with_users();
     state.run(&init("hmac", "H1", SEED, "alice")).unwrap();
     state.run(&init("hmac", "H2", "00112233445566778899", "")).unwrap();
@@ -81,14 +81,14 @@ fn lookup(otp: &str, window: Option<&str>) -> TotpLookup {
 
 /// RFC 6238 appendix B: at 1111111109 the value is 07081804, which is step 37037036; at 1111111111 it is 14050471.
 #[test]
-fn the_moment_of_an_otp_is_found_in_the_past() {
+fn lookup_finds_the_time_of_a_past_otp() {
     let mut state = TestState::with_users();
     state.now = UnixMillis::from_seconds(1_111_111_109);
     state.run(&init("totp", "T1", SEED, "")).unwrap();
     state.now = UnixMillis::from_seconds(1_111_111_109 + 3600);
     let before = state.usage("T1");
     let expected =
-        OtpMoment { serial: Serial::from("T1"), counter: 37_037_036, seconds: 37_037_036 * 30, span: 30 };
+        OtpTimeStep { serial: Serial::from("T1"), counter: 37_037_036, seconds: 37_037_036 * 30, span: 30 };
     assert_eq!(state.run(&lookup("07081804", None)).unwrap(), Some(expected.clone()));
     assert_eq!(state.run(&lookup("07081804", Some("2h"))).unwrap(), Some(expected));
     assert_eq!(state.run(&lookup("07081804", Some("30m"))).unwrap(), None, "outside of the window");
@@ -98,7 +98,7 @@ fn the_moment_of_an_otp_is_found_in_the_past() {
 }
 
 #[test]
-fn a_look_up_needs_a_time_based_token_and_a_bounded_window() {
+fn lookup_requires_a_totp_token_and_a_bounded_window() {
     let mut state = TestState::with_users();
     state.run(&init("totp", "T1", SEED, "")).unwrap();
     state.run(&init("hmac", "H1", SEED, "")).unwrap();

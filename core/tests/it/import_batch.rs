@@ -1,10 +1,10 @@
 //! Batched `admin/loadtokens`: per-row outcomes and reimports.
 
-use tessera_core::decide::tokens::import::{BatchReport, Fate, ImportBatch, Rows};
+use tessera_core::decide::tokens::import::{BatchReport, ImportBatch, ImportOutcome, Rows};
 use tessera_core::decision::Refusal;
 use tessera_core::facts::Random;
 use tessera_core::import::format::{Format, Options, read};
-use tessera_core::import::owners::Owners;
+use tessera_core::import::owners::OwnerMode;
 use tessera_core::record::{Key, Pin, PolicyV1, Record, TokenType};
 use tessera_core::secret::Purpose;
 use tessera_core::user::{Owner, RealmName};
@@ -22,8 +22,8 @@ fn batch(rows: &Rows) -> ImportBatch {
     ImportBatch { rows: rows.clone(), enable: true, ..ImportBatch::default() }
 }
 
-fn fates(BatchReport { rows: reports, .. }: BatchReport) -> Vec<(usize, String, Fate)> {
-    reports.into_iter().map(|report| (report.place, report.serial, report.fate)).collect()
+fn outcomes(BatchReport { rows: reports, .. }: BatchReport) -> Vec<(usize, String, ImportOutcome)> {
+    reports.into_iter().map(|report| (report.line, report.serial, report.outcome)).collect()
 }
 
 #[test]
@@ -32,7 +32,10 @@ fn tokens_are_created_in_the_realm() {
     let rows = rows(Format::OathCsv, &format!("A1,{SEED}\nA2,{SEED},totp,8,60,sha256\n"));
     let realm = Some(RealmName::from("corp"));
     let reports = state.run(&ImportBatch { realm: realm.clone(), ..batch(&rows) }).unwrap();
-    assert_eq!(fates(reports), [(1, "A1".to_owned(), Fate::Created), (2, "A2".to_owned(), Fate::Created)]);
+    assert_eq!(
+        outcomes(reports),
+        [(1, "A1".to_owned(), ImportOutcome::Created), (2, "A2".to_owned(), ImportOutcome::Created)]
+    );
     let (first, second) = (state.token("A1"), state.token("A2"));
     assert_eq!((first.token_type, first.digits, first.active), (TokenType::Hmac, 6, true));
     assert_eq!((second.token_type, second.digits), (TokenType::Totp, 8));
@@ -50,8 +53,8 @@ fn a_bad_row_does_not_stop_the_others() {
     let reports = state.run(&batch(&rows)).unwrap().rows;
     let failed: Vec<usize> = reports
         .iter()
-        .filter(|report| matches!(report.fate, Fate::Failed(_)))
-        .map(|report| report.place)
+        .filter(|report| matches!(report.outcome, ImportOutcome::Failed(_)))
+        .map(|report| report.line)
         .collect();
     assert_eq!(failed, [1, 3, 4]);
     assert!(reports.iter().all(|report| !format!("{report:?}").contains("xyz")), "no seed in a report");
@@ -62,7 +65,7 @@ fn a_bad_row_does_not_stop_the_others() {
 
 /// Importing a seed again must not make its used OTPs valid again.
 #[test]
-fn a_repetition_changes_nothing() {
+fn reimport_changes_nothing() {
     let mut state = TestState::with_users();
     let rows = rows(Format::OathCsv, &format!("A1,{SEED}\n"));
     state.run(&batch(&rows)).unwrap();
@@ -73,40 +76,49 @@ fn a_repetition_changes_nothing() {
     });
     let (token, usage) = (state.token("A1"), state.usage("A1"));
     let reports = state.run(&batch(&rows)).unwrap();
-    assert_eq!(fates(reports), [(1, "A1".to_owned(), Fate::Unchanged)]);
+    assert_eq!(outcomes(reports), [(1, "A1".to_owned(), ImportOutcome::Unchanged)]);
     assert_eq!((state.token("A1"), state.usage("A1")), (token, usage));
 }
 
 #[test]
-fn another_seed_sets_the_token_up_again_and_another_type_is_refused() {
+fn new_seed_replaces_the_token_but_a_new_type_is_rejected() {
     let mut state = TestState::with_users();
     state.run(&batch(&rows(Format::OathCsv, &format!("A1,{SEED}\n")))).unwrap();
     state.change_usage("A1", |usage| usage.next_counter = 7);
     let other = rows(Format::OathCsv, "A1,00112233445566778899\n");
-    assert_eq!(fates(state.run(&batch(&other)).unwrap())[0].2, Fate::Replaced);
+    assert_eq!(outcomes(state.run(&batch(&other)).unwrap())[0].2, ImportOutcome::Replaced);
     assert_eq!(state.usage("A1").next_counter, 0);
     let totp = rows(Format::OathCsv, &format!("A1,{SEED},totp\n"));
-    assert!(matches!(fates(state.run(&batch(&totp)).unwrap())[0].2, Fate::Failed(_)));
+    assert!(matches!(outcomes(state.run(&batch(&totp)).unwrap())[0].2, ImportOutcome::Failed(_)));
     assert_eq!(state.token("A1").token_type, TokenType::Hmac);
 }
 
 /// Imports one row with a PIN for each user, optionally into a realm.
-fn import_for(state: &mut TestState, users: &[&str], realm: Option<&str>, owners: Owners) -> Vec<Fate> {
+fn import_for(
+    state: &mut TestState,
+    users: &[&str],
+    realm: Option<&str>,
+    owners: OwnerMode,
+) -> Vec<ImportOutcome> {
     let lines = users.iter().enumerate().map(|(at, user)| format!("B{at},{SEED},hotp,{user},12{at}4\n"));
     let text = format!("serial,key,type,user,pin\n{}", lines.collect::<String>());
     let mut rows = rows(Format::OathCsv, &text).to_vec();
     owners.apply(&mut rows);
     let request = ImportBatch { realm: realm.map(RealmName::from), ..batch(&rows.into()) };
-    fates(state.run(&request).unwrap()).into_iter().map(|(_, _, fate)| fate).collect()
+    outcomes(state.run(&request).unwrap()).into_iter().map(|(_, _, fate)| fate).collect()
 }
 
 #[test]
-fn users_of_a_file_get_their_tokens() {
+fn tokens_are_assigned_to_the_users_in_the_file() {
     let mut state = TestState::with_users();
-    let fates = import_for(&mut state, &["alice", "", "bob", "nobody"], Some("corp"), Owners::AsWritten);
-    let unknown = Fate::Failed("user nobody not found in realm corp".to_owned());
-    assert_eq!(fates, [Fate::Created, Fate::Created, Fate::Created, unknown]);
-    assert_eq!((state.asked.len(), state.asked_at_once), (3, 3), "all users are looked up concurrently");
+    let results = import_for(&mut state, &["alice", "", "bob", "nobody"], Some("corp"), OwnerMode::AsWritten);
+    let unknown = ImportOutcome::Failed("user nobody not found in realm corp".to_owned());
+    assert_eq!(results, [ImportOutcome::Created, ImportOutcome::Created, ImportOutcome::Created, unknown]);
+    assert_eq!(
+        (state.asked.len(), state.max_concurrent_questions),
+        (3, 3),
+        "all users are looked up concurrently"
+    );
     let owner =
         |state: &TestState, serial| state.token(serial).owner.clone().map(|owner| owner.user_id.to_string());
     assert_eq!(
@@ -120,36 +132,45 @@ fn users_of_a_file_get_their_tokens() {
 
     let mut state = TestState::with_users();
     assert_eq!(
-        import_for(&mut state, &["carol@lab", "alice"], None, Owners::AsWritten),
-        [Fate::Created, Fate::Created]
+        import_for(&mut state, &["carol@lab", "alice"], None, OwnerMode::AsWritten),
+        [ImportOutcome::Created, ImportOutcome::Created]
     );
     let realms = ["B0", "B1"].map(|serial| state.token(serial).realms[0].to_string());
     assert_eq!(realms, ["lab", "corp"], "each token gets its user's realm");
 }
 
 #[test]
-fn addresses_are_logins_only_if_somebody_says_so() {
+fn email_domains_are_stripped_only_on_request() {
     let mut state = TestState::with_users();
     let address = ["alice@example.com"];
-    let fates = import_for(&mut state, &address, Some("corp"), Owners::AsWritten);
-    assert!(matches!(&fates[0], Fate::Failed(why) if why.contains("--owners without-domain")), "{fates:?}");
-    assert_eq!(import_for(&mut state, &address, Some("corp"), Owners::WithoutDomain), [Fate::Created]);
+    let results = import_for(&mut state, &address, Some("corp"), OwnerMode::AsWritten);
+    assert!(
+        matches!(&results[0], ImportOutcome::Failed(why) if why.contains("--owners without-domain")),
+        "{results:?}"
+    );
+    assert_eq!(
+        import_for(&mut state, &address, Some("corp"), OwnerMode::WithoutDomain),
+        [ImportOutcome::Created]
+    );
     assert!(state.token("B0").owner.is_some());
     let mut state = TestState::with_users();
-    assert_eq!(import_for(&mut state, &address, Some("corp"), Owners::Ignored), [Fate::Created]);
+    assert_eq!(import_for(&mut state, &address, Some("corp"), OwnerMode::Ignored), [ImportOutcome::Created]);
     assert!(state.token("B0").owner.is_none() && state.asked.is_empty());
 }
 
 /// The user may exist, so reimporting the file later assigns the token.
 #[test]
-fn a_silent_user_store_fails_the_rows_of_its_users() {
+fn unavailable_resolver_fails_rows_with_a_user() {
     let mut state = TestState::with_users();
     state.unavailable.insert(TestState::spec("staff"));
-    let fates = import_for(&mut state, &["alice", ""], Some("corp"), Owners::AsWritten);
-    assert!(matches!(&fates[0], Fate::Failed(why) if why.contains("a user store is silent")), "{fates:?}");
+    let results = import_for(&mut state, &["alice", ""], Some("corp"), OwnerMode::AsWritten);
+    assert!(
+        matches!(&results[0], ImportOutcome::Failed(why) if why.contains("a user store is silent")),
+        "{results:?}"
+    );
     state.unavailable.clear();
-    let fates = import_for(&mut state, &["alice", ""], Some("corp"), Owners::AsWritten);
-    assert_eq!(fates, [Fate::Created, Fate::Unchanged]);
+    let results = import_for(&mut state, &["alice", ""], Some("corp"), OwnerMode::AsWritten);
+    assert_eq!(results, [ImportOutcome::Created, ImportOutcome::Unchanged]);
 }
 
 /// Returns rows for sequentially programmed Yubikeys, whose public ids share the first four bytes.
@@ -169,27 +190,31 @@ fn key_of(state: &TestState, serial: &str) -> u128 {
 }
 
 #[test]
-fn keys_in_sequence_become_tokens_of_their_own() {
+fn sequential_yubikeys_get_distinct_serials() {
     let mut state = TestState::with_users();
     for dry_run in [true, false] {
         let reports = state.run(&ImportBatch { dry_run, ..batch(&keys(0..50)) }).unwrap();
-        let created = fates(reports);
-        assert!(created.iter().all(|(_, _, fate)| *fate == Fate::Created), "{created:?}");
+        let created = outcomes(reports);
+        assert!(created.iter().all(|(_, _, outcome)| *outcome == ImportOutcome::Created), "{created:?}");
         assert_eq!((created[0].1.as_str(), created[1].1.as_str()), ("UBAM808530744_1", "UBAMecebeeejcccb_1"));
         // A later batch gets the same serials, although a dry run stores nothing.
         let rows = keys(0..50);
         let later =
             state.run(&ImportBatch { rows: rows[7..8].into(), dry_run: true, ..batch(&rows) }).unwrap();
-        assert_eq!(fates(later)[0].1, "UBAMecebeeejccci_1");
+        assert_eq!(outcomes(later)[0].1, "UBAMecebeeejccci_1");
     }
-    for (place, serial, fate) in fates(state.run(&batch(&keys(0..50))).unwrap()) {
-        assert_eq!((fate, key_of(&state, &serial)), (Fate::Unchanged, place as u128 - 1), "{serial}");
+    for (row, serial, outcome) in outcomes(state.run(&batch(&keys(0..50))).unwrap()) {
+        assert_eq!(
+            (outcome, key_of(&state, &serial)),
+            (ImportOutcome::Unchanged, row as u128 - 1),
+            "{serial}"
+        );
     }
     // The tool keeps appending to the same file.
-    let reports = fates(state.run(&batch(&keys(0..52))).unwrap());
-    assert_eq!(reports.iter().filter(|(_, _, fate)| *fate == Fate::Created).count(), 2);
+    let reports = outcomes(state.run(&batch(&keys(0..52))).unwrap());
+    assert_eq!(reports.iter().filter(|(_, _, outcome)| *outcome == ImportOutcome::Created).count(), 2);
     assert_eq!(
-        fates(state.run(&batch(&keys(60..61))).unwrap())[0].1,
+        outcomes(state.run(&batch(&keys(60..61))).unwrap())[0].1,
         "UBAMecebeeejccer_1",
         "imported from a separate file"
     );
@@ -197,35 +222,35 @@ fn keys_in_sequence_become_tokens_of_their_own() {
 
 /// Any key may already have the short serial, not just the first, because files are imported in parts and reimported.
 #[test]
-fn a_key_keeps_the_serial_it_has() {
+fn reimported_yubikey_keeps_its_serial() {
     for description in ["ecebeeejcccf", "key of alice"] {
         let mut state = TestState::with_users();
         state.run(&batch(&keys(4..5))).unwrap();
         state.change_token("UBAM808530744_1", |token| token.description = description.into());
-        let reports = fates(state.run(&batch(&keys(0..5))).unwrap());
-        let last = ("UBAM808530744_1".to_owned(), Fate::Unchanged);
+        let reports = outcomes(state.run(&batch(&keys(0..5))).unwrap());
+        let last = ("UBAM808530744_1".to_owned(), ImportOutcome::Unchanged);
         assert_eq!((reports[4].1.clone(), reports[4].2.clone()), last);
-        assert!(reports[..4].iter().all(|(_, _, fate)| *fate == Fate::Created), "{reports:?}");
+        assert!(reports[..4].iter().all(|(_, _, fate)| *fate == ImportOutcome::Created), "{reports:?}");
         assert_eq!(key_of(&state, "UBAM808530744_1"), 4);
     }
 }
 
 /// The same identity with another key means that the slot was rewritten.
 #[test]
-fn a_slot_that_was_written_again_keeps_its_serial() {
+fn reprogrammed_slot_keeps_its_serial() {
     let mut state = TestState::with_users();
     state.run(&batch(&keys(1..3))).unwrap();
     for (public_id, serial) in [("ecebeeejcccb", "UBAM808530744_1"), ("ECEBEEEJCCCD", "UBAMecebeeejcccd_1")] {
         let line = format!("Yubico OTP,d,1,{public_id},,{:032x},,,0\n", 99);
-        let reports = fates(state.run(&batch(&rows(Format::YubikeyCsv, &line))).unwrap());
-        assert_eq!(reports, [(1, serial.to_owned(), Fate::Replaced)]);
+        let reports = outcomes(state.run(&batch(&rows(Format::YubikeyCsv, &line))).unwrap());
+        assert_eq!(reports, [(1, serial.to_owned(), ImportOutcome::Replaced)]);
         assert_eq!(key_of(&state, serial), 99);
     }
 }
 
 /// As in LinOTP: `checkPolicyPost("admin", "setPin", …)` after each token of a file.
 #[test]
-fn imported_tokens_get_a_random_pin_where_a_policy_says_so() {
+fn random_pin_policy_applies_to_imports() {
     let mut state = TestState::with_users();
     let policy = |realm: &str| PolicyV1 {
         scope: "enrollment".into(),
@@ -264,24 +289,28 @@ fn the_counter_of_the_file_is_kept() {
 }
 
 #[test]
-fn a_dry_run_tells_and_leaves_no_trace() {
+fn dry_run_reports_without_writing() {
     let mut state = TestState::with_users();
     let rows = rows(Format::OathCsv, &format!("A1,{SEED}\nA2,xyz\n"));
     let reports = state.run(&ImportBatch { dry_run: true, ..batch(&rows) }).unwrap().rows;
-    assert_eq!(reports[0].fate, Fate::Created);
-    assert!(matches!(reports[1].fate, Fate::Failed(_)));
+    assert_eq!(reports[0].outcome, ImportOutcome::Created);
+    assert!(matches!(reports[1].outcome, ImportOutcome::Failed(_)));
     assert!(state.audit.is_empty());
-    assert_eq!(state.run(&batch(&rows)).unwrap().rows[0].fate, Fate::Created, "the dry run created nothing");
+    assert_eq!(
+        state.run(&batch(&rows)).unwrap().rows[0].outcome,
+        ImportOutcome::Created,
+        "the dry run created nothing"
+    );
 }
 
 /// Enrollment refuses lengths that no authenticator app supports. An import accepts them, since devices may have any
 /// length.
 #[test]
-fn lengths_that_no_app_knows_can_be_imported() {
+fn nonstandard_otp_lengths_can_be_imported() {
     let mut state = TestState::with_users();
     let rows = rows(Format::OathCsv, &format!("A1,{SEED},hotp,7\nA2,{SEED},totp,8,90\n"));
-    let fates = fates(state.run(&batch(&rows)).unwrap());
-    assert!(fates.iter().all(|(_, _, fate)| *fate == Fate::Created), "{fates:?}");
+    let fates = outcomes(state.run(&batch(&rows)).unwrap());
+    assert!(fates.iter().all(|(_, _, fate)| *fate == ImportOutcome::Created), "{fates:?}");
     assert_eq!(state.token("A1").digits, 7);
 }
 

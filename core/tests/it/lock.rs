@@ -5,9 +5,9 @@ use proptest::sample::select;
 use tessera_core::decide::rights::selection::Selection;
 use tessera_core::decide::system::policy::SetPolicy;
 use tessera_core::decide::tokens::lifecycle::Reset;
-use tessera_core::decide::tokens::set::{Change, Set};
-use tessera_core::decide::tokens::show::{Show, TokenRow};
-use tessera_core::decide::usage::lock::{LONGEST, TRIES};
+use tessera_core::decide::tokens::set::{SetProperties, TokenProperty};
+use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
+use tessera_core::decide::usage::lock::{LOCK_SECONDS_MAX, TRIES_AFTER_LOCK};
 use tessera_core::time::UnixMillis;
 
 use crate::state::TestState;
@@ -26,7 +26,7 @@ fn state() -> TestState {
     state
 }
 
-fn right(number: usize) -> String {
+fn valid_pass(number: usize) -> String {
     format!("pin{}", OTPS[number])
 }
 
@@ -55,44 +55,44 @@ fn policy(state: &mut TestState, name: &str, action: &str, user: &str, realm: &s
     state.run(&request).unwrap();
 }
 
-fn shown(state: &mut TestState, serial: &str) -> TokenRow {
-    let request = Show { serial: Some(serial.to_owned()), ..Show::default() };
+fn token_row(state: &mut TestState, serial: &str) -> TokenRow {
+    let request = ShowTokens { serial: Some(serial.to_owned()), ..ShowTokens::default() };
     state.run(&request).unwrap().rows.remove(0)
 }
 
 /// Returns the remaining lock time in seconds as listed, or `None` if the token is unlocked or locked until reset.
 fn locked_for(state: &mut TestState, serial: &str) -> Option<u64> {
     let now = state.now;
-    shown(state, serial).locked_until.map(|UnixMillis(end)| (end - now.0) / 1000)
+    token_row(state, serial).locked_until.map(|UnixMillis(end)| (end - now.0) / 1000)
 }
 
 #[test]
-fn the_owner_gets_in_again_when_the_lock_has_ended() {
+fn login_succeeds_after_the_lock_expires() {
     let mut state = state();
     guess(&mut state, 10);
-    expect(&mut state, "alice", &right(0), false, LOCKED);
+    expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
     assert_eq!(state.usage("A").next_counter, 0, "a rejected OTP is not consumed");
     wait(&mut state, 15 * MINUTE - 1);
-    expect(&mut state, "alice", &right(0), false, LOCKED);
+    expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
     wait(&mut state, 1);
-    expect(&mut state, "alice", &right(0), true, ALICE);
+    expect(&mut state, "alice", &valid_pass(0), true, ALICE);
     let usage = state.usage("A");
     assert_eq!((usage.fail_count, usage.info.len()), (0, 0), "a success clears the lock state");
 }
 
 /// 15, 30, 60, … minutes, then a day each.
 #[test]
-fn each_further_lock_lasts_twice_as_long_up_to_a_day() {
+fn lock_duration_doubles_up_to_a_day() {
     let mut state = state();
     guess(&mut state, 10);
     for minutes in [15, 30, 60, 120, 240, 480, 960, 1440, 1440, 1440] {
         assert_eq!(locked_for(&mut state, "A"), Some(minutes * MINUTE));
         wait(&mut state, minutes * MINUTE);
         assert_eq!(locked_for(&mut state, "A"), None);
-        guess(&mut state, TRIES);
+        guess(&mut state, TRIES_AFTER_LOCK);
     }
     wait(&mut state, DAY);
-    expect(&mut state, "alice", &right(3), true, ALICE);
+    expect(&mut state, "alice", &valid_pass(3), true, ALICE);
     guess(&mut state, 10);
     assert_eq!(locked_for(&mut state, "A"), Some(15 * MINUTE), "the success reset the backoff");
 }
@@ -108,37 +108,37 @@ fn a_guess_during_the_lock_does_not_lengthen_it() {
     }
     assert_eq!(locked_for(&mut state, "A"), Some(MINUTE));
     wait(&mut state, MINUTE);
-    expect(&mut state, "alice", &right(0), true, ALICE);
+    expect(&mut state, "alice", &valid_pass(0), true, ALICE);
 }
 
 #[test]
-fn without_a_rule_a_lock_lasts_until_a_person_ends_it() {
+fn lock_lasts_until_reset_by_default() {
     let mut state = alice_with_token();
     guess(&mut state, 10);
     wait(&mut state, 1000 * DAY);
-    expect(&mut state, "alice", &right(0), false, LOCKED);
+    expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
     let usage = state.usage("A");
     assert_eq!((usage.fail_count, usage.info.len()), (11, 0), "no lock state is stored");
-    assert_eq!(shown(&mut state, "A").locked_until, None);
+    assert_eq!(token_row(&mut state, "A").locked_until, None);
     state.run(&Reset { selection: Selection::serial("A") }).unwrap();
-    expect(&mut state, "alice", &right(0), true, ALICE);
+    expect(&mut state, "alice", &valid_pass(0), true, ALICE);
 }
 
 /// A new rule also helps users who are locked already: their next login starts the clock.
 #[test]
-fn a_lock_without_end_gets_one_at_the_next_login() {
+fn permanent_lock_gets_an_expiry_at_the_next_login() {
     let mut state = alice_with_token();
     guess(&mut state, 10);
     state.set("DefaultLockEnds", "15m");
     wait(&mut state, DAY);
-    expect(&mut state, "alice", &right(0), false, LOCKED);
+    expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
     assert_eq!(locked_for(&mut state, "A"), Some(15 * MINUTE));
     wait(&mut state, 15 * MINUTE);
-    expect(&mut state, "alice", &right(0), true, ALICE);
+    expect(&mut state, "alice", &valid_pass(0), true, ALICE);
 }
 
 #[test]
-fn policies_say_it_for_realms_and_users() {
+fn lock_duration_is_set_per_realm_and_user() {
     for (action, user, realm, expected) in [
         ("lock_ends=1h", "*", "corp", Some(HOUR)),
         ("lock_ends=90", "alice", "*", Some(90)),
@@ -160,19 +160,19 @@ fn policies_say_it_for_realms_and_users() {
 
 /// The one-day cap does not shorten a lock configured for two days.
 #[test]
-fn a_first_lock_may_be_longer_than_the_longest() {
+fn first_lock_may_exceed_the_cap() {
     let mut state = alice_with_token();
     state.set("DefaultLockEnds", "2d");
     guess(&mut state, 10);
     for _ in 0..3 {
-        assert!(locked_for(&mut state, "A") == Some(2 * DAY) && 2 * DAY > LONGEST);
+        assert!(locked_for(&mut state, "A") == Some(2 * DAY) && 2 * DAY > LOCK_SECONDS_MAX);
         wait(&mut state, 2 * DAY);
-        guess(&mut state, TRIES);
+        guess(&mut state, TRIES_AFTER_LOCK);
     }
 }
 
 #[test]
-fn by_serial_the_owner_or_the_realm_of_the_token_decides() {
+fn check_by_serial_uses_the_owner_or_realm_policy() {
     let mut state = alice_with_token();
     enroll(&mut state, &init("N", SEED, "pin", ""));
     state.change_token("N", |token| token.realms = vec!["lab".into()]);
@@ -198,21 +198,21 @@ fn by_serial_the_owner_or_the_realm_of_the_token_decides() {
 
 /// If the request that locks the token failed, the tenth guess could be repeated forever.
 #[test]
-fn a_policy_that_cannot_be_read_does_not_make_guesses_free() {
+fn invalid_policy_does_not_allow_unlimited_guesses() {
     let mut state = state();
     policy(&mut state, "p", "lock_ends=soon", "*", "*");
     guess(&mut state, 10);
     assert!(state.last_audit().info.contains("policy p: the value of lock_ends is soon"));
-    expect(&mut state, "alice", &right(0), false, LOCKED);
+    expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
 }
 
 #[test]
-fn a_reset_and_a_new_seed_forget_the_row_of_locks() {
+fn reset_and_new_seed_clear_the_backoff() {
     let again = |state: &mut TestState| {
         guess(state, 10);
         assert_eq!(locked_for(state, "A"), Some(15 * MINUTE));
         wait(state, 15 * MINUTE);
-        guess(state, TRIES);
+        guess(state, TRIES_AFTER_LOCK);
         assert_eq!(locked_for(state, "A"), Some(30 * MINUTE));
     };
     let mut state = state();
@@ -224,30 +224,34 @@ fn a_reset_and_a_new_seed_forget_the_row_of_locks() {
 }
 
 #[test]
-fn lists_show_a_locked_token_and_nothing_of_its_memory() {
+fn token_list_shows_the_lock_but_hides_its_state() {
     let mut state = state();
     guess(&mut state, 10);
-    let row = shown(&mut state, "A");
+    let row = token_row(&mut state, "A");
     assert_eq!((row.fail_count, row.fail_count_max), (10, 10));
     let text = row.info.text();
     assert!(text.contains("count_auth") && !text.contains("lock"), "{text}");
     assert_eq!(row.locked_until, Some(state.now.plus_seconds(15 * MINUTE)));
     wait(&mut state, 15 * MINUTE);
-    let row = shown(&mut state, "A");
-    assert_eq!((row.fail_count, row.locked_until), (10 - TRIES, None), "it may fail {TRIES} times");
+    let row = token_row(&mut state, "A");
+    assert_eq!(
+        (row.fail_count, row.locked_until),
+        (10 - TRIES_AFTER_LOCK, None),
+        "it may fail {TRIES_AFTER_LOCK} times"
+    );
     enroll(&mut state, &init("B", SEED, "pin", "bob"));
     state.change_usage("B", |usage| usage.fail_count = 8);
-    let request = Show { sort_by: Some("FailCount".to_owned()), ..Show::default() };
+    let request = ShowTokens { sort_by: Some("FailCount".to_owned()), ..ShowTokens::default() };
     let serials: Vec<String> =
         state.run(&request).unwrap().rows.iter().map(|row| row.serial.to_string()).collect();
     assert_eq!(serials, ["A", "B"], "sorted by the effective fail count");
 }
 
 #[test]
-fn another_limit_of_failures_opens_and_closes() {
+fn changing_the_failure_limit_unlocks_and_locks() {
     let set = |state: &mut TestState, limit: u32| {
-        let changes = vec![Change::MaxFailCount(limit)];
-        state.run(&Set { selection: Selection::serial("A"), changes }).unwrap();
+        let changes = vec![TokenProperty::MaxFailCount(limit)];
+        state.run(&SetProperties { selection: Selection::serial("A"), changes }).unwrap();
     };
     let mut state = state();
     guess(&mut state, 10);
@@ -260,17 +264,17 @@ fn another_limit_of_failures_opens_and_closes() {
     );
     set(&mut state, 0);
     wait(&mut state, DAY);
-    expect(&mut state, "alice", &right(0), false, LOCKED);
-    assert_eq!(shown(&mut state, "A").locked_until, None, "a limit of zero locks permanently");
+    expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
+    assert_eq!(token_row(&mut state, "A").locked_until, None, "a limit of zero locks permanently");
     set(&mut state, 1);
     expect(&mut state, "alice", "pin000000", false, WRONG);
-    expect(&mut state, "alice", &right(0), false, LOCKED);
+    expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
 }
 
 /// During an upgrade, an older node counts failures and clears them after a success, but does not know that locks
 /// expire.
 #[test]
-fn a_node_that_knows_no_end_keeps_the_token_locked_and_gives_no_tries_away() {
+fn older_node_keeps_the_lock_and_grants_no_extra_attempts() {
     let mut state = state();
     guess(&mut state, 10);
     wait(&mut state, 15 * MINUTE);
@@ -279,8 +283,8 @@ fn a_node_that_knows_no_end_keeps_the_token_locked_and_gives_no_tries_away() {
     guess(&mut state, 2);
     // The third try goes to the older node.
     state.change_usage("A", |usage| usage.fail_count += 1);
-    assert_eq!((state.usage("A").fail_count, shown(&mut state, "A").locked_until), (10, None));
-    expect(&mut state, "alice", &right(0), false, LOCKED);
+    assert_eq!((state.usage("A").fail_count, token_row(&mut state, "A").locked_until), (10, None));
+    expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
     assert_eq!(locked_for(&mut state, "A"), Some(30 * MINUTE));
 }
 
@@ -301,13 +305,13 @@ fn the_target_of_a_forward_token_is_locked_by_its_owners_rule() {
     guess(&mut state, 10);
     assert_eq!((locked_for(&mut state, "A"), locked_for(&mut state, "B")), (Some(HOUR), Some(2 * HOUR)));
     wait(&mut state, HOUR);
-    expect(&mut state, "alice", &right(0), true, ALICE);
+    expect(&mut state, "alice", &valid_pass(0), true, ALICE);
     assert_eq!(locked_for(&mut state, "B"), None, "a success clears the target's failures");
     assert!(check(&mut state, "bob", &format!("bob-pin{}", OTPS[1])));
 }
 
 #[test]
-fn the_owner_of_a_token_is_not_asked_for_before_it_is_locked() {
+fn owner_is_not_looked_up_until_the_token_locks() {
     let mut state = alice_with_token();
     policy(&mut state, "p", "lock_ends=1h", "alice", "*");
     state.asked.clear();
@@ -335,35 +339,35 @@ proptest! {
 
     /// With a first lock of 15 minutes: 10 guesses, then 3 after each of the six locks that end within a day.
     #[test]
-    fn guesses_are_few_and_the_owner_gets_in_after_the_lock(
+    fn guesses_are_bounded_and_locks_expire(
         events in proptest::collection::vec(event(), 1..150),
     ) {
         let mut state = state();
-        let mut looked_at: Vec<u64> = Vec::new();
+        let mut guess_times: Vec<u64> = Vec::new();
         for event in events {
             match event {
                 Event::Wait(seconds) => wait(&mut state, seconds),
                 Event::Guess => {
-                    let locked = shown(&mut state, "A").locked_until.is_some();
+                    let locked = token_row(&mut state, "A").locked_until.is_some();
                     prop_assert!(!check(&mut state, "alice", "pin000000"));
                     let refused = &*state.last_audit().action_detail == LOCKED;
                     prop_assert_eq!(refused, locked, "lists and logins agree");
                     if !refused {
-                        looked_at.push(state.now.seconds());
+                        guess_times.push(state.now.seconds());
                     }
                 }
             }
             let now = state.now.seconds();
-            let today = looked_at.iter().filter(|at| **at + DAY > now).count();
+            let today = guess_times.iter().filter(|at| **at + DAY > now).count();
             prop_assert!(today <= 28, "{today} guesses within a day");
         }
-        let row = shown(&mut state, "A");
+        let row = token_row(&mut state, "A");
         if let Some(end) = row.locked_until {
-            prop_assert!(end <= state.now.plus_seconds(LONGEST));
-            prop_assert!(!check(&mut state, "alice", &right(0)));
+            prop_assert!(end <= state.now.plus_seconds(LOCK_SECONDS_MAX));
+            prop_assert!(!check(&mut state, "alice", &valid_pass(0)));
             state.now = end;
         }
-        prop_assert!(check(&mut state, "alice", &right(0)));
+        prop_assert!(check(&mut state, "alice", &valid_pass(0)));
         prop_assert_eq!(state.usage("A").info.len(), 0);
     }
 }

@@ -1,6 +1,6 @@
 //! Replacing a lost token.
 
-use tessera_core::decide::system::provider::{Named, SetProvider};
+use tessera_core::decide::system::provider::{ProviderParams, SetProvider};
 use tessera_core::decide::tokens::losttoken::{LostToken, Replacement};
 use tessera_core::decision::Refusal;
 use tessera_core::record::{InfoValue, TokenType};
@@ -20,7 +20,7 @@ fn replace(state: &mut TestState, serial: &str) -> Replacement {
 
 /// The clock is set to 2026-11-21T20:30:00Z.
 #[test]
-fn password_stands_in_for_the_lost_token() {
+fn password_token_replaces_the_lost_token() {
     let mut state = alice_with_token();
     let replacement = replace(&mut state, "A");
     assert_eq!((replacement.serial.as_str(), replacement.token_type), ("lostA", "pw"));
@@ -41,7 +41,7 @@ fn password_stands_in_for_the_lost_token() {
 }
 
 #[test]
-fn second_loss_gives_another_password() {
+fn second_replacement_gets_a_new_password() {
     let mut state = alice_with_token();
     let first = replace(&mut state, "A").password;
     state.change_usage("lostA", |usage| usage.fail_count = 10);
@@ -71,7 +71,7 @@ fn pin_of_a_spass_token_is_not_copied() {
 }
 
 #[test]
-fn only_tokens_of_existing_users_can_be_lost() {
+fn replacement_requires_an_existing_owner() {
     let mut state = alice_with_token();
     enroll(&mut state, &init("N", SEED, "", ""));
     assert!(matches!(state.run(&lost("N")), Err(Refusal::Other(_))));
@@ -89,15 +89,16 @@ fn only_tokens_of_existing_users_can_be_lost() {
 /// The first provider of a channel is the default.
 fn add_provider(state: &mut TestState, channel: &str) {
     let some = |text: &str| Some(text.to_owned());
-    let named = Named { channel: some(channel), name: some("A"), managed: None };
+    let named = ProviderParams { channel: some(channel), name: some("A"), managed: None };
     let class = if channel == "sms" { "FileSMSProvider" } else { "SMTPEmailProvider" };
-    let request = SetProvider { named, class: some(class), timeout: some("5"), ..SetProvider::default() };
+    let request =
+        SetProvider { params: named, class: some(class), timeout: some("5"), ..SetProvider::default() };
     state.run(&request).unwrap();
 }
 
 /// Users with an address or phone number get an email or SMS token. All others get a password.
 #[test]
-fn messages_stand_in_for_the_lost_token_of_a_user_who_can_be_reached() {
+fn email_or_sms_token_replaces_the_lost_token() {
     let (mail, phone) = ("Please check your emails", "Please check your phone");
     for (kind, email, mobile, expected) in [
         ("email", Some("a@example.com"), None, ("email", Some(mail))),

@@ -8,7 +8,7 @@ use tessera_core::facts::Random;
 
 const SEEDS: usize = 1000;
 /// oathtool prints the OTP for the given time and this many more.
-const FURTHER: u64 = 9;
+const EXTRA_STEPS: u64 = 9;
 
 /// Checks a thousand random seeds, spread over all combinations of hash, digits and time step, ten steps each.
 #[test]
@@ -31,7 +31,7 @@ fn values_agree_with_oathtool() {
         let hotp = Hotp::new(&seed, hash, digits).unwrap();
         let first = time / step;
         let ours: Vec<String> =
-            (first..=first + FURTHER).map(|counter| hotp.code(counter).as_str().to_owned()).collect();
+            (first..=first + EXTRA_STEPS).map(|counter| hotp.code(counter).as_str().to_owned()).collect();
         assert_eq!(ours, expected, "{mode} {digits} digits {step} s at {time}, seed {seed:02x?}");
     }
 }
@@ -40,7 +40,7 @@ fn oathtool(mode: &str, digits: u32, step: u64, time: u64, seed: &[u8]) -> Vec<S
     let hex: String = seed.iter().map(|byte| format!("{byte:02x}")).collect();
     let output = Command::new("oathtool")
         .arg(format!("--totp={mode}"))
-        .args(["-d", &digits.to_string(), "-s", &step.to_string(), "-w", &FURTHER.to_string()])
+        .args(["-d", &digits.to_string(), "-s", &step.to_string(), "-w", &EXTRA_STEPS.to_string()])
         .args(["-N", &format!("@{time}"), &hex])
         .output()
         .unwrap_or_else(|error| panic!("this test needs oathtool; `./test servers` installs it: {error}"));

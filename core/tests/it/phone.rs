@@ -13,29 +13,29 @@ use sha2::{Digest as _, Sha256, Sha512};
 use tessera_core::secret::hmac_sha256;
 
 /// A fixed value in place of the phone's random ephemeral key.
-const DRAWN: [u8; 32] = [0x42; 32];
+const EPHEMERAL_KEY: [u8; 32] = [0x42; 32];
 
 fn read(url: &str, action: &str) -> Vec<u8> {
     BASE64URL_NOPAD.decode(url.strip_prefix(&format!("lseqr://{action}/")).unwrap().as_bytes()).unwrap()
 }
 
 /// Derives the key and the nonce (or counter block) from a shared secret.
-fn halves(shared: &[u8]) -> ([u8; 16], [u8; 16]) {
+fn derive_key_and_nonce(shared: &[u8]) -> ([u8; 16], [u8; 16]) {
     let hash = Sha256::digest(shared);
     (hash[..16].try_into().unwrap(), hash[16..].try_into().unwrap())
 }
 
 /// Encrypts a phone's key for the server in a pairing URL.
-fn paired(url: &str, inner: impl FnOnce(&[u8]) -> Vec<u8>) -> String {
+fn pairing_response(url: &str, inner: impl FnOnce(&[u8]) -> Vec<u8>) -> String {
     let data = read(url, "pair");
     assert_eq!(data[0], 2, "version");
     let server = CompressedEdwardsY(data[10..42].try_into().unwrap()).decompress().unwrap().to_montgomery();
     let serial = data[42..].split(|byte| *byte == 0).next().unwrap();
-    let (key, nonce) = halves(&server.mul_clamped(DRAWN).to_bytes());
+    let (key, nonce) = derive_key_and_nonce(&server.mul_clamped(EPHEMERAL_KEY).to_bytes());
     let head = [&[1][..], &data[6..10]].concat();
     let payload = Payload { msg: &inner(serial), aad: &head };
     let sealed = Eax::<Aes128>::new(&key.into()).encrypt(&Nonce::from(nonce), payload).unwrap();
-    let point = MontgomeryPoint::mul_base_clamped(DRAWN).to_bytes();
+    let point = MontgomeryPoint::mul_base_clamped(EPHEMERAL_KEY).to_bytes();
     BASE64URL_NOPAD.encode(&[&head[..], &point, &sealed].concat())
 }
 
@@ -45,7 +45,7 @@ pub(crate) struct QrPhone(pub(crate) [u8; 32]);
 impl QrPhone {
     pub(crate) fn pair(&self, url: &str) -> String {
         let public = MontgomeryPoint::mul_base_clamped(self.0).to_bytes();
-        paired(url, |serial| [&[2, 7, 0, 0, 0][..], &public, serial, &[0, 0]].concat())
+        pairing_response(url, |serial| [&[2, 7, 0, 0, 0][..], &public, serial, &[0, 0]].concat())
     }
 
     /// Returns the displayed message, the signature and the displayed code.
@@ -53,13 +53,13 @@ impl QrPhone {
         let raw = read(url, "chal");
         let (head, point) = (&raw[..5], MontgomeryPoint(raw[5..37].try_into().unwrap()));
         let first = Sha256::digest(point.mul_clamped(self.0).to_bytes());
-        let (answering, nonce) = halves(&first);
+        let (mac_key, nonce) = derive_key_and_nonce(&first);
         let key: [u8; 16] = first[..16].try_into().unwrap();
         let payload = Payload { msg: &raw[37..], aad: head };
         let plain = Eax::<Aes128>::new(&key.into()).decrypt(&Nonce::from(nonce), payload).unwrap();
         let signed = if plain[1] & 0x08 == 0 { 0 } else { 32 };
         let message = plain[10 + signed..].split(|byte| *byte == 0).next().unwrap();
-        let answer = hmac_sha256(&answering, &[&nonce, &plain]);
+        let answer = hmac_sha256(&mac_key, &[&nonce, &plain]);
         let from = usize::from(answer[31] & 15);
         let number = u32::from_be_bytes(answer[from..from + 4].try_into().unwrap()) & 0x7fff_ffff;
         let width = usize::try_from(digits).unwrap();
@@ -78,7 +78,7 @@ impl PushPhone {
 
     pub(crate) fn pair(&self, url: &str, address: &str) -> String {
         let key = self.key();
-        paired(url, |serial| {
+        pairing_response(url, |serial| {
             let texts = [serial, &[0, 0], address.as_bytes(), &[0]].concat();
             let inner = [&[4, 9, 0, 0, 0][..], key.public_key().as_ref(), &texts].concat();
             [&inner, key.sign(&inner).as_ref()].concat()
@@ -86,15 +86,15 @@ impl PushPhone {
     }
 
     /// Signs the user's decision on a push request.
-    pub(crate) fn decide(&self, url: &str, word: &str) -> String {
+    pub(crate) fn decide(&self, url: &str, decision: &str) -> String {
         let raw = read(url, "push");
         let (body, server_signature) = raw.split_at(raw.len() - 64);
         let secret: [u8; 32] = Sha512::digest(self.0)[..32].try_into().unwrap();
         let point = MontgomeryPoint(body[5..37].try_into().unwrap());
-        let (key, counter) = halves(&point.mul_clamped(secret).to_bytes());
+        let (key, counter) = derive_key_and_nonce(&point.mul_clamped(secret).to_bytes());
         let mut plain = body[37..].to_vec();
         Ctr128BE::<Aes128>::new(&key.into(), &counter.into()).apply_keystream(&mut plain);
-        let signed = [&[2][..], word.as_bytes(), &[0], server_signature, &plain].concat();
+        let signed = [&[2][..], decision.as_bytes(), &[0], server_signature, &plain].concat();
         BASE64URL_NOPAD.encode(self.key().sign(&signed).as_ref())
     }
 }

@@ -108,7 +108,7 @@ impl Run {
     }
 
     /// Applies an event and returns the counters that were accepted.
-    fn happen(&mut self, event: Event) -> Vec<u64> {
+    fn apply(&mut self, event: Event) -> Vec<u64> {
         match event {
             Event::Login(distance) => {
                 let counter = self.counter(distance);
@@ -168,7 +168,7 @@ proptest! {
         let mut used = BTreeSet::new();
         for event in events {
             let before = run.state.usage("A").next_counter;
-            let accepted = run.happen(event);
+            let accepted = run.apply(event);
             let after = run.state.usage("A").next_counter;
             prop_assert!(after >= before, "{event:?} moved the counter from {before} back to {after}");
             if accepted.is_empty() {
@@ -205,15 +205,15 @@ proptest! {
         token_type in select(vec!["hmac", "totp"]),
         distance in -40_i64..40,
         window in 0_u32..30,
-        bar in -50_i64..50,
+        counter_offset in -50_i64..50,
     ) {
         let mut run = Run::new(token_type);
         run.state.change_token("A", |token| token.sync_window = window);
         let reach = i64::from(window);
         let expected = if run.time_based {
-            let next_counter = run.counter(bar);
+            let next_counter = run.counter(counter_offset);
             run.state.change_usage("A", |usage| usage.next_counter = next_counter);
-            distance >= bar && (-1 - reach..reach - 1).contains(&distance) && (-reach..reach).contains(&(distance + 1))
+            distance >= counter_offset && (-1 - reach..reach - 1).contains(&distance) && (-reach..reach).contains(&(distance + 1))
         } else {
             run.state.change_usage("A", |usage| usage.next_counter = 100);
             (0..reach).contains(&distance)
@@ -228,7 +228,7 @@ proptest! {
     /// Two nodes decide on the same state: the second conflicts, decides again, and refuses an OTP used or skipped by
     /// then.
     #[test]
-    fn overtaken_login_conflicts(
+    fn concurrent_logins_conflict(
         token_type in select(vec!["hmac", "totp"]),
         first in 0_i64..9,
         second in 0_i64..9,
@@ -248,7 +248,7 @@ proptest! {
 
     /// Any concurrent change to the token or the configuration forces the login to be retried.
     #[test]
-    fn login_overtaken_by_a_change_conflicts(change in 0_u8..6) {
+    fn login_conflicts_with_a_concurrent_change(change in 0_u8..6) {
         let mut run = Run::new("hmac");
         let request = check_request("alice", &format!("pin{}", run.otp(0)));
         let decision = run.state.decide(&request);

@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
 use tessera_core::decide::login::validate::{Check, CheckSerial};
-use tessera_core::decide::tokens::import::{Fate, ImportBatch, Rows};
+use tessera_core::decide::tokens::import::{ImportBatch, ImportOutcome, Rows};
 use tessera_core::facts::Random;
 use tessera_core::import::format::{Format, Options, read};
 use tessera_core::secret::SecretText;
@@ -41,9 +41,9 @@ fn rows() -> Rows {
     read(Format::OathCsv, &text, &Options::default(), &mut Random::new(&[1; 32])).unwrap().rows.into()
 }
 
-fn import(state: &mut TestState, dry_run: bool) -> Fate {
+fn import(state: &mut TestState, dry_run: bool) -> ImportOutcome {
     let request = ImportBatch { rows: rows(), enable: true, dry_run, ..ImportBatch::default() };
-    state.run(&request).unwrap().rows.remove(0).fate
+    state.run(&request).unwrap().rows.remove(0).outcome
 }
 
 fn login(state: &mut TestState, forwarded: bool, counter: u64) -> bool {
@@ -60,9 +60,9 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 48, ..ProptestConfig::default() })]
 
     #[test]
-    fn no_value_is_good_twice_whatever_is_imported_again(events in proptest::collection::vec(event(), 1..40)) {
+    fn reimport_never_revalidates_an_otp(events in proptest::collection::vec(event(), 1..40)) {
         let mut state = TestState::with_users();
-        prop_assert_eq!(import(&mut state, false), Fate::Created);
+        prop_assert_eq!(import(&mut state, false), ImportOutcome::Created);
         let forward = Init {
             token_type: Some("forward".to_owned()),
             serial: Some("F".to_owned()),
@@ -89,8 +89,8 @@ proptest! {
                         prop_assert!(!login(&mut state, forwarded, *counter), "{counter} was replayed");
                     }
                 }
-                Event::Import => prop_assert_eq!(import(&mut state, false), Fate::Unchanged),
-                Event::DryRun => prop_assert_eq!(import(&mut state, true), Fate::Unchanged),
+                Event::Import => prop_assert_eq!(import(&mut state, false), ImportOutcome::Unchanged),
+                Event::DryRun => prop_assert_eq!(import(&mut state, true), ImportOutcome::Unchanged),
             }
             prop_assert!(state.usage("A").next_counter >= before, "the counter went back");
         }

@@ -21,7 +21,7 @@ const FAILURES_MAX: u32 = 3;
 const DAY: u64 = 86_400;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
+enum TokenKind {
     Pw,
     PwOnce,
     Spass,
@@ -33,7 +33,7 @@ enum Kind {
 #[derive(Clone, Copy, Debug)]
 enum Event {
     /// The correct value; for a Yubikey, the OTP with this number.
-    Right(usize),
+    Correct(usize),
     /// The value from this many days ago, or another wrong one.
     Wrong(u64),
     WrongPin,
@@ -44,7 +44,7 @@ enum Event {
 
 fn event() -> impl Strategy<Value = Event> {
     prop_oneof![
-        5 => (0_usize..4).prop_map(Event::Right),
+        5 => (0_usize..4).prop_map(Event::Correct),
         2 => (1_u64..3).prop_map(Event::Wrong),
         1 => Just(Event::WrongPin),
         2 => Just(Event::ResetFailures),
@@ -55,7 +55,7 @@ fn event() -> impl Strategy<Value = Event> {
 /// The state under test, and the model's view of it.
 struct Run {
     state: TestState,
-    kind: Kind,
+    kind: TokenKind,
     failures: u32,
     successes: usize,
     /// Yubikey OTPs that the validation server has seen.
@@ -68,12 +68,12 @@ fn yubikey(number: usize) -> String {
 }
 
 impl Run {
-    fn new(kind: Kind) -> Self {
+    fn new(kind: TokenKind) -> Self {
         let (name, seed) = match kind {
-            Kind::Pw | Kind::PwOnce => ("pw", "geheim"),
-            Kind::Spass | Kind::SpassOnce => ("spass", ""),
-            Kind::Dpw => ("dpw", "12341234123412341234123412341234"),
-            Kind::Yubico => ("yubico", ""),
+            TokenKind::Pw | TokenKind::PwOnce => ("pw", "geheim"),
+            TokenKind::Spass | TokenKind::SpassOnce => ("spass", ""),
+            TokenKind::Dpw => ("dpw", "12341234123412341234123412341234"),
+            TokenKind::Yubico => ("yubico", ""),
         };
         let given = (!seed.is_empty()).then(|| SecretText::from(seed));
         let mut state = TestState::with_users();
@@ -82,7 +82,7 @@ impl Run {
             &Init {
                 token_type: Some(name.to_owned()),
                 seed: SeedSource { given, generate: false },
-                once: matches!(kind, Kind::PwOnce | Kind::SpassOnce),
+                once: matches!(kind, TokenKind::PwOnce | TokenKind::SpassOnce),
                 yubico_id: Some("vvincredible".to_owned()),
                 ..init("A", "", "pin", "alice")
             },
@@ -101,21 +101,21 @@ impl Run {
         dpw::code(b"12341234123412341234123412341234", date, 6).unwrap()
     }
 
-    fn right(&self, number: usize) -> String {
+    fn correct(&self, number: usize) -> String {
         match self.kind {
-            Kind::Pw | Kind::PwOnce => "geheim".to_owned(),
-            Kind::Spass | Kind::SpassOnce => String::new(),
-            Kind::Dpw => self.day_password(0),
-            Kind::Yubico => yubikey(number),
+            TokenKind::Pw | TokenKind::PwOnce => "geheim".to_owned(),
+            TokenKind::Spass | TokenKind::SpassOnce => String::new(),
+            TokenKind::Dpw => self.day_password(0),
+            TokenKind::Yubico => yubikey(number),
         }
     }
 
     fn wrong(&self, days_ago: u64) -> String {
         match self.kind {
-            Kind::Pw | Kind::PwOnce => "geheiM".to_owned(),
-            Kind::Spass | Kind::SpassOnce => "x".to_owned(),
-            Kind::Dpw => self.day_password(days_ago),
-            Kind::Yubico => yubikey(0).replace("vvin", "vvni"),
+            TokenKind::Pw | TokenKind::PwOnce => "geheiM".to_owned(),
+            TokenKind::Spass | TokenKind::SpassOnce => "x".to_owned(),
+            TokenKind::Dpw => self.day_password(days_ago),
+            TokenKind::Yubico => yubikey(0).replace("vvin", "vvni"),
         }
     }
 
@@ -137,7 +137,7 @@ impl Run {
 
     /// Attempts a login and returns the actual and expected results.
     fn login(&mut self, pass: &str, is_right: bool) -> (bool, bool) {
-        let used_up = matches!(self.kind, Kind::PwOnce | Kind::SpassOnce) && self.successes > 0;
+        let used_up = matches!(self.kind, TokenKind::PwOnce | TokenKind::SpassOnce) && self.successes > 0;
         let expected = is_right && self.failures < FAILURES_MAX && !used_up;
         let accepted = check(&mut self.state, "alice", pass);
         self.failures = if expected { 0 } else { self.failures + 1 };
@@ -145,13 +145,13 @@ impl Run {
         (accepted, expected)
     }
 
-    fn happen(&mut self, event: Event) -> (bool, bool) {
+    fn apply(&mut self, event: Event) -> (bool, bool) {
         match event {
-            Event::Right(number) => {
+            Event::Correct(number) => {
                 self.prepare(number);
-                let pass = format!("pin{}", self.right(number));
+                let pass = format!("pin{}", self.correct(number));
                 let asked = self.failures < FAILURES_MAX;
-                let is_right = self.kind != Kind::Yubico || !self.seen.contains(&number);
+                let is_right = self.kind != TokenKind::Yubico || !self.seen.contains(&number);
                 if asked {
                     self.seen.push(number);
                 }
@@ -160,12 +160,12 @@ impl Run {
             Event::Wrong(days_ago) => {
                 let value = self.wrong(days_ago);
                 // One time in a million, two days share a password.
-                let is_right = self.kind == Kind::Dpw && value == self.right(0);
+                let is_right = self.kind == TokenKind::Dpw && value == self.correct(0);
                 self.login(&format!("pin{value}"), is_right)
             }
             Event::WrongPin => {
                 self.prepare(0);
-                let pass = format!("nip{}", self.right(0));
+                let pass = format!("nip{}", self.correct(0));
                 self.login(&pass, false)
             }
             Event::ResetFailures => {
@@ -185,14 +185,14 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 64, ..ProptestConfig::default() })]
 
     #[test]
-    fn exactly_what_is_right_now_is_accepted(
-        kind in select(vec![Kind::Pw, Kind::PwOnce, Kind::Spass, Kind::SpassOnce, Kind::Dpw, Kind::Yubico]),
+    fn accepts_exactly_the_currently_valid_values(
+        kind in select(vec![TokenKind::Pw, TokenKind::PwOnce, TokenKind::Spass, TokenKind::SpassOnce, TokenKind::Dpw, TokenKind::Yubico]),
         events in proptest::collection::vec(event(), 1..30),
     ) {
         let mut run = Run::new(kind);
         for event in events {
             let before = run.state.usage("A").next_counter;
-            let (accepted, expected) = run.happen(event);
+            let (accepted, expected) = run.apply(event);
             prop_assert_eq!(accepted, expected, "{:?}: {}", event, run.state.last_audit().action_detail);
             let usage = run.state.usage("A");
             prop_assert_eq!(usage.fail_count, run.failures, "{:?}", event);
@@ -200,6 +200,6 @@ proptest! {
         }
         // Only Yubikey OTPs may go to the validation server.
         let questions = run.state.asked.iter().filter(|asked| matches!(asked, Question::ValidateYubico { .. }));
-        prop_assert!(kind == Kind::Yubico || questions.count() == 0);
+        prop_assert!(kind == TokenKind::Yubico || questions.count() == 0);
     }
 }

@@ -21,7 +21,7 @@ const SUITE: &str = "OCRA-1:HOTP-SHA256-8:C-QN08";
 const QUESTION: &str = "12345678";
 
 #[derive(Clone, Copy, Debug)]
-enum Kind {
+enum TokenKind {
     Motp,
     Yubikey,
     Ocra2,
@@ -55,23 +55,23 @@ fn event() -> impl Strategy<Value = Event> {
 /// A device and the server it logs in to.
 struct Run {
     state: TestState,
-    kind: Kind,
+    kind: TokenKind,
     /// Counters or slots of accepted values.
     accepted: Vec<u64>,
 }
 
 impl Run {
-    fn new(kind: Kind) -> Self {
+    fn new(kind: TokenKind) -> Self {
         let (name, seed) = match kind {
-            Kind::Motp => ("motp", "0123456789abcdef"),
-            Kind::Yubikey => ("yubikey", "9163508031b20d2fbb1868954e041729"),
-            Kind::Ocra2 => ("ocra2", "3132333435363738393031323334353637383930"),
+            TokenKind::Motp => ("motp", "0123456789abcdef"),
+            TokenKind::Yubikey => ("yubikey", "9163508031b20d2fbb1868954e041729"),
+            TokenKind::Ocra2 => ("ocra2", "3132333435363738393031323334353637383930"),
         };
         let request = Init {
             token_type: Some(name.to_owned()),
             // With eight characters, two slots in a window hardly ever share a value.
-            otplen: matches!(kind, Kind::Motp).then_some(8),
-            device_pin: matches!(kind, Kind::Motp).then(|| SecretText::from("1234")),
+            otplen: matches!(kind, TokenKind::Motp).then_some(8),
+            device_pin: matches!(kind, TokenKind::Motp).then(|| SecretText::from("1234")),
             ocra: OcraParams { suite: Some(SUITE.to_owned()), ..OcraParams::default() },
             ..init("A", seed, "pin", "alice")
         };
@@ -83,20 +83,20 @@ impl Run {
     }
 
     /// Returns the counter or time slot at this offset from the expected one.
-    fn place(&self, distance: i64) -> u64 {
+    fn position(&self, distance: i64) -> u64 {
         let expected = match self.kind {
-            Kind::Motp => self.state.now.seconds() / 10,
-            Kind::Yubikey | Kind::Ocra2 => self.state.usage("A").next_counter,
+            TokenKind::Motp => self.state.now.seconds() / 10,
+            TokenKind::Yubikey | TokenKind::Ocra2 => self.state.usage("A").next_counter,
         };
         expected.saturating_add_signed(distance)
     }
 
-    fn value(&self, place: u64) -> String {
+    fn value(&self, position: u64) -> String {
         match self.kind {
-            Kind::Motp => Motp::new(b"0123456789abcdef", b"1234", 8).unwrap().code(place),
-            Kind::Yubikey => format!("ecebeeejedecebeg{}", yubikey(place)),
-            Kind::Ocra2 => {
-                let input = Input { counter: place, question: QUESTION, ..Input::default() };
+            TokenKind::Motp => Motp::new(b"0123456789abcdef", b"1234", 8).unwrap().code(position),
+            TokenKind::Yubikey => format!("ecebeeejedecebeg{}", yubikey(position)),
+            TokenKind::Ocra2 => {
+                let input = Input { counter: position, question: QUESTION, ..Input::default() };
                 code(&Suite::parse(SUITE).unwrap(), b"12345678901234567890", &input)
                     .unwrap()
                     .as_str()
@@ -105,23 +105,23 @@ impl Run {
         }
     }
 
-    fn login(&mut self, pin: &str, place: u64) -> bool {
-        let value = self.value(place);
-        if !matches!(self.kind, Kind::Ocra2) {
+    fn login(&mut self, pin: &str, position: u64) -> bool {
+        let value = self.value(position);
+        if !matches!(self.kind, TokenKind::Ocra2) {
             return check(&mut self.state, "alice", &format!("{pin}{value}"));
         }
         let options = [("data".to_owned(), QUESTION.to_owned())].into();
-        let posed = self.state.run(&Check { options, ..check_request("alice", pin) }).unwrap();
-        let Some(ChallengeReply::One(posed)) = posed.challenge else { return false };
-        let transaction_id = Some(posed.transaction_id.as_str().to_owned());
+        let issued = self.state.run(&Check { options, ..check_request("alice", pin) }).unwrap();
+        let Some(ChallengeReply::One(issued)) = issued.challenge else { return false };
+        let transaction_id = Some(issued.transaction_id.as_str().to_owned());
         self.state.run(&Check { transaction_id, ..check_request("alice", &value) }).unwrap().accepted
     }
 
     /// Applies an event and returns the accepted counter or slot.
-    fn happen(&mut self, event: Event) -> Option<u64> {
-        let (pin, place) = match event {
-            Event::Login(distance) => ("pin", self.place(distance)),
-            Event::WrongPin(distance) => ("nip", self.place(distance)),
+    fn apply(&mut self, event: Event) -> Option<u64> {
+        let (pin, position) = match event {
+            Event::Login(distance) => ("pin", self.position(distance)),
+            Event::WrongPin(distance) => ("nip", self.position(distance)),
             Event::Replay(index) => ("pin", *self.accepted.get(index)?),
             Event::ResetFailures => {
                 self.state.change_usage("A", |usage| usage.fail_count = 0);
@@ -136,7 +136,7 @@ impl Run {
                 return None;
             }
         };
-        self.login(pin, place).then_some(place)
+        self.login(pin, position).then_some(position)
     }
 }
 
@@ -166,14 +166,14 @@ proptest! {
 
     #[test]
     fn no_value_is_accepted_twice_and_no_counter_goes_back(
-        kind in select(vec![Kind::Motp, Kind::Yubikey, Kind::Ocra2]),
+        kind in select(vec![TokenKind::Motp, TokenKind::Yubikey, TokenKind::Ocra2]),
         events in proptest::collection::vec(event(), 1..30),
     ) {
         let mut run = Run::new(kind);
         let mut used = BTreeSet::new();
         for event in events {
             let before = run.state.usage("A").next_counter;
-            let accepted = run.happen(event);
+            let accepted = run.apply(event);
             let after = run.state.usage("A").next_counter;
             prop_assert!(after >= before, "{event:?} moved the counter from {before} back to {after}");
             match accepted {
@@ -190,7 +190,7 @@ proptest! {
     /// limit.
     #[test]
     fn value_is_accepted_exactly_inside_the_window(
-        kind in select(vec![Kind::Motp, Kind::Yubikey, Kind::Ocra2]),
+        kind in select(vec![TokenKind::Motp, TokenKind::Yubikey, TokenKind::Ocra2]),
         distance in -60_i64..60,
         window in 1_u32..20,
     ) {
@@ -198,11 +198,11 @@ proptest! {
         run.state.change_token("A", |token| token.count_window = window);
         let reach = i64::from(window);
         let expected = match kind {
-            Kind::Motp => (-2 * reach..2 * reach).contains(&distance),
-            Kind::Yubikey => distance >= 0,
-            Kind::Ocra2 => (0..reach).contains(&distance),
+            TokenKind::Motp => (-2 * reach..2 * reach).contains(&distance),
+            TokenKind::Yubikey => distance >= 0,
+            TokenKind::Ocra2 => (0..reach).contains(&distance),
         };
-        let place = run.place(distance);
+        let place = run.position(distance);
         prop_assert_eq!(run.login("pin", place), expected);
     }
 }

@@ -73,7 +73,7 @@ fn search_begins_at_the_counter_and_ends_with_the_window() {
 }
 
 #[test]
-fn fail_counter_is_reset_by_the_very_word_only() {
+fn fail_counter_reset_setting_must_be_exactly_true() {
     for (setting, active, fail_count, expected) in [
         (Some("True"), true, 9, 0),
         (Some("true"), true, 9, 9),
@@ -105,7 +105,7 @@ fn all_tokens_of_a_user_are_tried() {
 }
 
 #[test]
-fn unknown_serial_is_no_error() {
+fn unknown_serial_is_not_an_error() {
     let mut state = alice_with_token();
     assert_eq!(state.run(&request(Selection::serial("none"), "719818", "204809")), Ok(false));
     let none: Result<bool, Refusal> = state.run(&request(Selection::default(), "719818", "204809"));
@@ -113,7 +113,7 @@ fn unknown_serial_is_no_error() {
 }
 
 #[test]
-fn last_counters_do_not_overflow() {
+fn maximum_counter_does_not_overflow() {
     for next_counter in [u64::MAX - 1, u64::MAX] {
         let mut state = alice_with_token();
         state.change_usage("A", |usage| usage.next_counter = next_counter);
@@ -123,7 +123,7 @@ fn last_counters_do_not_overflow() {
 }
 
 #[test]
-fn two_consecutive_otps_behind_the_window_resynchronise() {
+fn two_consecutive_otps_beyond_the_window_resync() {
     let mut state = alice_with_token();
     expect(&mut state, "alice", "pin732866", false, "wrong otp value");
     expect(&mut state, "alice", "pin920079", false, "wrong otp value");
@@ -136,7 +136,7 @@ fn two_consecutive_otps_behind_the_window_resynchronise() {
 }
 
 #[test]
-fn otps_that_do_not_follow_each_other_do_not_resynchronise() {
+fn nonconsecutive_otps_do_not_resync() {
     let mut state = alice_with_token();
     state.set("AutoResync", "True");
     for submitted in ["pin732866", "pin328973"] {
@@ -146,7 +146,7 @@ fn otps_that_do_not_follow_each_other_do_not_resynchronise() {
 }
 
 #[test]
-fn second_otp_has_to_come_in_time() {
+fn second_otp_must_arrive_in_time() {
     for (later, accepted) in [(299, true), (300, false)] {
         let mut state = alice_with_token();
         state.set("AutoResync", "yes");
@@ -157,7 +157,7 @@ fn second_otp_has_to_come_in_time() {
 }
 
 #[test]
-fn wrong_pin_leaves_no_memory() {
+fn wrong_pin_stores_no_resync_state() {
     let mut state = alice_with_token();
     state.set("AutoResync", "1");
     assert!(!check(&mut state, "alice", "x732866"));
@@ -167,7 +167,7 @@ fn wrong_pin_leaves_no_memory() {
 }
 
 #[test]
-fn search_behind_the_window_is_limited() {
+fn search_beyond_the_window_is_bounded() {
     let mut state = alice_with_token();
     state.set("AutoResync", "on");
     state.change_token("A", |token| token.sync_window = 25);
@@ -179,7 +179,7 @@ fn search_behind_the_window_is_limited() {
 }
 
 #[test]
-fn last_counters_do_not_overflow_by_logins() {
+fn maximum_counter_does_not_overflow_at_login() {
     let mut state = alice_with_token();
     state.set("AutoResync", "on");
     for next_counter in [u64::MAX - 3, u64::MAX] {

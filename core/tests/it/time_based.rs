@@ -56,7 +56,7 @@ fn expect(state: &mut TestState, distance: i32, accepted: bool) {
 }
 
 #[test]
-fn clock_of_the_device_is_followed() {
+fn device_clock_drift_is_tracked() {
     let mut state = state();
     for (distance, shift) in [(0, 0), (1, 30), (4, 120)] {
         expect(&mut state, distance, true);
@@ -77,14 +77,14 @@ fn window_reaches_ten_steps_back_and_nine_ahead() {
 }
 
 #[test]
-fn neighbours_of_the_right_otp_are_refused() {
+fn near_misses_are_rejected() {
     for submitted in ["07081805", "0708180", "070818044", "", "7081804 ", "x07081804"] {
         assert!(!check(&mut state(), "alice", submitted), "{submitted}");
     }
 }
 
 #[test]
-fn next_step_of_the_clock_needs_the_next_otp() {
+fn next_time_step_needs_the_next_otp() {
     let mut state = state();
     expect(&mut state, 0, true);
     state.now = state.now.plus_seconds(30);
@@ -113,7 +113,7 @@ fn time_window_has_no_effect() {
 }
 
 #[test]
-fn steps_of_a_minute() {
+fn supports_60_second_steps() {
     let mut state = TestState::with_users();
     state.now = UnixMillis::from_seconds(1_111_111_109);
     enroll(&mut state, &Init { time_step: Some(60), ..init_totp() });
@@ -125,7 +125,7 @@ fn steps_of_a_minute() {
 }
 
 #[test]
-fn step_may_be_written_in_any_way() {
+fn time_step_accepts_any_numeric_representation() {
     for value in [InfoValue::Text("30".into()), InfoValue::Json("30.0".into()), InfoValue::Integer(30)] {
         let mut state = state();
         state.change_token("T", |token| {
@@ -145,7 +145,7 @@ fn step_may_be_written_in_any_way() {
 
 /// Neither shift nor counter is stored before the password is known to be right.
 #[test]
-fn otp_behind_a_wrong_password_changes_nothing() {
+fn valid_otp_with_a_wrong_password_changes_nothing() {
     let mut state = state();
     pin_policy(&mut state, "otppin=password, challenge_response=*");
     let before = state.usage("T");
@@ -156,7 +156,7 @@ fn otp_behind_a_wrong_password_changes_nothing() {
 }
 
 #[test]
-fn otps_outside_of_the_window_resynchronise() {
+fn otps_outside_the_window_trigger_a_resync() {
     let remembered = |state: &TestState| state.usage("T").auto_resync;
     let memory = |distance| Some(AutoResync { counter: STEP + distance, due_at: None });
     let mut state = state();
@@ -179,7 +179,7 @@ fn otps_outside_of_the_window_resynchronise() {
 }
 
 #[test]
-fn three_steps_apart_still_resynchronise() {
+fn otps_three_steps_apart_still_resync() {
     let mut state = state();
     state.set("AutoResync", "True");
     expect(&mut state, 20, false);
@@ -187,7 +187,7 @@ fn three_steps_apart_still_resynchronise() {
 }
 
 #[test]
-fn used_steps_do_not_resynchronise() {
+fn used_steps_do_not_resync() {
     let mut state = state();
     state.set("AutoResync", "True");
     state.change_usage("T", |usage| usage.next_counter = STEP + 22);
@@ -223,7 +223,7 @@ fn manual_resync_moves_the_clock_to_the_middle_of_the_step() {
 }
 
 #[test]
-fn manual_resync_wants_two_unused_consecutive_otps_within_reach() {
+fn manual_resync_needs_two_unused_consecutive_otps_in_the_window() {
     for (first, second) in [(20, 22), (21, 20), (20, 20)] {
         assert!(!resync(&mut state(), otp(first), otp(second)), "{first}, {second}");
     }
@@ -242,7 +242,7 @@ fn manual_resync_wants_two_unused_consecutive_otps_within_reach() {
 }
 
 #[test]
-fn change_of_the_step_keeps_the_replay_bar_in_time() {
+fn changing_the_time_step_rescales_the_counter() {
     let state = state();
     let rules = TokenType::Totp.rules();
     for (from, to, counter, expected) in
@@ -268,7 +268,7 @@ fn change_of_the_step_keeps_the_replay_bar_in_time() {
 }
 
 #[test]
-fn absurd_clocks_and_counters_do_not_panic() {
+fn extreme_clocks_and_counters_do_not_panic() {
     for (seconds, shift, next) in [
         (0, 0, 0),
         (0, i64::MIN, u64::MAX),

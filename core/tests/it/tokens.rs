@@ -2,7 +2,7 @@
 
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::validate::{Check, CheckSerial, Verdict};
-use tessera_core::decide::tokens::enroll::Enrolled;
+use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{Key, PolicyV1, Record};
 use tessera_core::secret::SecretText;
@@ -43,7 +43,7 @@ pub(crate) fn init(serial: &str, seed: &str, pin: &str, user: &str) -> Init {
 }
 
 #[track_caller]
-pub(crate) fn enroll(state: &mut TestState, request: &Init) -> Enrolled {
+pub(crate) fn enroll(state: &mut TestState, request: &Init) -> EnrolledToken {
     let action = std::mem::replace(&mut state.caller.action, "admin/init".to_owned());
     let enrolled = state.run(request).unwrap();
     state.caller.action = action;

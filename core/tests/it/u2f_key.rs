@@ -19,7 +19,7 @@ pub(crate) struct U2fKey {
     pub(crate) origin: String,
 }
 
-fn text(bytes: &[u8]) -> String {
+fn base64url(bytes: &[u8]) -> String {
     BASE64URL_NOPAD.encode(bytes)
 }
 
@@ -50,48 +50,49 @@ impl U2fKey {
     }
 
     /// Returns a U2F registration response.
-    pub(crate) fn register(&self, wished: &Value) -> String {
+    pub(crate) fn register(&self, options: &Value) -> String {
         let public = self.pair.public_key().as_ref();
-        let client = self.client_data(("typ", "navigator.id.finishEnrollment"), &wished["challenge"]);
-        let application = Sha256::digest(wished["appId"].as_str().unwrap());
+        let client = self.client_data(("typ", "navigator.id.finishEnrollment"), &options["challenge"]);
+        let application = Sha256::digest(options["appId"].as_str().unwrap());
         let signature = self.sign(&[&[0], &application, &Sha256::digest(&client), &HANDLE, public]);
         let key = der(0x30, &[P256, &der(0x03, &[&[0], public])]);
         let (number, name) = (der(0x02, &[&[1]]), der(0x30, &[]));
         let certificate = der(0x30, &[&der(0x30, &[&number, &name, &name, &name, &name, &key])]);
         let length = u8::try_from(HANDLE.len()).unwrap();
         let message = [&[5][..], public, &[length], &HANDLE, &certificate, &signature].concat();
-        json!({ "registrationData": text(&message), "clientData": text(&client) }).to_string()
+        json!({ "registrationData": base64url(&message), "clientData": base64url(&client) }).to_string()
     }
 
     /// Returns the user presence byte and the counter, then increments the counter.
-    fn touched(&mut self) -> Vec<u8> {
+    fn presence_and_counter(&mut self) -> Vec<u8> {
         let head = [&[1][..], &self.counter.to_be_bytes()].concat();
         self.counter = self.counter.wrapping_add(1);
         head
     }
 
     /// Returns a U2F authentication response.
-    pub(crate) fn log_in(&mut self, wished: &Value) -> String {
-        let client = self.client_data(("typ", "navigator.id.getAssertion"), &wished["challenge"]);
-        let (head, application) = (self.touched(), Sha256::digest(wished["appId"].as_str().unwrap()));
+    pub(crate) fn log_in(&mut self, options: &Value) -> String {
+        let client = self.client_data(("typ", "navigator.id.getAssertion"), &options["challenge"]);
+        let (head, application) =
+            (self.presence_and_counter(), Sha256::digest(options["appId"].as_str().unwrap()));
         let signature = self.sign(&[&application, &head, &Sha256::digest(&client)]);
         json!({
-            "keyHandle": wished["keyHandle"], "clientData": text(&client), "signatureData": text(&[head, signature].concat()),
+            "keyHandle": options["keyHandle"], "clientData": base64url(&client), "signatureData": base64url(&[head, signature].concat()),
         })
         .to_string()
     }
 
     /// Returns a browser assertion that uses the `appid` extension.
-    pub(crate) fn get(&mut self, wished: &Value) -> String {
-        let client = self.client_data(("type", "webauthn.get"), &wished["challenge"]);
-        let application = Sha256::digest(wished["extensions"]["appid"].as_str().unwrap());
-        let data = [application.to_vec(), self.touched()].concat();
+    pub(crate) fn get(&mut self, options: &Value) -> String {
+        let client = self.client_data(("type", "webauthn.get"), &options["challenge"]);
+        let application = Sha256::digest(options["extensions"]["appid"].as_str().unwrap());
+        let data = [application.to_vec(), self.presence_and_counter()].concat();
         let signature = self.sign(&[&data, &Sha256::digest(&client)]);
-        let id = &wished["allowCredentials"][0]["id"];
+        let id = &options["allowCredentials"][0]["id"];
         json!({
             "id": id, "rawId": id, "type": "public-key", "clientExtensionResults": { "appid": true },
             "response": {
-                "clientDataJSON": text(&client), "authenticatorData": text(&data), "signature": text(&signature),
+                "clientDataJSON": base64url(&client), "authenticatorData": base64url(&data), "signature": base64url(&signature),
             },
         })
         .to_string()

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::login::validate::{Check, CheckSaml, CheckSerial, Constant};
+use tessera_core::decide::login::validate::{Check, CheckSaml, CheckSerial, FixedResult};
 use tessera_core::decision::Refusal;
 use tessera_core::facts::Question;
 use tessera_core::record::{IndexKey, InfoValue, Key};
@@ -66,7 +66,7 @@ fn anything_but_pin_and_otp_is_refused() {
 }
 
 #[test]
-fn window_ends_where_it_says() {
+fn counter_window_is_enforced() {
     for (otp, accepted) in [(OTPS[9], true), (OTPS[10], false)] {
         let mut state = alice_with_token();
         assert_eq!(check(&mut state, "alice", &format!("pin{otp}")), accepted, "{otp}");
@@ -107,7 +107,7 @@ fn reversibly_stored_pin_is_checked() {
 }
 
 #[test]
-fn pin_may_stand_behind_the_otp() {
+fn pin_may_follow_the_otp() {
     let mut state = alice_with_token();
     state.set("PrependPin", "False");
     assert!(!check(&mut state, "alice", "pin870581"));
@@ -117,7 +117,7 @@ fn pin_may_stand_behind_the_otp() {
 }
 
 #[test]
-fn lengths_are_told_only_on_success_and_request() {
+fn lengths_are_reported_only_on_success_and_if_requested() {
     let mut state = alice_with_token();
     let ask = |submitted: &str| Check { auth_info: true, ..check_request("alice", submitted) };
     let lengths = vec![("pin_length".to_owned(), 3), ("otp_length".to_owned(), 6)];
@@ -142,7 +142,7 @@ fn user_must_exist_in_the_realm() {
 
 /// A user who appears unknown or tokenless may have a token in the unavailable resolver.
 #[test]
-fn nobody_is_let_in_because_a_user_store_is_silent() {
+fn resolver_outage_does_not_trigger_pass_on_settings() {
     for setting in ["PassOnUserNotFound", "PassOnUserNoToken"] {
         let mut state = alice_with_token();
         state.set(setting, "True");
@@ -168,7 +168,7 @@ fn user_without_token_is_refused_unless_configured() {
 
 /// Naming a nonexistent token must not trigger `PassOnUserNoToken` for a user who has another one.
 #[test]
-fn narrowing_a_request_does_not_make_a_user_without_token() {
+fn token_filters_do_not_make_a_user_tokenless() {
     let mut state = alice_with_token();
     state.set("PassOnUserNoToken", "True");
     let requests = [
@@ -199,7 +199,7 @@ fn request_without_user_and_serial_is_refused() {
 }
 
 #[test]
-fn only_tokens_whose_pin_matches_are_blamed() {
+fn failure_counts_only_against_tokens_whose_pin_matches() {
     let mut state = TestState::with_users();
     for (serial, seed, pin) in [("A", SEED, "a"), ("B", RFC_SEED, "b"), ("C", "00", "b")] {
         enroll(&mut state, &init(serial, seed, pin, "alice"));
@@ -217,14 +217,14 @@ fn only_tokens_whose_pin_matches_are_blamed() {
 
 /// An empty attribute, as in a passwd file, stays an empty string, because portals copy it unchanged.
 #[test]
-fn attributes_are_told_as_the_user_store_has_them() {
+fn saml_attributes_are_returned_unchanged() {
     let mut state = alice_with_token();
     state.set("allowSamlAttributes", "True");
     let alice = state.directory.iter_mut().find(|user| user.entry.login == "alice").unwrap();
     let attributes = &mut Arc::make_mut(&mut alice.entry).attributes;
     attributes.extend([("email", ""), ("surname", "Smith")].map(|(name, text)| (name.into(), text.into())));
-    let told = state.run(&CheckSaml(check_request("alice", "pin870581"))).unwrap();
-    let told: Vec<_> = told.attributes.iter().map(|(name, text)| (*name, text.as_deref())).collect();
+    let actual = state.run(&CheckSaml(check_request("alice", "pin870581"))).unwrap();
+    let actual: Vec<_> = actual.attributes.iter().map(|(name, text)| (*name, text.as_deref())).collect();
     let expected = [
         ("email", Some("")),
         ("givenname", None),
@@ -233,11 +233,11 @@ fn attributes_are_told_as_the_user_store_has_them() {
         ("surname", Some("Smith")),
         ("username", Some("alice")),
     ];
-    assert_eq!(told, expected);
+    assert_eq!(actual, expected);
 }
 
 #[test]
-fn long_lists_are_cut_in_the_audit_row() {
+fn long_lists_are_truncated_in_the_audit_row() {
     let mut state = TestState::with_users();
     for number in 0..9 {
         enroll(&mut state, &init(&format!("SERIAL-{number}"), SEED, "a", "alice"));
@@ -263,7 +263,7 @@ fn locked_token_refuses_and_keeps_counting() {
 }
 
 #[test]
-fn tokens_that_may_not_be_used_are_passed_over() {
+fn unusable_tokens_are_skipped() {
     type Change = fn(&mut TestState);
     let rows: [(Change, &str, u32); 9] = [
         (|state| state.change_token("A", |token| token.active = false), "Token inactive", 0),
@@ -306,7 +306,7 @@ fn tokens_that_may_not_be_used_are_passed_over() {
 }
 
 #[test]
-fn limits_not_reached_do_not_matter() {
+fn token_works_until_a_limit_is_reached() {
     let mut state = alice_with_token();
     for (key, value) in [
         ("validity_period_start", text("21/11/26 20:30")),
@@ -325,7 +325,7 @@ fn limits_not_reached_do_not_matter() {
 }
 
 #[test]
-fn empty_and_zero_limits_are_none() {
+fn empty_and_zero_limits_mean_unlimited() {
     let mut state = alice_with_token();
     for key in ["count_auth_max", "count_auth_success_max", "validity_period_start", "validity_period_end"] {
         set_info(&mut state, key, text(""));
@@ -371,7 +371,7 @@ fn a_serial_picks_one_of_the_users_own_tokens() {
 }
 
 #[test]
-fn token_in_another_realm_is_not_the_users() {
+fn token_in_another_realm_is_ignored() {
     let mut state = alice_with_token();
     state.change_token("A", |token| token.realms = vec!["lab".into()]);
     expect(&mut state, "alice", "pin870581", false, "User has no tokens assigned");
@@ -381,7 +381,7 @@ fn token_in_another_realm_is_not_the_users() {
 
 /// The OTP is consumed on every token it matches, and nothing else changes.
 #[test]
-fn several_valid_tokens_refuse_and_use_up_the_otp() {
+fn otp_matching_several_tokens_is_rejected_and_consumed() {
     let mut state = TestState::with_users();
     for serial in ["A", "B"] {
         enroll(&mut state, &init(serial, SEED, "pin", "alice"));
@@ -399,14 +399,14 @@ fn several_valid_tokens_refuse_and_use_up_the_otp() {
 #[test]
 fn type_narrows_the_tokens() {
     let mut state = alice_with_token();
-    for (wanted, accepted) in [("totp", false), ("HMAC", true)] {
-        let request = Check { token_type: Some(wanted.to_owned()), ..check_request("alice", "pin870581") };
-        assert_eq!(run(&mut state, &request).accepted, accepted, "{wanted}");
+    for (requested, accepted) in [("totp", false), ("HMAC", true)] {
+        let request = Check { token_type: Some(requested.to_owned()), ..check_request("alice", "pin870581") };
+        assert_eq!(run(&mut state, &request).accepted, accepted, "{requested}");
     }
 }
 
 #[test]
-fn broken_token_does_not_keep_the_user_out() {
+fn corrupt_token_does_not_block_other_tokens() {
     let mut state = alice_with_token();
     enroll(&mut state, &init("B", RFC_SEED, "pin", "alice"));
     let foreign = state.token("B").seed.clone();
@@ -466,7 +466,7 @@ fn check_by_serial_needs_a_password() {
 
 /// One request must not be tried against tokens of different owners.
 #[test]
-fn wild_card_works_within_one_owner() {
+fn wildcard_works_within_one_owner() {
     let mut state = alice_with_token();
     enroll(&mut state, &init("A2", RFC_SEED, "pin", "alice"));
     assert_eq!(check_serial(&mut state, "A*", "pin755224"), Ok(true));
@@ -482,7 +482,7 @@ fn wild_card_works_within_one_owner() {
 }
 
 #[test]
-fn tokens_without_owner_are_not_a_group() {
+fn wildcard_does_not_match_several_unassigned_tokens() {
     let mut state = TestState::with_users();
     enroll(&mut state, &init("N1", SEED, "pin", ""));
     assert_eq!(check_serial(&mut state, "N*", "pin870581"), Ok(true));
@@ -491,7 +491,7 @@ fn tokens_without_owner_are_not_a_group() {
 }
 
 #[test]
-fn the_password_of_the_user_store_can_replace_the_pin() {
+fn resolver_password_can_replace_the_pin() {
     let mut state = alice_with_token();
     enroll(&mut state, &init("B", RFC_SEED, "pin", "alice"));
     pin_policy(&mut state, "otppin=password, challenge_response=*");
@@ -538,7 +538,7 @@ fn last_use_is_recorded_if_configured() {
 
 /// Each additional dependency would be another source of conflicts and retries.
 #[test]
-fn fresh_otp_depends_on_four_things() {
+fn login_has_exactly_four_dependencies() {
     let mut state = alice_with_token();
     let decision = state.decide(&check_request("alice", "pin870581"));
     let depends: Vec<Dependency> =
@@ -559,7 +559,7 @@ fn fresh_otp_depends_on_four_things() {
 }
 
 #[test]
-fn otp_of_one_token_is_nothing_to_another() {
+fn otp_of_one_token_is_invalid_for_another() {
     let mut state = alice_with_token();
     enroll(&mut state, &init("B", RFC_SEED, "pin", "bob"));
     for otp in RFC_OTPS {
@@ -569,10 +569,10 @@ fn otp_of_one_token_is_nothing_to_another() {
 }
 
 #[test]
-fn probes_answer_what_they_are_asked_for() {
+fn ok_and_fail_return_fixed_results() {
     let mut state = TestState::new();
     for answer in [true, false] {
-        assert_eq!(state.run(&Constant(answer)).unwrap().accepted, answer);
+        assert_eq!(state.run(&FixedResult(answer)).unwrap().accepted, answer);
         assert_eq!(state.last_audit().success, answer);
     }
 }

@@ -9,7 +9,7 @@ use tessera_raft::history::chain_row;
 use super::seal::PublicKey;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum ExportFault {
+pub enum ExportVerifyError {
     #[error("row {0} is missing or out of order")]
     Missing(u64),
     /// The hash does not match the row's content and its predecessors.
@@ -21,7 +21,7 @@ pub enum ExportFault {
 
 /// Verifies the rows of an export one by one.
 #[derive(Clone, Debug)]
-pub struct ExportCheck {
+pub struct ExportVerifier {
     key: PublicKey,
     last: HistoryHead,
     /// Rows that the next signature may cover.
@@ -30,7 +30,7 @@ pub struct ExportCheck {
     signed: u64,
 }
 
-impl ExportCheck {
+impl ExportVerifier {
     /// Starts from the chain position stated in the export. The first signature confirms that position.
     #[must_use]
     pub fn new(before: HistoryHead, key: PublicKey) -> Self {
@@ -39,20 +39,20 @@ impl ExportCheck {
     }
 
     /// Verifies the next row against its stated hash.
-    pub fn add(&mut self, number: u64, row: &HistoryRow, hash: &ChainHash) -> Result<(), ExportFault> {
+    pub fn add(&mut self, number: u64, row: &HistoryRow, hash: &ChainHash) -> Result<(), ExportVerifyError> {
         let next = self.last.number.saturating_add(1);
         if number != next {
-            return Err(ExportFault::Missing(next));
+            return Err(ExportVerifyError::Missing(next));
         }
         if !chain_row(&self.last.hash, number, row).is_ok_and(|made| made == *hash) {
-            return Err(ExportFault::Changed(number));
+            return Err(ExportVerifyError::Changed(number));
         }
         if let HistoryRow::Seal(seal) = row {
             let fits = self.recent.get(&seal.number).is_none_or(|hash| *hash == seal.hash);
             // A signature for rows before the export proves nothing about those in it.
             let within = self.recent.contains_key(&seal.number);
             if !fits || !self.key.verifies(seal) {
-                return Err(ExportFault::Seal(number));
+                return Err(ExportVerifyError::Seal(number));
             }
             if within {
                 self.seals += 1;

@@ -12,14 +12,14 @@ use crate::node::Node;
 const READ_ROWS: usize = 256;
 /// Limit on the rows scanned for the next signature, which is normally much closer. Without one, only the hash links
 /// are checked.
-const STRETCH_MAX: usize = 20_000;
+const SEGMENT_ROWS_MAX: usize = 20_000;
 
 /// Reads and verifies rows. Request them in ascending order, because rows up to the next signature are cached.
-pub(super) struct Proof<'a> {
+pub(super) struct RowVerifier<'a> {
     history: &'a HistoryReader,
     head: HistoryHead,
     key: Option<&'a PublicKey>,
-    stretch: Vec<(ChainedRow, bool)>,
+    segment: Vec<(ChainedRow, bool)>,
 }
 
 /// Returns the signature if the row is one.
@@ -30,26 +30,26 @@ pub(super) fn seal_in(row: &ChainedRow) -> Option<SealV1> {
     }
 }
 
-impl<'a> Proof<'a> {
+impl<'a> RowVerifier<'a> {
     pub(super) const fn new(
         history: &'a HistoryReader,
         head: HistoryHead,
         key: Option<&'a PublicKey>,
     ) -> Self {
-        Self { history, head, key, stretch: Vec::new() }
+        Self { history, head, key, segment: Vec::new() }
     }
 
     /// Returns a row and whether it is verified, or `None` if it has been pruned.
     pub(super) fn row(&mut self, number: u64) -> Result<Option<(ChainedRow, bool)>, HistoryError> {
-        let known = |stretch: &[(ChainedRow, bool)]| {
-            let at = stretch.binary_search_by_key(&number, |(row, _)| row.number).ok()?;
-            stretch.get(at).cloned()
+        let known = |segment: &[(ChainedRow, bool)]| {
+            let at = segment.binary_search_by_key(&number, |(row, _)| row.number).ok()?;
+            segment.get(at).cloned()
         };
-        if let Some(row) = known(&self.stretch) {
+        if let Some(row) = known(&self.segment) {
             return Ok(Some(row));
         }
-        self.stretch = self.read(number)?;
-        Ok(known(&self.stretch))
+        self.segment = self.read(number)?;
+        Ok(known(&self.segment))
     }
 
     /// Reads the rows from `first` up to the next signed row, or up to the head.
@@ -58,7 +58,7 @@ impl<'a> Proof<'a> {
         let mut rows: Vec<(ChainedRow, bool)> = Vec::new();
         let mut next = first;
         let mut end = None;
-        while end.is_none() && next <= self.head.number && rows.len() < STRETCH_MAX {
+        while end.is_none() && next <= self.head.number && rows.len() < SEGMENT_ROWS_MAX {
             let more = self.history.range(next, self.head.number, READ_ROWS)?;
             if more.is_empty() {
                 break;
@@ -75,15 +75,15 @@ impl<'a> Proof<'a> {
                 }
             }
         }
-        let (last, mut vouched) = end.unwrap_or_else(|| match rows.last() {
+        let (last, mut verified) = end.unwrap_or_else(|| match rows.last() {
             Some((row, _)) if row.number == self.head.number => (row.number, row.hash == self.head.hash),
             Some((row, _)) => (row.number, true),
             None => (0, false),
         });
         rows.retain(|(row, _)| row.number <= last);
         for (_, proven) in rows.iter_mut().rev() {
-            vouched &= *proven;
-            *proven = vouched;
+            verified &= *proven;
+            *proven = verified;
         }
         Ok(rows)
     }
@@ -97,21 +97,21 @@ impl<'a> Proof<'a> {
 
 /// An invalid signature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum SealFault {
+pub enum AuditSignatureError {
     /// The signature was altered or made with another key.
     #[error("row {0} is a signature that was not made with the key of this cluster")]
     Forged(u64),
     /// The signature is genuine, but the preceding rows are not the ones that were signed.
     #[error("row {0} is a signature that does not match the preceding rows")]
-    OtherRows(u64),
+    RowMismatch(u64),
 }
 
-impl SealFault {
+impl AuditSignatureError {
     /// Returns the row of the signature.
     #[must_use]
     pub const fn row(self) -> u64 {
         match self {
-            Self::Forged(row) | Self::OtherRows(row) => row,
+            Self::Forged(row) | Self::RowMismatch(row) => row,
         }
     }
 }
@@ -126,7 +126,7 @@ pub struct AuditCheck {
     /// The last row covered by a signature, or 0.
     pub signed: u64,
     /// The first invalid signature.
-    pub fault: Option<SealFault>,
+    pub fault: Option<AuditSignatureError>,
 }
 
 impl Node {
@@ -154,13 +154,13 @@ fn check_seals(
         for row in &rows {
             let Some(seal) = seal_in(row) else { continue };
             if !key.is_some_and(|key| key.verifies(&seal)) {
-                check.fault = Some(SealFault::Forged(row.number));
+                check.fault = Some(AuditSignatureError::Forged(row.number));
                 return Ok(check);
             }
             // The signed row may have been removed since.
             let removed = seal.number < chain.anchor.number;
             if !removed && history.hash(seal.number)? != Some(seal.hash) {
-                check.fault = Some(SealFault::OtherRows(row.number));
+                check.fault = Some(AuditSignatureError::RowMismatch(row.number));
                 return Ok(check);
             }
             check.seals += 1;

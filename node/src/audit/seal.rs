@@ -11,7 +11,7 @@ use base64::engine::general_purpose::STANDARD;
 use ring::signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey};
 use tessera_core::audit::HistoryRow;
 use tessera_core::audit::seal::SealV1;
-use tessera_core::decide::cluster::seal::{AddSeal, signing_secret};
+use tessera_core::decide::cluster::audit_signing::{AddSeal, signing_secret};
 use tessera_core::decision::Refusal;
 use tessera_core::facts::Caller;
 use tessera_raft::cluster::{HistoryError, Role};
@@ -60,7 +60,7 @@ impl PublicKey {
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum NotSealed {
+pub enum SignAuditError {
     #[error("the audit log signing key is missing or cannot be decrypted")]
     Key,
     #[error("failed to read the audit log")]
@@ -85,26 +85,26 @@ impl Node {
 
     /// Signs the newest audit row and returns its number, or `None` if there is nothing new. The leader also does this
     /// periodically.
-    pub async fn seal_audit(&self) -> Result<Option<u64>, NotSealed> {
+    pub async fn seal_audit(&self) -> Result<Option<u64>, SignAuditError> {
         // Use a barrier, because a signature that this node just made may not be applied locally yet.
         let head = self.store().barrier().await.map_err(RunError::from)?.history();
-        self.store().settle_history().await?;
+        self.store().wait_for_history().await?;
         let newest = self.store().history().row(head.number)?;
         if matches!(newest, None | Some(HistoryRow::Seal(_))) {
             return Ok(None);
         }
         let at = self.store().now();
-        let pair = self.key_pair().ok_or(NotSealed::Key)?;
+        let pair = self.key_pair().ok_or(SignAuditError::Key)?;
         let signature = pair.sign(SealV1::message(at, head.number, &head.hash).as_bytes());
         let seal = SealV1 { at, number: head.number, hash: head.hash, signature: signature.as_ref().into() };
         let caller = Caller { action: "audit/seal".to_owned(), ..Caller::default() };
-        self.run(AddSeal(seal), caller).await?.map_err(NotSealed::Refused)?;
+        self.run(AddSeal(seal), caller).await?.map_err(SignAuditError::Refused)?;
         Ok(Some(head.number))
     }
 }
 
 /// Signs the audit log periodically while this node is the leader.
-pub(crate) async fn keep_sealed(node: Node) {
+pub(crate) async fn sign_periodically(node: Node) {
     let (mut signed, mut at) = (0, Instant::now());
     loop {
         tokio::time::sleep(INTERVAL).await;

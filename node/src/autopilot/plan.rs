@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use tessera_core::decide::cluster::membership::enumerated;
+use tessera_core::decide::cluster::membership::format_id_list;
 use tessera_core::record::{NodeEntry, NodeMemberV1, NodesV1};
 use tessera_raft::cluster::{Member, PROMOTION_LAG};
 
@@ -19,14 +19,14 @@ pub(super) struct Health {
     /// How long the member has continuously been reachable and caught up, if it is now.
     pub healthy_for: Option<Duration>,
     /// `None` if the member is reachable.
-    pub silent_for: Option<Duration>,
+    pub unreachable_for: Option<Duration>,
     /// Number of log entries that the member is missing, if known.
     pub lag: Option<u64>,
 }
 
 /// The members as the leader sees them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Sight {
+pub(super) struct ClusterView {
     /// This node.
     pub leader: u64,
     pub voters: BTreeSet<u64>,
@@ -38,7 +38,7 @@ pub(super) struct Sight {
 
 /// Set with `tessera config set autopilot.…`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Rules {
+pub(super) struct AutopilotSettings {
     /// A joining node must have been healthy for this long before it votes.
     pub promote_after: Duration,
     /// A voter that is unreachable for this long is removed. `None` disables removal.
@@ -69,42 +69,46 @@ pub(super) enum Step {
 /// A membership change is not possible now. The message says what to do instead.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct Refused(pub String);
+pub struct ChangeRefused(pub String);
 
 /// Returns whether a majority of `voters` is among `live`.
-fn majority_lives(voters: &BTreeSet<u64>, live: &BTreeSet<u64>) -> bool {
+fn has_quorum(voters: &BTreeSet<u64>, live: &BTreeSet<u64>) -> bool {
     voters.intersection(live).count() > voters.len() / 2
 }
 
 /// Returns how many more voters may fail, or `None` if quorum is already lost.
 #[must_use]
-pub(super) fn tolerates(voters: &BTreeSet<u64>, live: &BTreeSet<u64>) -> Option<usize> {
+pub(super) fn failure_tolerance(voters: &BTreeSet<u64>, live: &BTreeSet<u64>) -> Option<usize> {
     voters.intersection(live).count().checked_sub(voters.len() / 2 + 1)
 }
 
 /// Checks that `node` can be removed without losing quorum.
-pub(super) fn removal(voters: &BTreeSet<u64>, live: &BTreeSet<u64>, node: u64) -> Result<(), Refused> {
+pub(super) fn check_removal(
+    voters: &BTreeSet<u64>,
+    live: &BTreeSet<u64>,
+    node: u64,
+) -> Result<(), ChangeRefused> {
     if !voters.contains(&node) {
         return Ok(());
     }
     let rest: BTreeSet<u64> = voters.iter().copied().filter(|id| *id != node).collect();
     if rest.is_empty() {
-        return Err(Refused(format!(
+        return Err(ChangeRefused(format!(
             "node {node} is the only voter and cannot be removed: add another node first (`tessera \
              cluster token`)"
         )));
     }
-    if majority_lives(&rest, live) {
+    if has_quorum(&rest, live) {
         return Ok(());
     }
     let dead: Vec<u64> = rest.difference(live).copied().collect();
     let (need, have) = (rest.len() / 2 + 1, rest.len() - dead.len());
     let others = if dead.len() == 1 { "it" } else { "them" };
-    Err(Refused(format!(
+    Err(ChangeRefused(format!(
         "removing node {node} would lose quorum: it would leave {} voting, of which {} not respond ({need} of {} \
          needed, {have} available). Bring {others} back first, or replace {others} (`tessera cluster replace {}`)",
         nodes_text(&rest),
-        do_text(&dead),
+        ids_with_verb(&dead),
         rest.len(),
         dead.first().copied().unwrap_or_default(),
     )))
@@ -112,27 +116,27 @@ pub(super) fn removal(voters: &BTreeSet<u64>, live: &BTreeSet<u64>, node: u64) -
 
 fn nodes_text(ids: &BTreeSet<u64>) -> String {
     let noun = if ids.len() == 1 { "node" } else { "nodes" };
-    format!("{noun} {}", enumerated(ids.iter().copied()))
+    format!("{noun} {}", format_id_list(ids.iter().copied()))
 }
 
-fn do_text(dead: &[u64]) -> String {
+fn ids_with_verb(dead: &[u64]) -> String {
     let verb = if dead.len() == 1 { "does" } else { "do" };
-    format!("{} {verb}", enumerated(dead.iter().copied()))
+    format!("{} {verb}", format_id_list(dead.iter().copied()))
 }
 
 struct Planner<'a> {
     record: &'a NodesV1,
-    sight: &'a Sight,
-    rules: &'a Rules,
+    view: &'a ClusterView,
+    rules: &'a AutopilotSettings,
     live: BTreeSet<u64>,
 }
 
 /// Returns the next step, or `None` if nothing needs doing or nothing can be done safely.
 #[must_use]
-pub(super) fn next(record: &NodesV1, sight: &Sight, rules: &Rules) -> Option<Step> {
-    let answers = |(id, health): (&u64, &Health)| health.silent_for.is_none().then_some(*id);
-    let live = sight.health.iter().filter_map(answers).chain([sight.leader]).collect();
-    let planner = Planner { record, sight, rules, live };
+pub(super) fn next(record: &NodesV1, view: &ClusterView, rules: &AutopilotSettings) -> Option<Step> {
+    let answers = |(id, health): (&u64, &Health)| health.unreachable_for.is_none().then_some(*id);
+    let live = view.health.iter().filter_map(answers).chain([view.leader]).collect();
+    let planner = Planner { record, view, rules, live };
     planner
         .finish_replacement()
         .or_else(|| planner.remove())
@@ -155,31 +159,31 @@ impl Planner<'_> {
     }
 
     fn health(&self, id: u64) -> Health {
-        self.sight.health.get(&id).copied().unwrap_or_default()
+        self.view.health.get(&id).copied().unwrap_or_default()
     }
 
     /// Retires a node once its replacement is a voter, or has taken over its address.
     fn finish_replacement(&self) -> Option<Step> {
         self.recorded().find_map(|(new, member)| {
             let old = member.replaces.filter(|old| self.is_member(*old))?;
-            let same_place =
-                self.sight.members.get(&old).is_some_and(|place| *place.raft_addr == *member.raft_addr);
-            let safe = removal(&self.sight.voters, &self.live, old).is_ok();
-            (self.sight.voters.contains(&new) || (same_place && safe)).then_some(Step::Retire(old))
+            let same_address =
+                self.view.members.get(&old).is_some_and(|address| *address.raft_addr == *member.raft_addr);
+            let safe = check_removal(&self.view.voters, &self.live, old).is_ok();
+            (self.view.voters.contains(&new) || (same_address && safe)).then_some(Step::Retire(old))
         })
     }
 
     /// Removes a member whose ID is retired.
     fn remove(&self) -> Option<Step> {
-        let unwanted = self.sight.members.keys().copied().filter(|id| !self.is_member(*id));
+        let unwanted = self.view.members.keys().copied().filter(|id| !self.is_member(*id));
         for id in unwanted {
-            if !self.sight.voters.contains(&id) {
+            if !self.view.voters.contains(&id) {
                 return Some(Step::Remove(id));
             }
-            if removal(&self.sight.voters, &self.live, id).is_err() {
+            if check_removal(&self.view.voters, &self.live, id).is_err() {
                 continue;
             }
-            if id != self.sight.leader {
+            if id != self.view.leader {
                 return Some(Step::Remove(id));
             }
             if let Some(successor) = self.successor() {
@@ -191,22 +195,22 @@ impl Planner<'_> {
 
     /// Picks the next leader: the most up-to-date reachable voter that is not being removed.
     fn successor(&self) -> Option<u64> {
-        let stays = |id: &&u64| **id != self.sight.leader && self.is_member(**id) && self.live.contains(*id);
-        let candidates = self.sight.voters.iter().filter(stays).copied();
+        let stays = |id: &&u64| **id != self.view.leader && self.is_member(**id) && self.live.contains(*id);
+        let candidates = self.view.voters.iter().filter(stays).copied();
         candidates.min_by_key(|id| self.health(*id).lag.unwrap_or(u64::MAX))
     }
 
     /// Adds a recorded member that Raft does not know yet, or updates its address.
     fn admit(&self) -> Option<Step> {
         self.recorded().find_map(|(id, member)| {
-            let place =
+            let address =
                 Member { raft_addr: member.raft_addr.to_string(), api_url: member.api_url.to_string() };
-            match self.sight.members.get(&id) {
-                Some(known) if *known == place => None,
-                Some(_) => Some(Step::Move(id, place)),
+            match self.view.members.get(&id) {
+                Some(known) if *known == address => None,
+                Some(_) => Some(Step::Move(id, address)),
                 None => {
-                    let taken = self.sight.members.values().any(|known| known.raft_addr == place.raft_addr);
-                    (!taken).then_some(Step::AddLearner(id, place))
+                    let taken = self.view.members.values().any(|known| known.raft_addr == address.raft_addr);
+                    (!taken).then_some(Step::AddLearner(id, address))
                 }
             }
         })
@@ -215,7 +219,7 @@ impl Planner<'_> {
     /// Promotes a learner that has caught up.
     fn promote(&self) -> Option<Step> {
         self.recorded().find_map(|(id, member)| {
-            let waiting = self.sight.members.contains_key(&id) && !self.sight.voters.contains(&id);
+            let waiting = self.view.members.contains_key(&id) && !self.view.voters.contains(&id);
             let health = self.health(id);
             let wait = if member.first { Duration::ZERO } else { self.rules.promote_after };
             let ready = health.healthy_for.is_some_and(|time| time >= wait)
@@ -223,13 +227,13 @@ impl Planner<'_> {
             if !waiting || !ready {
                 return None;
             }
-            let old = member.replaces.filter(|old| self.sight.voters.contains(old) && self.is_member(*old));
-            let voters = self.sight.voters.iter().copied().filter(|voter| Some(*voter) != old);
-            if !majority_lives(&voters.chain([id]).collect(), &self.live) {
+            let old = member.replaces.filter(|old| self.view.voters.contains(old) && self.is_member(*old));
+            let voters = self.view.voters.iter().copied().filter(|voter| Some(*voter) != old);
+            if !has_quorum(&voters.chain([id]).collect(), &self.live) {
                 return None;
             }
             match old {
-                Some(old) if old == self.sight.leader => self.successor().map(Step::HandOver),
+                Some(old) if old == self.view.leader => self.successor().map(Step::HandOver),
                 Some(old) => Some(Step::Replace { old, new: id }),
                 None => Some(Step::Promote(id)),
             }
@@ -239,22 +243,22 @@ impl Planner<'_> {
     /// Retires a voter that has been unreachable for too long, if that is safe.
     fn retire_dead(&self) -> Option<Step> {
         let limit = self.rules.remove_dead_after?;
-        if self.sight.voters.len() <= self.rules.voters_min {
+        if self.view.voters.len() <= self.rules.voters_min {
             return None;
         }
-        let dead = |id: &u64| self.health(*id).silent_for.is_some_and(|time| time >= limit);
-        let candidates = self.sight.voters.iter().copied().filter(|id| self.is_member(*id) && dead(id));
+        let dead = |id: &u64| self.health(*id).unreachable_for.is_some_and(|time| time >= limit);
+        let candidates = self.view.voters.iter().copied().filter(|id| self.is_member(*id) && dead(id));
         candidates
-            .filter(|id| *id != self.sight.leader)
-            .find(|id| removal(&self.sight.voters, &self.live, *id).is_ok())
+            .filter(|id| *id != self.view.leader)
+            .find(|id| check_removal(&self.view.voters, &self.live, *id).is_ok())
             .map(Step::Retire)
     }
 
     fn move_to_preferred_zone(&self) -> Option<Step> {
-        if self.sight.preferred_leaders.contains(&self.sight.leader) {
+        if self.view.preferred_leaders.contains(&self.view.leader) {
             return None;
         }
-        let mut candidates = self.sight.preferred_leaders.intersection(&self.sight.voters).copied();
+        let mut candidates = self.view.preferred_leaders.intersection(&self.view.voters).copied();
         candidates
             .find(|id| self.is_member(*id) && self.health(*id).healthy_for >= Some(STABLE_BEFORE_TRANSFER))
             .map(Step::HandOver)

@@ -25,16 +25,16 @@ use std::io::{self, Read, Write};
 use aes_gcm::aead::AeadInOut;
 use aes_gcm::{Aes256Gcm, KeyInit, Nonce};
 use argon2::{Algorithm, Argon2, Params, Version};
-use tessera_core::secret::{SecretText, equal, hmac_sha256};
+use tessera_core::secret::{SecretText, constant_time_eq, hmac_sha256};
 use zeroize::Zeroizing;
 
 use crate::entropy::{self, NoEntropy};
 
 const MAGIC: &[u8; 8] = b"TESSBKUP";
 const VERSION: u8 = 1;
-const HEAD: usize = 46;
+const HEADER_LEN: usize = 46;
 /// Bytes before the chunks.
-const HEAD_AND_MAC: usize = 78;
+const HEADER_AND_MAC_LEN: usize = 78;
 const TAG: usize = 16;
 const CHUNK: u32 = 64 * 1024;
 /// The longest chunk accepted from other programs.
@@ -84,30 +84,27 @@ pub enum ContainerError {
     #[error("this is not a Tessera backup")]
     NotABackup,
     #[error("the file has format version {0}, but this program reads only version 1: upgrade it")]
-    Newer(u8),
+    UnsupportedVersion(u8),
     #[error("the file header is corrupt")]
-    Head,
+    CorruptHeader,
     /// A key file was given for a file with a passphrase, or the other way round.
     #[error("the file is encrypted with {found}, but {given} was given")]
-    OtherSecret {
-        found: &'static str,
-        given: &'static str,
-    },
+    WrongSecretType { found: &'static str, given: &'static str },
     #[error("wrong {0}")]
     WrongSecret(&'static str),
     #[error(
         "the passphrase is too short: at least {PASSPHRASE_CHARACTERS_MIN} characters are needed, or use a backup key file"
     )]
-    Weak,
+    WeakPassphrase,
     /// The last chunk is missing.
     #[error("the file is truncated")]
     Truncated,
     /// The last chunk does not verify, whatever the reason.
     #[error("the end of the file is corrupt or truncated")]
-    End,
+    CorruptEnd,
     /// A chunk was modified or reordered.
     #[error("chunk {0} of the file is corrupt")]
-    Damaged(u64),
+    CorruptChunk(u64),
     #[error("argon2id failed: {0}")]
     Argon2(argon2::Error),
     #[error(transparent)]
@@ -128,7 +125,7 @@ fn io_error(action: &'static str) -> impl Fn(io::Error) -> ContainerError {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Head {
+struct Header {
     source: u8,
     salt: [u8; 16],
     cost: Cost,
@@ -142,9 +139,9 @@ const fn source_name(source: u8) -> &'static str {
     if source == PASSPHRASE { "passphrase" } else { "backup key" }
 }
 
-impl Head {
+impl Header {
     fn encode(&self) -> Vec<u8> {
-        let mut bytes = Vec::with_capacity(HEAD_AND_MAC);
+        let mut bytes = Vec::with_capacity(HEADER_AND_MAC_LEN);
         bytes.extend_from_slice(MAGIC);
         bytes.extend_from_slice(&[VERSION, self.source]);
         bytes.extend_from_slice(&self.salt);
@@ -156,27 +153,28 @@ impl Head {
         bytes
     }
 
-    fn decode(bytes: &[u8; HEAD]) -> Result<Self, ContainerError> {
-        let (covered, crc) = bytes.split_last_chunk::<4>().ok_or(ContainerError::Head)?;
-        let (magic, rest) = covered.split_first_chunk::<8>().ok_or(ContainerError::Head)?;
+    fn decode(bytes: &[u8; HEADER_LEN]) -> Result<Self, ContainerError> {
+        let (covered, crc) = bytes.split_last_chunk::<4>().ok_or(ContainerError::CorruptHeader)?;
+        let (magic, rest) = covered.split_first_chunk::<8>().ok_or(ContainerError::CorruptHeader)?;
         if magic != MAGIC {
             return Err(ContainerError::NotABackup);
         }
         if crc32fast::hash(covered) != u32::from_le_bytes(*crc) {
-            return Err(ContainerError::Head);
+            return Err(ContainerError::CorruptHeader);
         }
-        let (&[version, source], rest) = rest.split_first_chunk::<2>().ok_or(ContainerError::Head)?;
+        let (&[version, source], rest) =
+            rest.split_first_chunk::<2>().ok_or(ContainerError::CorruptHeader)?;
         if version != VERSION {
-            return Err(ContainerError::Newer(version));
+            return Err(ContainerError::UnsupportedVersion(version));
         }
-        let (salt, rest) = rest.split_first_chunk::<16>().ok_or(ContainerError::Head)?;
+        let (salt, rest) = rest.split_first_chunk::<16>().ok_or(ContainerError::CorruptHeader)?;
         let numbers: Vec<u32> =
             rest.chunks_exact(4).filter_map(|four| four.try_into().ok().map(u32::from_le_bytes)).collect();
-        let [memory_kib, passes, lanes, chunk] = *numbers.as_slice() else {
-            return Err(ContainerError::Head);
+        let [memory_kib, passes, queues, chunk] = *numbers.as_slice() else {
+            return Err(ContainerError::CorruptHeader);
         };
-        let head = Self { source, salt: *salt, cost: Cost { memory_kib, passes, lanes }, chunk };
-        if head.is_acceptable() { Ok(head) } else { Err(ContainerError::Head) }
+        let head = Self { source, salt: *salt, cost: Cost { memory_kib, passes, lanes: queues }, chunk };
+        if head.is_acceptable() { Ok(head) } else { Err(ContainerError::CorruptHeader) }
     }
 
     fn is_acceptable(&self) -> bool {
@@ -213,7 +211,7 @@ impl BackupSecret {
         matches!(self, Self::Key(_))
     }
 
-    fn keys(&self, head: &Head, bytes: &[u8]) -> Result<Keys, ContainerError> {
+    fn keys(&self, head: &Header, bytes: &[u8]) -> Result<Keys, ContainerError> {
         let mut secret = Zeroizing::new([0; 32]);
         match self {
             Self::Key(key) => secret.copy_from_slice(&*key.0),
@@ -263,10 +261,10 @@ impl<W: Write> Sealer<W> {
         if let BackupSecret::Passphrase(passphrase) = secret
             && passphrase.expose().chars().count() < PASSPHRASE_CHARACTERS_MIN
         {
-            return Err(ContainerError::Weak);
+            return Err(ContainerError::WeakPassphrase);
         }
         let cost = if secret.is_random() { NO_COST } else { COST };
-        let head = Head { source: secret.source(), salt: entropy::bytes()?, cost, chunk: CHUNK };
+        let head = Header { source: secret.source(), salt: entropy::bytes()?, cost, chunk: CHUNK };
         let bytes = head.encode();
         let keys = secret.keys(&head, &bytes)?;
         let tag = hmac_sha256(&*keys.head, &[&bytes]);
@@ -315,11 +313,11 @@ pub struct Opener<R> {
     input: R,
     cipher: Aes256Gcm,
     /// Size of an encrypted chunk, including the tag.
-    stored: usize,
+    stored_len: usize,
     /// Read ahead, to know whether a chunk is the last one.
     next: Vec<u8>,
     chunk: Zeroizing<Vec<u8>>,
-    at: usize,
+    offset: usize,
     number: u64,
     ended: bool,
 }
@@ -333,38 +331,47 @@ impl<R> std::fmt::Debug for Opener<R> {
 impl<R: Read> Opener<R> {
     /// Reads the header and checks the secret.
     pub fn begin(mut input: R, secret: &BackupSecret) -> Result<Self, ContainerError> {
-        let mut bytes = [0; HEAD];
+        let mut bytes = [0; HEADER_LEN];
         let mut tag = [0; 32];
-        read_head(&mut input, &mut bytes)?;
-        let head = Head::decode(&bytes)?;
-        read_head(&mut input, &mut tag)?;
+        read_header(&mut input, &mut bytes)?;
+        let head = Header::decode(&bytes)?;
+        read_header(&mut input, &mut tag)?;
         let given = source_name(secret.source());
         if head.source != secret.source() {
-            return Err(ContainerError::OtherSecret { found: source_name(head.source), given });
+            return Err(ContainerError::WrongSecretType { found: source_name(head.source), given });
         }
-        let fits = |keys: &Keys| equal(&hmac_sha256(&*keys.head, &[&bytes]), &tag);
+        let mac_matches = |keys: &Keys| constant_time_eq(&hmac_sha256(&*keys.head, &[&bytes]), &tag);
         let mut keys = secret.keys(&head, &bytes)?;
         if let BackupSecret::Passphrase(passphrase) = secret
-            && !fits(&keys)
+            && !mac_matches(&keys)
         {
             // Version 0.1.0 treated a byte order mark in the passphrase file as part of the passphrase.
             let marked = SecretText::new(format!("\u{feff}{}", passphrase.expose()));
             keys = BackupSecret::Passphrase(marked).keys(&head, &bytes)?;
         }
-        if !fits(&keys) {
+        if !mac_matches(&keys) {
             return Err(ContainerError::WrongSecret(given));
         }
         let stored = usize::try_from(head.chunk).unwrap_or(usize::MAX).saturating_add(TAG);
         let next = read_up_to(&mut input, stored).map_err(io_error("read"))?;
         let chunk = Zeroizing::new(Vec::new());
-        Ok(Self { input, cipher: keys.data, stored, next, chunk, at: 0, number: 0, ended: false })
+        Ok(Self {
+            input,
+            cipher: keys.data,
+            stored_len: stored,
+            next,
+            chunk,
+            offset: 0,
+            number: 0,
+            ended: false,
+        })
     }
 
     fn open_next(&mut self) -> Result<(), ContainerError> {
-        let following = if self.next.len() < self.stored {
+        let following = if self.next.len() < self.stored_len {
             Vec::new()
         } else {
-            read_up_to(&mut self.input, self.stored).map_err(io_error("read"))?
+            read_up_to(&mut self.input, self.stored_len).map_err(io_error("read"))?
         };
         let current = std::mem::replace(&mut self.next, following);
         let last = self.next.is_empty();
@@ -373,7 +380,7 @@ impl<R: Read> Opener<R> {
             self.cipher
                 .decrypt_in_place(&nonce(self.number, last), b"", &mut *chunk)
                 .map(|()| chunk)
-                .map_err(|_| ContainerError::Damaged(self.number))
+                .map_err(|_| ContainerError::CorruptChunk(self.number))
         };
         self.chunk = match opened(last) {
             Ok(chunk) => chunk,
@@ -382,10 +389,10 @@ impl<R: Read> Opener<R> {
                 return Err(ContainerError::Truncated);
             }
             // A truncated chunk cannot be distinguished from a modified one.
-            Err(_) if last => return Err(ContainerError::End),
+            Err(_) if last => return Err(ContainerError::CorruptEnd),
             Err(error) => return Err(error),
         };
-        self.at = 0;
+        self.offset = 0;
         self.number += 1;
         self.ended = last;
         Ok(())
@@ -394,23 +401,23 @@ impl<R: Read> Opener<R> {
 
 impl<R: Read> Read for Opener<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        while self.at == self.chunk.len() {
+        while self.offset == self.chunk.len() {
             if self.ended || buffer.is_empty() {
                 return Ok(0);
             }
             self.open_next()?;
         }
-        let rest = self.chunk.get(self.at..).unwrap_or_default();
+        let rest = self.chunk.get(self.offset..).unwrap_or_default();
         let count = rest.len().min(buffer.len());
         for (to, from) in buffer.iter_mut().zip(rest) {
             *to = *from;
         }
-        self.at += count;
+        self.offset += count;
         Ok(count)
     }
 }
 
-fn read_head(input: &mut impl Read, bytes: &mut [u8]) -> Result<(), ContainerError> {
+fn read_header(input: &mut impl Read, bytes: &mut [u8]) -> Result<(), ContainerError> {
     input.read_exact(bytes).map_err(|source| {
         if source.kind() == io::ErrorKind::UnexpectedEof {
             return ContainerError::NotABackup;

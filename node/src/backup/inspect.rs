@@ -12,7 +12,7 @@ use crate::keys::ClusterKeys;
 
 /// Summary of a backup that has been fully read and verified.
 #[derive(Clone, Debug)]
-pub struct Content {
+pub struct BackupContents {
     pub header: ArchiveHeader,
     /// Number of records by kind.
     pub counts: BTreeMap<&'static str, u64>,
@@ -22,7 +22,7 @@ pub struct Content {
     pub keys: Vec<KeyReport>,
 }
 
-impl Content {
+impl BackupContents {
     /// Checks that the given or included keys decrypt every secret in the backup.
     ///
     /// # Errors
@@ -70,7 +70,7 @@ pub fn inspect(
     path: &Path,
     secret: &BackupSecret,
     keys: Option<&ClusterKeys>,
-) -> Result<Content, BackupError> {
+) -> Result<BackupContents, BackupError> {
     let mut opened = open(path, secret)?;
     let header = opened.archive.header().clone();
     let ring = keys.or(opened.keys.as_ref()).map(ClusterKeys::keyring);
@@ -97,7 +97,7 @@ pub fn inspect(
         }
     };
     let included_keys = opened.keys.as_ref().map(|keys| keys.ids().collect());
-    Ok(Content { keys: header.keys.iter().map(report).collect(), header, counts, included_keys })
+    Ok(BackupContents { keys: header.keys.iter().map(report).collect(), header, counts, included_keys })
 }
 
 /// Rejects keys that differ from those the archive was written with. Missing keys are allowed here.

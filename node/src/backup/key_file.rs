@@ -22,7 +22,9 @@ pub enum BackupKeyError {
     /// The file cannot be read or written, or other users can access it.
     #[error(transparent)]
     File(#[from] FileError),
-    #[error("{0} is not a backup key file: expected 'tessera-backup-key 1' and a line of 64 hexadecimal digits")]
+    #[error(
+        "{0} is not a backup key file: expected 'tessera-backup-key 1' and a line of 64 hexadecimal digits"
+    )]
     Content(String),
     #[error(transparent)]
     NoEntropy(#[from] NoEntropy),
@@ -64,9 +66,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_new_file_is_private_and_read_again() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("backup.key");
+    fn new_key_file_is_private_and_loads() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("backup.key");
         BackupKey::create(&path).unwrap();
         assert_eq!(std::fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
         let key = BackupKey::load(&path).unwrap();
@@ -78,8 +80,8 @@ mod tests {
     }
 
     #[test]
-    fn something_else_is_refused_without_showing_it() {
-        let folder = tempfile::tempdir().unwrap();
+    fn invalid_file_is_rejected_without_leaking_content() {
+        let dir = tempfile::tempdir().unwrap();
         let digits = "ab".repeat(32);
         for (number, text) in [
             String::new(),
@@ -91,7 +93,7 @@ mod tests {
         .iter()
         .enumerate()
         {
-            let path = folder.path().join(number.to_string());
+            let path = dir.path().join(number.to_string());
             file::create_secret(&path, text.as_bytes()).unwrap();
             let error = BackupKey::load(&path).unwrap_err();
             assert!(matches!(error, BackupKeyError::Content(_)), "{text}");

@@ -4,8 +4,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use tessera_core::configuration::Configuration;
-use tessera_core::decide::cluster::restore::{Restore, Restored};
-use tessera_core::decide::cluster::rotation;
+use tessera_core::decide::cluster::key_rotation;
+use tessera_core::decide::cluster::restore::{Restore, RestoreSummary};
 use tessera_core::decide::decide;
 use tessera_core::decision::Step;
 use tessera_core::facts::{Caller, Facts};
@@ -32,7 +32,7 @@ pub struct RestoreOptions {
 pub struct RestoreReport {
     pub header: ArchiveHeader,
     /// The changes made to the restored state.
-    pub restored: Restored,
+    pub restored: RestoreSummary,
     /// Whether the cluster key file was written from the backup.
     pub wrote_key_file: bool,
 }
@@ -64,7 +64,7 @@ pub fn restore(
     }
     // If this fails, the restore below reports the error.
     let _ = file::create_private_dir(&config.node.data_dir);
-    let mut restored = Restored::default();
+    let mut restored = RestoreSummary::default();
     let archive = open(path, secret)?.archive;
     target.restore(archive, |state| {
         let (reply, txn) = adapt(state, &keys, config, &header, options)?;
@@ -79,7 +79,7 @@ fn target(config: &NodeConfig) -> RestoreTarget {
         data_dir: config.node.data_dir.clone(),
         cluster_id: config.cluster.id.clone(),
         node_id: config.node.id,
-        place: Member { raft_addr: config.cluster.advertise.clone(), api_url: config.http.url.clone() },
+        advertised: Member { raft_addr: config.cluster.advertise.clone(), api_url: config.http.url.clone() },
     }
 }
 
@@ -89,9 +89,9 @@ fn adapt(
     config: &NodeConfig,
     header: &ArchiveHeader,
     options: RestoreOptions,
-) -> Result<(Restored, Txn), String> {
+) -> Result<(RestoreSummary, Txn), String> {
     let mut ring = keys.keyring();
-    rotation::prepare(state, &mut ring).map_err(|error| error.to_string())?;
+    key_rotation::sync_keyring(state, &mut ring).map_err(|error| error.to_string())?;
     let entropy = entropy::bytes().map_err(|error| error.to_string())?;
     let caller =
         Caller { action: "restore".to_owned(), server: config.node.name.clone(), ..Caller::default() };

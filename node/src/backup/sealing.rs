@@ -8,24 +8,24 @@ use super::container::Sealer;
 use super::{BackupSecret, BackupStream};
 
 /// Reads an archive stream and encrypts a copy of everything it reads.
-struct Passing<W> {
+struct EncryptingTee<W> {
     stream: BackupStream,
-    piece: Vec<u8>,
-    at: usize,
+    chunk: Vec<u8>,
+    offset: usize,
     sealer: Sealer<W>,
 }
 
-impl<W: Write> Read for Passing<W> {
+impl<W: Write> Read for EncryptingTee<W> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if self.at == self.piece.len() {
-            let Some(piece) = self.stream.blocking_recv() else { return Ok(0) };
-            self.piece = piece?;
-            self.sealer.write_all(&self.piece)?;
-            self.at = 0;
+        if self.offset == self.chunk.len() {
+            let Some(chunk) = self.stream.blocking_recv() else { return Ok(0) };
+            self.chunk = chunk?;
+            self.sealer.write_all(&self.chunk)?;
+            self.offset = 0;
         }
-        let mut rest = self.piece.get(self.at..).unwrap_or_default();
+        let mut rest = self.chunk.get(self.offset..).unwrap_or_default();
         let read = rest.read(buffer)?;
-        self.at += read;
+        self.offset += read;
         Ok(read)
     }
 }
@@ -38,9 +38,9 @@ pub fn seal(stream: BackupStream, secret: &BackupSecret, out: impl Write) -> io:
     let mut sealer = Sealer::begin(out, secret)?;
     // The length of the cluster key file, which is not included.
     sealer.write_all(&0_u32.to_le_bytes())?;
-    let mut passing = Passing { stream, piece: Vec::new(), at: 0, sealer };
-    let mut archive = ArchiveReader::open(&mut passing).map_err(io::Error::other)?;
+    let mut tee = EncryptingTee { stream, chunk: Vec::new(), offset: 0, sealer };
+    let mut archive = ArchiveReader::open(&mut tee).map_err(io::Error::other)?;
     while archive.next_record().map_err(io::Error::other)?.is_some() {}
-    passing.sealer.finish()?;
+    tee.sealer.finish()?;
     Ok(())
 }

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::time::Duration;
 
 use tessera_core::decide::cluster::backup::TakeBackup;
-use tessera_core::decide::cluster::rotation::KeyUse;
+use tessera_core::decide::cluster::key_rotation::ClusterKeyUsage;
 use tessera_core::decision::Refusal;
 use tessera_core::facts::Caller;
 use tessera_core::secret::{KeyId, Keyring};
@@ -16,17 +16,17 @@ use tokio::task::spawn_blocking;
 use crate::node::Node;
 use crate::run::RunError;
 
-const PIECE_BYTES: usize = 64 * 1024;
+const CHUNK_BYTES: usize = 64 * 1024;
 /// Chunks buffered for the receiver. Together with the chunk being filled, this bounds a backup's memory use.
-const PIECES: usize = 4;
+const BUFFERED_CHUNKS: usize = 4;
 /// A receiver that stalls for this long is dropped, to release the pinned state.
-const PATIENCE: Duration = Duration::from_secs(60);
+const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The chunks of an archive. The archive reader detects a stream that ends with an error or without a trailer.
 pub type BackupStream = mpsc::Receiver<io::Result<Vec<u8>>>;
 
 #[derive(Debug, thiserror::Error)]
-pub enum NoBackup {
+pub enum StartBackupError {
     #[error(transparent)]
     Refused(Refusal),
     #[error(transparent)]
@@ -35,33 +35,33 @@ pub enum NoBackup {
 
 impl Node {
     /// Starts sending the whole state, with everything committed before this call. Only one backup is sent at a time.
-    pub async fn backup(&self, caller: Caller) -> Result<BackupStream, NoBackup> {
-        let Ok(turn) = self.backup_turns().try_acquire_owned() else {
+    pub async fn backup(&self, caller: Caller) -> Result<BackupStream, StartBackupError> {
+        let Ok(permit) = self.backup_permits().try_acquire_owned() else {
             let text = "a backup of this node is already in progress: wait until it has finished";
-            return Err(NoBackup::Refused(Refusal::Other(text.to_owned())));
+            return Err(StartBackupError::Refused(Refusal::Other(text.to_owned())));
         };
-        self.run(TakeBackup, caller).await?.map_err(NoBackup::Refused)?;
+        self.run(TakeBackup, caller).await?.map_err(StartBackupError::Refused)?;
         let state = self.store().barrier().await.map_err(RunError::from)?;
         let (keyring, now) = (self.keyring(), self.store().now());
         let (cluster, node) = (self.config().cluster.id.clone(), self.config().node.id);
-        let (sender, receiver) = mpsc::channel(PIECES);
+        let (sender, receiver) = mpsc::channel(BUFFERED_CHUNKS);
         drop(spawn_blocking(move || {
-            let header = archive::header(&state, &cluster, node, now, keys_of(&state, &keyring));
-            let mut pieces = Pieces { sender, piece: Vec::with_capacity(PIECE_BYTES) };
-            let written = archive::write(&state, &header, &mut pieces);
+            let header = archive::header(&state, &cluster, node, now, required_keys(&state, &keyring));
+            let mut chunks = ChunkWriter { sender, chunk: Vec::with_capacity(CHUNK_BYTES) };
+            let written = archive::write(&state, &header, &mut chunks);
             match &written {
                 Ok(()) => tracing::info!(revision = header.revision, records = header.records, "backup sent"),
                 Err(error) => tracing::warn!(error = %error, "failed to send the complete backup"),
             }
-            drop(turn);
+            drop(permit);
         }));
         Ok(receiver)
     }
 }
 
 /// Lists the keys that a state needs, with check values for those that this node has.
-fn keys_of(state: &State, keyring: &Keyring) -> Vec<ArchiveKey> {
-    let found = KeyUse::of(state);
+fn required_keys(state: &State, keyring: &Keyring) -> Vec<ArchiveKey> {
+    let found = ClusterKeyUsage::of(state);
     let mut ids: Vec<KeyId> = found.sealed.keys().chain(found.pins.keys()).copied().collect();
     ids.sort_unstable();
     ids.dedup();
@@ -75,15 +75,16 @@ fn keys_of(state: &State, keyring: &Keyring) -> Vec<ArchiveKey> {
 }
 
 /// Splits the output into chunks.
-struct Pieces {
+struct ChunkWriter {
     sender: mpsc::Sender<io::Result<Vec<u8>>>,
-    piece: Vec<u8>,
+    chunk: Vec<u8>,
 }
 
-impl Pieces {
+impl ChunkWriter {
     fn send(&mut self) -> io::Result<()> {
-        let piece = std::mem::replace(&mut self.piece, Vec::with_capacity(PIECE_BYTES));
-        let sent = tokio::runtime::Handle::current().block_on(self.sender.send_timeout(Ok(piece), PATIENCE));
+        let chunk = std::mem::replace(&mut self.chunk, Vec::with_capacity(CHUNK_BYTES));
+        let sent =
+            tokio::runtime::Handle::current().block_on(self.sender.send_timeout(Ok(chunk), SEND_TIMEOUT));
         sent.map_err(|error| match error {
             mpsc::error::SendTimeoutError::Timeout(_) => io::ErrorKind::TimedOut.into(),
             mpsc::error::SendTimeoutError::Closed(_) => io::ErrorKind::BrokenPipe.into(),
@@ -91,18 +92,18 @@ impl Pieces {
     }
 }
 
-impl Write for Pieces {
+impl Write for ChunkWriter {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if self.piece.len() >= PIECE_BYTES {
+        if self.chunk.len() >= CHUNK_BYTES {
             self.send()?;
         }
-        let room = PIECE_BYTES.saturating_sub(self.piece.len());
+        let room = CHUNK_BYTES.saturating_sub(self.chunk.len());
         let taken = bytes.get(..room).unwrap_or(bytes);
-        self.piece.extend_from_slice(taken);
+        self.chunk.extend_from_slice(taken);
         Ok(taken.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        if self.piece.is_empty() { Ok(()) } else { self.send() }
+        if self.chunk.is_empty() { Ok(()) } else { self.send() }
     }
 }

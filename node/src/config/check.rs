@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use tessera_core::secret::SecretText;
-use tessera_core::typed::only_line;
+use tessera_core::user_input::trim_secret_line;
 
 use super::NodeConfig;
 use crate::file;
@@ -19,7 +19,7 @@ const NODE_ID_BYTES_MAX: u64 = 64;
 pub(super) fn password(path: &Path) -> Result<SecretText, String> {
     let content = file::read_secret(path, PASSWORD_BYTES_MAX).map_err(|error| error_chain(&error))?;
     let text = std::str::from_utf8(&content).map_err(|_| "is not UTF-8 text".to_owned())?;
-    match only_line(text) {
+    match trim_secret_line(text) {
         "" => Err("the file is empty".to_owned()),
         password => Ok(password.into()),
     }
@@ -62,8 +62,8 @@ impl NodeConfig {
         {
             problems.push(format!("[http] TLS files: {}", error_chain(&error)));
         }
-        if let Some((_, authorities)) = &self.radius.tls
-            && let Err(error) = tls::load_authorities(authorities)
+        if let Some((_, ca_file)) = &self.radius.tls
+            && let Err(error) = tls::load_client_cas(ca_file)
         {
             problems.push(format!("radius.client_ca_file: {}", error_chain(&error)));
         }

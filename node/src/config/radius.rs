@@ -3,8 +3,8 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use super::everywhere;
 use super::reader::Reader;
+use super::wildcard_address;
 
 /// `[radius]`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -17,17 +17,17 @@ pub struct RadiusSection {
 
 impl RadiusSection {
     pub(super) fn read(reader: &mut Reader<'_>) -> Self {
-        let (tls, authorities) =
+        let (tls, ca_file) =
             (address(reader, "radius.tls_listen"), reader.take_path("radius.client_ca_file"));
-        if tls.is_some() && authorities.is_none() {
+        if tls.is_some() && ca_file.is_none() {
             reader.reject("radius.tls_listen", "radius.client_ca_file is missing");
         }
-        Self { listen: address(reader, "radius.listen"), tls: tls.zip(authorities) }
+        Self { listen: address(reader, "radius.listen"), tls: tls.zip(ca_file) }
     }
 
     /// Formats the listen addresses and their transports for display.
     #[must_use]
-    pub fn places(&self) -> Vec<String> {
+    pub fn describe_listeners(&self) -> Vec<String> {
         let udp = self.listen.map(|address| format!("{address} (UDP)"));
         udp.into_iter().chain(self.tls.as_ref().map(|(address, _)| format!("{address} (TLS)"))).collect()
     }
@@ -37,7 +37,7 @@ impl RadiusSection {
 fn address(reader: &mut Reader<'_>, key: &str) -> Option<SocketAddr> {
     let text: String = reader.take(key)?;
     let address = match text.strip_prefix(':') {
-        Some(port) => port.parse().ok().map(everywhere),
+        Some(port) => port.parse().ok().map(wildcard_address),
         None => text.parse().ok(),
     };
     if address.is_none() {

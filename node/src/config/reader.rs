@@ -14,10 +14,10 @@ use toml::de::{DeTable, DeValue};
 
 /// The type used to parse a key's environment variable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum ValueType {
     Text,
     Number,
-    Switch,
+    Bool,
     /// Comma-separated values.
     List,
     /// A TOML value.
@@ -64,14 +64,14 @@ impl fmt::Display for Problem {
 pub(super) enum Value {
     Text(String),
     Number(i64),
-    Switch(bool),
-    List(Vec<Located>),
-    Table(BTreeMap<String, Located>),
+    Bool(bool),
+    List(Vec<LocatedValue>),
+    Table(BTreeMap<String, LocatedValue>),
     Other,
 }
 
 #[derive(Clone)]
-pub(super) struct Located {
+pub(super) struct LocatedValue {
     pub(super) value: Value,
     pub(super) origin: Origin,
 }
@@ -103,7 +103,7 @@ impl FromValue for SecretText {
 impl FromValue for bool {
     const EXPECTED: &'static str = "true or false";
     fn from_value(value: &Value) -> Option<Self> {
-        let Value::Switch(switch) = value else { return None };
+        let Value::Bool(switch) = value else { return None };
         Some(*switch)
     }
 }
@@ -186,17 +186,17 @@ impl FromValue for BaseUrl {
 
 /// The values not read yet, and the problems found so far.
 pub(super) struct Reader<'a> {
-    folder: &'a Path,
-    entries: BTreeMap<String, Located>,
+    base_dir: &'a Path,
+    entries: BTreeMap<String, LocatedValue>,
     origins: BTreeMap<String, Origin>,
     pub(super) problems: Vec<Problem>,
 }
 
 impl<'a> Reader<'a> {
     /// Parses TOML. Relative paths are resolved against the given directory.
-    pub(super) fn new(text: &str, folder: &'a Path) -> Self {
+    pub(super) fn new(text: &str, dir: &'a Path) -> Self {
         let mut reader =
-            Self { folder, entries: BTreeMap::new(), origins: BTreeMap::new(), problems: Vec::new() };
+            Self { base_dir: dir, entries: BTreeMap::new(), origins: BTreeMap::new(), problems: Vec::new() };
         let (document, errors) = DeTable::parse_recoverable(text);
         for error in errors {
             let line = error.span().map_or(1, |span| line_of(text, span.start));
@@ -213,7 +213,7 @@ impl<'a> Reader<'a> {
         for (name, value) in document {
             let section = name.get_ref().as_ref();
             match located(text, value) {
-                Located { value: Value::Table(keys), .. } => {
+                LocatedValue { value: Value::Table(keys), .. } => {
                     for (key, value) in keys {
                         self.entries.insert(format!("{section}.{key}"), value);
                     }
@@ -229,16 +229,16 @@ impl<'a> Reader<'a> {
     /// are ignored.
     pub(super) fn overlay(
         &mut self,
-        keys: &[(&str, Kind)],
+        keys: &[(&str, ValueType)],
         environment: impl IntoIterator<Item = (String, String)>,
     ) {
-        let names: BTreeMap<String, (&str, Kind)> =
+        let names: BTreeMap<String, (&str, ValueType)> =
             keys.iter().map(|(key, kind)| (environment_name(key), (*key, *kind))).collect();
         for (name, text) in environment {
             let Some((key, kind)) = names.get(&name).copied() else { continue };
             let origin = Origin::Environment(name);
             let value = from_environment(kind, text, &origin);
-            self.entries.insert(key.to_owned(), Located { value, origin });
+            self.entries.insert(key.to_owned(), LocatedValue { value, origin });
         }
     }
 
@@ -268,7 +268,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Takes a key's value without converting it.
-    pub(super) fn take_raw(&mut self, key: &str) -> Option<Located> {
+    pub(super) fn take_raw(&mut self, key: &str) -> Option<LocatedValue> {
         let entry = self.entries.remove(key)?;
         self.origins.insert(key.to_owned(), entry.origin.clone());
         Some(entry)
@@ -306,12 +306,12 @@ impl<'a> Reader<'a> {
 
     /// Takes a path, resolving it relative to the configuration file's directory.
     pub(super) fn take_path(&mut self, key: &str) -> Option<PathBuf> {
-        self.take::<String>(key).map(|path| self.folder.join(path))
+        self.take::<String>(key).map(|path| self.base_dir.join(path))
     }
 
     /// Like [`Self::take_path`], for a required key.
     pub(super) fn require_path(&mut self, key: &str) -> PathBuf {
-        self.require::<String>(key).map(|path| self.folder.join(path)).unwrap_or_default()
+        self.require::<String>(key).map(|path| self.base_dir.join(path)).unwrap_or_default()
     }
 
     /// Returns all problems in file order. Keys that were never read are reported as unknown.
@@ -330,38 +330,42 @@ pub fn environment_name(key: &str) -> String {
     format!("TESSERA_{}", key.replace('.', "_").to_ascii_uppercase())
 }
 
-fn from_environment(kind: Kind, text: String, origin: &Origin) -> Value {
+fn from_environment(kind: ValueType, text: String, origin: &Origin) -> Value {
     match kind {
-        Kind::Text => Value::Text(text),
-        Kind::Number => text.trim().parse().map_or(Value::Other, Value::Number),
-        Kind::Switch => text.trim().parse().map_or(Value::Other, Value::Switch),
-        Kind::List => {
+        ValueType::Text => Value::Text(text),
+        ValueType::Number => text.trim().parse().map_or(Value::Other, Value::Number),
+        ValueType::Bool => text.trim().parse().map_or(Value::Other, Value::Bool),
+        ValueType::List => {
             let parts = text.split(',').map(str::trim).filter(|part| !part.is_empty());
-            let item = |part: &str| Located { value: Value::Text(part.to_owned()), origin: origin.clone() };
+            let item =
+                |part: &str| LocatedValue { value: Value::Text(part.to_owned()), origin: origin.clone() };
             Value::List(parts.map(item).collect())
         }
-        Kind::Toml => match DeValue::parse(&text) {
-            Ok(value) => relocated(convert("", value.get_ref()), origin),
+        ValueType::Toml => match DeValue::parse(&text) {
+            Ok(value) => with_origin(convert("", value.get_ref()), origin),
             Err(_) => Value::Other,
         },
     }
 }
 
 /// Sets the origin of nested values to the environment variable, where line numbers are meaningless.
-fn relocated(value: Value, origin: &Origin) -> Value {
-    let moved = |inner: Located| Located { value: relocated(inner.value, origin), origin: origin.clone() };
+fn with_origin(value: Value, origin: &Origin) -> Value {
+    let moved = |inner: LocatedValue| LocatedValue {
+        value: with_origin(inner.value, origin),
+        origin: origin.clone(),
+    };
     match value {
         Value::List(items) => Value::List(items.into_iter().map(moved).collect()),
         Value::Table(keys) => {
             Value::Table(keys.into_iter().map(|(key, inner)| (key, moved(inner))).collect())
         }
-        other @ (Value::Text(_) | Value::Number(_) | Value::Switch(_) | Value::Other) => other,
+        other @ (Value::Text(_) | Value::Number(_) | Value::Bool(_) | Value::Other) => other,
     }
 }
 
-fn located(text: &str, value: &Spanned<DeValue<'_>>) -> Located {
+fn located(text: &str, value: &Spanned<DeValue<'_>>) -> LocatedValue {
     let origin = Origin::Line(line_of(text, value.span().start));
-    Located { value: convert(text, value.get_ref()), origin }
+    LocatedValue { value: convert(text, value.get_ref()), origin }
 }
 
 fn convert(text: &str, value: &DeValue<'_>) -> Value {
@@ -370,7 +374,7 @@ fn convert(text: &str, value: &DeValue<'_>) -> Value {
         DeValue::Integer(integer) => {
             i64::from_str_radix(integer.as_str(), integer.radix()).map_or(Value::Other, Value::Number)
         }
-        DeValue::Boolean(switch) => Value::Switch(*switch),
+        DeValue::Boolean(switch) => Value::Bool(*switch),
         DeValue::Array(items) => Value::List(items.iter().map(|item| located(text, item)).collect()),
         DeValue::Table(keys) => Value::Table(
             keys.iter()

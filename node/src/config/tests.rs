@@ -29,10 +29,10 @@ fn parse(text: &str, environment: &[(&str, &str)]) -> Result<NodeConfig, Vec<Str
 /// Returns the example with every commented-out key switched on.
 fn whole_example() -> String {
     let uncommented = |line: &str| {
-        let shown = line
+        let visible = line
             .strip_prefix('#')
             .filter(|rest| rest.starts_with(|c: char| c.is_ascii_lowercase() || c == '['));
-        format!("{}\n", shown.unwrap_or(line))
+        format!("{}\n", visible.unwrap_or(line))
     };
     EXAMPLE.lines().map(uncommented).collect()
 }
@@ -64,7 +64,7 @@ fn defaults_complete_a_minimal_file() {
 
 /// With IPv6, both families are served; an address in the configuration is never changed.
 #[test]
-fn clients_of_both_families_are_listened_to() {
+fn listens_on_ipv4_and_ipv6_by_default() {
     let config = parse(MINIMAL, &[]).unwrap();
     let (cluster, http) = (config.cluster.listen, config.http.listen);
     assert_eq!((cluster.port(), http.port()), (7580, 7480));
@@ -84,11 +84,11 @@ fn clients_of_both_families_are_listened_to() {
 
 /// Simulates a machine that is not a node, where the referenced files are missing.
 #[test]
-fn the_addresses_are_found_in_any_configuration() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("node.toml");
+fn join_addresses_are_read_from_incomplete_config() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("node.toml");
     assert!(NodeConfig::addresses(&file).unwrap().is_empty());
-    assert!(NodeConfig::addresses(&folder.path().join("mistyped/node.toml")).is_err());
+    assert!(NodeConfig::addresses(&dir.path().join("mistyped/node.toml")).is_err());
     std::fs::write(&file, "[node]\nid_file = \"gone\"\n[cluster]\njoin = [\"otp-0:7580\", \"otp-1:7580\"]\n")
         .unwrap();
     assert_eq!(NodeConfig::addresses(&file).unwrap(), ["otp-0:7580", "otp-1:7580"]);
@@ -99,9 +99,9 @@ fn the_addresses_are_found_in_any_configuration() {
 }
 
 #[test]
-fn the_id_may_be_in_a_file() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("node-id");
+fn node_id_is_read_from_file() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("node-id");
     let text = MINIMAL.replace("id = 1\n", &format!("id_file = {:?}\n", file.to_str().unwrap()));
     let problems = parse(&text, &[]).unwrap_err();
     assert!(
@@ -141,7 +141,7 @@ fn all_problems_are_reported_at_once_with_their_lines() {
 }
 
 #[test]
-fn the_environment_goes_before_the_file() {
+fn environment_overrides_file() {
     let environment = [
         ("TESSERA_NODE_ID", "7"),
         ("TESSERA_HTTP_LISTEN", "127.0.0.1:1234"),
@@ -180,7 +180,7 @@ fn problems_in_the_environment_name_the_variable() {
 }
 
 #[test]
-fn no_value_ever_appears_in_a_problem_or_in_debug_output() {
+fn values_never_appear_in_errors_or_debug_output() {
     let secret = "Tr0mbone";
     let texts = [
         format!("{MINIMAL}\n[admin]\nuser = \"a\"\npassword = {secret}\n"),
@@ -228,7 +228,7 @@ fn members_must_contain_the_node_and_be_distinct() {
 }
 
 #[test]
-fn a_node_may_be_told_where_to_join_and_with_what() {
+fn parses_join_addresses_and_token() {
     let join =
         [("TESSERA_CLUSTER_JOIN", "otp1:7580, [2001:db8::1]:7580"), ("TESSERA_CLUSTER_JOIN_TOKEN", "4-abc")];
     let config = parse(MINIMAL, &join).unwrap();
@@ -239,13 +239,16 @@ fn a_node_may_be_told_where_to_join_and_with_what() {
     let config = parse(MINIMAL, &[file]).unwrap();
     assert_eq!(config.cluster.join_token, Some(JoinToken::File("/etc/tessera/gone".into())));
     let problems = parse(MINIMAL, &[join[1], file]).unwrap_err();
-    assert!(problems.iter().any(|problem| problem.contains("conflicts with cluster.join_token")), "{problems:?}");
+    assert!(
+        problems.iter().any(|problem| problem.contains("conflicts with cluster.join_token")),
+        "{problems:?}"
+    );
     let problems = parse(MINIMAL, &[("TESSERA_CLUSTER_JOIN", "otp1")]).unwrap_err();
     assert!(problems.iter().any(|problem| problem.contains("cluster.join: expected a list of host names")));
 }
 
 #[test]
-fn https_needs_both_files_and_plain_http_must_be_wanted() {
+fn https_needs_both_files_and_plain_http_is_opt_in() {
     let quiet = MINIMAL.replace("plain = true", "");
     let cases = [
         (quiet.clone(), "http.certificate_file: is missing"),
@@ -261,7 +264,7 @@ fn https_needs_both_files_and_plain_http_must_be_wanted() {
 }
 
 #[test]
-fn an_address_nobody_can_connect_to_is_refused() {
+fn rejects_unroutable_advertise_address() {
     for advertise in
         ["0.0.0.0:7580", "[::]:7580", "otp1", "otp1:0", "otp1:70000", ":7580", "a b:1", "::1:7580"]
     {
@@ -290,7 +293,7 @@ fn the_example_documents_every_key_and_no_other() {
 }
 
 #[test]
-fn the_example_is_usable_as_it_is() {
+fn example_config_is_valid() {
     let config = parse(EXAMPLE, &[]).unwrap();
     assert_eq!(config.members.len(), 3);
 }

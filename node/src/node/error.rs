@@ -57,7 +57,7 @@ pub enum NotReady {
     NoCluster,
     /// The node is still a learner.
     #[error("the node is catching up with the cluster and is not a voter yet")]
-    NoVote,
+    NotVoter,
     /// No leader is known or about to be elected, or the leader has lost its quorum.
     #[error("no leader with a quorum is known")]
     NoLeader,
@@ -71,7 +71,7 @@ pub enum NotReady {
     NoTime,
     /// The cluster is not bootstrapped yet, or this node has not applied the bootstrap.
     #[error("cluster bootstrap is not complete on this node")]
-    FirstStart,
+    Bootstrapping,
     /// The node has failed and is about to stop.
     #[error(transparent)]
     Failed(#[from] Fatal),

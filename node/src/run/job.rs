@@ -4,14 +4,14 @@
 //! compile time, and every caller's future would embed the loop's.
 
 use tessera_core::context::Request;
-use tessera_core::decide::{Rules, Terms};
+use tessera_core::decide::{RequestHandler, RequestMeta};
 use tessera_core::user::TransactionId;
 
 /// The parts of a request that the loop needs. The typed reply stays with the caller.
 pub(super) struct Job<'a> {
-    pub(super) rules: &'a mut Rules<'a>,
-    pub(super) terms: Terms,
-    pub(super) lane: Option<String>,
+    pub(super) rules: &'a mut RequestHandler<'a>,
+    pub(super) terms: RequestMeta,
+    pub(super) queue_key: Option<String>,
     pub(super) lists: bool,
     pub(super) slow: bool,
     pub(super) questions_max: usize,
@@ -20,12 +20,12 @@ pub(super) struct Job<'a> {
 }
 
 impl<'a> Job<'a> {
-    pub(super) fn of<R: Request>(request: &R, rules: &'a mut Rules<'a>) -> Self {
+    pub(super) fn new<R: Request>(request: &R, rules: &'a mut RequestHandler<'a>) -> Self {
         Self {
             rules,
-            terms: Terms::of::<R>(),
-            lane: request.lane(),
-            lists: R::LISTS,
+            terms: RequestMeta::of::<R>(),
+            queue_key: request.queue_key(),
+            lists: R::NEEDS_READ_BARRIER,
             slow: R::SLOW,
             questions_max: R::QUESTIONS_MAX,
             undelivered: Vec::new(),

@@ -43,14 +43,14 @@ impl StateRead for OneRecord {
 
 /// A store that returns scripted commit outcomes and records its calls.
 #[derive(Default)]
-struct Script {
+struct MockStore {
     outcomes: Mutex<VecDeque<Result<Outcome, RunError>>>,
     committed: Mutex<Vec<Txn>>,
     revision: AtomicU64,
     barriers: AtomicUsize,
 }
 
-impl Script {
+impl MockStore {
     fn new(outcomes: impl IntoIterator<Item = Result<Outcome, RunError>>) -> Self {
         Self { outcomes: Mutex::new(outcomes.into_iter().collect()), ..Self::default() }
     }
@@ -60,7 +60,7 @@ impl Script {
     }
 }
 
-impl Replica for Script {
+impl Replica for MockStore {
     type State = OneRecord;
     fn view(&self) -> Arc<OneRecord> {
         self.state()
@@ -84,7 +84,7 @@ impl Replica for Script {
             }
         }
     }
-    async fn knows_time(&self) {}
+    async fn wait_for_time(&self) {}
 
     fn now(&self) -> UnixMillis {
         UnixMillis(500)
@@ -92,45 +92,45 @@ impl Replica for Script {
 }
 
 #[derive(Default)]
-struct Oracle {
-    asked: AtomicUsize,
-    silent: bool,
+struct MockConnectors {
+    calls: AtomicUsize,
+    unresponsive: bool,
     /// If set, answers are held back until this many questions are pending.
-    together: Option<Barrier>,
+    barrier: Option<Barrier>,
 }
 
 /// The login name for which the server never responds.
 const DOWN: &str = "down";
 
-impl Outside for Oracle {
+impl ExternalServices for MockConnectors {
     async fn answer(&self, question: &Question, _: &Keyring) -> Answer {
-        self.asked.fetch_add(1, Ordering::SeqCst);
-        let is_down = matches!(question, Question::AskServer { login, .. } if login.user == DOWN);
-        if self.silent || is_down {
+        self.calls.fetch_add(1, Ordering::SeqCst);
+        let is_down = matches!(question, Question::ForwardLogin { login, .. } if login.user == DOWN);
+        if self.unresponsive || is_down {
             std::future::pending::<()>().await;
         }
-        if let Some(together) = &self.together {
+        if let Some(together) = &self.barrier {
             together.wait().await;
         }
         Answer::Verdict(true)
     }
 
-    async fn deliver(&self, _: &Outgoing, _: &Keyring) -> bool {
-        !self.silent
+    async fn deliver(&self, _: &OutgoingMessage, _: &Keyring) -> bool {
+        !self.unresponsive
     }
 }
 
-fn runner(store: Script) -> Runner<Script, Oracle> {
+fn runner(store: MockStore) -> Runner<MockStore, MockConnectors> {
     Runner {
         store,
-        outside: Oracle::default(),
+        connectors: MockConnectors::default(),
         keys: NodeKeys::new(crate::keys::ClusterKeys::generate().unwrap()),
         metrics: NodeMetrics::new().unwrap(),
         name: "otp1".to_owned(),
-        patience: Duration::from_secs(5),
-        answer_patience: Duration::from_secs(4),
-        lanes: Lanes::default(),
-        long_lists: LongLists::default(),
+        request_timeout: Duration::from_secs(5),
+        answer_timeout: Duration::from_secs(4),
+        user_queues: UserQueues::default(),
+        list_limiter: ListLimiter::default(),
         configuration: ArcSwap::default(),
     }
 }
@@ -147,7 +147,7 @@ impl Request for Probe {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let revision = cx.view.read(&Key::Revocation("x".into())).map_or(0, |slot| slot.revision.0);
-        cx.ask_verdict(question("a"))?;
+        cx.ask_bool(question("a"))?;
         Ok((revision, *cx.facts.entropy))
     }
 }
@@ -158,7 +158,7 @@ struct Listing;
 impl Request for Listing {
     type Reply = ();
     const AUDITED: bool = false;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, _: &mut Context<'_>) -> Result<(), Stop> {
         Ok(())
@@ -186,63 +186,64 @@ fn committed() -> Result<Outcome, RunError> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_overtaken_decision_is_made_again_on_newer_state_with_fresh_entropy() {
-    let runner = runner(Script::new([conflict(7), conflict(8), committed()]));
+async fn conflict_is_retried_on_newer_state_with_fresh_entropy() {
+    let runner = runner(MockStore::new([conflict(7), conflict(8), committed()]));
     let (revision, entropy) = runner.run(&Probe, Caller::default()).await.unwrap().unwrap();
     assert_eq!(revision, 8, "the reply must be based on the state after the last conflict");
     let sent = runner.store.committed.lock().unwrap().clone();
     let seen: Vec<u64> = sent.iter().map(|txn| txn.expects[0].revision.0).collect();
     assert_eq!(seen, [0, 7, 8]);
-    assert_eq!(runner.outside.asked.load(Ordering::SeqCst), 1, "answers are kept");
+    assert_eq!(runner.connectors.calls.load(Ordering::SeqCst), 1, "answers are kept");
     assert_eq!(runner.metrics.conflicts.get(), 2);
     assert_ne!(entropy, [0; 32]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn every_attempt_gets_its_own_entropy() {
-    let draw =
-        async || runner(Script::new([committed()])).run(&Probe, Caller::default()).await.unwrap().unwrap().1;
+    let draw = async || {
+        runner(MockStore::new([committed()])).run(&Probe, Caller::default()).await.unwrap().unwrap().1
+    };
     assert_ne!(draw().await, draw().await);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_conflict_with_something_removed_brings_the_state_up_to_date() {
-    let runner = runner(Script::new([conflict(0), committed()]));
+async fn conflict_with_deleted_record_uses_a_barrier() {
+    let runner = runner(MockStore::new([conflict(0), committed()]));
     runner.run(&Probe, Caller::default()).await.unwrap().unwrap();
     assert_eq!(runner.store.barriers.load(Ordering::SeqCst), 1);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_repeated_commit_counts_as_its_first_outcome() {
+async fn duplicate_commit_returns_original_outcome() {
     let first = Box::new(Outcome::Committed(Revision(3)));
-    let repeated = runner(Script::new([Ok(Outcome::Duplicate(first))]));
+    let repeated = runner(MockStore::new([Ok(Outcome::Duplicate(first))]));
     assert!(repeated.run(&Probe, Caller::default()).await.unwrap().is_ok());
     let Ok(first) = conflict(5) else { panic!() };
-    let repeated = runner(Script::new([Ok(Outcome::Duplicate(Box::new(first))), committed()]));
+    let repeated = runner(MockStore::new([Ok(Outcome::Duplicate(Box::new(first))), committed()]));
     assert_eq!(repeated.run(&Probe, Caller::default()).await.unwrap().unwrap().0, 5);
 }
 
 #[tokio::test(start_paused = true)]
-async fn errors_of_the_store_are_never_a_reply() {
+async fn store_errors_are_propagated() {
     for expected in [RunError::Unavailable, RunError::OutcomeUnknown, RunError::Busy] {
         let label = expected.label();
-        let runner = runner(Script::new([Err(expected)]));
+        let runner = runner(MockStore::new([Err(expected)]));
         let error = runner.run(&Probe, Caller::default()).await.unwrap_err();
         assert_eq!(error.label(), label);
-        assert_eq!(runner.metrics.decided.with_label_values(&[label]).get(), 1);
+        assert_eq!(runner.metrics.requests.with_label_values(&[label]).get(), 1);
     }
-    let runner = runner(Script::new((0..ATTEMPTS_MAX).map(|_| conflict(5))));
+    let runner = runner(MockStore::new((0..ATTEMPTS_MAX).map(|_| conflict(5))));
     assert!(matches!(runner.run(&Probe, Caller::default()).await, Err(RunError::Busy)));
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_commit_has_the_time_of_its_request_and_a_little_more() {
-    let mut runner = runner(Script::new([]));
-    runner.patience = Duration::from_millis(30);
+async fn commit_gets_request_timeout_plus_grace() {
+    let mut runner = runner(MockStore::new([]));
+    runner.request_timeout = Duration::from_millis(30);
     let started = Instant::now();
     let result = runner.run(&Probe, Caller::default()).await;
     assert!(matches!(result, Err(RunError::OutcomeUnknown)));
-    assert!(started.elapsed() >= runner.patience + COMMIT_GRACE);
+    assert!(started.elapsed() >= runner.request_timeout + COMMIT_GRACE);
 }
 
 /// A listing that takes the given time to compute.
@@ -250,7 +251,7 @@ struct Search(Duration);
 
 impl Request for Search {
     type Reply = ();
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, _: &mut Context<'_>) -> Result<(), Stop> {
         // The first poll moves the paused clock.
@@ -260,33 +261,33 @@ impl Request for Search {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_time_it_takes_to_find_a_list_is_not_taken_from_its_commit() {
-    let mut runner = runner(Script::new([]));
-    runner.patience = Duration::from_millis(30);
+async fn list_computation_does_not_count_towards_deadline() {
+    let mut runner = runner(MockStore::new([]));
+    runner.request_timeout = Duration::from_millis(30);
     let (search, started) = (Search(COMMIT_GRACE * 2), Instant::now());
     let result = runner.run(&search, Caller::default()).await;
     assert!(matches!(result, Err(RunError::OutcomeUnknown)));
-    assert!(started.elapsed() >= search.0 + runner.patience + COMMIT_GRACE);
+    assert!(started.elapsed() >= search.0 + runner.request_timeout + COMMIT_GRACE);
 }
 
 /// Without a quorum, neither commits nor barriers complete.
 #[tokio::test(start_paused = true)]
-async fn what_only_reads_is_answered_without_the_cluster() {
-    let runner = runner(Script::new([]));
+async fn read_only_reply_needs_no_quorum() {
+    let runner = runner(MockStore::new([]));
     let (revision, _) = runner.reply(&Probe, &Caller::default()).await.unwrap().unwrap();
-    assert_eq!((revision, runner.outside.asked.load(Ordering::SeqCst)), (0, 1));
+    assert_eq!((revision, runner.connectors.calls.load(Ordering::SeqCst)), (0, 1));
     assert!(runner.store.committed.lock().unwrap().is_empty());
     assert_eq!(runner.store.barriers.load(Ordering::SeqCst), 0);
 }
 
 /// The reason must reach the audit log even if the request's deadline cuts the question short.
 #[tokio::test(start_paused = true)]
-async fn a_user_store_that_does_not_answer_is_unavailable_and_not_wrong() {
+async fn resolver_timeout_is_audited_as_unavailable() {
     let (short, long) = (Duration::from_millis(30), Duration::from_secs(4));
-    for (answer_patience, patience) in [(short, long), (long, short)] {
-        let mut runner = runner(Script::new([committed()]));
-        (runner.answer_patience, runner.patience) = (answer_patience, patience);
-        runner.outside.silent = true;
+    for (answer_timeout, request_timeout) in [(short, long), (long, short)] {
+        let mut runner = runner(MockStore::new([committed()]));
+        (runner.answer_timeout, runner.request_timeout) = (answer_timeout, request_timeout);
+        runner.connectors.unresponsive = true;
         runner.run(&Probe, Caller::default()).await.unwrap().unwrap();
         let sent = runner.store.committed.lock().unwrap();
         let tessera_core::audit::HistoryRow::Audit(row) = &sent[0].history[0] else { panic!() };
@@ -296,13 +297,13 @@ async fn a_user_store_that_does_not_answer_is_unavailable_and_not_wrong() {
 }
 
 /// Needs an answer from either of two servers. The first one is down.
-struct Either;
+struct EitherServer;
 
-impl Request for Either {
+impl Request for EitherServer {
     type Reply = usize;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<usize, Stop> {
-        let server = |user: &str| Question::AskServer {
+        let server = |user: &str| Question::ForwardLogin {
             servers: Vec::new(),
             login: ForwardedLogin {
                 user: user.to_owned(),
@@ -312,64 +313,64 @@ impl Request for Either {
             },
         };
         if cx.facts.answers.is_empty() {
-            cx.ask_together(vec![server(DOWN), server("eva")])?;
+            cx.ask_all(vec![server(DOWN), server("eva")])?;
         }
         Ok(cx.facts.answers.len())
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_server_that_decides_does_not_wait_for_another_one() {
-    let runner = runner(Script::new([committed()]));
-    assert_eq!(runner.run(&Either, Caller::default()).await.unwrap(), Ok(1));
-    assert_eq!(runner.outside.asked.load(Ordering::SeqCst), 2);
+async fn decisive_answer_does_not_wait_for_other_servers() {
+    let runner = runner(MockStore::new([committed()]));
+    assert_eq!(runner.run(&EitherServer, Caller::default()).await.unwrap(), Ok(1));
+    assert_eq!(runner.connectors.calls.load(Ordering::SeqCst), 2);
 }
 
 /// Asks three questions at the same time, two of which are the same.
-struct Several;
+struct ConcurrentQuestions;
 
-impl Request for Several {
+impl Request for ConcurrentQuestions {
     type Reply = usize;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<usize, Stop> {
-        cx.ask_together(vec![question("a"), question("b"), question("a")])?;
+        cx.ask_all(vec![question("a"), question("b"), question("a")])?;
         Ok(cx.facts.answers.len())
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn questions_that_belong_together_do_not_wait_for_each_other() {
-    let mut runner = runner(Script::new([committed()]));
-    runner.outside.together = Some(Barrier::new(2));
-    assert_eq!(runner.run(&Several, Caller::default()).await.unwrap(), Ok(2));
+async fn batched_questions_run_concurrently() {
+    let mut runner = runner(MockStore::new([committed()]));
+    runner.connectors.barrier = Some(Barrier::new(2));
+    assert_eq!(runner.run(&ConcurrentQuestions, Caller::default()).await.unwrap(), Ok(2));
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_request_that_asks_without_end_is_stopped() {
-    let runner = runner(Script::new([]));
+async fn endless_questions_hit_the_limit() {
+    let runner = runner(MockStore::new([]));
     let result = runner.run(&Endless, Caller::default()).await;
     assert!(matches!(result, Err(RunError::Defect(RunDefect::Questions))));
-    assert_eq!(runner.outside.asked.load(Ordering::SeqCst), Endless::QUESTIONS_MAX);
+    assert_eq!(runner.connectors.calls.load(Ordering::SeqCst), Endless::QUESTIONS_MAX);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_listing_rests_on_a_barrier_and_commits_nothing() {
-    let runner = runner(Script::new([]));
+async fn listing_uses_a_barrier_and_commits_nothing() {
+    let runner = runner(MockStore::new([]));
     runner.run(&Listing, Caller::default()).await.unwrap().unwrap();
     assert_eq!(runner.store.barriers.load(Ordering::SeqCst), 1);
     assert!(runner.store.committed.lock().unwrap().is_empty());
 }
 
 #[tokio::test(start_paused = true)]
-async fn time_of_a_decision_is_never_before_that_of_the_state() {
-    let runner = runner(Script::new([committed()]));
+async fn decision_time_never_precedes_state_time() {
+    let runner = runner(MockStore::new([committed()]));
     runner.run(&Probe, Caller::default()).await.unwrap().unwrap();
     assert_eq!(runner.store.committed.lock().unwrap()[0].now, UnixMillis(1000));
 }
 
 #[tokio::test(start_paused = true)]
 async fn the_configuration_is_compiled_once_per_revision() {
-    let runner = runner(Script::new([]));
+    let runner = runner(MockStore::new([]));
     let first = runner.configuration_of(&OneRecord(4));
     assert!(Arc::ptr_eq(&first, &runner.configuration_of(&OneRecord(4))));
     let newer = runner.configuration_of(&OneRecord(5));
@@ -394,13 +395,13 @@ impl Request for BulkLookup {
             ResolverRef { spec: "a.b".into(), definition, max_age: None, attributes: Arc::default() };
         let lookup =
             |number| Question::UserByLogin { resolver: resolver.clone(), login: format!("user{number}") };
-        cx.ask_together((0..50).map(lookup).collect())?;
+        cx.ask_all((0..50).map(lookup).collect())?;
         Ok(decisions)
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_bulk_lookup_is_decided_again_only_after_the_last_answer() {
-    let runner = runner(Script::new([committed()]));
+    let runner = runner(MockStore::new([committed()]));
     assert_eq!(runner.run(&BulkLookup::default(), Caller::default()).await.unwrap(), Ok(2));
 }

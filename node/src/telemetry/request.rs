@@ -12,20 +12,20 @@ use tracing_subscriber::fmt::{FmtContext, FormatEvent, FormatFields};
 use tracing_subscriber::registry::LookupSpan;
 
 tokio::task_local! {
-    static SERVED: Served;
+    static SERVED: RequestLogContext;
 }
 
 /// Identifies a request in the log.
 #[derive(Debug)]
-pub struct Served {
+pub struct RequestLogContext {
     pub id: String,
     /// The route path.
     pub endpoint: &'static str,
 }
 
-impl Served {
+impl RequestLogContext {
     /// Runs `work` with this as the current request.
-    pub fn by<F: Future>(self, work: F) -> TaskLocalFuture<Self, F> {
+    pub fn scope<F: Future>(self, work: F) -> TaskLocalFuture<Self, F> {
         SERVED.scope(self, work)
     }
 }
@@ -39,7 +39,7 @@ pub fn request_span() -> Span {
 
 fn new_span() -> Span {
     // Use the error level, so that no filter disables the span.
-    let span = |Served { id, endpoint }: &Served| tracing::error_span!(target: "tessera_api::call", "request", request.id = %id, endpoint);
+    let span = |RequestLogContext { id, endpoint }: &RequestLogContext| tracing::error_span!(target: "tessera_api::call", "request", request.id = %id, endpoint);
     SERVED.try_with(span).unwrap_or_else(|_| Span::none())
 }
 

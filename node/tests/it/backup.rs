@@ -23,7 +23,7 @@ use crate::start::{ready, start};
 ///
 /// Each has an HOTP token (seed of RFC 4226, PIN 1234, the OTP at counter 0 used) and a TOTP token with the same seed;
 /// the cluster key is inside.
-struct Frozen {
+struct GoldenBackup {
     level: u32,
     revision: u64,
     path: &'static str,
@@ -34,7 +34,7 @@ struct Frozen {
 }
 
 /// A cluster of three nodes, with a resolver, a realm and a sealed setting.
-const LEVEL_1: Frozen = Frozen {
+const LEVEL_1: GoldenBackup = GoldenBackup {
     level: 1,
     revision: 8,
     path: concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/level-1.backup"),
@@ -53,7 +53,7 @@ const LEVEL_1: Frozen = Frozen {
 };
 
 /// One node, with the policy `challenge_response=hmac`.
-const LEVEL_3: Frozen = Frozen {
+const LEVEL_3: GoldenBackup = GoldenBackup {
     level: 3,
     revision: 6,
     path: concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/level-3.backup"),
@@ -76,7 +76,7 @@ const LEVEL_3: Frozen = Frozen {
 };
 
 /// One node, with a RADIUS client.
-const LEVEL_4: Frozen = Frozen {
+const LEVEL_4: GoldenBackup = GoldenBackup {
     level: 4,
     revision: 6,
     path: concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/level-4.backup"),
@@ -98,27 +98,31 @@ const LEVEL_4: Frozen = Frozen {
     ],
 };
 
-fn secret_of(folder: &Path, backup: &Frozen) -> BackupSecret {
-    let path = folder.join("backup.key");
+fn backup_secret(dir: &Path, backup: &GoldenBackup) -> BackupSecret {
+    let path = dir.join("backup.key");
     std::fs::write(&path, format!("tessera-backup-key 1\n{}\n", backup.key)).unwrap();
     std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o600)).unwrap();
     BackupSecret::Key(BackupKey::load(&path).unwrap())
 }
 
 /// Returns the configuration of a first node without a key file.
-fn without_key(folder: &Path) -> NodeConfig {
-    let config = single(folder).unwrap();
+fn without_key(dir: &Path) -> NodeConfig {
+    let config = single(dir).unwrap();
     std::fs::remove_file(&config.cluster.key_file).unwrap();
     config
 }
 
-fn restored(config: &NodeConfig, folder: &Path) -> Result<RestoreReport, BackupError> {
-    restored_from(&LEVEL_1, config, folder)
+fn restored(config: &NodeConfig, dir: &Path) -> Result<RestoreReport, BackupError> {
+    restored_from(&LEVEL_1, config, dir)
 }
 
-fn restored_from(backup: &Frozen, config: &NodeConfig, folder: &Path) -> Result<RestoreReport, BackupError> {
+fn restored_from(
+    backup: &GoldenBackup,
+    config: &NodeConfig,
+    dir: &Path,
+) -> Result<RestoreReport, BackupError> {
     let options = RestoreOptions { now: UnixMillis::from_seconds(1_900_000_000), advance: None };
-    restore(Path::new(backup.path), &secret_of(folder, backup), config, options)
+    restore(Path::new(backup.path), &backup_secret(dir, backup), config, options)
 }
 
 async fn accepted(node: &Node, serial: &str, pass: &str) -> bool {
@@ -128,37 +132,40 @@ async fn accepted(node: &Node, serial: &str, pass: &str) -> bool {
 }
 
 /// Restores a backup, and logs in with the next OTP of its token.
-async fn opens_whole(backup: &Frozen) -> (Node, tempfile::TempDir) {
-    let folder = tempfile::tempdir().unwrap();
-    let content = inspect(Path::new(backup.path), &secret_of(folder.path(), backup), None).unwrap();
+async fn restore_and_verify(backup: &GoldenBackup) -> (Node, tempfile::TempDir) {
+    let dir = tempfile::tempdir().unwrap();
+    let content = inspect(Path::new(backup.path), &backup_secret(dir.path(), backup), None).unwrap();
     assert_eq!((content.header.level, content.header.revision), (backup.level, backup.revision));
     assert_eq!(content.counts, backup.counts.iter().copied().collect::<BTreeMap<_, _>>());
     assert_eq!(content.included_keys, Some(vec![KeyId(1)]));
     let [key] = content.keys.as_slice() else { panic!("{:?}", content.keys) };
     assert_eq!((key.sealed, key.unreadable), (backup.secrets, 0));
 
-    let config = without_key(folder.path());
-    assert!(restored_from(backup, &config, folder.path()).unwrap().wrote_key_file);
+    let config = without_key(dir.path());
+    assert!(restored_from(backup, &config, dir.path()).unwrap().wrote_key_file);
     let node = start(config).await.unwrap();
     ready(&node).await;
     assert!(!accepted(&node, backup.token, "1234755224").await, "used before the backup");
     assert!(!accepted(&node, backup.token, "1235287082").await, "wrong PIN");
     assert!(accepted(&node, backup.token, "1234287082").await);
-    (node, folder)
+    (node, dir)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_backup_of_format_level_1_is_restored_by_this_version() {
-    let (node, _folder) = opens_whole(&LEVEL_1).await;
+    let (node, _dir) = restore_and_verify(&LEVEL_1).await;
     let restore_row = node.store().history().range(1, 1, 1).unwrap();
     let text = String::from_utf8_lossy(&restore_row[0].bytes).into_owned();
-    assert!(text.contains("4c687883-7865-426f-827e-fdb6437b1555"), "the audit log should name the original cluster: {text}");
+    assert!(
+        text.contains("4c687883-7865-426f-827e-fdb6437b1555"),
+        "the audit log should name the original cluster: {text}"
+    );
     node.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_backup_of_format_level_3_is_restored_by_this_version() {
-    let (node, _folder) = opens_whole(&LEVEL_3).await;
+    let (node, _dir) = restore_and_verify(&LEVEL_3).await;
     let policy = node.store().view().record(&Key::Policy("pins".into())).map(|slot| slot.record);
     assert!(matches!(policy, Some(Record::Policy(policy)) if &*policy.action == "challenge_response=hmac"));
     node.shutdown().await;
@@ -166,17 +173,17 @@ async fn a_backup_of_format_level_3_is_restored_by_this_version() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_backup_of_format_level_4_is_restored_and_keeps_its_defaults() {
-    let (node, _folder) = opens_whole(&LEVEL_4).await;
+    let (node, _dir) = restore_and_verify(&LEVEL_4).await;
     let settings = &node.configuration().settings;
     assert!(!settings.userservice_needs_factor() && !settings.restricts_passkey_origins());
     node.shutdown().await;
 }
 
 #[test]
-fn nothing_is_written_when_the_keys_do_not_fit() {
-    let folder = tempfile::tempdir().unwrap();
-    let config = single(folder.path()).unwrap();
-    let error = restored(&config, folder.path()).unwrap_err();
+fn nothing_is_written_if_keys_do_not_match() {
+    let dir = tempfile::tempdir().unwrap();
+    let config = single(dir.path()).unwrap();
+    let error = restored(&config, dir.path()).unwrap_err();
     assert!(
         matches!(&error, BackupError::WrongKeys(text) if text.contains("does not match the backup")),
         "{error}"
@@ -187,36 +194,36 @@ fn nothing_is_written_when_the_keys_do_not_fit() {
     keys.add().unwrap();
     keys.remove(KeyId(1)).unwrap();
     keys.replace(&config.cluster.key_file).unwrap();
-    let error = restored(&config, folder.path()).unwrap_err();
+    let error = restored(&config, dir.path()).unwrap_err();
     assert!(matches!(&error, BackupError::WrongKeys(text) if text.contains("lacks key 1")), "{error}");
     assert!(!config.node.data_dir.exists());
 }
 
 #[test]
 fn the_old_cluster_id_and_a_used_directory_are_refused() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut config = without_key(folder.path());
+    let dir = tempfile::tempdir().unwrap();
+    let mut config = without_key(dir.path());
     config.cluster.id = "4c687883-7865-426f-827e-fdb6437b1555".to_owned();
-    let error = restored(&config, folder.path()).unwrap_err();
+    let error = restored(&config, dir.path()).unwrap_err();
     assert!(error.to_string().contains("nodes of the old one cannot mix"), "{error}");
     config.cluster.id = tessera_node::testing::CLUSTER_ID.to_owned();
     std::fs::create_dir(&config.node.data_dir).unwrap();
     let left: PathBuf = config.node.data_dir.join("wal.lock");
     std::fs::write(&left, "").unwrap();
-    let error = restored(&config, folder.path()).unwrap_err();
+    let error = restored(&config, dir.path()).unwrap_err();
     assert!(error.to_string().contains("is not empty"), "{error}");
     std::fs::remove_file(&left).unwrap();
     assert!(!config.cluster.key_file.exists(), "the key file must not be written before all checks pass");
-    restored(&config, folder.path()).unwrap();
+    restored(&config, dir.path()).unwrap();
 }
 
 /// A browser download has the same format as a file created by the CLI.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_backup_that_the_node_encrypts_is_complete() {
-    let folder = tempfile::tempdir().unwrap();
-    let node = start(single(folder.path()).unwrap()).await.unwrap();
+    let dir = tempfile::tempdir().unwrap();
+    let node = start(single(dir.path()).unwrap()).await.unwrap();
     ready(&node).await;
-    let path = folder.path().join("downloaded.backup");
+    let path = dir.path().join("downloaded.backup");
     let secret = || BackupSecret::Passphrase("correct horse battery".into());
     let stream = node.backup(Caller::default()).await.unwrap();
     let (file, sealing) = (std::fs::File::create(&path).unwrap(), secret());

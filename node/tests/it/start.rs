@@ -33,16 +33,16 @@ async fn may_log_in(node: &Node, password: &str) -> bool {
 }
 
 /// Replaces a key file with other keys.
-fn replace_keys(folder: &Path) {
-    let path = folder.join("cluster.key");
+fn replace_keys(dir: &Path) {
+    let path = dir.join("cluster.key");
     std::fs::remove_file(&path).unwrap();
     ClusterKeys::generate().unwrap().create(&path).unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_new_cluster_has_its_administrator_and_keeps_him() {
-    let folder = tempfile::tempdir().unwrap();
-    let node = start(single(folder.path()).unwrap()).await.unwrap();
+async fn initial_admin_survives_restart() {
+    let dir = tempfile::tempdir().unwrap();
+    let node = start(single(dir.path()).unwrap()).await.unwrap();
     ready(&node).await;
     assert!(may_log_in(&node, PASSWORD).await);
     assert!(!may_log_in(&node, "wrong").await);
@@ -51,21 +51,21 @@ async fn a_new_cluster_has_its_administrator_and_keeps_him() {
     node.shutdown().await;
     drop(node);
 
-    let node = start(configuration(folder.path()).unwrap()).await.unwrap();
+    let node = start(configuration(dir.path()).unwrap()).await.unwrap();
     ready(&node).await;
     assert!(may_log_in(&node, PASSWORD).await);
     node.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_with_other_keys_does_not_serve() {
-    let folder = tempfile::tempdir().unwrap();
-    let node = start(single(folder.path()).unwrap()).await.unwrap();
+async fn node_with_wrong_keys_does_not_serve() {
+    let dir = tempfile::tempdir().unwrap();
+    let node = start(single(dir.path()).unwrap()).await.unwrap();
     ready(&node).await;
     node.shutdown().await;
     drop(node);
-    replace_keys(folder.path());
-    match start(configuration(folder.path()).unwrap()).await {
+    replace_keys(dir.path());
+    match start(configuration(dir.path()).unwrap()).await {
         Err(StartError::WrongKeys(fatal)) => assert_eq!(fatal, Fatal::WrongKeys),
         Err(error) => panic!("{error}"),
         // If the state must be rebuilt from the log first, the node stops as soon as it sees the key check.
@@ -80,11 +80,11 @@ async fn a_node_with_other_keys_does_not_serve() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn unusable_files_are_refused_before_anything_is_written() {
-    let folder = tempfile::tempdir().unwrap();
-    let config = single(folder.path()).unwrap();
-    std::fs::remove_file(folder.path().join("node-key.pem")).unwrap();
+    let dir = tempfile::tempdir().unwrap();
+    let config = single(dir.path()).unwrap();
+    std::fs::remove_file(dir.path().join("node-key.pem")).unwrap();
     assert!(matches!(start(config.clone()).await, Err(StartError::Tls(_))));
-    std::fs::remove_file(folder.path().join("cluster.key")).unwrap();
+    std::fs::remove_file(dir.path().join("cluster.key")).unwrap();
     assert!(matches!(start(config).await, Err(StartError::Keys(_))));
-    assert!(!folder.path().join("data").exists());
+    assert!(!dir.path().join("data").exists());
 }

@@ -33,9 +33,9 @@ const LEVEL_1: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/level-1
 /// The password in the URLs.
 const URL_PASSWORD: &str = "rot13";
 
-fn unpack(folder: &Path) {
-    single(folder).unwrap();
-    let status = Command::new("tar").arg("-xzf").arg(LEVEL_1).arg("-C").arg(folder).status();
+fn unpack(dir: &Path) {
+    single(dir).unwrap();
+    let status = Command::new("tar").arg("-xzf").arg(LEVEL_1).arg("-C").arg(dir).status();
     assert!(
         status.is_ok_and(|status| status.success()),
         "this test needs tar and gzip: run `./test servers`"
@@ -67,10 +67,10 @@ fn urls(node: &Node) -> [String; 2] {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "servers: needs tar and gzip"]
-async fn data_of_version_0_1_are_repaired_and_nothing_else_changes() {
-    let folder = tempfile::tempdir().unwrap();
-    unpack(folder.path());
-    let node = start(configuration(folder.path()).unwrap()).await.unwrap();
+async fn migrates_version_0_1_data_without_other_changes() {
+    let dir = tempfile::tempdir().unwrap();
+    unpack(dir.path());
+    let node = start(configuration(dir.path()).unwrap()).await.unwrap();
     let before = tokens(&node);
     assert!(urls(&node).iter().all(|url| url.contains(URL_PASSWORD)), "{:?}", urls(&node));
     ready(&node).await;
@@ -117,17 +117,17 @@ async fn data_of_version_0_1_are_repaired_and_nothing_else_changes() {
         assert!(url.contains("login.example.com") && !url.contains(URL_PASSWORD), "{url}");
     }
 
-    let trail = node.trail().await.unwrap();
-    let mut told = Vec::new();
-    for (_, row) in trail.chained(1, 1000).await.unwrap() {
+    let audit_log = node.audit_log().await.unwrap();
+    let mut audited = Vec::new();
+    for (_, row) in audit_log.rows_with_hashes(1, 1000).await.unwrap() {
         if let tessera_core::audit::HistoryRow::Audit(row) = row
             && &*row.action == "upgrade"
         {
             assert!(row.success && row.action_detail.starts_with("taken out of the realms"), "{row:?}");
-            told.push(row.serial.to_string());
+            audited.push(row.serial.to_string());
         }
     }
-    told.sort();
-    assert_eq!(told, ["ASSIGNED", "DEFAULT", "NAMED"]);
+    audited.sort();
+    assert_eq!(audited, ["ASSIGNED", "DEFAULT", "NAMED"]);
     node.shutdown().await;
 }

@@ -5,7 +5,7 @@ use crate::state::tests::{any_decision, run};
 
 const CLUSTER: &str = "0f8fad5b-d9cb-469f-a165-70867728950e";
 
-fn archived(state: &State) -> (ArchiveHeader, Vec<u8>) {
+fn write_archive(state: &State) -> (ArchiveHeader, Vec<u8>) {
     let keys = vec![ArchiveKey { id: 1, check: vec![1, 2], sealed: 3, pins: 4 }];
     let header = header(state, CLUSTER, 2, UnixMillis(77), keys);
     let mut bytes = Vec::new();
@@ -22,7 +22,7 @@ fn read(bytes: &[u8]) -> Result<Vec<(Key, Slot)>, ArchiveError> {
     Ok(records)
 }
 
-fn some_state() -> State {
+fn sample_state() -> State {
     let mut state = State::default();
     let mut random = Sha256::digest(b"filler");
     for number in 0..3000_u32 {
@@ -41,10 +41,10 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 64, ..ProptestConfig::default() })]
 
     #[test]
-    fn what_was_written_is_read_again(decisions in proptest::collection::vec(any_decision(), 1..30)) {
+    fn archive_round_trips(decisions in proptest::collection::vec(any_decision(), 1..30)) {
         let (versions, _, _) = run(&decisions);
         let state = &versions[versions.len() - 1];
-        let (header, bytes) = archived(state);
+        let (header, bytes) = write_archive(state);
         let records = read(&bytes).unwrap();
         let expected: Vec<_> = state.records().map(|record| record.decode()).collect();
         prop_assert_eq!(&records, &expected);
@@ -63,8 +63,8 @@ proptest! {
 }
 
 #[test]
-fn an_archive_that_was_cut_off_anywhere_is_refused() {
-    let (_, bytes) = archived(&some_state());
+fn truncated_archive_is_rejected() {
+    let (_, bytes) = write_archive(&sample_state());
     assert_eq!(read(&bytes).unwrap().len(), 3000);
     for cut in (0..bytes.len()).step_by(997).chain([bytes.len() - 1]) {
         assert!(matches!(read(&bytes[..cut]), Err(ArchiveError::Truncated)), "{cut}");
@@ -72,8 +72,8 @@ fn an_archive_that_was_cut_off_anywhere_is_refused() {
 }
 
 #[test]
-fn every_changed_byte_is_noticed() {
-    let (_, bytes) = archived(&some_state());
+fn modified_bytes_are_detected() {
+    let (_, bytes) = write_archive(&sample_state());
     for at in (0..bytes.len()).step_by(1009).chain(0..200) {
         let mut changed = bytes.clone();
         changed[at] ^= 0x40;
@@ -81,16 +81,16 @@ fn every_changed_byte_is_noticed() {
     }
     let mut longer = bytes;
     longer.push(0);
-    assert!(matches!(read(&longer), Err(ArchiveError::Damaged("unexpected trailing data"))));
+    assert!(matches!(read(&longer), Err(ArchiveError::Corrupt("unexpected trailing data"))));
 }
 
 #[test]
-fn blocks_left_out_or_exchanged_are_noticed() {
-    let (_, bytes) = archived(&some_state());
+fn missing_or_reordered_blocks_are_detected() {
+    let (_, bytes) = write_archive(&sample_state());
     let mut parts = Vec::new();
     let mut rest = bytes.as_slice();
     while !rest.is_empty() {
-        let (_, part) = envelope(&mut rest).unwrap();
+        let (_, part) = read_envelope(&mut rest).unwrap();
         parts.push(part);
     }
     assert!(parts.len() >= 4, "header, two blocks, trailer");
@@ -101,15 +101,15 @@ fn blocks_left_out_or_exchanged_are_noticed() {
         let without: Vec<usize> = all.iter().copied().filter(|other| *other != at).collect();
         assert!(read(&joined(&without)).is_err(), "without part {at}");
     }
-    let mut exchanged = all;
-    exchanged.swap(1, 2);
-    assert!(read(&joined(&exchanged)).is_err());
+    let mut swapped = all;
+    swapped.swap(1, 2);
+    assert!(read(&joined(&swapped)).is_err());
 }
 
 #[test]
-fn an_archive_of_a_newer_format_is_refused() {
+fn newer_format_level_is_rejected() {
     let state = State::default();
-    let newer = ArchiveHeader { level: FORMAT_LEVEL + 1, ..archived(&state).0 };
+    let newer = ArchiveHeader { level: FORMAT_LEVEL + 1, ..write_archive(&state).0 };
     let mut bytes = Vec::new();
     write(&state, &newer, &mut bytes).unwrap();
     let error = read(&bytes).unwrap_err();

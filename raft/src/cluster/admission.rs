@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tessera_core::secret::SecretText;
 use tokio::{sync::mpsc, time::timeout};
 
-use super::{ClusterError, JoinRequest, Member, Store, Unique};
+use super::{ClusterError, JoinRequest, Member, RandomId, Store};
 use crate::lock::locked;
 use crate::{
     election::server_metrics,
@@ -17,12 +17,12 @@ use crate::{
 /// Must exceed the time that the remote node may take to decide on a join request.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// Must exceed the duration of three leadership transfer attempts.
-const ORDER_TIMEOUT: Duration = Duration::from_secs(15);
+const ADMIN_COMMAND_TIMEOUT: Duration = Duration::from_secs(15);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum JoinAnswer {
+pub enum JoinResponse {
     /// The node was admitted. Pass this genesis ID to [`Store::admit`].
-    Admitted(Unique),
+    Admitted(RandomId),
     /// The node was rejected, with a message for the operator.
     Refused(String),
     /// The remote node does not belong to a cluster.
@@ -36,83 +36,83 @@ pub enum JoinAnswer {
 impl Store {
     /// Returns the random ID generated when the data directory was created.
     #[must_use]
-    pub fn incarnation(&self) -> Unique {
-        self.inner.own.incarnation()
+    pub fn incarnation(&self) -> RandomId {
+        self.inner.identity.incarnation()
     }
 
     /// Returns true if the data directory has been admitted to a cluster. Until then, the node rejects peer requests.
     #[must_use]
     pub fn is_admitted(&self) -> bool {
-        self.inner.own.genesis().is_some()
+        self.inner.identity.genesis().is_some()
     }
 
     /// Returns true if this node created the cluster.
     #[must_use]
     pub fn is_founder(&self) -> bool {
-        self.inner.own.is_founder()
+        self.inner.identity.is_founder()
     }
 
     /// Returns true if a cluster that has not admitted this data directory treats this node as a member.
     #[must_use]
-    pub fn is_claimed_by_others(&self) -> bool {
-        self.inner.own.is_claimed()
+    pub fn is_claimed_by_other_cluster(&self) -> bool {
+        self.inner.identity.is_claimed()
     }
 
     /// Returns the addresses that this node advertises.
     #[must_use]
-    pub fn place(&self) -> &Member {
-        &self.inner.place
+    pub fn advertised(&self) -> &Member {
+        &self.inner.advertised
     }
 
     /// Creates a single-node cluster. The caller must ensure that no cluster exists yet.
-    pub async fn found(&self) -> Result<(), ClusterError> {
+    pub async fn create_cluster(&self) -> Result<(), ClusterError> {
         if self.is_admitted() || self.is_initialized() {
             return Err(ClusterError::AlreadyInitialized);
         }
         self.admit_as(random()?, true).await?;
-        self.bootstrap(BTreeMap::from([(self.inner.node, self.inner.place.clone())])).await
+        self.bootstrap(BTreeMap::from([(self.inner.node, self.inner.advertised.clone())])).await
     }
 
     /// Completes cluster creation if it was interrupted between admission and bootstrap.
-    pub async fn complete_founding(&self) -> Result<(), ClusterError> {
+    pub async fn resume_cluster_creation(&self) -> Result<(), ClusterError> {
         if !self.is_founder() || self.is_initialized() {
             return Ok(());
         }
-        self.bootstrap(BTreeMap::from([(self.inner.node, self.inner.place.clone())])).await
+        self.bootstrap(BTreeMap::from([(self.inner.node, self.inner.advertised.clone())])).await
     }
 
     /// Persists this node's admission to the cluster, which lets it participate in Raft.
-    pub async fn admit(&self, genesis: Unique) -> Result<(), ClusterError> {
+    pub async fn admit(&self, genesis: RandomId) -> Result<(), ClusterError> {
         self.admit_as(genesis, false).await
     }
 
-    async fn admit_as(&self, genesis: Unique, founder: bool) -> Result<(), ClusterError> {
-        let own = self.inner.own.clone();
+    async fn admit_as(&self, genesis: RandomId, founder: bool) -> Result<(), ClusterError> {
+        let own = self.inner.identity.clone();
         let written = tokio::task::spawn_blocking(move || own.admit(genesis, founder)).await;
         Ok(written.map_err(|_| ClusterError::Stopping)??)
     }
 
     /// Sends a join request to the node at `address`.
-    pub async fn ask_to_join(&self, address: &str, token: Option<SecretText>) -> JoinAnswer {
-        let (peers, place) = (self.inner.peers.clone(), self.inner.place.clone());
+    pub async fn request_join(&self, address: &str, token: Option<SecretText>) -> JoinResponse {
+        let (peers, place) = (self.inner.peers.clone(), self.inner.advertised.clone());
         let address = address.to_owned();
-        let asked =
+        let request =
             self.inner.runtime.handle.spawn(async move {
                 timeout(JOIN_TIMEOUT, peers.join(&address, token.as_ref(), &place)).await
             });
-        match asked.await {
+        match request.await {
             Ok(Ok(Ok(reply))) => match reply.reply {
-                Some(Reply::Admitted(genesis)) => match Unique::try_from(genesis.as_ref()) {
-                    Ok(genesis) => JoinAnswer::Admitted(genesis),
-                    Err(_) => JoinAnswer::Unreachable("invalid genesis ID in the response".to_owned()),
+                Some(Reply::Admitted(genesis)) => match RandomId::try_from(genesis.as_ref()) {
+                    Ok(genesis) => JoinResponse::Admitted(genesis),
+                    Err(_) => JoinResponse::Unreachable("invalid genesis ID in the response".to_owned()),
                 },
-                Some(Reply::Refused(text)) => JoinAnswer::Refused(text),
-                Some(Reply::NoCluster(_)) => JoinAnswer::NoCluster,
-                Some(Reply::TryAgain(_)) | None => JoinAnswer::TryAgain,
+                Some(Reply::Refused(text)) => JoinResponse::Refused(text),
+                Some(Reply::NoCluster(_)) => JoinResponse::NoCluster,
+                Some(Reply::TryAgain(_)) | None => JoinResponse::TryAgain,
             },
-            Ok(Ok(Err(status))) => JoinAnswer::Unreachable(status.message().to_owned()),
-            Ok(Err(_)) => JoinAnswer::Unreachable("request timed out".to_owned()),
-            Err(_) => JoinAnswer::Unreachable("this node is stopping".to_owned()),
+            Ok(Ok(Err(status))) => JoinResponse::Unreachable(status.message().to_owned()),
+            Ok(Err(_)) => JoinResponse::Unreachable("request timed out".to_owned()),
+            Err(_) => JoinResponse::Unreachable("this node is stopping".to_owned()),
         }
     }
 
@@ -130,35 +130,33 @@ impl Store {
     }
 
     /// Asks the current leader, local or remote, to transfer leadership to `target`.
-    pub async fn hand_over_to(&self, target: u64) -> Result<(), ClusterError> {
+    pub async fn request_leadership_transfer(&self, target: u64) -> Result<(), ClusterError> {
         match server_metrics(&self.inner.raft).current_leader {
             Some(leader) if leader == target => Ok(()),
             Some(leader) if leader == self.inner.node => self.transfer_leadership(target).await,
-            Some(leader) => self.order(leader, Order::HandOverTo(target)).await,
+            Some(leader) => self.send_admin_command(leader, Order::HandOverTo(target)).await,
             None => Err(ClusterError::NotLeader { leader: None }),
         }
     }
 
     /// Triggers a snapshot on `node` regardless of the snapshot policy.
-    pub async fn snapshot_of(&self, node: u64) -> Result<(), ClusterError> {
+    pub async fn trigger_snapshot_on(&self, node: u64) -> Result<(), ClusterError> {
         if node == self.inner.node {
             self.snapshot().await
         } else {
-            self.order(node, Order::Snapshot(true)).await
+            self.send_admin_command(node, Order::Snapshot(true)).await
         }
     }
 
-    async fn order(&self, node: NodeId, order: Order) -> Result<(), ClusterError> {
+    async fn send_admin_command(&self, node: NodeId, order: Order) -> Result<(), ClusterError> {
         let metrics = server_metrics(&self.inner.raft);
         let info = metrics.membership_config.membership().get_node(&node).cloned();
         let address = info.ok_or(ClusterError::UnknownNode(node))?.raft_addr;
         let peers = Arc::clone(&self.inner.peers);
-        let asked = self
-            .inner
-            .runtime
-            .handle
-            .spawn(async move { timeout(ORDER_TIMEOUT, peers.order(node, &address, order)).await });
-        let reason = match asked.await {
+        let request = self.inner.runtime.handle.spawn(async move {
+            timeout(ADMIN_COMMAND_TIMEOUT, peers.send_admin_command(node, &address, order)).await
+        });
+        let reason = match request.await {
             Ok(Ok(Ok(reason))) if reason.is_empty() => return Ok(()),
             Ok(Ok(Ok(reason))) => reason,
             Ok(Ok(Err(status))) => status.message().to_owned(),

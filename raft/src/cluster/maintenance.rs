@@ -11,34 +11,34 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 use super::Inner;
 use crate::{
     batch::{Command, encode_command},
-    checkpoint::{self, Comparison},
-    clock::{Clock, counted},
+    checkpoint::{self, DivergenceChecker},
+    clock::{Clock, monotonic_ms},
     config::StoreConfig,
-    election::{is_running, reached, server_metrics},
+    critical_task,
+    election::{is_running, server_metrics, wait_until},
     fault,
-    job::keep_at,
-    level::TIME_LEVEL,
+    job::supervise,
+    level::TIME_REWIND_LEVEL,
     log_store::LogReader,
-    membership::Membership,
+    membership::MembershipManager,
     proposer::{Leader, Proposer, leader_of},
     sessions::Sessions,
-    state_store::Published,
-    transport::forward::{Answer, Forwarder},
+    state_machine::PublishedState,
+    transport::forward_client::{Forwarder, LeaderResponse},
     type_config::{NodeId, TypeConfig},
-    vital,
     wal::WalMetrics,
 };
 
 /// Interval between clock synchronization rounds.
 const CLOCK_INTERVAL: Duration = Duration::from_secs(1);
 /// Shorter interval used until the cluster time is known, because requests are blocked until then.
-const FIRST_CLOCK_INTERVAL: Duration = Duration::from_millis(20);
+const INITIAL_CLOCK_INTERVAL: Duration = Duration::from_millis(20);
 /// The state's time may be this far ahead without being rewound, because the cluster time soon catches up.
-const AHEAD_MS: u64 = 2000;
-const CHANGE_RETRY: Duration = Duration::from_secs(1);
-const SNAPSHOT_INTERVAL: Duration = Duration::from_secs(1);
+const MAX_AHEAD_MS: u64 = 2000;
+const MEMBERSHIP_RETRY_DELAY: Duration = Duration::from_secs(1);
+const SNAPSHOT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum delay, derived from the node ID, that keeps nodes from building snapshots at the same time.
-const SNAPSHOT_SPREAD: Duration = Duration::from_secs(20);
+const SNAPSHOT_STAGGER: Duration = Duration::from_secs(20);
 
 /// Spawns the tasks on the current runtime. They must not hold the `Store`, because dropping it is what stops them.
 pub(super) fn start(inner: &Inner, config: &StoreConfig, forwarder: &Arc<Forwarder>, proposer: &Proposer) {
@@ -50,10 +50,10 @@ pub(super) fn start(inner: &Inner, config: &StoreConfig, forwarder: &Arc<Forward
         published: inner.published.clone(),
         proposer: proposer.clone(),
         commit_timeout: config.commit_timeout,
-        distrust_until: Instant::now() + config.clock_distrust,
+        no_rewind_until: Instant::now() + config.clock_grace_period,
     };
-    vital::spawn(raft, timekeeper.run());
-    let parts = Arc::new(Parts {
+    critical_task::spawn(raft, timekeeper.run());
+    let parts = Arc::new(JobContext {
         node: inner.node,
         raft: raft.clone(),
         config: config.clone(),
@@ -64,40 +64,40 @@ pub(super) fn start(inner: &Inner, config: &StoreConfig, forwarder: &Arc<Forward
         proposer: proposer.clone(),
         sessions: inner.sessions.clone(),
         membership: inner.membership.clone(),
-        comparison: inner.comparison.clone(),
+        divergence: inner.divergence.clone(),
     });
-    parts.start("snapshots", make_snapshots);
+    parts.start("snapshots", snapshot_loop);
     parts.start("session expiry", expire_sessions);
     parts.start("initial session", open_session);
-    parts.start("membership change", complete_changes);
-    parts.start("checkpoints", make_checkpoints);
+    parts.start("membership change", complete_membership_changes);
+    parts.start("checkpoints", checkpoint_loop);
     parts.start("digests", |parts| {
-        checkpoint::compute(parts.published.clone(), parts.comparison.checkpoints.clone())
+        checkpoint::compute(parts.published.clone(), parts.divergence.checkpoints.clone())
     });
-    parts.start("digest comparison", |parts| parts.comparison.clone().run());
+    parts.start("digest comparison", |parts| parts.divergence.clone().run());
 }
 
-struct Parts {
+struct JobContext {
     node: NodeId,
     raft: Raft<TypeConfig>,
     config: StoreConfig,
     clock: Arc<Clock>,
-    published: Arc<Published>,
+    published: Arc<PublishedState>,
     wal: Arc<WalMetrics>,
     log: LogReader,
     proposer: Proposer,
     sessions: Arc<Sessions>,
-    membership: Arc<Membership>,
-    comparison: Comparison,
+    membership: Arc<MembershipManager>,
+    divergence: DivergenceChecker,
 }
 
-impl Parts {
+impl JobContext {
     fn start<Job>(self: &Arc<Self>, name: &'static str, job: fn(Arc<Self>) -> Job)
     where
         Job: Future<Output = ()> + Send + 'static,
     {
         let parts = self.clone();
-        tokio::spawn(keep_at(name, move || job(parts.clone())));
+        tokio::spawn(supervise(name, move || job(parts.clone())));
     }
 }
 
@@ -106,11 +106,11 @@ struct Timekeeper {
     raft: Raft<TypeConfig>,
     clock: Arc<Clock>,
     forwarder: Arc<Forwarder>,
-    published: Arc<Published>,
+    published: Arc<PublishedState>,
     proposer: Proposer,
     commit_timeout: Duration,
     /// Right after boot, all clocks may be wrong until NTP corrects them.
-    distrust_until: Instant,
+    no_rewind_until: Instant,
 }
 
 impl Timekeeper {
@@ -121,25 +121,25 @@ impl Timekeeper {
             let current = metrics.borrow_and_update().clone();
             let leader = leader_of(&current);
             match &leader {
-                Leader::Here => {
+                Leader::Local => {
                     self.forwarder.leader_changed(None);
                     let voters = current.membership_config.membership().voter_ids().collect();
-                    if self.clock.lead(&voters, self.state_time()) {
-                        self.set_back().await;
+                    if self.clock.leader_tick(&voters, self.state_time()) {
+                        self.rewind_state_time().await;
                     }
                 }
-                Leader::There(id, info) => {
+                Leader::Remote(id, info) => {
                     self.forwarder.leader_changed(Some(*id));
-                    let asked = counted();
+                    let sent_at = monotonic_ms();
                     let answer = timeout(CLOCK_INTERVAL, self.forwarder.clock(*id, info)).await;
-                    if let Ok(Answer::Clock(read)) = answer {
-                        self.clock.follow(*id, asked, counted(), read);
+                    if let Ok(LeaderResponse::Clock(read)) = answer {
+                        self.clock.record_leader_time(*id, sent_at, monotonic_ms(), read);
                     }
                 }
-                Leader::Nobody => self.forwarder.leader_changed(None),
+                Leader::Unknown => self.forwarder.leader_changed(None),
             }
-            let interval = if self.clock.is_agreed() { CLOCK_INTERVAL } else { FIRST_CLOCK_INTERVAL };
-            let changed = reached(&mut metrics, |metrics| leader_of(metrics) != leader);
+            let interval = if self.clock.is_synced() { CLOCK_INTERVAL } else { INITIAL_CLOCK_INTERVAL };
+            let changed = wait_until(&mut metrics, |metrics| leader_of(metrics) != leader);
             if timeout(interval, changed).await == Ok(false) {
                 return;
             }
@@ -152,11 +152,11 @@ impl Timekeeper {
 
     /// Rewinds the state's time if it is in the future. This can happen if an older version trusted the leader's clock,
     /// or if a majority of the clocks were wrong.
-    async fn set_back(&self) {
+    async fn rewind_state_time(&self) {
         let (time, ahead) = (self.clock.now(), self.state_time());
-        if Instant::now() < self.distrust_until
-            || ahead.0 <= time.0.saturating_add(AHEAD_MS)
-            || self.published.format_level() < TIME_LEVEL
+        if Instant::now() < self.no_rewind_until
+            || ahead.0 <= time.0.saturating_add(MAX_AHEAD_MS)
+            || self.published.format_level() < TIME_REWIND_LEVEL
         {
             return;
         }
@@ -173,22 +173,22 @@ impl Timekeeper {
 
 /// Triggers snapshots according to the policy. Also purges the log when it exceeds the byte limit, because the whole
 /// log is kept in memory and read at startup.
-async fn make_snapshots(parts: Arc<Parts>) {
-    let Parts { node, raft, config, published, wal, log, .. } = &*parts;
+async fn snapshot_loop(parts: Arc<JobContext>) {
+    let JobContext { node, raft, config, published, wal, log, .. } = &*parts;
     let policy = config.snapshot;
-    let mut ticks = interval(SNAPSHOT_INTERVAL);
+    let mut ticks = interval(SNAPSHOT_CHECK_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let spread = SNAPSHOT_SPREAD.min(policy.pause) / 4 * u32::try_from(node % 4).unwrap_or_default();
-    let (mut bytes, mut revision, mut made) =
+    let spread = SNAPSHOT_STAGGER.min(policy.min_interval) / 4 * u32::try_from(node % 4).unwrap_or_default();
+    let (mut bytes, mut revision, mut last_snapshot) =
         (wal.bytes_written(), published.applied().borrow().revision.0, Instant::now());
-    let mut asked = fault::snapshot_number();
+    let mut last_trigger = fault::snapshot_number();
     loop {
         ticks.tick().await;
         if !is_running(raft) {
             return;
         }
         let snapshot = raft.metrics().borrow().snapshot.map(|id| id.index);
-        if let Some(upto) = snapshot.and_then(|snapshot| log.surplus(policy.log_bytes, snapshot))
+        if let Some(upto) = snapshot.and_then(|snapshot| log.purge_target(policy.log_bytes, snapshot))
             && raft.trigger().purge_log(upto).await.is_err()
         {
             return;
@@ -196,24 +196,26 @@ async fn make_snapshots(parts: Arc<Parts>) {
         let (bytes_now, revision_now) = (wal.bytes_written(), published.applied().borrow().revision.0);
         let written = bytes_now.saturating_sub(bytes);
         // Snapshot sooner during bulk writes such as imports, to bound memory use.
-        let hurry = if written >= policy.log_bytes.saturating_mul(2) { 4 } else { 1 };
+        let speedup = if written >= policy.log_bytes.saturating_mul(2) { 4 } else { 1 };
         let due = written >= policy.log_bytes
             || revision_now.saturating_sub(revision) >= policy.transactions
-            || (made.elapsed() >= policy.interval && revision_now > revision);
-        let ask = fault::snapshot_number();
-        if ask != asked || (due && made.elapsed() >= (policy.pause + spread) / hurry) {
-            asked = ask;
+            || (last_snapshot.elapsed() >= policy.interval && revision_now > revision);
+        let trigger = fault::snapshot_number();
+        if trigger != last_trigger
+            || (due && last_snapshot.elapsed() >= (policy.min_interval + spread) / speedup)
+        {
+            last_trigger = trigger;
             if raft.trigger().snapshot().await.is_err() {
                 return;
             }
-            (bytes, revision, made) = (bytes_now, revision_now, Instant::now());
+            (bytes, revision, last_snapshot) = (bytes_now, revision_now, Instant::now());
         }
     }
 }
 
 /// Periodically commits a checkpoint on the leader, if anything was applied since the last one.
-async fn make_checkpoints(parts: Arc<Parts>) {
-    let Parts { config, published, comparison, .. } = &*parts;
+async fn checkpoint_loop(parts: Arc<JobContext>) {
+    let JobContext { config, published, divergence: comparison, .. } = &*parts;
     let mut ticks = interval(config.checkpoint_interval);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
@@ -236,8 +238,8 @@ async fn make_checkpoints(parts: Arc<Parts>) {
 }
 
 /// Expires idle sessions on the leader. Proposes nothing if no session is idle.
-async fn expire_sessions(parts: Arc<Parts>) {
-    let Parts { raft, config, clock, published, proposer, .. } = &*parts;
+async fn expire_sessions(parts: Arc<JobContext>) {
+    let JobContext { raft, config, clock, published, proposer, .. } = &*parts;
     let idle = config.session_idle;
     let mut ticks = interval((idle / 10).clamp(Duration::from_millis(100), Duration::from_secs(60)));
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -250,7 +252,7 @@ async fn expire_sessions(parts: Arc<Parts>) {
             }
             continue;
         }
-        clock.agreed().await;
+        clock.wait_synced().await;
         let idle_since = UnixMillis(clock.now().0.saturating_sub(idle_ms));
         if !published.state().sessions().any(|(_, session)| session.last_used < idle_since) {
             continue;
@@ -263,9 +265,9 @@ async fn expire_sessions(parts: Arc<Parts>) {
 }
 
 /// Opens the node's first session as soon as there is a leader.
-async fn open_session(parts: Arc<Parts>) {
+async fn open_session(parts: Arc<JobContext>) {
     let mut metrics = parts.raft.server_metrics();
-    while reached(&mut metrics, |metrics| leader_of(metrics) != Leader::Nobody).await {
+    while wait_until(&mut metrics, |metrics| leader_of(metrics) != Leader::Unknown).await {
         if parts.sessions.open(parts.config.commit_timeout).await {
             return;
         }
@@ -273,18 +275,18 @@ async fn open_session(parts: Arc<Parts>) {
 }
 
 /// Completes any interrupted membership change when this node becomes leader.
-async fn complete_changes(parts: Arc<Parts>) {
+async fn complete_membership_changes(parts: Arc<JobContext>) {
     let mut metrics = parts.raft.server_metrics();
-    while reached(&mut metrics, |metrics| metrics.state == ServerState::Leader).await {
+    while wait_until(&mut metrics, |metrics| metrics.state == ServerState::Leader).await {
         if let Err(error) = parts.membership.complete_joint_change().await {
             tracing::warn!(error = %error, "failed to complete the membership change");
-            sleep(CHANGE_RETRY).await;
+            sleep(MEMBERSHIP_RETRY_DELAY).await;
             if !is_running(&parts.raft) {
                 return;
             }
             continue;
         }
-        if !reached(&mut metrics, |metrics| metrics.state != ServerState::Leader).await {
+        if !wait_until(&mut metrics, |metrics| metrics.state != ServerState::Leader).await {
             return;
         }
     }

@@ -25,7 +25,7 @@ impl Default for CommitCounters {
             conflicts: AtomicU64::new(0),
             duplicates: AtomicU64::new(0),
             failures: AtomicU64::new(0),
-            times: Histogram::new(&histogram::MICROS),
+            times: Histogram::new(&histogram::LATENCY_BUCKETS_MICROS),
         }
     }
 }
@@ -41,7 +41,7 @@ impl Store {
         let batches = inner.batcher.counters();
         let state = self.view();
         let log = inner.log.stats();
-        let checkpoints = &inner.comparison.checkpoints;
+        let checkpoints = &inner.divergence.checkpoints;
         let (snapshots, history) = (inner.published.snapshot_counters(), inner.history.reader().status());
         let data = inner.raft.data_metrics().borrow().clone();
         StoreMetrics {
@@ -70,13 +70,13 @@ impl Store {
             forwarded: read(&inner.forwarder.counters().answered),
             forward_refused: read(&inner.forwarder.counters().refused),
             forward_unknown: read(&inner.forwarder.counters().unknown),
-            snapshots_made: read(&snapshots.made),
+            snapshots_built: read(&snapshots.built),
             snapshots_received: read(&snapshots.received),
             snapshot_micros: read(&snapshots.last_micros),
             snapshot_bytes: read(&snapshots.last_bytes),
             history_anchor: state.history_anchor().number,
-            history_complete: history.complete,
-            history_contradictions: history.contradictions,
+            history_complete: history.contiguous,
+            history_chain_mismatches: history.chain_mismatches,
             history_failures: history.failures,
             checkpoint_index: checkpoints.newest().map_or(0, |checkpoint| checkpoint.index),
             digest_micros: checkpoints.digest_micros(),

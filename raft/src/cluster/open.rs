@@ -13,38 +13,38 @@ use openraft::{Config, Raft, SnapshotPolicy, error::Fatal, storage::RaftLogStora
 use thiserror::Error;
 use tokio::net::TcpListener;
 
-use super::{CommitCounters, Inner, OwnRuntime, Store, maintenance};
+use super::{CommitCounters, Inner, RaftRuntime, Store, maintenance};
 use crate::{
-    barrier::ReadIndexes,
     batcher::Batcher,
-    checkpoint::Comparison,
+    checkpoint::DivergenceChecker,
     clock::Clock,
     config::{InvalidConfig, StoreConfig},
-    disk::{DiskSpace, START_BYTES},
-    election::{self, ElectionDriver, Heard},
+    critical_task,
+    disk::{DiskSpace, MIN_FREE_BYTES},
+    election::{self, ElectionDriver, ElectionTimers},
     fault,
     health::Health,
     history::{History, HistoryError},
-    identity::{IdentityError, OwnIdentity},
-    job::keep_at,
-    level::Levels,
+    history_repair::HistoryRepair,
+    identity::{IdentityError, NodeIdentity},
+    job::supervise,
+    level::FormatLevels,
     log_store::{LogOpenError, LogReader, LogStore},
-    membership::Membership,
+    membership::MembershipManager,
     proposer::Proposer,
-    repair::HistoryRepair,
+    read_index::ReadIndexBatcher,
     sessions::Sessions,
     snapshot::{SnapshotDir, SnapshotError},
-    state_store::{HistorySink, Published, StateStore},
+    state_machine::{HistorySink, PublishedState, StateMachine},
     status::Member,
     transport::{
         APPEND_TIMEOUT, Network,
         client::Peers,
-        forward::Forwarder,
-        joining::JoinQueue,
+        forward_client::Forwarder,
+        join::JoinQueue,
         server::{self, Service},
     },
     type_config::{ClusterId, NodeId, TypeConfig},
-    vital,
     wal::{WalConfig, WalMetrics},
 };
 
@@ -67,10 +67,7 @@ pub enum OpenError {
         "the disk holding {} is full ({free} bytes free); no data was lost, so free up space and \
          restart the node", path.display()
     )]
-    DiskFull {
-        path: PathBuf,
-        free: u64,
-    },
+    DiskFull { path: PathBuf, free: u64 },
     #[error(transparent)]
     Log(#[from] LogOpenError),
     /// The data directory is incomplete or belongs to another node.
@@ -96,28 +93,28 @@ pub enum OpenError {
 }
 
 /// The components loaded from the data directory.
-struct Disk {
-    own: Arc<OwnIdentity>,
+struct Storage {
+    identity: Arc<NodeIdentity>,
     log: LogStore,
     reader: LogReader,
     wal: Arc<WalMetrics>,
     snapshots: SnapshotDir,
-    state: StateStore,
-    published: Arc<Published>,
+    state: StateMachine,
+    published: Arc<PublishedState>,
     history: Arc<History>,
 }
 
-fn open_disk(config: &StoreConfig, cluster: ClusterId) -> Result<Disk, OpenError> {
-    if let Some(space) = DiskSpace::of(&config.data_dir).ok().filter(|space| space.free < START_BYTES) {
+fn open_storage(config: &StoreConfig, cluster: ClusterId) -> Result<Storage, OpenError> {
+    if let Some(space) = DiskSpace::of(&config.data_dir).ok().filter(|space| space.free < MIN_FREE_BYTES) {
         return Err(OpenError::DiskFull { path: config.data_dir.clone(), free: space.free });
     }
-    let own = OwnIdentity::open(&config.data_dir, cluster, config.node_id)?;
+    let own = NodeIdentity::open(&config.data_dir, cluster, config.node_id)?;
     let log = LogStore::open(WalConfig::new(&config.data_dir, cluster, config.node_id))?;
     let snapshots = SnapshotDir::open(&config.data_dir.join("snapshots"), cluster)?;
     let history = Arc::new(History::open(&config.data_dir.join("history"))?);
-    let state = StateStore::open(snapshots.clone(), sink(history.clone()), config.format_level)?;
-    Ok(Disk {
-        own,
+    let state = StateMachine::open(snapshots.clone(), sink(history.clone()), config.format_level)?;
+    Ok(Storage {
+        identity: own,
         reader: log.reader(),
         wal: log.metrics(),
         published: state.published(),
@@ -129,7 +126,7 @@ fn open_disk(config: &StoreConfig, cluster: ClusterId) -> Result<Disk, OpenError
 }
 
 /// Checks that there is no gap between the latest snapshot and the log.
-async fn check_continuity(disk: &mut Disk) -> Result<(), OpenError> {
+async fn check_continuity(disk: &mut Storage) -> Result<(), OpenError> {
     let log = disk.log.get_log_state().await.map_err(|error| OpenError::Raft(error.to_string()))?;
     match (log.last_purged_log_id, disk.state.last_applied()) {
         (Some(purged), snapshot) if snapshot.is_none_or(|snapshot| snapshot.index < purged.index) => {
@@ -180,7 +177,7 @@ pub(super) async fn open(config: StoreConfig) -> Result<Store, OpenError> {
         .enable_all()
         .build()
         .map_err(OpenError::Runtime)?;
-    let runtime = OwnRuntime::new(runtime);
+    let runtime = RaftRuntime::new(runtime);
     let handle = runtime.handle.clone();
     handle
         .spawn(async move { start(config, cluster, runtime).await })
@@ -189,26 +186,26 @@ pub(super) async fn open(config: StoreConfig) -> Result<Store, OpenError> {
 }
 
 /// The inputs to `assemble`.
-struct Foundation {
-    own: Arc<OwnIdentity>,
+struct Components {
+    identity: Arc<NodeIdentity>,
     config: StoreConfig,
-    runtime: OwnRuntime,
+    runtime: RaftRuntime,
     listen_addr: SocketAddr,
     raft: Raft<TypeConfig>,
     peers: Arc<Peers>,
     clock: Arc<Clock>,
     health: Arc<Health>,
     snapshots: SnapshotDir,
-    published: Arc<Published>,
+    published: Arc<PublishedState>,
     history: Arc<History>,
     log: LogReader,
     wal: Arc<WalMetrics>,
 }
 
-async fn start(config: StoreConfig, cluster: ClusterId, runtime: OwnRuntime) -> Result<Store, OpenError> {
+async fn start(config: StoreConfig, cluster: ClusterId, runtime: RaftRuntime) -> Result<Store, OpenError> {
     let mut disk = {
         let config = config.clone();
-        let opened = tokio::task::spawn_blocking(move || open_disk(&config, cluster)).await;
+        let opened = tokio::task::spawn_blocking(move || open_storage(&config, cluster)).await;
         opened.map_err(|error| OpenError::Raft(error.to_string()))??
     };
     check_continuity(&mut disk).await?;
@@ -217,21 +214,21 @@ async fn start(config: StoreConfig, cluster: ClusterId, runtime: OwnRuntime) -> 
     let listener = TcpListener::bind(address).await.map_err(listen_error)?;
     let listen_addr = listener.local_addr().map_err(listen_error)?;
     let server = server::server(&config).map_err(|error| OpenError::Certificates(error.into()))?;
-    let levels = Levels::new(config.format_level, disk.published.clone());
+    let levels = FormatLevels::new(config.format_level, disk.published.clone());
     let clock = Arc::new(Clock::new(config.node_id));
     let health = Arc::new(Health::new(&config, disk.wal.clone(), disk.published.clone()));
     let peers =
-        Arc::new(Peers::new(&config, cluster, disk.own.clone(), levels, clock.clone(), health.clone()));
+        Arc::new(Peers::new(&config, cluster, disk.identity.clone(), levels, clock.clone(), health.clone()));
     let sender = peers.clone();
-    disk.log.send_ahead_by(Box::new(move |request| sender.send_ahead(request)));
+    disk.log.set_send_ahead(Box::new(move |request| sender.send_ahead(request)));
     let network = Network { peers: peers.clone(), log: disk.reader.clone() };
     let raft = Raft::new(config.node_id, raft_config(&config)?, network, disk.log, disk.state)
         .await
         .map_err(|error: Fatal<NodeId>| OpenError::Raft(error.to_string()))?;
-    health.follow(raft.server_metrics());
+    health.watch_metrics(raft.server_metrics());
     let (store, service) = assemble(
-        Foundation {
-            own: disk.own,
+        Components {
+            identity: disk.identity,
             config,
             runtime,
             listen_addr,
@@ -247,7 +244,7 @@ async fn start(config: StoreConfig, cluster: ClusterId, runtime: OwnRuntime) -> 
         },
         cluster,
     );
-    vital::spawn(&store.inner.raft, async move {
+    critical_task::spawn(&store.inner.raft, async move {
         if let Err(error) = server::serve(server, Arc::new(service), listener).await {
             tracing::error!(error = %error, "the peer listener failed");
         }
@@ -256,32 +253,50 @@ async fn start(config: StoreConfig, cluster: ClusterId, runtime: OwnRuntime) -> 
 }
 
 /// Wires up the components and starts their tasks.
-fn assemble(base: Foundation, cluster: ClusterId) -> (Store, Service) {
-    let Foundation { own, config, runtime, raft, peers, clock, health, published, history, log, .. } = base;
+fn assemble(base: Components, cluster: ClusterId) -> (Store, Service) {
+    let Components {
+        identity: own,
+        config,
+        runtime,
+        raft,
+        peers,
+        clock,
+        health,
+        published,
+        history,
+        log,
+        ..
+    } = base;
     let (node, timing) = (config.node_id, config.timing);
-    let (heard, announcement) = (Arc::new(Heard::new()), Arc::new(ArcSwap::default()));
+    let (heard, announcement) = (Arc::new(ElectionTimers::new()), Arc::new(ArcSwap::default()));
     let batcher = Batcher::start(node, &raft, clock.clone(), health.clone());
-    peers.follow(batcher.backlog());
+    peers.set_backlog(batcher.backlog());
     let forwarder = Arc::new(Forwarder::new(peers.clone(), runtime.handle.clone()));
-    let own_reads = ReadIndexes::of_leader(&raft);
-    let read_indexes = ReadIndexes::of_cluster(&raft, own_reads.clone(), forwarder.clone());
+    let own_reads = ReadIndexBatcher::local(&raft);
+    let read_indexes = ReadIndexBatcher::via_leader(&raft, own_reads.clone(), forwarder.clone());
     let proposer = Proposer { raft: raft.clone(), batcher: batcher.clone(), forwarder: forwarder.clone() };
     let sessions = Arc::new(Sessions::new(node, proposer.clone()));
-    let membership =
-        Arc::new(Membership::new(node, timing, raft.clone(), batcher.clone(), log.clone(), peers.clone()));
+    let membership = Arc::new(MembershipManager::new(
+        node,
+        timing,
+        raft.clone(),
+        batcher.clone(),
+        log.clone(),
+        peers.clone(),
+    ));
     let (joining, join_requests) = JoinQueue::new();
-    let comparison = Comparison::new(node, raft.clone(), peers.clone(), proposer.clone());
+    let comparison = DivergenceChecker::new(node, raft.clone(), peers.clone(), proposer.clone());
     let service = Service {
         raft: raft.clone(),
         cluster,
         cluster_name: config.cluster_id.clone(),
         node,
         timing,
-        own: own.clone(),
+        identity: own.clone(),
         peers: peers.clone(),
         membership: membership.clone(),
-        joining,
-        heard: heard.clone(),
+        join_queue: joining,
+        timers: heard.clone(),
         health: health.clone(),
         clock: clock.clone(),
         batcher: batcher.clone(),
@@ -289,17 +304,17 @@ fn assemble(base: Foundation, cluster: ClusterId) -> (Store, Service) {
         snapshots: base.snapshots,
         history: history.reader(),
         checkpoints: comparison.checkpoints.clone(),
-        levels: Levels::new(config.format_level, published.clone()),
-        refused: Mutex::default(),
+        levels: FormatLevels::new(config.format_level, published.clone()),
+        last_rejections: Mutex::default(),
         announcement: announcement.clone(),
         zone: config.zone.clone(),
         senders: Mutex::new(BTreeMap::new()),
-        receiving: tokio::sync::Mutex::default(),
+        snapshot_lock: tokio::sync::Mutex::default(),
     };
     let inner = Inner {
         node,
-        own,
-        place: Member { raft_addr: config.advertise.clone(), api_url: config.api_url.clone() },
+        identity: own,
+        advertised: Member { raft_addr: config.advertise.clone(), api_url: config.api_url.clone() },
         join_requests: Mutex::new(Some(join_requests)),
         timing,
         commit_timeout: config.commit_timeout,
@@ -312,14 +327,14 @@ fn assemble(base: Foundation, cluster: ClusterId) -> (Store, Service) {
         history,
         log,
         wal: base.wal,
-        heard,
+        timers: heard,
         health,
         clock,
         batcher,
         read_indexes,
         sessions,
         membership,
-        comparison,
+        divergence: comparison,
         forwarder,
         counters: CommitCounters::default(),
         announcement,
@@ -335,7 +350,7 @@ fn start_drivers(inner: &Inner, config: &StoreConfig, proposer: &Proposer) {
     let driver = ElectionDriver {
         raft: inner.raft.clone(),
         peers: inner.peers.clone(),
-        heard: inner.heard.clone(),
+        timers: inner.timers.clone(),
         clock: inner.clock.clone(),
         published: inner.published.clone(),
         health: inner.health.clone(),
@@ -343,10 +358,10 @@ fn start_drivers(inner: &Inner, config: &StoreConfig, proposer: &Proposer) {
         node: inner.node,
         jitter: Box::new(election::jitter),
     };
-    vital::spawn(&inner.raft, driver.run());
-    vital::spawn(
+    critical_task::spawn(&inner.raft, driver.run());
+    critical_task::spawn(
         &inner.raft,
-        election::lead(inner.raft.clone(), inner.peers.clone(), inner.health.clone(), inner.timing),
+        election::heartbeat_loop(inner.raft.clone(), inner.peers.clone(), inner.health.clone(), inner.timing),
     );
     let repair = HistoryRepair {
         node: inner.node,
@@ -355,6 +370,6 @@ fn start_drivers(inner: &Inner, config: &StoreConfig, proposer: &Proposer) {
         published: inner.published.clone(),
         history: inner.history.clone(),
     };
-    tokio::spawn(keep_at("audit log repair", move || repair.clone().run()));
+    tokio::spawn(supervise("audit log repair", move || repair.clone().run()));
     maintenance::start(inner, config, &inner.forwarder, proposer);
 }

@@ -20,9 +20,9 @@ use crate::config::{NodeTls, StoreConfig};
 use crate::level::FORMAT_LEVEL;
 use crate::log_store::memory::MemoryLog;
 use crate::snapshot::SnapshotDir;
-use crate::state_store::StateStore;
+use crate::state_machine::StateMachine;
 use crate::type_config::ClusterId;
-use network::{Endpoint, Network, Running};
+use network::{Endpoint, Network, RunningNode};
 
 const NODES: [NodeId; 5] = [1, 2, 3, 4, 5];
 /// In simulated time; an election takes about a second.
@@ -83,7 +83,7 @@ impl Cluster {
             cluster.start(id).await;
         }
         cluster.network.running(1).unwrap().raft.initialize(BTreeSet::from([1, 2, 3])).await.unwrap();
-        assert!(cluster.commits(&NODES.into()).await);
+        assert!(cluster.can_commit(&NODES.into()).await);
         cluster
     }
 
@@ -102,18 +102,18 @@ impl Cluster {
             enable_elect: false,
             ..Config::default()
         };
-        let state = StateStore::open(self.snapshots.clone(), Box::new(drop), FORMAT_LEVEL).unwrap();
+        let state = StateMachine::open(self.snapshots.clone(), Box::new(drop), FORMAT_LEVEL).unwrap();
         let (published, log) = (state.published(), self.logs[&node].reopened());
         let endpoint = Endpoint::new(&self.network, node, log.reader.clone());
         let raft = Raft::new(node, Arc::new(raft_config), endpoint.clone(), log, state).await.unwrap();
         let health = Arc::new(Health::new(&config, Arc::default(), published.clone()));
-        let (heard, network) = (Arc::new(Heard::new()), self.network.clone());
+        let (heard, network) = (Arc::new(ElectionTimers::new()), self.network.clone());
         self.network
-            .attach(node, Running { raft: raft.clone(), heard: heard.clone(), health: health.clone() });
+            .attach(node, RunningNode { raft: raft.clone(), timers: heard.clone(), health: health.clone() });
         let driver = ElectionDriver {
             raft,
             peers: Arc::new(endpoint),
-            heard,
+            timers: heard,
             clock: Arc::new(Clock::new(node)),
             published,
             health,
@@ -139,7 +139,7 @@ impl Cluster {
         leaders.max_by_key(|(_, raft)| server_metrics(raft).vote.leader_id)
     }
 
-    async fn take(&mut self, step: Step) {
+    async fn execute(&mut self, step: Step) {
         let leader = self.leader(&NODES.into());
         let node = |target| match target {
             Target::Leader => leader.as_ref().map_or(1, |(id, _)| *id),
@@ -149,7 +149,7 @@ impl Cluster {
             (Step::Crash(target), _) => self.crash(node(target)).await,
             (Step::Start(id), _) => self.start(id).await,
             (Step::Cut(from, to), _) => self.network.cut(node(from), to),
-            (Step::Isolate(target), _) => self.network.separate(&[node(target)].into(), &NODES),
+            (Step::Isolate(target), _) => self.network.partition(&[node(target)].into(), &NODES),
             (Step::Heal, _) => self.network.heal(),
             (Step::Write, Some((_, raft))) => drop(raft.client_write_ff(empty_batch()).await),
             (Step::ChangeVoters(voters), Some((id, raft))) => {
@@ -174,7 +174,7 @@ impl Cluster {
     }
 
     /// Returns true if one of `nodes` commits an entry before the timeout.
-    async fn commits(&self, nodes: &BTreeSet<NodeId>) -> bool {
+    async fn can_commit(&self, nodes: &BTreeSet<NodeId>) -> bool {
         let deadline = Instant::now() + ELECTION_LIMIT;
         while Instant::now() < deadline {
             if let Some((_, raft)) = self.leader(nodes)
@@ -210,7 +210,7 @@ async fn change_voters(leader: NodeId, raft: Raft<TypeConfig>, voters: Vec<NodeI
 async fn run(seed: u64, steps: Vec<(Step, u64)>, order: &[NodeId], dir: &Path) -> Result<(), TestCaseError> {
     let mut cluster = Cluster::new(seed, dir).await;
     for (step, pause) in steps {
-        cluster.take(step).await;
+        cluster.execute(step).await;
         sleep(Duration::from_millis(pause)).await;
     }
     // The logs must not change while the quorum is chosen.
@@ -219,12 +219,16 @@ async fn run(seed: u64, steps: Vec<(Step, u64)>, order: &[NodeId], dir: &Path) -
     }
     let majority = cluster.majority(order);
     cluster.network.heal();
-    cluster.network.separate(&majority, &NODES);
+    cluster.network.partition(&majority, &NODES);
     for id in NODES {
         cluster.start(id).await;
     }
     let logs = || cluster.logs.iter().map(|(id, log)| (id, log.memberships())).collect::<Vec<_>>();
-    prop_assert!(cluster.commits(&majority).await, "nodes {majority:?} failed to elect a leader: {:?}", logs());
+    prop_assert!(
+        cluster.can_commit(&majority).await,
+        "nodes {majority:?} failed to elect a leader: {:?}",
+        logs()
+    );
     Ok(())
 }
 

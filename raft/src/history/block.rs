@@ -30,19 +30,19 @@ pub(super) fn read_block(
     value: &[u8],
     parts: &mut sled::Iter,
 ) -> Result<Vec<ChainedRow>, HistoryError> {
-    let number = number_of(first_key).ok_or(HistoryError::Row(0))?;
-    let damaged = || HistoryError::Row(number);
+    let number = number_of(first_key).ok_or(HistoryError::CorruptRow(0))?;
+    let corrupt = || HistoryError::CorruptRow(number);
     let (count, bytes) =
-        value.split_first_chunk::<2>().filter(|_| first_key == key(number, 0)).ok_or_else(damaged)?;
+        value.split_first_chunk::<2>().filter(|_| first_key == key(number, 0)).ok_or_else(corrupt)?;
     let mut block = bytes.to_vec();
     for part in 1..u16::from_be_bytes(*count) {
-        let (part_key, more) = parts.next().ok_or_else(damaged)??;
+        let (part_key, more) = parts.next().ok_or_else(corrupt)??;
         if part_key != key(number, part) {
-            return Err(damaged());
+            return Err(corrupt());
         }
         block.extend_from_slice(&more);
     }
-    split_block(number, &block).ok_or_else(damaged)
+    split_block(number, &block).ok_or_else(corrupt)
 }
 
 /// Parses a block into rows, numbered from `first`.
@@ -51,12 +51,12 @@ fn split_block(first: u64, block: &[u8]) -> Option<Vec<ChainedRow>> {
     let mut rest = block;
     let mut number = first;
     while !rest.is_empty() {
-        let (hash, behind) = rest.split_first_chunk::<32>()?;
-        let (length, behind) = behind.split_first_chunk::<4>()?;
-        let (bytes, behind) = behind.split_at_checked(usize::try_from(u32::from_be_bytes(*length)).ok()?)?;
+        let (hash, tail) = rest.split_first_chunk::<32>()?;
+        let (length, tail) = tail.split_first_chunk::<4>()?;
+        let (bytes, tail) = tail.split_at_checked(usize::try_from(u32::from_be_bytes(*length)).ok()?)?;
         rows.push(ChainedRow { number, bytes: bytes.to_vec(), hash: *hash });
         number = number.checked_add(1)?;
-        rest = behind;
+        rest = tail;
     }
     (!rows.is_empty()).then_some(rows)
 }
@@ -68,7 +68,7 @@ pub(super) fn put_blocks(batch: &mut sled::Batch, mut rows: Vec<ChainedRow>) -> 
     let mut first = 0;
     let mut next = 0;
     for row in &rows {
-        let length = u32::try_from(row.bytes.len()).map_err(|_| HistoryError::Row(row.number))?;
+        let length = u32::try_from(row.bytes.len()).map_err(|_| HistoryError::CorruptRow(row.number))?;
         let full = block.len() + row.hash.len() + 4 + row.bytes.len() > PART_BYTES;
         if !block.is_empty() && (full || row.number != next) {
             put_parts(batch, first, &block)?;
@@ -88,7 +88,7 @@ pub(super) fn put_blocks(batch: &mut sled::Batch, mut rows: Vec<ChainedRow>) -> 
 fn put_parts(batch: &mut sled::Batch, first: u64, block: &[u8]) -> Result<(), HistoryError> {
     let (head, mut rest) = block.split_at_checked(PART_BYTES).unwrap_or((block, &[]));
     let count = 1 + rest.len().div_ceil(PART_BYTES);
-    let count = u16::try_from(count).map_err(|_| HistoryError::Row(first))?;
+    let count = u16::try_from(count).map_err(|_| HistoryError::CorruptRow(first))?;
     let mut value = count.to_be_bytes().to_vec();
     value.extend_from_slice(head);
     batch.insert(&key(first, 0), value);

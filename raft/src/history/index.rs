@@ -22,7 +22,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 use tessera_core::{
     audit::HistoryRowOf,
-    audit::search::{Column, Condition, RowKind, TEXTS, texts},
+    audit::search::{Column, Condition, RowKind, TEXT_COLUMNS, text_columns},
     time::UnixMillis,
 };
 
@@ -42,7 +42,7 @@ const MAGIC: &[u8; 8] = b"tessidx1";
 
 /// A dictionary-encoded column.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub(super) struct Texts {
+pub(super) struct TextColumn {
     /// The dictionary ID of each row's value.
     rows: Vec<u16>,
     /// The distinct values, concatenated.
@@ -51,7 +51,7 @@ pub(super) struct Texts {
     ends: Vec<u32>,
 }
 
-impl Texts {
+impl TextColumn {
     /// Returns the distinct values.
     pub(super) fn values(&self) -> impl Iterator<Item = &str> {
         let mut begin = 0;
@@ -61,9 +61,9 @@ impl Texts {
         })
     }
 
-    fn value(&self, place: u16) -> Option<&str> {
-        let end_of = |place: u16| usize::try_from(*self.ends.get(usize::from(place))?).ok();
-        self.text.get(place.checked_sub(1).map_or(Some(0), end_of)?..end_of(place)?)
+    fn value(&self, id: u16) -> Option<&str> {
+        let end_of = |id: u16| usize::try_from(*self.ends.get(usize::from(id))?).ok();
+        self.text.get(id.checked_sub(1).map_or(Some(0), end_of)?..end_of(id)?)
     }
 
     /// Evaluates `condition` for each distinct value.
@@ -86,14 +86,14 @@ pub(super) struct Segment {
     hash: ChainHash,
     pub(super) times: Vec<u64>,
     pub(super) kinds: Vec<u8>,
-    /// In the order of [`TEXTS`].
-    texts: Vec<Texts>,
+    /// In the order of [`TEXT_COLUMNS`].
+    columns: Vec<TextColumn>,
 }
 
 impl Segment {
     /// Returns the data for `column`, or `None` if it is not a text column.
-    pub(super) fn texts(&self, column: Column) -> Option<&Texts> {
-        self.texts.get(TEXTS.iter().position(|known| *known == column)?)
+    pub(super) fn text_column(&self, column: Column) -> Option<&TextColumn> {
+        self.columns.get(TEXT_COLUMNS.iter().position(|known| *known == column)?)
     }
 
     fn next(&self) -> u64 {
@@ -102,7 +102,7 @@ impl Segment {
 
     fn bytes(&self) -> usize {
         let texts: usize = self
-            .texts
+            .columns
             .iter()
             .map(|texts| texts.text.len() + 2 * texts.rows.len() + 4 * texts.ends.len())
             .sum();
@@ -120,50 +120,51 @@ pub(super) const fn kind_number(kind: RowKind) -> u8 {
 }
 
 #[derive(Debug)]
-struct Growing {
+struct SegmentBuilder {
     segment: Segment,
     /// Maps values to dictionary IDs, per column.
-    places: Vec<HashMap<Box<[u8]>, u16>>,
+    value_ids: Vec<HashMap<Box<[u8]>, u16>>,
 }
 
-impl Growing {
+impl SegmentBuilder {
     fn new(first: u64) -> Self {
-        let texts = TEXTS.iter().map(|_| Texts::default()).collect();
-        let places = TEXTS.iter().map(|_| HashMap::new()).collect();
-        Self { segment: Segment { first, texts, ..Segment::default() }, places }
+        let texts = TEXT_COLUMNS.iter().map(|_| TextColumn::default()).collect();
+        let places = TEXT_COLUMNS.iter().map(|_| HashMap::new()).collect();
+        Self { segment: Segment { first, columns: texts, ..Segment::default() }, value_ids: places }
     }
 
     /// Adds the next row. An undecodable row is indexed with empty values, so that it stays visible in the audit log.
     fn add(&mut self, row: &ChainedRow) {
-        let decoded = Reader::new(&row.bytes).whole::<HistoryRowOf<&[u8]>>().ok();
+        let decoded = Reader::new(&row.bytes).decode_exact::<HistoryRowOf<&[u8]>>().ok();
         let mut count = String::new();
         let (at, values) = match &decoded {
-            Some(row) => texts(row, &mut count),
-            None => {
-                (UnixMillis(self.segment.times.last().copied().unwrap_or_default()), [&b""[..]; TEXTS.len()])
-            }
+            Some(row) => text_columns(row, &mut count),
+            None => (
+                UnixMillis(self.segment.times.last().copied().unwrap_or_default()),
+                [&b""[..]; TEXT_COLUMNS.len()],
+            ),
         };
         let kind = decoded.as_ref().map(RowKind::of).unwrap_or_default();
         let segment = &mut self.segment;
         segment.times.push(at.0);
         segment.kinds.push(kind_number(kind));
         segment.hash = row.hash;
-        for ((texts, places), value) in segment.texts.iter_mut().zip(&mut self.places).zip(values) {
+        for ((texts, value_ids), value) in segment.columns.iter_mut().zip(&mut self.value_ids).zip(values) {
             // Most columns repeat the previous row's value.
             let repeated =
                 texts.rows.last().filter(|last| texts.value(**last).map(str::as_bytes) == Some(value));
-            let place = match repeated.or_else(|| places.get(value)) {
-                Some(place) => *place,
+            let id = match repeated.or_else(|| value_ids.get(value)) {
+                Some(id) => *id,
                 None => {
                     // There are never more distinct values than rows, so the ID fits.
-                    let place = u16::try_from(texts.ends.len()).unwrap_or(u16::MAX);
+                    let id = u16::try_from(texts.ends.len()).unwrap_or(u16::MAX);
                     texts.text.push_str(std::str::from_utf8(value).unwrap_or_default());
                     texts.ends.push(u32::try_from(texts.text.len()).unwrap_or(u32::MAX));
-                    places.insert(value.into(), place);
-                    place
+                    value_ids.insert(value.into(), id);
+                    id
                 }
             };
-            texts.rows.push(place);
+            texts.rows.push(id);
         }
     }
 }
@@ -174,7 +175,7 @@ pub(super) const fn segment_of(number: u64) -> u64 {
 }
 
 /// Returns the row numbers that a segment covers.
-const fn numbers_of(segment: u64) -> RangeInclusive<u64> {
+const fn row_range(segment: u64) -> RangeInclusive<u64> {
     let before = segment.saturating_mul(SEGMENT_ROWS);
     before.saturating_add(1)..=before.saturating_add(SEGMENT_ROWS)
 }
@@ -182,7 +183,7 @@ const fn numbers_of(segment: u64) -> RangeInclusive<u64> {
 #[derive(Debug, Default)]
 struct Segments {
     /// The segment being filled, or `None` before indexing starts.
-    growing: Option<Growing>,
+    active: Option<SegmentBuilder>,
     /// Cache of full segments.
     full: BTreeMap<u64, Arc<Segment>>,
     bytes: usize,
@@ -190,7 +191,7 @@ struct Segments {
 
 impl Segments {
     /// Caches a segment and evicts the oldest ones if the cache is over budget.
-    fn keep(&mut self, number: u64, segment: &Arc<Segment>) {
+    fn cache(&mut self, number: u64, segment: &Arc<Segment>) {
         self.bytes += segment.bytes();
         if let Some(known) = self.full.insert(number, segment.clone()) {
             self.bytes = self.bytes.saturating_sub(known.bytes());
@@ -226,51 +227,51 @@ impl Index {
         locked(&self.segments)
     }
 
-    fn go_on(&self) -> Result<(), HistoryError> {
+    fn check_stopped(&self) -> Result<(), HistoryError> {
         if self.stopping.load(Ordering::Relaxed) { Err(HistoryError::Closed) } else { Ok(()) }
     }
 
     /// Indexes the rows added since the last call.
     pub(super) fn catch_up(&self, history: &HistoryReader) -> Result<(), HistoryError> {
         loop {
-            self.go_on()?;
-            let complete = history.status().complete;
+            self.check_stopped()?;
+            let complete = history.status().contiguous;
             let first_kept = history.anchor().number.saturating_add(1);
             let mut segments = self.lock();
-            let next = segments.growing.as_ref().map(|growing| growing.segment.next());
+            let next = segments.active.as_ref().map(|growing| growing.segment.next());
             let next = match next.filter(|next| *next >= first_kept) {
                 Some(next) => next,
                 None => {
                     // Earlier segments are loaded or built on demand.
-                    let first = first_kept.max(*numbers_of(segment_of(complete.max(1))).start());
-                    segments.growing = Some(Growing::new(first));
+                    let first = first_kept.max(*row_range(segment_of(complete.max(1))).start());
+                    segments.active = Some(SegmentBuilder::new(first));
                     first
                 }
             };
             if next > complete {
                 return Ok(());
             }
-            let last = complete.min(*numbers_of(segment_of(next)).end());
+            let last = complete.min(*row_range(segment_of(next)).end());
             let rows = history.range(next, last, READ_ROWS)?;
-            let Some(growing) = &mut segments.growing else { return Ok(()) };
+            let Some(growing) = &mut segments.active else { return Ok(()) };
             add_all(growing, next, &rows)?;
-            if growing.segment.next() > *numbers_of(segment_of(next)).end() {
-                let full = Growing::new(growing.segment.next());
+            if growing.segment.next() > *row_range(segment_of(next)).end() {
+                let full = SegmentBuilder::new(growing.segment.next());
                 let full = Arc::new(std::mem::replace(growing, full).segment);
                 self.write(segment_of(next), &full);
-                segments.keep(segment_of(next), &full);
+                segments.cache(segment_of(next), &full);
             }
         }
     }
 
     /// Builds missing segment files and deletes fully expired ones.
-    pub(super) fn complete_files(&self, history: &HistoryReader) -> Result<(), HistoryError> {
+    pub(super) fn maintain_files(&self, history: &HistoryReader) -> Result<(), HistoryError> {
         let first = segment_of(history.anchor().number.saturating_add(1));
-        let growing = self.lock().growing.as_ref().map_or(0, |growing| segment_of(growing.segment.first));
+        let growing = self.lock().active.as_ref().map_or(0, |growing| segment_of(growing.segment.first));
         for number in first..growing {
-            self.go_on()?;
+            self.check_stopped()?;
             if !self.path(number).exists() {
-                self.full(number, history)?;
+                self.full_segment(number, history)?;
             }
         }
         let Ok(files) = fs::read_dir(&self.dir) else { return Ok(()) };
@@ -287,49 +288,49 @@ impl Index {
     }
 
     /// Calls `f` with the given segment.
-    pub(super) fn look<T>(
+    pub(super) fn with_segment<T>(
         &self,
         number: u64,
         history: &HistoryReader,
-        look: impl FnOnce(&Segment) -> T,
+        f: impl FnOnce(&Segment) -> T,
     ) -> Result<T, HistoryError> {
         {
             let segments = self.lock();
-            if let Some(growing) = &segments.growing
+            if let Some(growing) = &segments.active
                 && segment_of(growing.segment.first) == number
             {
-                return Ok(look(&growing.segment));
+                return Ok(f(&growing.segment));
             }
         }
-        Ok(look(&*self.full(number, history)?))
+        Ok(f(&*self.full_segment(number, history)?))
     }
 
     /// Returns a full segment from the cache or its file, or rebuilds it from the rows.
-    fn full(&self, number: u64, history: &HistoryReader) -> Result<Arc<Segment>, HistoryError> {
-        if let Some(known) = self.lock().full.get(&number) {
-            return Ok(known.clone());
+    fn full_segment(&self, number: u64, history: &HistoryReader) -> Result<Arc<Segment>, HistoryError> {
+        if let Some(cached) = self.lock().full.get(&number) {
+            return Ok(cached.clone());
         }
         let segment = match self.read(number, history) {
             Some(segment) => Arc::new(segment),
             None => {
-                let made = Arc::new(self.make(number, history)?);
+                let made = Arc::new(self.build(number, history)?);
                 self.write(number, &made);
                 made
             }
         };
-        self.lock().keep(number, &segment);
+        self.lock().cache(number, &segment);
         Ok(segment)
     }
 
-    fn make(&self, number: u64, history: &HistoryReader) -> Result<Segment, HistoryError> {
-        let (start, end) = numbers_of(number).into_inner();
-        let mut growing = Growing::new(start.max(history.anchor().number.saturating_add(1)));
-        while growing.segment.next() <= end {
-            self.go_on()?;
-            let next = growing.segment.next();
-            add_all(&mut growing, next, &history.range(next, end, READ_ROWS)?)?;
+    fn build(&self, number: u64, history: &HistoryReader) -> Result<Segment, HistoryError> {
+        let (start, end) = row_range(number).into_inner();
+        let mut builder = SegmentBuilder::new(start.max(history.anchor().number.saturating_add(1)));
+        while builder.segment.next() <= end {
+            self.check_stopped()?;
+            let next = builder.segment.next();
+            add_all(&mut builder, next, &history.range(next, end, READ_ROWS)?)?;
         }
-        Ok(growing.segment)
+        Ok(builder.segment)
     }
 
     fn path(&self, number: u64) -> PathBuf {
@@ -345,11 +346,11 @@ impl Index {
             return None;
         }
         let segment: Segment = codec::decode_plain(&zstd::decode_all(packed).ok()?).ok()?;
-        let last = *numbers_of(number).end();
-        let sound = segment.next() == last.saturating_add(1)
-            && segment.texts.len() == TEXTS.len()
-            && segment.first <= history.anchor().number.saturating_add(1).max(*numbers_of(number).start());
-        (sound && history.hash(last).ok()? == Some(segment.hash)).then_some(segment)
+        let last = *row_range(number).end();
+        let valid = segment.next() == last.saturating_add(1)
+            && segment.columns.len() == TEXT_COLUMNS.len()
+            && segment.first <= history.anchor().number.saturating_add(1).max(*row_range(number).start());
+        (valid && history.hash(last).ok()? == Some(segment.hash)).then_some(segment)
     }
 
     /// Writes a segment file. Failures are only logged, because the segment can be rebuilt.
@@ -360,7 +361,7 @@ impl Index {
     }
 
     fn try_write(&self, number: u64, segment: &Segment) -> Result<(), HistoryError> {
-        let plain = codec::encode_plain(segment).map_err(|_| HistoryError::Row(segment.first))?;
+        let plain = codec::encode_plain(segment).map_err(|_| HistoryError::CorruptRow(segment.first))?;
         let failed = |action, path: &Path| {
             let path = path.to_owned();
             move |source: io::Error| io_error(action, &path, source)
@@ -377,15 +378,15 @@ impl Index {
 }
 
 /// Adds rows, which must be contiguous.
-fn add_all(growing: &mut Growing, next: u64, rows: &[ChainedRow]) -> Result<(), HistoryError> {
+fn add_all(builder: &mut SegmentBuilder, next: u64, rows: &[ChainedRow]) -> Result<(), HistoryError> {
     if rows.is_empty() {
-        return Err(HistoryError::Row(next));
+        return Err(HistoryError::CorruptRow(next));
     }
     for row in rows {
-        if row.number != growing.segment.next() {
-            return Err(HistoryError::Row(growing.segment.next()));
+        if row.number != builder.segment.next() {
+            return Err(HistoryError::CorruptRow(builder.segment.next()));
         }
-        growing.add(row);
+        builder.add(row);
     }
     Ok(())
 }

@@ -9,21 +9,21 @@ use std::{
 };
 
 use super::{
-    ANCHOR, BATCH_ROWS, COMPLETE, Counters, HistoryError, HistoryHead, HistoryReader, index::Index, io_error,
-    key, number_of, read_anchor, shielded,
+    ANCHOR_KEY, BATCH_ROWS, CONTIGUOUS_KEY, Counters, HistoryError, HistoryHead, HistoryReader,
+    catch_sled_panic, index::Index, io_error, key, number_of, read_anchor,
 };
-use crate::{disk::DiskSpace, reason::reason, wal::sync_dir};
+use crate::{disk::DiskSpace, error_chain::with_source, wal::sync_dir};
 
 const CACHE_BYTES: u64 = 32 * 1024 * 1024;
 /// A database that was just closed keeps its lock until sled's own threads have ended.
 const LOCK_WAIT: Duration = Duration::from_secs(5);
 const LOCK_POLL: Duration = Duration::from_millis(20);
 /// Meta tree key for the anchor's row number at the last compaction.
-const REWRITTEN: &[u8] = b"rewritten";
+const COMPACTED_KEY: &[u8] = b"rewritten";
 /// Minimum number of removed rows that justifies a compaction.
 const REMOVED_MIN: u64 = if cfg!(test) { 1000 } else { 100_000 };
 
-pub(super) struct Opened {
+pub(super) struct OpenDatabase {
     pub(super) db: sled::Db,
     pub(super) reader: HistoryReader,
     pub(super) meta: sled::Tree,
@@ -32,43 +32,43 @@ pub(super) struct Opened {
 }
 
 /// Opens the database in `dir`. A corrupt one is moved aside, because its rows can be fetched from peers.
-pub(super) fn open(dir: &Path) -> Result<Opened, HistoryError> {
-    finish_rewriting(dir)?;
-    let opened = open_sound(dir)?;
-    if !is_worth_rewriting(&opened)? {
+pub(super) fn open(dir: &Path) -> Result<OpenDatabase, HistoryError> {
+    recover_compaction(dir)?;
+    let opened = open_or_recover(dir)?;
+    if !should_compact(&opened)? {
         return Ok(opened);
     }
-    if let Err(error) = rewrite(dir, &opened) {
-        tracing::warn!(error = %reason(&error), "failed to compact the audit log");
-        remove(&places(dir).0)?;
+    if let Err(error) = compact(dir, &opened) {
+        tracing::warn!(error = %with_source(&error), "failed to compact the audit log");
+        remove(&swap_paths(dir).0)?;
         return Ok(opened);
     }
     let (moved_aside, tail) = (opened.moved_aside.clone(), opened.reader.tail()?);
     drop(opened);
-    Ok(Opened { moved_aside, ..replace(dir, tail)? })
+    Ok(OpenDatabase { moved_aside, ..replace(dir, tail)? })
 }
 
-fn open_sound(dir: &Path) -> Result<Opened, HistoryError> {
+fn open_or_recover(dir: &Path) -> Result<OpenDatabase, HistoryError> {
     // sled writes snapshots under this suffix first, and mistakes a truncated one for the latest snapshot.
     remove_files(dir, |name| name.ends_with(".generating"))?;
     let error = match open_when_unlocked(dir) {
-        Err(error) if is_damage(&error) => error,
+        Err(error) if is_corruption(&error) => error,
         opened => return opened,
     };
     // sled's snapshots only speed up startup, so they are safe to delete.
     if remove_files(dir, |name| name.starts_with("snap."))?
         && let Ok(opened) = open_when_unlocked(dir)
     {
-        tracing::warn!(path = %dir.display(), error = %reason(&error), "discarded a corrupt audit log snapshot");
+        tracing::warn!(path = %dir.display(), error = %with_source(&error), "discarded a corrupt audit log snapshot");
         return Ok(opened);
     }
     let aside = move_aside(dir)?;
     tracing::error!(
         path = %aside.display(),
-        error = %reason(&error),
+        error = %with_source(&error),
         "moved the corrupt audit log aside; its rows will be fetched from other nodes"
     );
-    Ok(Opened { moved_aside: Some(aside), ..try_open(dir)? })
+    Ok(OpenDatabase { moved_aside: Some(aside), ..try_open(dir)? })
 }
 
 /// Deletes the files whose names match. Returns true if there were any.
@@ -90,7 +90,7 @@ fn remove_files(dir: &Path, unwanted: impl Fn(&str) -> bool) -> Result<bool, His
 }
 
 #[expect(clippy::disallowed_methods, reason = "runs on a blocking thread")]
-fn open_when_unlocked(dir: &Path) -> Result<Opened, HistoryError> {
+fn open_when_unlocked(dir: &Path) -> Result<OpenDatabase, HistoryError> {
     let started = Instant::now();
     loop {
         match try_open(dir) {
@@ -109,33 +109,33 @@ fn database(dir: &Path) -> Result<sled::Db, sled::Error> {
     sled::Config::new().path(dir).flush_every_ms(None).cache_capacity(CACHE_BYTES).open()
 }
 
-fn try_open(dir: &Path) -> Result<Opened, HistoryError> {
-    shielded(|| {
+fn try_open(dir: &Path) -> Result<OpenDatabase, HistoryError> {
+    catch_sled_panic(|| {
         let db = database(dir)?;
         let rows = db.open_tree("rows")?;
         let meta = db.open_tree("meta")?;
-        let stored = meta.get(COMPLETE)?.and_then(|value| number_of(&value)).unwrap_or(0);
-        let anchor = meta.get(ANCHOR)?.and_then(|value| read_anchor(&value)).unwrap_or_default();
+        let stored = meta.get(CONTIGUOUS_KEY)?.and_then(|value| number_of(&value)).unwrap_or(0);
+        let anchor = meta.get(ANCHOR_KEY)?.and_then(|value| read_anchor(&value)).unwrap_or_default();
         let counters = Counters { anchor: Mutex::new(anchor), ..Counters::default() };
         let index = Arc::new(Index::new(dir.with_extension("index")));
         let reader = HistoryReader { rows, counters: Arc::new(counters), index };
         // If the tail was lost, the stored number is too high.
         let known = if reader.hash(stored)?.is_some() { stored } else { anchor.number };
-        let complete = reader.complete_from(known)?;
-        reader.counters.complete.store(complete, Ordering::Release);
-        Ok(Opened { db, reader, meta, moved_aside: None })
+        let complete = reader.last_contiguous_after(known)?;
+        reader.counters.contiguous.store(complete, Ordering::Release);
+        Ok(OpenDatabase { db, reader, meta, moved_aside: None })
     })
 }
 
 /// Returns true if the error indicates corruption rather than a permission problem, a held lock or a full disk.
-fn is_damage(error: &HistoryError) -> bool {
+fn is_corruption(error: &HistoryError) -> bool {
     match error {
         HistoryError::Store(sled::Error::Io(error)) => {
             matches!(error.kind(), io::ErrorKind::UnexpectedEof | io::ErrorKind::InvalidData)
         }
-        HistoryError::Store(_) | HistoryError::Panicked | HistoryError::Row(_) => true,
+        HistoryError::Store(_) | HistoryError::Panicked | HistoryError::CorruptRow(_) => true,
         HistoryError::Io { .. }
-        | HistoryError::Contradiction(_)
+        | HistoryError::ChainMismatch(_)
         | HistoryError::Unverifiable(_)
         | HistoryError::TooManyToSort
         | HistoryError::Closed => false,
@@ -154,21 +154,21 @@ fn move_aside(dir: &Path) -> Result<PathBuf, HistoryError> {
 
 /// Returns true if removed rows outnumber live ones. sled reuses freed space but never releases it, so compaction
 /// copies the live rows to a new database.
-fn is_worth_rewriting(opened: &Opened) -> Result<bool, HistoryError> {
+fn should_compact(opened: &OpenDatabase) -> Result<bool, HistoryError> {
     let removed = opened.reader.anchor().number;
-    let before = opened.meta.get(REWRITTEN)?.and_then(|value| number_of(&value)).unwrap_or(0);
+    let before = opened.meta.get(COMPACTED_KEY)?.and_then(|value| number_of(&value)).unwrap_or(0);
     let left = opened.reader.tail()?.number.saturating_sub(removed);
     Ok(removed.saturating_sub(before) >= left.max(REMOVED_MIN))
 }
 
 /// Returns the temporary paths of the new and old databases.
-fn places(dir: &Path) -> (PathBuf, PathBuf) {
+fn swap_paths(dir: &Path) -> (PathBuf, PathBuf) {
     (dir.with_extension("new"), dir.with_extension("old"))
 }
 
 /// Recovers from a crash during the swap. The old database is kept until the new one opens successfully.
-fn finish_rewriting(dir: &Path) -> Result<(), HistoryError> {
-    let (new, old) = places(dir);
+fn recover_compaction(dir: &Path) -> Result<(), HistoryError> {
+    let (new, old) = swap_paths(dir);
     if old.exists() {
         if dir.exists() && open_when_unlocked(dir).is_err() {
             remove(dir)?;
@@ -205,13 +205,13 @@ fn rename(from: &Path, to: &Path) -> Result<(), HistoryError> {
     }
 }
 
-fn rewrite(dir: &Path, opened: &Opened) -> Result<(), HistoryError> {
-    let (new, _) = places(dir);
+fn compact(dir: &Path, opened: &OpenDatabase) -> Result<(), HistoryError> {
+    let (new, _) = swap_paths(dir);
     let size = opened.db.size_on_disk()?;
     if DiskSpace::of(dir).is_ok_and(|space| space.free < size) {
         return Err(io_error("compact", dir, io::ErrorKind::StorageFull.into()));
     }
-    shielded(|| {
+    catch_sled_panic(|| {
         let target = database(&new)?;
         let (rows, meta) = (target.open_tree("rows")?, target.open_tree("meta")?);
         // The first live row may be in the middle of a block.
@@ -220,7 +220,7 @@ fn rewrite(dir: &Path, opened: &Opened) -> Result<(), HistoryError> {
         let first = block.and_then(|(key, _)| number_of(&key)).unwrap_or_default();
         copy(opened.reader.rows.range(key(first, 0)..), &rows)?;
         copy(opened.meta.iter(), &meta)?;
-        meta.insert(REWRITTEN, &opened.reader.anchor().number.to_be_bytes())?;
+        meta.insert(COMPACTED_KEY, &opened.reader.anchor().number.to_be_bytes())?;
         target.flush()?;
         Ok(())
     })?;
@@ -250,8 +250,8 @@ fn sync(path: &Path) -> io::Result<()> {
 }
 
 /// Swaps in the new database, and rolls back if it fails to open or its tail differs.
-fn replace(dir: &Path, tail: HistoryHead) -> Result<Opened, HistoryError> {
-    let (new, old) = places(dir);
+fn replace(dir: &Path, tail: HistoryHead) -> Result<OpenDatabase, HistoryError> {
+    let (new, old) = swap_paths(dir);
     rename(dir, &old)?;
     rename(&new, dir)?;
     match open_when_unlocked(dir) {

@@ -3,7 +3,7 @@
 use std::{cmp::Ordering, ops::RangeInclusive};
 
 use tessera_core::{
-    audit::search::{CLEARANCE_LEVEL, Column, Condition, DateTest, Filter, LOG_LEVEL, Query},
+    audit::search::{CLEARANCE_LEVEL, Column, Condition, DateMatcher, Filter, LOG_LEVEL, Query},
     time::UnixMillis,
 };
 
@@ -24,18 +24,18 @@ pub struct SearchResult {
 }
 
 /// A condition compiled for one segment.
-enum Test<'a> {
+enum CompiledCondition<'a> {
     /// The match result per distinct value, and the dictionary ID per row.
-    Texts(Vec<bool>, &'a [u16]),
+    Text(Vec<bool>, &'a [u16]),
     Number(&'a Condition, Option<u64>),
-    Date(DateTest<'a>),
+    Date(DateMatcher<'a>),
     Always(bool),
 }
 
-impl<'a> Test<'a> {
+impl<'a> CompiledCondition<'a> {
     fn new(condition: &'a Condition, segment: &'a Segment) -> Self {
-        if let Some(texts) = segment.texts(condition.column) {
-            return Self::Texts(texts.select(condition), texts.rows());
+        if let Some(texts) = segment.text_column(condition.column) {
+            return Self::Text(texts.select(condition), texts.rows());
         }
         match condition.column {
             Column::Number => {
@@ -45,7 +45,7 @@ impl<'a> Test<'a> {
                 };
                 Self::Number(condition, exact)
             }
-            Column::Date => Self::Date(DateTest::new(condition)),
+            Column::Date => Self::Date(DateMatcher::new(condition)),
             Column::LogLevel => Self::Always(condition.matches(LOG_LEVEL)),
             Column::ClearanceLevel => Self::Always(condition.matches(&CLEARANCE_LEVEL.to_string())),
             // Text columns are handled above.
@@ -63,10 +63,10 @@ impl<'a> Test<'a> {
         }
     }
 
-    fn holds(&mut self, place: usize, number: u64, at: u64) -> bool {
+    fn matches(&mut self, offset: usize, number: u64, at: u64) -> bool {
         match self {
-            Self::Texts(matching, rows) => {
-                let text = rows.get(place).map_or(usize::MAX, |text| usize::from(*text));
+            Self::Text(matching, rows) => {
+                let text = rows.get(offset).map_or(usize::MAX, |text| usize::from(*text));
                 matching.get(text).copied().unwrap_or(false)
             }
             Self::Number(_, Some(exact)) => *exact == number,
@@ -78,90 +78,89 @@ impl<'a> Test<'a> {
 }
 
 /// A filter compiled for one segment.
-enum Sieve<'a> {
-    Is(Test<'a>),
+enum CompiledFilter<'a> {
+    Is(CompiledCondition<'a>),
     Not(Box<Self>),
     All(Vec<Self>),
     Any(Vec<Self>),
 }
 
-impl<'a> Sieve<'a> {
+impl<'a> CompiledFilter<'a> {
     fn new(filter: &'a Filter, segment: &'a Segment) -> Self {
         let each = |filters: &'a [Filter]| filters.iter().map(|filter| Self::new(filter, segment)).collect();
         match filter {
-            Filter::Is(condition) => Self::Is(Test::new(condition, segment)),
+            Filter::Is(condition) => Self::Is(CompiledCondition::new(condition, segment)),
             Filter::Not(filter) => Self::Not(Box::new(Self::new(filter, segment))),
             Filter::All(filters) => Self::All(each(filters)),
             Filter::Any(filters) => Self::Any(each(filters)),
         }
     }
 
-    fn holds(&mut self, place: usize, number: u64, at: u64) -> bool {
+    fn matches(&mut self, offset: usize, number: u64, at: u64) -> bool {
         match self {
-            Self::Is(test) => test.holds(place, number, at),
-            Self::Not(sieve) => !sieve.holds(place, number, at),
-            Self::All(sieves) => sieves.iter_mut().all(|sieve| sieve.holds(place, number, at)),
-            Self::Any(sieves) => sieves.iter_mut().any(|sieve| sieve.holds(place, number, at)),
+            Self::Is(test) => test.matches(offset, number, at),
+            Self::Not(filter) => !filter.matches(offset, number, at),
+            Self::All(filters) => filters.iter_mut().all(|filter| filter.matches(offset, number, at)),
+            Self::Any(filters) => filters.iter_mut().any(|filter| filter.matches(offset, number, at)),
         }
     }
 }
 
 /// Returns the offsets of the matching rows within the segment.
 fn select(segment: &Segment, query: &Query, numbers: &RangeInclusive<u64>) -> Vec<u16> {
-    let mut tests: Vec<Test<'_>> =
-        query.conditions.iter().map(|condition| Test::new(condition, segment)).collect();
-    let mut sieve = Sieve::new(&query.filter, segment);
+    let mut tests: Vec<CompiledCondition<'_>> =
+        query.conditions.iter().map(|condition| CompiledCondition::new(condition, segment)).collect();
+    let mut filter = CompiledFilter::new(&query.filter, segment);
     let kind = kind_number(query.kind);
-    let (from, until) = (query.written.start.0, query.written.end.0);
+    let (from, until) = (query.time_range.start.0, query.time_range.end.0);
     let rows = (segment.first..).zip(segment.times.iter().zip(&segment.kinds)).enumerate();
-    let mut places = Vec::new();
-    for (place, (number, (at, its_kind))) in rows {
-        let outside = *its_kind != kind || *at < from || *at >= until || !numbers.contains(&number);
+    let mut offsets = Vec::new();
+    for (offset, (number, (at, row_kind))) in rows {
+        let outside = *row_kind != kind || *at < from || *at >= until || !numbers.contains(&number);
         if outside {
             continue;
         }
-        let mut holds = |test: &mut Test<'_>| test.holds(place, number, *at);
+        let mut is_match = |test: &mut CompiledCondition<'_>| test.matches(offset, number, *at);
         let matches = if query.any && !tests.is_empty() {
-            tests.iter_mut().any(&mut holds)
+            tests.iter_mut().any(&mut is_match)
         } else {
-            tests.iter_mut().all(&mut holds)
+            tests.iter_mut().all(&mut is_match)
         };
-        if matches && sieve.holds(place, number, *at) {
-            places.extend(u16::try_from(place));
+        if matches && filter.matches(offset, number, *at) {
+            offsets.extend(u16::try_from(offset));
         }
     }
-    places
+    offsets
 }
 
 impl HistoryReader {
     /// Searches the rows up to `head`, which must all be stored.
     pub fn search(&self, query: &Query, head: u64) -> Result<SearchResult, HistoryError> {
         self.index.catch_up(self)?;
-        let numbers = self.anchor().number.saturating_add(1)..=head.min(self.status().complete);
+        let numbers = self.anchor().number.saturating_add(1)..=head.min(self.status().contiguous);
         if numbers.is_empty() {
             return Ok(SearchResult::default());
         }
         let segments = segment_of(*numbers.start())..=segment_of(*numbers.end());
-        if !query.is_by_number() {
-            return self.sorted(query, segments, &numbers);
+        if !query.sorts_by_number() {
+            return self.search_sorted(query, segments, &numbers);
         }
         let mut found = Vec::new();
         let mut total = 0;
         for segment in segments {
-            let (first, places) = self
+            let (first, offsets) = self
                 .index
-                .look(segment, self, |segment| (segment.first, select(segment, query, &numbers)))?;
-            total += u64::try_from(places.len()).unwrap_or(u64::MAX);
-            found.push((first, places));
+                .with_segment(segment, self, |segment| (segment.first, select(segment, query, &numbers)))?;
+            total += u64::try_from(offsets.len()).unwrap_or(u64::MAX);
+            found.push((first, offsets));
         }
         let all = found
             .iter()
-            .flat_map(|(first, places)| places.iter().map(move |place| *first + u64::from(*place)));
+            .flat_map(|(first, offsets)| offsets.iter().map(move |offset| *first + u64::from(*offset)));
         let numbers = if query.descending {
-            let all = found
-                .iter()
-                .rev()
-                .flat_map(|(first, places)| places.iter().rev().map(move |place| *first + u64::from(*place)));
+            let all = found.iter().rev().flat_map(|(first, offsets)| {
+                offsets.iter().rev().map(move |offset| *first + u64::from(*offset))
+            });
             page(all, query)
         } else {
             page(all, query)
@@ -170,27 +169,27 @@ impl HistoryReader {
     }
 
     /// Searches with a text sort key, keeping only the top `skip + take` rows.
-    fn sorted(
+    fn search_sorted(
         &self,
         query: &Query,
         segments: RangeInclusive<u64>,
         numbers: &RangeInclusive<u64>,
     ) -> Result<SearchResult, HistoryError> {
-        let wanted = query.skip.saturating_add(query.take);
+        let limit = query.skip.saturating_add(query.take);
         let mut total = 0;
         let mut best: Vec<(Box<str>, u64)> = Vec::new();
         for segment in segments {
-            let (count, mut rows) = self.index.look(segment, self, |segment| {
-                let places = select(segment, query, numbers);
-                let count = u64::try_from(places.len()).unwrap_or(u64::MAX);
-                (count, first_of(segment, query, &places, wanted))
+            let (count, mut rows) = self.index.with_segment(segment, self, |segment| {
+                let offsets = select(segment, query, numbers);
+                let count = u64::try_from(offsets.len()).unwrap_or(u64::MAX);
+                (count, top_rows(segment, query, &offsets, limit))
             })?;
             total += count;
             best.append(&mut rows);
-            if total.min(wanted) > SORTED_MAX {
+            if total.min(limit) > SORTED_MAX {
                 return Err(HistoryError::TooManyToSort);
             }
-            keep_first(&mut best, query, wanted);
+            keep_top(&mut best, query, limit);
         }
         best.sort_unstable_by(|one, other| order(query, one, other));
         Ok(SearchResult { total, numbers: page(best.into_iter().map(|(_, number)| number), query) })
@@ -198,23 +197,23 @@ impl HistoryReader {
 }
 
 /// Returns the segment's top `limit` rows with their sort keys.
-fn first_of(segment: &Segment, query: &Query, places: &[u16], wanted: u64) -> Vec<(Box<str>, u64)> {
-    let Some(texts) = segment.texts(query.sort) else { return Vec::new() };
+fn top_rows(segment: &Segment, query: &Query, offsets: &[u16], limit: u64) -> Vec<(Box<str>, u64)> {
+    let Some(texts) = segment.text_column(query.sort) else { return Vec::new() };
     let values: Vec<&str> = texts.values().collect();
-    let text = |place: &u16| {
-        let value = texts.rows().get(usize::from(*place)).and_then(|value| values.get(usize::from(*value)));
-        (value.copied().unwrap_or_default(), segment.first + u64::from(*place))
+    let text = |offset: &u16| {
+        let value = texts.rows().get(usize::from(*offset)).and_then(|value| values.get(usize::from(*value)));
+        (value.copied().unwrap_or_default(), segment.first + u64::from(*offset))
     };
-    let mut rows: Vec<(&str, u64)> = places.iter().map(text).collect();
-    keep_first(&mut rows, query, wanted);
+    let mut rows: Vec<(&str, u64)> = offsets.iter().map(text).collect();
+    keep_top(&mut rows, query, limit);
     rows.into_iter().map(|(text, number)| (text.into(), number)).collect()
 }
 
-fn keep_first<T: Ord>(rows: &mut Vec<(T, u64)>, query: &Query, wanted: u64) {
-    let wanted = usize::try_from(wanted).unwrap_or(usize::MAX);
-    if rows.len() > wanted {
-        rows.select_nth_unstable_by(wanted, |one, other| order(query, one, other));
-        rows.truncate(wanted);
+fn keep_top<T: Ord>(rows: &mut Vec<(T, u64)>, query: &Query, limit: u64) {
+    let limit = usize::try_from(limit).unwrap_or(usize::MAX);
+    if rows.len() > limit {
+        rows.select_nth_unstable_by(limit, |one, other| order(query, one, other));
+        rows.truncate(limit);
     }
 }
 

@@ -2,7 +2,7 @@ use std::fs;
 
 use super::*;
 
-const HANG_GUARD: Duration = Duration::from_secs(60);
+const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Returns a valid chain of `count` rows.
 fn rows(count: u64) -> Vec<ChainedRow> {
@@ -16,7 +16,7 @@ fn rows(count: u64) -> Vec<ChainedRow> {
         .collect()
 }
 
-fn stored(count: u64) -> (tempfile::TempDir, History) {
+fn history_with_rows(count: u64) -> (tempfile::TempDir, History) {
     let dir = tempfile::tempdir().unwrap();
     let history = History::open(&dir.path().join("history")).unwrap();
     history.append(rows(count)).unwrap();
@@ -26,7 +26,7 @@ fn stored(count: u64) -> (tempfile::TempDir, History) {
 
 /// From `(head -c 39 /dev/zero; printf '\001row 1') | openssl dgst -sha256`: the zero hash, the number, the row.
 #[test]
-fn the_first_hash_is_the_one_openssl_computes() {
+fn first_hash_matches_openssl() {
     let expected = "ba9309d51cd521d53a810a9374b9860d75d607c9956fa412edb7d4b8bdd0b95c";
     let hash: String = rows(1)[0].hash.iter().map(|byte| format!("{byte:02x}")).collect();
     assert_eq!(hash, expected);
@@ -34,7 +34,7 @@ fn the_first_hash_is_the_one_openssl_computes() {
 
 #[test]
 fn rows_survive_reopening_and_are_appended_once() {
-    let (dir, history) = stored(20);
+    let (dir, history) = history_with_rows(20);
     history.append(rows(25)).unwrap();
     drop(history);
     let history = History::open(&dir.path().join("history")).unwrap();
@@ -43,14 +43,14 @@ fn rows_survive_reopening_and_are_appended_once() {
     assert_eq!(reader.range(3, 9, 2).unwrap(), rows(4)[2..]);
     assert_eq!(reader.tail().unwrap(), HistoryHead { number: 25, hash: rows(25)[24].hash });
     assert_eq!(reader.verify_tail(1).unwrap(), Some((25, rows(25)[24].hash)));
-    assert_eq!(reader.missing(25).unwrap(), None);
-    assert_eq!(reader.missing(30).unwrap(), Some(26..=30));
-    assert_eq!(reader.status(), HistoryStatus { complete: 25, ..HistoryStatus::default() });
+    assert_eq!(reader.first_gap(25).unwrap(), None);
+    assert_eq!(reader.first_gap(30).unwrap(), Some(26..=30));
+    assert_eq!(reader.status(), HistoryStatus { contiguous: 25, ..HistoryStatus::default() });
 }
 
 #[test]
-fn a_row_that_contradicts_the_chain_is_reported_and_not_stored() {
-    let (_dir, history) = stored(5);
+fn chain_mismatch_is_reported_and_not_stored() {
+    let (_dir, history) = history_with_rows(5);
     let mut other = rows(6);
     other[4].bytes = b"changed".to_vec();
     history.append(vec![other[4].clone()]).unwrap();
@@ -61,11 +61,11 @@ fn a_row_that_contradicts_the_chain_is_reported_and_not_stored() {
     let reader = history.reader();
     assert_eq!(reader.range(1, 9, 9).unwrap(), rows(5));
     let status = reader.status();
-    assert_eq!((status.contradictions, status.last_contradiction, status.failures), (2, 6, 0));
+    assert_eq!((status.chain_mismatches, status.last_mismatch, status.failures), (2, 6, 0));
 }
 
 #[test]
-fn gaps_are_found_and_filled_only_with_rows_that_fit() {
+fn gaps_are_filled_only_with_valid_rows() {
     let dir = tempfile::tempdir().unwrap();
     let history = History::open(&dir.path().join("history")).unwrap();
     let all = rows(30);
@@ -73,7 +73,7 @@ fn gaps_are_found_and_filled_only_with_rows_that_fit() {
     history.append(all[15..20].to_vec()).unwrap();
     history.flush().unwrap();
     let reader = history.reader();
-    assert_eq!(reader.missing(30).unwrap(), Some(11..=15));
+    assert_eq!(reader.first_gap(30).unwrap(), Some(11..=15));
     assert_eq!(reader.verify_tail(1).unwrap().unwrap().0, 10);
 
     let error = history.insert_verified(all[12..15].to_vec()).unwrap_err();
@@ -84,18 +84,18 @@ fn gaps_are_found_and_filled_only_with_rows_that_fit() {
     forged[4].bytes = b"forged".to_vec();
     forged[4].hash = chain(&forged[3].hash, 15, &forged[4].bytes);
     let error = history.insert_verified(forged).unwrap_err();
-    assert!(matches!(error, HistoryError::Contradiction(15)), "{error}");
-    assert_eq!(reader.missing(30).unwrap(), Some(11..=15), "no row of a rejected batch may be stored");
+    assert!(matches!(error, HistoryError::ChainMismatch(15)), "{error}");
+    assert_eq!(reader.first_gap(30).unwrap(), Some(11..=15), "no row of a rejected batch may be stored");
 
     history.insert_verified(all[10..15].to_vec()).unwrap();
-    assert_eq!(reader.missing(30).unwrap(), Some(21..=30));
+    assert_eq!(reader.first_gap(30).unwrap(), Some(21..=30));
     history.insert_verified(all[20..].to_vec()).unwrap();
-    assert_eq!(reader.missing(30).unwrap(), None);
+    assert_eq!(reader.first_gap(30).unwrap(), None);
     assert_eq!(reader.verify_tail(1).unwrap().unwrap().0, 30);
 }
 
 #[test]
-fn long_rows_are_cut_so_that_sled_keeps_no_blob_files() {
+fn long_rows_are_split_to_avoid_blob_files() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("history");
     let history = History::open(&path).unwrap();
@@ -116,8 +116,8 @@ fn long_rows_are_cut_so_that_sled_keeps_no_blob_files() {
 }
 
 #[test]
-fn a_directory_whose_holder_is_about_to_end_is_waited_for() {
-    let (dir, history) = stored(3);
+fn open_waits_for_directory_lock() {
+    let (dir, history) = history_with_rows(3);
     let path = dir.path().join("history");
     let holder = std::thread::spawn(move || {
         std::thread::park_timeout(Duration::from_millis(200));
@@ -129,20 +129,20 @@ fn a_directory_whose_holder_is_about_to_end_is_waited_for() {
 }
 
 #[test]
-fn a_damaged_row_is_found_by_its_hash() {
-    let (_dir, history) = stored(9);
+fn corrupt_row_fails_hash_check() {
+    let (_dir, history) = history_with_rows(9);
     let reader = history.reader();
     // All rows are in one block, whose last byte belongs to the last row.
     let mut value = reader.rows.get(key(1, 0)).unwrap().unwrap().to_vec();
     *value.last_mut().unwrap() ^= 1;
     reader.rows.insert(key(1, 0), value).unwrap();
     let error = reader.verify_tail(1).unwrap_err();
-    assert!(matches!(error, HistoryError::Contradiction(9)), "{error}");
+    assert!(matches!(error, HistoryError::ChainMismatch(9)), "{error}");
 }
 
 #[test]
-fn many_rows_share_few_keys_and_are_found_one_by_one() {
-    let (_dir, history) = stored(2000);
+fn packed_rows_are_readable_individually() {
+    let (_dir, history) = history_with_rows(2000);
     let (reader, all) = (history.reader(), rows(2000));
     assert!(reader.rows.len() < 100, "{} keys", reader.rows.len());
     for number in [1, 2, 70, 71, 999, 1000, 1001, 1999, 2000] {
@@ -156,12 +156,12 @@ fn many_rows_share_few_keys_and_are_found_one_by_one() {
 
 #[test]
 fn a_directory_sled_cannot_open_is_moved_aside() {
-    let (dir, history) = stored(9);
+    let (dir, history) = history_with_rows(9);
     drop(history);
     let path = dir.path().join("history");
     fs::write(path.join("conf"), b"not sled's configuration").unwrap();
     let history = History::open(&path).unwrap();
-    assert_eq!(history.reader().missing(9).unwrap(), Some(1..=9));
+    assert_eq!(history.reader().first_gap(9).unwrap(), Some(1..=9));
     assert!(history.moved_aside().unwrap().join("conf").exists());
     history.insert_verified(rows(9)).unwrap();
     assert_eq!(history.reader().verify_tail(1).unwrap().unwrap().0, 9);
@@ -169,8 +169,8 @@ fn a_directory_sled_cannot_open_is_moved_aside() {
 
 /// sled writes a snapshot on every open. A full disk leaves that file empty, and a power failure truncates it.
 #[test]
-fn nothing_is_lost_with_a_snapshot_that_was_cut_off() {
-    let (dir, history) = stored(2000);
+fn truncated_sled_snapshot_loses_no_rows() {
+    let (dir, history) = history_with_rows(2000);
     drop(history);
     let path = dir.path().join("history");
     for damage in ["snap.7FFFFFFFFFFFFFFF.generating", "snap.7FFFFFFFFFFFFFFF"] {
@@ -192,7 +192,7 @@ fn size(path: &Path) -> u64 {
 }
 
 #[test]
-fn space_of_removed_rows_comes_back_with_the_next_start() {
+fn restart_reclaims_space_of_removed_rows() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("history");
     let history = History::open(&path).unwrap();
@@ -224,12 +224,12 @@ fn space_of_removed_rows_comes_back_with_the_next_start() {
     assert_eq!(history.reader().range(1, u64::MAX, 6000).unwrap(), all[5500..]);
 }
 
-fn place(number: u64) -> HistoryHead {
+fn head_at(number: u64) -> HistoryHead {
     HistoryHead { number, hash: rows(number).last().unwrap().hash }
 }
 
 fn wait_for(what: &str, mut condition: impl FnMut() -> bool) {
-    let deadline = Instant::now() + HANG_GUARD;
+    let deadline = Instant::now() + TEST_TIMEOUT;
     while !condition() {
         assert!(Instant::now() < deadline, "{what}");
         std::thread::park_timeout(Duration::from_millis(5));
@@ -237,15 +237,15 @@ fn wait_for(what: &str, mut condition: impl FnMut() -> bool) {
 }
 
 #[test]
-fn a_trimmed_history_begins_behind_its_anchor_and_can_still_be_verified() {
-    let (dir, history) = stored(2000);
+fn trimmed_history_verifies_from_anchor() {
+    let (dir, history) = history_with_rows(2000);
     let all = rows(2000);
-    history.trim(place(1234)).unwrap();
+    history.trim(head_at(1234)).unwrap();
     let reader = history.reader();
-    assert_eq!(reader.anchor(), place(1234));
+    assert_eq!(reader.anchor(), head_at(1234));
     assert_eq!(reader.range(1, u64::MAX, 3000).unwrap(), all[1234..]);
-    assert_eq!(reader.missing(2000).unwrap(), None);
-    assert_eq!(reader.verify(1, 2000, 5000).unwrap(), Verified { last: place(2000), fault: None });
+    assert_eq!(reader.first_gap(2000).unwrap(), None);
+    assert_eq!(reader.verify(1, 2000, 5000).unwrap(), VerifyResult { last: head_at(2000), fault: None });
     wait_for("the old rows are deleted", || {
         reader.rows.iter().keys().all(|key| number_of(&key.unwrap()).unwrap() > 1234)
     });
@@ -253,30 +253,30 @@ fn a_trimmed_history_begins_behind_its_anchor_and_can_still_be_verified() {
     history.append(all).unwrap();
     history.append(rows(2001)[2000..].to_vec()).unwrap();
     // An older anchor changes nothing.
-    history.trim(place(50)).unwrap();
+    history.trim(head_at(50)).unwrap();
     drop((history, reader));
     let history = History::open(&dir.path().join("history")).unwrap();
     let reader = history.reader();
-    assert_eq!((reader.anchor(), reader.tail().unwrap()), (place(1234), place(2001)));
+    assert_eq!((reader.anchor(), reader.tail().unwrap()), (head_at(1234), head_at(2001)));
     assert_eq!(reader.range(1, u64::MAX, 3000).unwrap(), rows(2001)[1234..]);
-    assert_eq!(reader.status(), HistoryStatus { complete: 2001, ..HistoryStatus::default() });
+    assert_eq!(reader.status(), HistoryStatus { contiguous: 2001, ..HistoryStatus::default() });
 }
 
 #[test]
-fn a_history_that_knows_nothing_takes_up_the_chain_at_the_anchor() {
+fn empty_history_resumes_chain_at_anchor() {
     let dir = tempfile::tempdir().unwrap();
     let history = History::open(&dir.path().join("history")).unwrap();
     let all = rows(30);
-    history.trim(place(20)).unwrap();
-    assert_eq!(history.reader().tail().unwrap(), place(20));
-    assert_eq!(history.reader().missing(30).unwrap(), Some(21..=30));
+    history.trim(head_at(20)).unwrap();
+    assert_eq!(history.reader().tail().unwrap(), head_at(20));
+    assert_eq!(history.reader().first_gap(30).unwrap(), Some(21..=30));
     let error = history.insert_verified(all[24..].to_vec()).unwrap_err();
     assert!(matches!(error, HistoryError::Unverifiable(25)), "{error}");
     history.insert_verified(all[18..].to_vec()).unwrap();
     assert_eq!(history.reader().range(1, 99, 99).unwrap(), all[20..]);
     assert_eq!(history.reader().verify_tail(1).unwrap().unwrap().0, 30);
     // Trim all rows.
-    history.trim(place(30)).unwrap();
+    history.trim(head_at(30)).unwrap();
     assert_eq!(history.reader().range(1, 99, 99).unwrap(), []);
     history.append(rows(31)[30..].to_vec()).unwrap();
     history.flush().unwrap();
@@ -284,21 +284,21 @@ fn a_history_that_knows_nothing_takes_up_the_chain_at_the_anchor() {
 }
 
 #[test]
-fn an_anchor_that_contradicts_the_stored_row_removes_nothing() {
-    let (_dir, history) = stored(9);
+fn mismatched_anchor_removes_nothing() {
+    let (_dir, history) = history_with_rows(9);
     let wrong = HistoryHead { number: 5, hash: [1; 32] };
     for _ in 0..2 {
         let error = history.trim(wrong).unwrap_err();
-        assert!(matches!(error, HistoryError::Contradiction(5)), "{error}");
+        assert!(matches!(error, HistoryError::ChainMismatch(5)), "{error}");
     }
     let reader = history.reader();
     assert_eq!(reader.range(1, 9, 9).unwrap(), rows(9));
-    assert_eq!((reader.status().contradictions, reader.status().last_contradiction), (1, 5));
+    assert_eq!((reader.status().chain_mismatches, reader.status().last_mismatch), (1, 5));
 }
 
 #[test]
-fn verification_names_the_first_bad_row() {
-    let (_dir, history) = stored(2000);
+fn verification_reports_first_bad_row() {
+    let (_dir, history) = history_with_rows(2000);
     let reader = history.reader();
     let fault = |reader: &HistoryReader| reader.verify(1, 2000, 5000).unwrap().fault;
     assert_eq!(fault(&reader), None);
@@ -314,7 +314,7 @@ fn verification_names_the_first_bad_row() {
     let length = "row ".len() + first.to_string().len();
     value[2 + 32 + 4 + length - 1] ^= 1;
     reader.rows.insert(&block, value).unwrap();
-    assert_eq!(fault(&reader), Some(HistoryFault::Changed(first)));
+    assert_eq!(fault(&reader), Some(ChainError::Modified(first)));
     assert_eq!(reader.verify(1, first - 1, 5000).unwrap().fault, None);
 
     // Swap the first two rows of the block.
@@ -328,21 +328,21 @@ fn verification_names_the_first_bad_row() {
         at += 32 + 4 + row.bytes.len();
     }
     reader.rows.insert(&block, value).unwrap();
-    assert_eq!(fault(&reader), Some(HistoryFault::Changed(first)));
+    assert_eq!(fault(&reader), Some(ChainError::Modified(first)));
 
     // Truncate the block.
     reader.rows.insert(&block, &good[..good.len() - 1]).unwrap();
-    assert_eq!(fault(&reader), Some(HistoryFault::Unreadable(first)));
+    assert_eq!(fault(&reader), Some(ChainError::Unreadable(first)));
 
     // Delete the block.
     reader.rows.remove(&block).unwrap();
-    assert_eq!(fault(&reader), Some(HistoryFault::Missing(first)));
+    assert_eq!(fault(&reader), Some(ChainError::Missing(first)));
     reader.rows.insert(&block, good).unwrap();
     assert_eq!(fault(&reader), None);
-    assert_eq!(reader.verify(1, 2001, 5000).unwrap().fault, Some(HistoryFault::Missing(2001)));
+    assert_eq!(reader.verify(1, 2001, 5000).unwrap().fault, Some(ChainError::Missing(2001)));
 
     // Verify incrementally.
     let part = reader.verify(1, 2000, 700).unwrap();
-    assert_eq!(part, Verified { last: place(700), fault: None });
-    assert_eq!(reader.verify(701, 2000, 5000).unwrap(), Verified { last: place(2000), fault: None });
+    assert_eq!(part, VerifyResult { last: head_at(700), fault: None });
+    assert_eq!(reader.verify(701, 2000, 5000).unwrap(), VerifyResult { last: head_at(2000), fault: None });
 }

@@ -6,47 +6,46 @@ use super::{BATCH_ROWS, ChainHash, HistoryError, HistoryHead, HistoryReader, cha
 
 /// A verification failure and the row at which it occurred.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum HistoryFault {
+pub enum ChainError {
     /// The row is missing, although later rows or the replicated state imply that it exists.
     Missing(u64),
     /// The row's hash does not match its contents and the previous hash.
-    Changed(u64),
+    Modified(u64),
     /// The stored block that begins with this row cannot be read.
     Unreadable(u64),
     /// The chain is self-consistent, but the latest row's hash differs from the replicated state.
-    OtherHead(u64),
+    HeadMismatch(u64),
     /// The local hash of the anchor row differs from the replicated anchor.
-    OtherAnchor(u64),
+    AnchorMismatch(u64),
 }
 
-impl HistoryFault {
+impl ChainError {
     #[must_use]
     pub const fn row(self) -> u64 {
         match self {
             Self::Missing(row)
-            | Self::Changed(row)
+            | Self::Modified(row)
             | Self::Unreadable(row)
-            | Self::OtherHead(row)
-            | Self::OtherAnchor(row) => row,
+            | Self::HeadMismatch(row)
+            | Self::AnchorMismatch(row) => row,
         }
     }
 }
 
-impl fmt::Display for HistoryFault {
+impl fmt::Display for ChainError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Missing(row) => write!(f, "row {row} is missing"),
-            Self::Changed(row) => write!(
-                f,
-                "row {row} breaks the hash chain: its contents, hash or position were modified"
-            ),
+            Self::Modified(row) => {
+                write!(f, "row {row} breaks the hash chain: its contents, hash or position were modified")
+            }
             Self::Unreadable(row) => write!(f, "the block starting at row {row} is corrupt"),
-            Self::OtherHead(row) => write!(
+            Self::HeadMismatch(row) => write!(
                 f,
                 "the hash of row {row} does not match the replicated state: this or an earlier row was modified and \
                  all later hashes were recomputed"
             ),
-            Self::OtherAnchor(row) => write!(
+            Self::AnchorMismatch(row) => write!(
                 f,
                 "the hash of row {row} does not match the cluster's retention anchor: this or an earlier row was \
                  modified"
@@ -56,51 +55,51 @@ impl fmt::Display for HistoryFault {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Verified {
+pub struct VerifyResult {
     /// The last valid row, or the starting position if the first row is invalid.
     pub last: HistoryHead,
     /// The error that stopped verification, if any.
-    pub fault: Option<HistoryFault>,
+    pub fault: Option<ChainError>,
 }
 
 impl HistoryReader {
     /// Verifies up to `limit` rows of `from..=to`. The hash of the preceding row, or of the anchor, is trusted.
-    pub fn verify(&self, from: u64, to: u64, limit: usize) -> Result<Verified, HistoryError> {
+    pub fn verify(&self, from: u64, to: u64, limit: usize) -> Result<VerifyResult, HistoryError> {
         let anchor = self.anchor();
         let mut last = if from <= anchor.number.saturating_add(1) {
             anchor
         } else {
             match self.hash(from - 1) {
                 Ok(Some(hash)) => HistoryHead { number: from - 1, hash },
-                Ok(None) => return faulty(HistoryHead::default(), HistoryFault::Missing(from - 1)),
-                Err(HistoryError::Row(row)) => {
-                    return faulty(HistoryHead::default(), HistoryFault::Unreadable(row));
+                Ok(None) => return failed_at(HistoryHead::default(), ChainError::Missing(from - 1)),
+                Err(HistoryError::CorruptRow(row)) => {
+                    return failed_at(HistoryHead::default(), ChainError::Unreadable(row));
                 }
                 Err(error) => return Err(error),
             }
         };
-        let mut left = limit;
-        while last.number < to && left > 0 {
+        let mut remaining = limit;
+        while last.number < to && remaining > 0 {
             let next = last.number.saturating_add(1);
-            let rows = match self.range(next, to, left.min(BATCH_ROWS)) {
-                Ok(rows) if rows.is_empty() => return faulty(last, HistoryFault::Missing(next)),
+            let rows = match self.range(next, to, remaining.min(BATCH_ROWS)) {
+                Ok(rows) if rows.is_empty() => return failed_at(last, ChainError::Missing(next)),
                 Ok(rows) => rows,
-                Err(HistoryError::Row(row)) => return faulty(last, HistoryFault::Unreadable(row)),
+                Err(HistoryError::CorruptRow(row)) => return failed_at(last, ChainError::Unreadable(row)),
                 Err(error) => return Err(error),
             };
-            left = left.saturating_sub(rows.len());
+            remaining = remaining.saturating_sub(rows.len());
             for row in rows {
                 let next = last.number.saturating_add(1);
                 if row.number != next {
-                    return faulty(last, HistoryFault::Missing(next));
+                    return failed_at(last, ChainError::Missing(next));
                 }
                 if chain(&last.hash, row.number, &row.bytes) != row.hash {
-                    return faulty(last, HistoryFault::Changed(row.number));
+                    return failed_at(last, ChainError::Modified(row.number));
                 }
                 last = HistoryHead { number: row.number, hash: row.hash };
             }
         }
-        Ok(Verified { last, fault: None })
+        Ok(VerifyResult { last, fault: None })
     }
 
     /// Verifies the chain from row `from` up to the first gap, and returns the last row's number and hash.
@@ -108,10 +107,10 @@ impl HistoryReader {
         let verified = self.verify(from, u64::MAX, usize::MAX)?;
         match verified.fault {
             Some(
-                HistoryFault::Changed(row) | HistoryFault::OtherHead(row) | HistoryFault::OtherAnchor(row),
-            ) => Err(HistoryError::Contradiction(row)),
-            Some(HistoryFault::Unreadable(row)) => Err(HistoryError::Row(row)),
-            Some(HistoryFault::Missing(_)) | None => {
+                ChainError::Modified(row) | ChainError::HeadMismatch(row) | ChainError::AnchorMismatch(row),
+            ) => Err(HistoryError::ChainMismatch(row)),
+            Some(ChainError::Unreadable(row)) => Err(HistoryError::CorruptRow(row)),
+            Some(ChainError::Missing(_)) | None => {
                 let last = verified.last;
                 Ok((last.number >= from.max(1)).then_some((last.number, last.hash)))
             }
@@ -120,6 +119,6 @@ impl HistoryReader {
 }
 
 #[expect(clippy::unnecessary_wraps, reason = "matches the caller's return type")]
-const fn faulty(last: HistoryHead, fault: HistoryFault) -> Result<Verified, HistoryError> {
-    Ok(Verified { last, fault: Some(fault) })
+const fn failed_at(last: HistoryHead, fault: ChainError) -> Result<VerifyResult, HistoryError> {
+    Ok(VerifyResult { last, fault: Some(fault) })
 }

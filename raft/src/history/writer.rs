@@ -11,15 +11,15 @@ use std::{
 };
 
 use super::{
-    ANCHOR, BATCH_ROWS, COMPLETE, ChainHash, ChainedRow, FLUSH_INTERVAL, HistoryError, HistoryHead,
+    ANCHOR_KEY, BATCH_ROWS, CONTIGUOUS_KEY, ChainHash, ChainedRow, FLUSH_INTERVAL, HistoryError, HistoryHead,
     HistoryReader, LINGER, Request,
     block::{key, put_blocks},
-    chain, shielded,
+    catch_sled_panic, chain,
 };
 use crate::lock::locked;
 
 /// Keys deleted per batch. Kept small so that appends are not delayed.
-const REMOVED_AT_ONCE: usize = 256;
+const DELETE_BATCH_KEYS: usize = 256;
 
 pub(super) struct Writer {
     pub(super) db: sled::Db,
@@ -33,7 +33,7 @@ pub(super) struct Writer {
     /// Blocks that start before this row are pending deletion.
     pub(super) remove_below: u64,
     /// The last mismatched anchor, kept so that it is reported only once.
-    pub(super) refused_anchor: u64,
+    pub(super) rejected_anchor: u64,
 }
 
 impl Writer {
@@ -50,7 +50,7 @@ impl Writer {
                 Ok(Request::Trim(anchor, answer)) => {
                     let _ = answer.send(self.trim(anchor));
                 }
-                Ok(Request::Settle(answer)) => {
+                Ok(Request::Drain(answer)) => {
                     let _ = answer.send(Ok(()));
                 }
                 Ok(Request::Flush(answer)) => {
@@ -60,7 +60,7 @@ impl Writer {
                 Err(RecvTimeoutError::Timeout) => {}
             }
             if self.remove_below > 0 {
-                self.report_failure(Self::remove_some);
+                self.report_failure(Self::delete_batch);
             }
             if self.flushed_at.elapsed() >= FLUSH_INTERVAL {
                 self.report_failure(Self::flush);
@@ -78,15 +78,15 @@ impl Writer {
 
     fn append(&mut self, rows: Vec<ChainedRow>) {
         let mut rows = rows;
-        let mut close_after = None;
+        let mut deferred = None;
         let mut has_waited = false;
-        while rows.len() < BATCH_ROWS && close_after.is_none() {
+        while rows.len() < BATCH_ROWS && deferred.is_none() {
             match self.requests.try_recv() {
                 Ok(Request::Append(more)) => {
                     rows.extend(more);
                     has_waited = false;
                 }
-                Ok(other) => close_after = Some(other),
+                Ok(other) => deferred = Some(other),
                 Err(TryRecvError::Empty) if !has_waited => {
                     // Blocking on the queue would wake this thread for every log entry. Urgent requests unpark it
                     // instead.
@@ -97,14 +97,14 @@ impl Writer {
             }
         }
         self.report_failure(|writer| writer.store(rows, false));
-        match close_after {
+        match deferred {
             Some(Request::Insert(rows, answer)) => {
                 let _ = answer.send(self.insert(rows));
             }
             Some(Request::Trim(anchor, answer)) => {
                 let _ = answer.send(self.trim(anchor));
             }
-            Some(Request::Settle(answer)) => {
+            Some(Request::Drain(answer)) => {
                 let _ = answer.send(Ok(()));
             }
             Some(Request::Flush(answer)) => {
@@ -128,11 +128,11 @@ impl Writer {
         let mut accepted = Vec::with_capacity(rows.len());
         for row in rows {
             match self.check(&row, &hashes, strict) {
-                Ok(Check::New) => {}
-                Ok(Check::Stored) => continue,
-                Err(HistoryError::Contradiction(number)) if !strict => {
-                    self.reader.counters.contradictions.fetch_add(1, Ordering::Relaxed);
-                    self.reader.counters.last_contradiction.store(number, Ordering::Relaxed);
+                Ok(RowStatus::New) => {}
+                Ok(RowStatus::Stored) => continue,
+                Err(HistoryError::ChainMismatch(number)) if !strict => {
+                    self.reader.counters.chain_mismatches.fetch_add(1, Ordering::Relaxed);
+                    self.reader.counters.last_mismatch.store(number, Ordering::Relaxed);
                     tracing::error!(history.number = number, "audit log row does not match the hash chain");
                     continue;
                 }
@@ -145,9 +145,9 @@ impl Writer {
             return Ok(());
         }
         put_blocks(&mut batch, accepted)?;
-        shielded(|| Ok(self.reader.rows.apply_batch(batch)?))?;
+        catch_sled_panic(|| Ok(self.reader.rows.apply_batch(batch)?))?;
         self.unflushed = true;
-        let complete = self.reader.counters.complete.load(Ordering::Acquire);
+        let complete = self.reader.counters.contiguous.load(Ordering::Acquire);
         let first_new = hashes.first_key_value().map_or(0, |(number, _)| *number);
         let before = self.tail;
         if let Some((number, hash)) = hashes.last_key_value()
@@ -160,8 +160,9 @@ impl Writer {
         let unbroken = complete == before.number
             && Some(first_new) == before.number.checked_add(1)
             && before.number.saturating_add(count) == self.tail.number;
-        let complete = if unbroken { self.tail.number } else { self.reader.complete_from(complete)? };
-        self.reader.counters.complete.store(complete, Ordering::Release);
+        let complete =
+            if unbroken { self.tail.number } else { self.reader.last_contiguous_after(complete)? };
+        self.reader.counters.contiguous.store(complete, Ordering::Release);
         Ok(())
     }
 
@@ -179,43 +180,43 @@ impl Writer {
         row: &ChainedRow,
         pending: &BTreeMap<u64, ChainHash>,
         strict: bool,
-    ) -> Result<Check, HistoryError> {
-        let known = |number: u64| match pending.get(&number) {
+    ) -> Result<RowStatus, HistoryError> {
+        let hash_of = |number: u64| match pending.get(&number) {
             Some(hash) => Ok(Some(*hash)),
             None => self.reader.hash(number),
         };
         let number = row.number;
-        let contradiction = || HistoryError::Contradiction(number);
+        let mismatch = || HistoryError::ChainMismatch(number);
         if number == 0 {
-            return Err(contradiction());
+            return Err(mismatch());
         }
         // Log replay after a restart must not bring back removed rows.
         if number <= self.reader.anchor().number {
-            return Ok(Check::Stored);
+            return Ok(RowStatus::Stored);
         }
         if let Some(previous) = self.follows_tail(row, pending) {
             return if chain(&previous, number, &row.bytes) == row.hash {
-                Ok(Check::New)
+                Ok(RowStatus::New)
             } else {
-                Err(contradiction())
+                Err(mismatch())
             };
         }
-        let previous = known(number - 1)?;
+        let previous = hash_of(number - 1)?;
         match previous {
-            Some(previous) if chain(&previous, number, &row.bytes) != row.hash => return Err(contradiction()),
+            Some(previous) if chain(&previous, number, &row.bytes) != row.hash => return Err(mismatch()),
             None if strict => return Err(HistoryError::Unverifiable(number)),
             _ => {}
         }
-        if let Some(hash) = known(number)? {
-            return if hash == row.hash { Ok(Check::Stored) } else { Err(contradiction()) };
+        if let Some(hash) = hash_of(number)? {
+            return if hash == row.hash { Ok(RowStatus::Stored) } else { Err(mismatch()) };
         }
         let next = number.saturating_add(1);
         if let Some(successor) = self.reader.range(next, next, 1)?.first()
             && chain(&row.hash, next, &successor.bytes) != successor.hash
         {
-            return Err(contradiction());
+            return Err(mismatch());
         }
-        Ok(Check::New)
+        Ok(RowStatus::New)
     }
 
     /// Advances the anchor. The rows up to it are deleted later.
@@ -224,22 +225,22 @@ impl Writer {
             return Ok(());
         }
         if self.reader.hash(anchor.number)?.is_some_and(|hash| hash != anchor.hash) {
-            if self.refused_anchor != anchor.number {
-                self.refused_anchor = anchor.number;
-                self.reader.counters.contradictions.fetch_add(1, Ordering::Relaxed);
-                self.reader.counters.last_contradiction.store(anchor.number, Ordering::Relaxed);
+            if self.rejected_anchor != anchor.number {
+                self.rejected_anchor = anchor.number;
+                self.reader.counters.chain_mismatches.fetch_add(1, Ordering::Relaxed);
+                self.reader.counters.last_mismatch.store(anchor.number, Ordering::Relaxed);
                 tracing::error!(
                     history.number = anchor.number,
                     "skipping retention because the local audit log differs from the cluster's"
                 );
             }
-            return Err(HistoryError::Contradiction(anchor.number));
+            return Err(HistoryError::ChainMismatch(anchor.number));
         }
         let mut value = anchor.number.to_be_bytes().to_vec();
         value.extend_from_slice(&anchor.hash);
-        shielded(|| {
+        catch_sled_panic(|| {
             // Persist the anchor before deleting rows. Otherwise a crash would leave a gap that no peer can fill.
-            self.meta.insert(ANCHOR, value)?;
+            self.meta.insert(ANCHOR_KEY, value)?;
             self.db.flush()?;
             Ok(())
         })?;
@@ -249,27 +250,31 @@ impl Writer {
         if self.tail.number <= anchor.number {
             self.tail = anchor;
         }
-        if counters.complete.load(Ordering::Acquire) < anchor.number {
-            let complete = self.reader.complete_from(anchor.number)?;
-            counters.complete.store(complete, Ordering::Release);
+        if counters.contiguous.load(Ordering::Acquire) < anchor.number {
+            let complete = self.reader.last_contiguous_after(anchor.number)?;
+            counters.contiguous.store(complete, Ordering::Release);
         }
         Ok(())
     }
 
     /// Deletes one batch of rows before the anchor, rewriting the block that straddles it.
-    fn remove_some(&mut self) -> Result<(), HistoryError> {
+    fn delete_batch(&mut self) -> Result<(), HistoryError> {
         let first_kept = self.remove_below;
-        let border = shielded(|| self.reader.block_at_or_before(first_kept))?.unwrap_or_default();
-        let removed = shielded(|| {
+        let boundary_block =
+            catch_sled_panic(|| self.reader.block_at_or_before(first_kept))?.unwrap_or_default();
+        let removed = catch_sled_panic(|| {
             let mut batch = sled::Batch::default();
-            if border.last().is_some_and(|last| last.number >= first_kept)
-                && border.first().is_some_and(|first| first.number < first_kept)
+            if boundary_block.last().is_some_and(|last| last.number >= first_kept)
+                && boundary_block.first().is_some_and(|first| first.number < first_kept)
             {
-                put_blocks(&mut batch, border.into_iter().filter(|row| row.number >= first_kept).collect())?;
+                put_blocks(
+                    &mut batch,
+                    boundary_block.into_iter().filter(|row| row.number >= first_kept).collect(),
+                )?;
             }
             let mut count = 0;
             // Delete in reverse, so that the straddling block is replaced in the first batch.
-            for old in self.reader.rows.range(..key(first_kept, 0)).keys().rev().take(REMOVED_AT_ONCE) {
+            for old in self.reader.rows.range(..key(first_kept, 0)).keys().rev().take(DELETE_BATCH_KEYS) {
                 batch.remove(old?);
                 count += 1;
             }
@@ -277,7 +282,7 @@ impl Writer {
             Ok(count)
         })?;
         self.unflushed |= removed > 0;
-        if removed < REMOVED_AT_ONCE {
+        if removed < DELETE_BATCH_KEYS {
             self.remove_below = 0;
         }
         Ok(())
@@ -288,9 +293,9 @@ impl Writer {
         if !self.unflushed {
             return Ok(());
         }
-        let complete = self.reader.counters.complete.load(Ordering::Acquire).to_be_bytes();
-        shielded(|| {
-            self.meta.insert(COMPLETE, &complete)?;
+        let complete = self.reader.counters.contiguous.load(Ordering::Acquire).to_be_bytes();
+        catch_sled_panic(|| {
+            self.meta.insert(CONTIGUOUS_KEY, &complete)?;
             self.db.flush()?;
             Ok(())
         })?;
@@ -300,7 +305,7 @@ impl Writer {
 }
 
 #[derive(PartialEq, Eq)]
-enum Check {
+enum RowStatus {
     New,
     Stored,
 }

@@ -17,7 +17,7 @@ impl MemoryLog {
     /// Returns the log as [`LogStore::open`] would find it after a crash.
     pub(crate) fn reopened(&self) -> Self {
         let vote = &mut locked(&self.reader.cache).vote;
-        *vote = vote.map(|vote| vote_from_record(not_won_by(self.reader.node, vote_record(&vote))));
+        *vote = vote.map(|vote| vote_from_record(uncommit_own_vote(self.reader.node, vote_record(&vote))));
         self.clone()
     }
 

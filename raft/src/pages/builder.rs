@@ -1,13 +1,13 @@
 //! Bulk loading: builds a map from sorted entries without a search and a page copy for each.
 
-use super::page::{Border, Entries, PAGE_BYTES, entry_length, write_entry};
+use super::page::{Entries, PAGE_BYTES, Separator, entry_length, write_entry};
 use super::{CHILDREN_MAX, Node, PagedMap};
 
 /// Collects the entries of a new [`PagedMap`]. Any order is correct, but only ascending order is fast.
 #[derive(Default)]
 pub(crate) struct MapBuilder {
     /// The finished pages, each with its first key.
-    pages: Vec<(Border, Node)>,
+    pages: Vec<(Separator, Node)>,
     current_page: Vec<u8>,
     last_key: Vec<u8>,
     len: usize,

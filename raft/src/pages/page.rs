@@ -8,7 +8,7 @@ use std::sync::Arc;
 /// memory overhead.
 pub(super) const PAGE_BYTES: usize = 1024;
 /// Marks a length that does not fit in one byte. A four-byte length follows.
-const LONG: u8 = u8::MAX;
+const LONG_LENGTH_MARKER: u8 = u8::MAX;
 
 /// Key and value.
 pub(crate) type Entry<'a> = (&'a [u8], &'a [u8]);
@@ -17,10 +17,10 @@ pub(crate) type Entry<'a> = (&'a [u8], &'a [u8]);
 pub(super) type Page = Arc<[u8]>;
 
 /// Greater than all keys to its left, and less than or equal to all keys to its right.
-pub(super) type Border = Box<[u8]>;
+pub(super) type Separator = Box<[u8]>;
 
 /// Returns the byte range of the value for `key`.
-pub(super) fn value(page: &[u8], key: &[u8]) -> Option<Range<usize>> {
+pub(super) fn value_range(page: &[u8], key: &[u8]) -> Option<Range<usize>> {
     let mut entries = Entries(page);
     // Adjacent keys share a prefix, so compare the last byte first.
     let (_, value) = entries.find(|(found, _)| found.last() == key.last() && *found == key)?;
@@ -30,35 +30,35 @@ pub(super) fn value(page: &[u8], key: &[u8]) -> Option<Range<usize>> {
 
 /// Inserts or replaces a value. Returns whether the key is new and, if the page was split, the separator and right
 /// page.
-pub(super) fn insert(page: &mut Page, key: &[u8], new: &[u8]) -> (bool, Option<(Border, Page)>) {
+pub(super) fn insert(page: &mut Page, key: &[u8], new: &[u8]) -> (bool, Option<(Separator, Page)>) {
     // Fast path: a login almost always replaces a value with one of the same length.
-    if let Some(old) = value(page, key).filter(|old| old.len() == new.len())
+    if let Some(old) = value_range(page, key).filter(|old| old.len() == new.len())
         && let Some(old) = Arc::make_mut(page).get_mut(old)
     {
         old.copy_from_slice(new);
         return (false, None);
     }
-    let place = place(page, key);
+    let place = entry_range(page, key);
     // Never split before the new entry, so that sequential inserts produce full pages even in the middle of the map.
-    let (is_new, least) = (place.is_empty(), place.start);
-    let mut changed = with(page, place, Some((key, new)));
-    let next = divide(&mut changed, least);
+    let (is_new, min_offset) = (place.is_empty(), place.start);
+    let mut changed = splice(page, place, Some((key, new)));
+    let next = split(&mut changed, min_offset);
     *page = changed.into();
     (is_new, next)
 }
 
 /// Removes `key`. Returns true if it was present.
 pub(super) fn remove(page: &mut Page, key: &[u8]) -> bool {
-    let place = place(page, key);
+    let place = entry_range(page, key);
     let was_there = !place.is_empty();
     if was_there {
-        *page = with(page, place, None).into();
+        *page = splice(page, place, None).into();
     }
     was_there
 }
 
 /// Returns the byte range of the entry for `key`, or an empty range at its insertion point.
-pub(super) fn place(page: &[u8], key: &[u8]) -> Range<usize> {
+pub(super) fn entry_range(page: &[u8], key: &[u8]) -> Range<usize> {
     let mut entries = Entries(page);
     loop {
         let start = page.len() - entries.0.len();
@@ -71,30 +71,30 @@ pub(super) fn place(page: &[u8], key: &[u8]) -> Range<usize> {
 }
 
 /// Returns a copy of the page with `range` replaced by `entry`, or removed.
-fn with(page: &[u8], place: Range<usize>, entry: Option<Entry<'_>>) -> Vec<u8> {
-    let room = entry.map_or(0, |(key, value)| entry_length(key, value));
-    let mut changed = Vec::with_capacity(page.len() + room);
-    changed.extend_from_slice(page.get(..place.start).unwrap_or_default());
+fn splice(page: &[u8], range: Range<usize>, entry: Option<Entry<'_>>) -> Vec<u8> {
+    let extra = entry.map_or(0, |(key, value)| entry_length(key, value));
+    let mut changed = Vec::with_capacity(page.len() + extra);
+    changed.extend_from_slice(page.get(..range.start).unwrap_or_default());
     if let Some((key, value)) = entry {
         write_entry(key, value, &mut changed);
     }
-    changed.extend_from_slice(page.get(place.end..).unwrap_or_default());
+    changed.extend_from_slice(page.get(range.end..).unwrap_or_default());
     changed
 }
 
 /// Splits an oversized page at its midpoint or at `min_offset`, whichever is later. Returns the separator and right
 /// page.
-fn divide(page: &mut Vec<u8>, least: usize) -> Option<(Border, Page)> {
+fn split(page: &mut Vec<u8>, min_offset: usize) -> Option<(Separator, Page)> {
     if page.len() <= PAGE_BYTES {
         return None;
     }
-    let least = least.max(page.len() / 2);
+    let min_offset = min_offset.max(page.len() / 2);
     let mut entries = Entries(page);
     entries.next()?;
     let (at, first) = loop {
         let at = page.len() - entries.0.len();
         let (first, _) = entries.next()?;
-        if at >= least {
+        if at >= min_offset {
             break (at, first.into());
         }
     };
@@ -123,17 +123,21 @@ impl<'a> Iterator for Entries<'a> {
 
 /// Returns an upper bound on the encoded size of an entry.
 pub(super) const fn entry_length(key: &[u8], value: &[u8]) -> usize {
-    let head = if key.len() < LONG as usize && value.len() < LONG as usize { 2 } else { 10 };
+    let head = if key.len() < LONG_LENGTH_MARKER as usize && value.len() < LONG_LENGTH_MARKER as usize {
+        2
+    } else {
+        10
+    };
     head + key.len() + value.len()
 }
 
 pub(super) fn write_entry(key: &[u8], value: &[u8], to: &mut Vec<u8>) {
     for part in [key, value] {
         match u8::try_from(part.len()) {
-            Ok(short) if short < LONG => to.push(short),
+            Ok(short) if short < LONG_LENGTH_MARKER => to.push(short),
             // Commands are far smaller than 4 GiB, so the length fits.
             _ => {
-                to.push(LONG);
+                to.push(LONG_LENGTH_MARKER);
                 to.extend(u32::try_from(part.len()).unwrap_or(u32::MAX).to_le_bytes());
             }
         }
@@ -145,7 +149,7 @@ pub(super) fn write_entry(key: &[u8], value: &[u8], to: &mut Vec<u8>) {
 #[inline]
 fn read_length(bytes: &[u8]) -> Option<(usize, &[u8])> {
     let (short, rest) = bytes.split_first()?;
-    if *short < LONG {
+    if *short < LONG_LENGTH_MARKER {
         return Some((usize::from(*short), rest));
     }
     let (long, rest) = rest.split_first_chunk()?;

@@ -7,11 +7,11 @@ use std::{
 };
 
 use super::{
-    BLOCK_HEAD, BLOCK_TAG, Counter, END_MARKER, Footer, MAX_RECORD, SnapshotError, SnapshotFile,
-    SnapshotHeader, TAIL, block_crc, damaged, io_error,
+    BLOCK_HEADER_LEN, BLOCK_TAG, END_MARKER, Footer, MAX_RECORD, SectionCounts, SnapshotError, SnapshotFile,
+    SnapshotHeader, TAIL_LEN, block_crc, corrupt, io_error,
 };
 use crate::{
-    codec::{self, Kind},
+    codec::{self, EnvelopeKind},
     type_config::ClusterId,
 };
 
@@ -23,11 +23,11 @@ pub struct SnapshotReader {
     /// Unread bytes in the block area.
     remaining: u64,
     blocks: u64,
-    counter: Counter,
+    counter: SectionCounts,
     crcs: crc32fast::Hasher,
     section: u8,
     block: Vec<u8>,
-    block_at: usize,
+    block_offset: usize,
     decompressor: zstd::bulk::Decompressor<'static>,
 }
 
@@ -42,20 +42,21 @@ impl SnapshotReader {
     pub fn open(path: &Path, cluster: ClusterId) -> Result<Self, SnapshotError> {
         let mut input = BufReader::new(File::open(path).map_err(io_error("open", path))?);
         let length = input.seek(SeekFrom::End(0)).map_err(io_error("read", path))?;
-        let tail_at = length.checked_sub(TAIL).ok_or_else(|| damaged(path, "file too short"))?;
+        let tail_at = length.checked_sub(TAIL_LEN).ok_or_else(|| corrupt(path, "file too short"))?;
         let tail: [u8; 12] = read_at(&mut input, tail_at, path)?;
         let [f0, f1, f2, f3, marker @ ..] = tail;
         if marker != END_MARKER {
-            return Err(damaged(path, "the end marker is missing"));
+            return Err(corrupt(path, "the end marker is missing"));
         }
         let footer_len = u64::from(u32::from_le_bytes([f0, f1, f2, f3]));
         let footer_at = tail_at
             .checked_sub(footer_len)
             .filter(|_| footer_len < 1024)
-            .ok_or_else(|| damaged(path, "invalid footer length"))?;
-        let footer: Footer = read_envelope(&mut input, Kind::SnapshotFooter, footer_at, tail_at, path)?.0;
+            .ok_or_else(|| corrupt(path, "invalid footer length"))?;
+        let footer: Footer =
+            read_envelope(&mut input, EnvelopeKind::SnapshotFooter, footer_at, tail_at, path)?.0;
         let (header, header_len): (SnapshotHeader, u64) =
-            read_envelope(&mut input, Kind::SnapshotHeader, 0, footer_at, path)?;
+            read_envelope(&mut input, EnvelopeKind::SnapshotHeader, 0, footer_at, path)?;
         if header.cluster != cluster {
             let found = header.cluster;
             return Err(SnapshotError::WrongCluster { path: path.to_owned(), expected: cluster, found });
@@ -66,11 +67,11 @@ impl SnapshotReader {
             footer,
             remaining: footer_at.saturating_sub(header_len),
             blocks: 0,
-            counter: Counter::default(),
+            counter: SectionCounts::default(),
             crcs: crc32fast::Hasher::new(),
             section: 0,
             block: Vec::new(),
-            block_at: 0,
+            block_offset: 0,
             decompressor: zstd::bulk::Decompressor::new().map_err(io_error("prepare", path))?,
         })
     }
@@ -82,23 +83,24 @@ impl SnapshotReader {
 
     /// Returns the next record and its section, or `None` at the end after verifying all checksums and counts.
     pub fn next_record(&mut self) -> Result<Option<(u8, &[u8])>, SnapshotError> {
-        while self.block_at == self.block.len() {
+        while self.block_offset == self.block.len() {
             let Some((count, stored, raw_len)) = self.next_block()? else {
-                self.check_end()?;
+                self.verify_footer()?;
                 return Ok(None);
             };
             let path = &self.file.path;
             self.block = self
                 .decompressor
                 .decompress(&stored, raw_len)
-                .map_err(|_| damaged(path, "failed to decompress a block"))?;
-            self.block_at = 0;
-            check_records(&self.block, count).ok_or_else(|| damaged(path, "wrong record count in a block"))?;
+                .map_err(|_| corrupt(path, "failed to decompress a block"))?;
+            self.block_offset = 0;
+            check_records(&self.block, count)
+                .ok_or_else(|| corrupt(path, "wrong record count in a block"))?;
         }
         let path = &self.file.path;
-        let rest = self.block.get(self.block_at..).unwrap_or_default();
-        let record = first_record(rest).ok_or_else(|| damaged(path, "truncated record"))?;
-        self.block_at += 4 + record.len();
+        let rest = self.block.get(self.block_offset..).unwrap_or_default();
+        let record = first_record(rest).ok_or_else(|| corrupt(path, "truncated record"))?;
+        self.block_offset += 4 + record.len();
         Ok(Some((self.section, record)))
     }
 
@@ -108,8 +110,8 @@ impl SnapshotReader {
             return Ok(None);
         }
         let path = &self.file.path;
-        let too_long = || damaged(path, "invalid block length");
-        let mut head = [0; BLOCK_HEAD];
+        let too_long = || corrupt(path, "invalid block length");
+        let mut head = [0; BLOCK_HEADER_LEN];
         self.input.read_exact(&mut head).map_err(io_error("read", path))?;
         let [tag, section, n0, n1, n2, n3, r0, r1, r2, r3, s0, s1, s2, s3, crc @ ..] = head;
         let covered = [tag, section, n0, n1, n2, n3, r0, r1, r2, r3, s0, s1, s2, s3];
@@ -125,7 +127,7 @@ impl SnapshotReader {
         let mut stored = vec![0; usize::try_from(stored_len).map_err(|_| too_long())?];
         self.input.read_exact(&mut stored).map_err(io_error("read", path))?;
         if block_crc(&covered, &stored) != u32::from_le_bytes(crc) {
-            return Err(damaged(path, "block checksum mismatch"));
+            return Err(corrupt(path, "block checksum mismatch"));
         }
         self.crcs.update(&crc);
         self.remaining = remaining;
@@ -135,14 +137,14 @@ impl SnapshotReader {
         Ok(Some((count, stored, raw_len)))
     }
 
-    fn check_end(&self) -> Result<(), SnapshotError> {
+    fn verify_footer(&self) -> Result<(), SnapshotError> {
         let found = Footer {
             blocks: self.blocks,
             records: self.counter.total(),
             crc_of_crcs: self.crcs.clone().finalize(),
         };
         if found != self.footer {
-            return Err(damaged(&self.file.path, "blocks are missing or out of order"));
+            return Err(corrupt(&self.file.path, "blocks are missing or out of order"));
         }
         self.counter.check(&self.file.header.counts)
     }
@@ -152,7 +154,7 @@ impl SnapshotReader {
 pub fn verify(path: &Path, cluster: ClusterId) -> Result<SnapshotFile, SnapshotError> {
     let mut reader = SnapshotReader::open(path, cluster)?;
     while reader.next_block()?.is_some() {}
-    reader.check_end()?;
+    reader.verify_footer()?;
     Ok(reader.file)
 }
 
@@ -170,18 +172,18 @@ fn read_at<const N: usize>(
 /// Reads the envelope between two positions and leaves the input right after it.
 fn read_envelope<T: serde::de::DeserializeOwned>(
     input: &mut BufReader<File>,
-    kind: Kind,
+    kind: EnvelopeKind,
     at: u64,
     limit: u64,
     path: &Path,
 ) -> Result<(T, u64), SnapshotError> {
-    let part = if kind == Kind::SnapshotHeader { "header" } else { "footer" };
+    let part = if kind == EnvelopeKind::SnapshotHeader { "header" } else { "footer" };
     let unreadable = |source| SnapshotError::Envelope { path: path.to_owned(), part, source };
     let head: [u8; codec::ENVELOPE_LEN] = read_at(input, at, path)?;
     let length = codec::envelope_len(kind, &head).map_err(unreadable)?;
     let length_bytes = u64::try_from(length).unwrap_or(u64::MAX);
     if at.saturating_add(length_bytes) > limit {
-        return Err(damaged(path, "envelope length is out of bounds"));
+        return Err(corrupt(path, "envelope length is out of bounds"));
     }
     let mut bytes = head.to_vec();
     bytes.resize(length, 0);

@@ -11,7 +11,7 @@ fn header(index: u64, counts: Vec<(u8, u64)>) -> SnapshotHeader {
             configs: vec![vec![1]],
             nodes: vec![(1, "a:1".to_owned(), "u".to_owned())],
         },
-        feature_level: 1,
+        format_level: 1,
         counts,
     }
 }
@@ -45,7 +45,7 @@ fn read(file: &SnapshotFile) -> Result<Vec<(u8, Vec<u8>)>, SnapshotError> {
 }
 
 #[test]
-fn a_snapshot_comes_back_as_it_was_written() {
+fn snapshot_round_trips() {
     let temporary = tempfile::tempdir().unwrap();
     let dir = SnapshotDir::open(temporary.path(), CLUSTER).unwrap();
     let file = write(&dir, 10);
@@ -55,7 +55,7 @@ fn a_snapshot_comes_back_as_it_was_written() {
 }
 
 #[test]
-fn a_snapshot_without_records_is_complete() {
+fn empty_snapshot_is_valid() {
     let temporary = tempfile::tempdir().unwrap();
     let dir = SnapshotDir::open(temporary.path(), CLUSTER).unwrap();
     let file = dir.begin(header(1, Vec::new())).unwrap().finish().unwrap();
@@ -63,7 +63,7 @@ fn a_snapshot_without_records_is_complete() {
 }
 
 #[test]
-fn every_damaged_byte_and_every_cut_is_noticed() {
+fn corruption_and_truncation_are_detected() {
     let temporary = tempfile::tempdir().unwrap();
     let dir = SnapshotDir::open(temporary.path(), CLUSTER).unwrap();
     let mut writer = dir.begin(header(3, vec![(1, 9), (2, 1)])).unwrap();
@@ -87,7 +87,7 @@ fn every_damaged_byte_and_every_cut_is_noticed() {
 }
 
 #[test]
-fn two_are_kept_and_a_damaged_one_is_passed_over() {
+fn keeps_two_snapshots_and_skips_corrupt_ones() {
     let temporary = tempfile::tempdir().unwrap();
     let dir = SnapshotDir::open(temporary.path(), CLUSTER).unwrap();
     for index in [10, 20, 9, 300] {
@@ -125,16 +125,16 @@ fn an_interrupted_writer_leaves_nothing_behind() {
 }
 
 #[test]
-fn other_numbers_of_records_than_announced_are_refused() {
+fn record_count_mismatch_is_rejected() {
     let temporary = tempfile::tempdir().unwrap();
     let dir = SnapshotDir::open(temporary.path(), CLUSTER).unwrap();
     let mut writer = dir.begin(header(5, vec![(1, 2)])).unwrap();
     writer.push(1, b"x").unwrap();
-    assert!(matches!(writer.finish(), Err(SnapshotError::Counts { .. })));
+    assert!(matches!(writer.finish(), Err(SnapshotError::CountMismatch { .. })));
 }
 
 #[test]
-fn a_received_snapshot_is_verified_before_it_gets_its_name() {
+fn received_snapshot_is_verified_before_rename() {
     let (sender, receiver) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let file = write(&SnapshotDir::open(sender.path(), CLUSTER).unwrap(), 10);
     let bytes = fs::read(&file.path).unwrap();

@@ -6,10 +6,10 @@ use std::{
 };
 
 use super::{
-    BLOCK_BYTES, BLOCK_HEAD, BLOCK_TAG, Counter, END_MARKER, Footer, MAX_RECORD, SnapshotDir, SnapshotError,
-    SnapshotFile, SnapshotHeader, Temporary, ZSTD_LEVEL, block_crc, damaged, io_error,
+    BLOCK_BYTES, BLOCK_HEADER_LEN, BLOCK_TAG, END_MARKER, Footer, MAX_RECORD, SectionCounts, SnapshotDir,
+    SnapshotError, SnapshotFile, SnapshotHeader, TempFile, ZSTD_LEVEL, block_crc, corrupt, io_error,
 };
-use crate::codec::{self, Kind};
+use crate::codec::{self, EnvelopeKind};
 
 /// Bytes between syncs. A single large sync at the end would stall log writes on the same disk.
 const SYNC_BYTES: usize = 8 * 1024 * 1024;
@@ -19,7 +19,7 @@ pub struct SnapshotWriter {
     dir: SnapshotDir,
     header: SnapshotHeader,
     file: BufWriter<File>,
-    temporary: Temporary,
+    temporary: TempFile,
     compressor: zstd::bulk::Compressor<'static>,
     section: u8,
     block: Vec<u8>,
@@ -27,7 +27,7 @@ pub struct SnapshotWriter {
     blocks: u64,
     /// Bytes written since the last sync.
     unsynced: usize,
-    counter: Counter,
+    counter: SectionCounts,
     crcs: crc32fast::Hasher,
 }
 
@@ -39,10 +39,10 @@ impl std::fmt::Debug for SnapshotWriter {
 
 impl SnapshotWriter {
     pub(super) fn begin(dir: SnapshotDir, header: SnapshotHeader) -> Result<Self, SnapshotError> {
-        let temporary = Temporary(dir.temporary_path("build")?);
+        let temporary = TempFile(dir.temporary_path("build")?);
         let path = &temporary.0;
         let mut file = BufWriter::new(File::create_new(path).map_err(io_error("create", path))?);
-        let bytes = codec::encode(Kind::SnapshotHeader, &header)
+        let bytes = codec::encode(EnvelopeKind::SnapshotHeader, &header)
             .map_err(|source| SnapshotError::Envelope { path: path.clone(), part: "header", source })?;
         file.write_all(&bytes).map_err(io_error("write", path))?;
         let compressor = zstd::bulk::Compressor::new(ZSTD_LEVEL).map_err(io_error("prepare", path))?;
@@ -57,7 +57,7 @@ impl SnapshotWriter {
             block_records: 0,
             blocks: 0,
             unsynced: 0,
-            counter: Counter::default(),
+            counter: SectionCounts::default(),
             crcs: crc32fast::Hasher::new(),
         })
     }
@@ -85,7 +85,7 @@ impl SnapshotWriter {
         let stored = self.compressor.compress(&self.block).map_err(io_error("compress", path))?;
         let raw_len = u32::try_from(self.block.len()).map_err(|_| too_long())?;
         let stored_len = u32::try_from(stored.len()).map_err(|_| too_long())?;
-        let mut head = Vec::with_capacity(BLOCK_HEAD);
+        let mut head = Vec::with_capacity(BLOCK_HEADER_LEN);
         head.extend_from_slice(&[BLOCK_TAG, self.section]);
         for field in [self.block_records, raw_len, stored_len] {
             head.extend_from_slice(&field.to_le_bytes());
@@ -118,8 +118,8 @@ impl SnapshotWriter {
             Footer { blocks: self.blocks, records: self.counter.total(), crc_of_crcs: self.crcs.finalize() };
         let path = &self.temporary.0;
         let unreadable = |source| SnapshotError::Envelope { path: path.clone(), part: "footer", source };
-        let bytes = codec::encode(Kind::SnapshotFooter, &footer).map_err(unreadable)?;
-        let length = u32::try_from(bytes.len()).map_err(|_| damaged(path, "the footer is too long"))?;
+        let bytes = codec::encode(EnvelopeKind::SnapshotFooter, &footer).map_err(unreadable)?;
+        let length = u32::try_from(bytes.len()).map_err(|_| corrupt(path, "the footer is too long"))?;
         for part in [bytes.as_slice(), &length.to_le_bytes(), &END_MARKER] {
             self.file.write_all(part).map_err(io_error("write", path))?;
         }

@@ -12,20 +12,20 @@ pub type StateDigest = [u8; 32];
 
 /// Version of the digest algorithm. Increment it on every change, so that a rolling upgrade is not mistaken for
 /// divergence.
-pub(crate) const DIGEST_FORM: u32 = 1;
+pub(crate) const DIGEST_VERSION: u32 = 1;
 
 /// Number of items hashed between calls to the `step` callback.
-const STEP: u32 = 512;
+const ITEMS_PER_STEP: u32 = 512;
 
 /// Hashes length-prefixed items, so that distinct states never produce the same input.
-struct Parts<'a> {
+struct DigestBuilder<'a> {
     hasher: Sha256,
     buffer: Vec<u8>,
     since_step: u32,
     step: &'a mut dyn FnMut() -> ControlFlow<()>,
 }
 
-impl Parts<'_> {
+impl DigestBuilder<'_> {
     fn add(&mut self, encoded: impl FnOnce(&mut Vec<u8>) -> Result<(), CodecError>) -> ControlFlow<()> {
         self.buffer.clear();
         // Everything in the state comes from a decoded command or snapshot, so it can be encoded.
@@ -35,7 +35,7 @@ impl Parts<'_> {
         self.hasher.update(u64::try_from(self.buffer.len()).unwrap_or(u64::MAX).to_be_bytes());
         self.hasher.update(&self.buffer);
         self.since_step += 1;
-        if self.since_step < STEP {
+        if self.since_step < ITEMS_PER_STEP {
             return ControlFlow::Continue(());
         }
         self.since_step = 0;
@@ -52,17 +52,17 @@ impl State {
 
     /// Like [`Self::digest`], but periodically calls `step`, which may pause or cancel. Returns `None` if cancelled.
     pub(crate) fn digest_in_steps(&self, step: &mut dyn FnMut() -> ControlFlow<()>) -> Option<StateDigest> {
-        let mut parts = Parts { hasher: Sha256::new(), buffer: Vec::new(), since_step: 0, step };
+        let mut parts = DigestBuilder { hasher: Sha256::new(), buffer: Vec::new(), since_step: 0, step };
         match self.add_parts(&mut parts) {
             ControlFlow::Continue(()) => Some(parts.hasher.finalize().into()),
             ControlFlow::Break(()) => None,
         }
     }
 
-    fn add_parts(&self, parts: &mut Parts<'_>) -> ControlFlow<()> {
+    fn add_parts(&self, parts: &mut DigestBuilder<'_>) -> ControlFlow<()> {
         let count = |number: usize| u64::try_from(number).unwrap_or(u64::MAX);
         parts.add(|to| codec::write_plain(&self.records.sizes().map(count), to))?;
-        self.records.parts(&mut |part| parts.add(part))?;
+        self.records.feed_digest(&mut |part| parts.add(part))?;
         for (id, session) in &self.sessions {
             let head = (id, session.node, session.incarnation, session.floor, session.last_used);
             parts.add(|to| codec::write_plain(&(head, count(session.outcomes.len())), to))?;

@@ -14,7 +14,7 @@ use std::ops::{ControlFlow, Deref};
 use imbl::OrdSet;
 use serde::Deserialize;
 use tessera_core::record::order::{token_serial, usage_serial};
-use tessera_core::record::{HeldText, IndexKey, Key, Record, TokenRecord, UsageRecord, UsageV1};
+use tessera_core::record::{IndexKey, Key, RawStr, Record, TokenRecord, UsageRecord, UsageV1};
 use tessera_core::state::{ScanStep, Slot, TokenStep};
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::Revision;
@@ -30,7 +30,7 @@ pub(super) struct Records {
     /// Maps a key to (revision, creation number, record).
     slots: PagedMap,
     /// Maps an index to (revision, member count, index key).
-    heads: PagedMap,
+    index_meta: PagedMap,
     /// The set of (index, key) pairs. Values are empty.
     members: PagedMap,
     expiries: OrdSet<(UnixMillis, Key)>,
@@ -40,18 +40,18 @@ pub(super) struct Records {
 
 /// Mirrors the first variants of [`Record`], so that [`Records::replace_usage`] can read just the tag.
 #[derive(Deserialize)]
-enum Beginning {
+enum RecordTag {
     Token,
     Usage,
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Encoded<'a> {
+pub(crate) struct EncodedRecord<'a> {
     key: &'a [u8],
     slot: &'a [u8],
 }
 
-impl Encoded<'_> {
+impl EncodedRecord<'_> {
     /// Appends the key, revision, creation number and record, in the format used by snapshots, backups and digests.
     pub(crate) fn write(&self, to: &mut Vec<u8>) -> Result<(), CodecError> {
         codec::write_plain(&key(self.key), to)?;
@@ -70,7 +70,7 @@ impl Encoded<'_> {
     clippy::panic,
     reason = "memory is corrupt, and treating the record as absent could allow OTP replay"
 )]
-fn held<T, E: fmt::Display>(result: Result<T, E>) -> T {
+fn expect_intact<T, E: fmt::Display>(result: Result<T, E>) -> T {
     match result {
         Ok(value) => value,
         Err(error) => panic!("the in-memory state is corrupt: {error}"),
@@ -78,7 +78,7 @@ fn held<T, E: fmt::Display>(result: Result<T, E>) -> T {
 }
 
 fn read<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> T {
-    held(Reader::new(bytes).next())
+    expect_intact(Reader::new(bytes).next())
 }
 
 fn slot(bytes: &[u8]) -> Slot {
@@ -88,31 +88,31 @@ fn slot(bytes: &[u8]) -> Slot {
 
 fn encoded(revision: Revision, created: u64, record: &Record) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(256);
-    held(codec::write_plain(&(revision, created, record), &mut bytes));
+    expect_intact(codec::write_plain(&(revision, created, record), &mut bytes));
     bytes
 }
 
 fn key(ordered: &[u8]) -> Key {
-    held(Key::from_ordered(ordered).ok_or("failed to decode a key"))
+    expect_intact(Key::from_ordered(ordered).ok_or("failed to decode a key"))
 }
 
 thread_local! {
-    static SPARE: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
+    static SCRATCH_BUFFER: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
 }
 
 /// An encoded key in a reusable thread-local buffer. A login performs about thirty lookups across three nodes.
-struct Place(Vec<u8>);
+struct KeyBuf(Vec<u8>);
 
-impl Place {
-    fn written(write: impl FnOnce(&mut Vec<u8>)) -> Self {
-        let mut bytes = SPARE.take();
+impl KeyBuf {
+    fn build(write: impl FnOnce(&mut Vec<u8>)) -> Self {
+        let mut bytes = SCRATCH_BUFFER.take();
         bytes.clear();
         write(&mut bytes);
         Self(bytes)
     }
 }
 
-impl Deref for Place {
+impl Deref for KeyBuf {
     type Target = [u8];
 
     fn deref(&self) -> &[u8] {
@@ -120,24 +120,24 @@ impl Deref for Place {
     }
 }
 
-impl Drop for Place {
+impl Drop for KeyBuf {
     fn drop(&mut self) {
-        SPARE.set(std::mem::take(&mut self.0));
+        SCRATCH_BUFFER.set(std::mem::take(&mut self.0));
     }
 }
 
-fn ordered(key: &Key) -> Place {
-    Place::written(|to| key.write_ordered(to))
+fn encode_key(key: &Key) -> KeyBuf {
+    KeyBuf::build(|to| key.write_ordered(to))
 }
 
-fn ordered_index(index: &IndexKey) -> Place {
-    Place::written(|to| index.write_ordered(to))
+fn encode_index_key(index: &IndexKey) -> KeyBuf {
+    KeyBuf::build(|to| index.write_ordered(to))
 }
 
 /// Builds the key of an index entry from an encoded record key.
-fn member(index: &IndexKey, place: &[u8]) -> Place {
-    let mut member = ordered_index(index);
-    member.0.extend_from_slice(place);
+fn member(index: &IndexKey, key_bytes: &[u8]) -> KeyBuf {
+    let mut member = encode_index_key(index);
+    member.0.extend_from_slice(key_bytes);
     member
 }
 
@@ -147,48 +147,48 @@ impl Records {
     }
 
     pub(super) fn get(&self, key: &Key) -> Option<Slot> {
-        self.slots.get(&ordered(key)).map(slot)
+        self.slots.get(&encode_key(key)).map(slot)
     }
 
     pub(super) fn revision(&self, key: &Key) -> Revision {
-        self.slots.get(&ordered(key)).map_or(Revision(0), read)
+        self.slots.get(&encode_key(key)).map_or(Revision(0), read)
     }
 
     /// Iterates over the records in key order.
-    pub(super) fn iter(&self) -> impl Iterator<Item = Encoded<'_>> {
-        self.slots.iter().map(|(key, slot)| Encoded { key, slot })
+    pub(super) fn iter(&self) -> impl Iterator<Item = EncodedRecord<'_>> {
+        self.slots.iter().map(|(key, slot)| EncodedRecord { key, slot })
     }
 
     /// Replaces `old`, which must be the current value, with `new` and updates the indexes.
     pub(super) fn replace(&mut self, key: &Key, old: Option<&Slot>, new: Option<&Slot>, revision: Revision) {
         let indexes = |slot: Option<&Slot>| slot.map(|slot| slot.record.indexes(key)).unwrap_or_default();
         let (old_indexes, new_indexes) = (indexes(old), indexes(new));
-        let place = ordered(key);
+        let key_bytes = encode_key(key);
         for index in &old_indexes {
             if !new_indexes.contains(index) {
                 self.touch(index, revision, 0, 1);
-                self.members.remove(&member(index, &place));
-            } else if index.follows_content() {
+                self.members.remove(&member(index, &key_bytes));
+            } else if index.tracks_content() {
                 self.touch(index, revision, 0, 0);
             }
         }
         for index in &new_indexes {
             if !old_indexes.contains(index) {
                 self.touch(index, revision, 1, 0);
-                self.members.insert(&member(index, &place), &[]);
+                self.members.insert(&member(index, &key_bytes), &[]);
             }
         }
         let expiry = |slot: Option<&Slot>| slot.and_then(|slot| slot.record.expires_at());
-        let (was, is) = (expiry(old), expiry(new));
-        if was != is {
-            was.map(|at| self.expiries.remove(&(at, key.clone())));
-            is.map(|at| self.expiries.insert((at, key.clone())));
+        let (old_expiry, new_expiry) = (expiry(old), expiry(new));
+        if old_expiry != new_expiry {
+            old_expiry.map(|at| self.expiries.remove(&(at, key.clone())));
+            new_expiry.map(|at| self.expiries.insert((at, key.clone())));
         }
         match new {
             Some(Slot { revision, created, record }) => {
-                self.slots.insert(&place, &encoded(*revision, *created, record));
+                self.slots.insert(&key_bytes, &encoded(*revision, *created, record));
             }
-            None => self.slots.remove(&place),
+            None => self.slots.remove(&key_bytes),
         }
     }
 
@@ -199,80 +199,83 @@ impl Records {
         if !matches!(record, Record::Usage(_)) {
             return false;
         }
-        let place = ordered(key);
-        let Some(old) = self.slots.get_mut(&place) else { return false };
-        let Ok((Revision(_), created, Beginning::Usage)) = Reader::new(old).next() else { return false };
+        let key_bytes = encode_key(key);
+        let Some(old) = self.slots.get_mut(&key_bytes) else { return false };
+        let Ok((Revision(_), created, RecordTag::Usage)) = Reader::new(old).next() else { return false };
         let new = encoded(revision, created, record);
         if new.len() == old.len() {
             old.copy_from_slice(&new);
         } else {
-            self.slots.insert(&place, &new);
+            self.slots.insert(&key_bytes, &new);
         }
         true
     }
 
     /// Restores the revision of an index. All its members must already be restored.
     pub(super) fn restore_index(&mut self, index: &IndexKey, revision: Revision) {
-        let place = ordered_index(index);
+        let prefix = encode_index_key(index);
         let mut members = 0;
-        self.each_member(&place, |_| members += 1);
-        self.put_head(&place, index, revision, members);
+        self.each_member(&prefix, |_| members += 1);
+        self.put_index_meta(&prefix, index, revision, members);
     }
 
     /// Sets the revision of an index and adjusts its member count.
-    fn touch(&mut self, index: &IndexKey, revision: Revision, joined: u64, left: u64) {
-        let place = ordered_index(index);
-        let members = self.head(&place).map_or(0, |(_, members)| members);
-        self.put_head(&place, index, revision, members.saturating_add(joined).saturating_sub(left));
+    fn touch(&mut self, index: &IndexKey, revision: Revision, added: u64, removed: u64) {
+        let prefix = encode_index_key(index);
+        let members = self.get_index_meta(&prefix).map_or(0, |(_, members)| members);
+        self.put_index_meta(&prefix, index, revision, members.saturating_add(added).saturating_sub(removed));
     }
 
     /// Stores the metadata of an index. An empty index is removed and reverts to revision 0, which is safe because a
     /// decision that saw it empty is still valid.
-    fn put_head(&mut self, place: &[u8], index: &IndexKey, revision: Revision, members: u64) {
+    fn put_index_meta(&mut self, prefix: &[u8], index: &IndexKey, revision: Revision, members: u64) {
         if matches!(index, IndexKey::Configuration) {
             self.configuration = if members == 0 { Revision(0) } else { revision };
         }
         if members == 0 {
-            self.heads.remove(place);
+            self.index_meta.remove(prefix);
             return;
         }
         let mut bytes = Vec::with_capacity(128);
-        held(codec::write_plain(&(revision, members, index), &mut bytes));
-        self.heads.insert(place, &bytes);
+        expect_intact(codec::write_plain(&(revision, members, index), &mut bytes));
+        self.index_meta.insert(prefix, &bytes);
     }
 
-    fn head(&self, place: &[u8]) -> Option<(Revision, u64)> {
-        self.heads.get(place).map(read)
+    fn get_index_meta(&self, prefix: &[u8]) -> Option<(Revision, u64)> {
+        self.index_meta.get(prefix).map(read)
     }
 
     pub(super) fn index_revision(&self, index: &IndexKey) -> Revision {
         if matches!(index, IndexKey::Configuration) {
             return self.configuration;
         }
-        self.head(&ordered_index(index)).map_or(Revision(0), |(revision, _)| revision)
+        self.get_index_meta(&encode_index_key(index)).map_or(Revision(0), |(revision, _)| revision)
     }
 
     pub(super) fn index_len(&self, index: &IndexKey) -> usize {
-        let members = self.head(&ordered_index(index)).map_or(0, |(_, members)| members);
+        let members = self.get_index_meta(&encode_index_key(index)).map_or(0, |(_, members)| members);
         usize::try_from(members).unwrap_or(usize::MAX)
     }
 
     pub(super) fn index(&self, index: &IndexKey) -> (Revision, Vec<Key>) {
-        let place = ordered_index(index);
-        let Some((revision, _)) = self.head(&place) else { return (Revision(0), Vec::new()) };
+        let prefix = encode_index_key(index);
+        let Some((revision, _)) = self.get_index_meta(&prefix) else { return (Revision(0), Vec::new()) };
         let mut members = Vec::new();
-        self.each_member(&place, |member| members.push(key(member)));
+        self.each_member(&prefix, |member| members.push(key(member)));
         (revision, members)
     }
 
     /// Calls `visit` with each encoded key in an index.
-    fn each_member(&self, place: &[u8], mut show: impl FnMut(&[u8])) {
-        self.members.from(place).map_while(|(member, _)| member.strip_prefix(place)).for_each(&mut show);
+    fn each_member(&self, prefix: &[u8], mut visit: impl FnMut(&[u8])) {
+        self.members
+            .iter_from(prefix)
+            .map_while(|(member, _)| member.strip_prefix(prefix))
+            .for_each(&mut visit);
     }
 
     /// Iterates over the indexes and their revisions in key order.
     pub(super) fn indexes(&self) -> impl Iterator<Item = (IndexKey, Revision)> {
-        self.heads.iter().map(|(_, head)| {
+        self.index_meta.iter().map(|(_, head)| {
             let (revision, _, index): (Revision, u64, IndexKey) = read(head);
             (index, revision)
         })
@@ -284,56 +287,59 @@ impl Records {
     }
 
     pub(super) fn scan(&self, from: &Key, step: ScanStep<'_>) {
-        let _ =
-            self.slots.from(&ordered(from)).try_for_each(|(place, bytes)| step(&key(place), &slot(bytes)));
+        let _ = self
+            .slots
+            .iter_from(&encode_key(from))
+            .try_for_each(|(key_bytes, bytes)| step(&key(key_bytes), &slot(bytes)));
     }
 
     pub(super) fn tokens<'s>(&'s self, from: &str, step: TokenStep<'_, 's>) {
         let mut usages = None;
-        let _ = self.slots.from(&ordered(&Key::Token(from.into()))).try_for_each(|(place, bytes)| {
-            let Some(serial) = token_serial(place) else { return ControlFlow::Break(()) };
-            let (Revision(_), created, TokenRecord::Token(token)) = read(bytes);
-            step(serial, created, token, &mut || {
-                let usages = usages.get_or_insert_with(|| self.usages(serial).peekable());
-                usage_in(usages, serial.into()).unwrap_or_default()
-            })
-        });
+        let _ =
+            self.slots.iter_from(&encode_key(&Key::Token(from.into()))).try_for_each(|(key_bytes, bytes)| {
+                let Some(serial) = token_serial(key_bytes) else { return ControlFlow::Break(()) };
+                let (Revision(_), created, TokenRecord::Token(token)) = read(bytes);
+                step(serial, created, token, &mut || {
+                    let usages = usages.get_or_insert_with(|| self.usages(serial).peekable());
+                    seek_usage(usages, serial.into()).unwrap_or_default()
+                })
+            });
     }
 
     /// Iterates over serials and encoded usage records, starting at `from`.
-    fn usages<'s>(&'s self, from: &str) -> impl Iterator<Item = (HeldText<'s>, &'s [u8])> + use<'s> {
-        let slots = self.slots.from(&ordered(&Key::Usage(from.into())));
-        slots.map_while(|(place, bytes)| Some((usage_serial(place)?, bytes)))
+    fn usages<'s>(&'s self, from: &str) -> impl Iterator<Item = (RawStr<'s>, &'s [u8])> + use<'s> {
+        let slots = self.slots.iter_from(&encode_key(&Key::Usage(from.into())));
+        slots.map_while(|(key_bytes, bytes)| Some((usage_serial(key_bytes)?, bytes)))
     }
 
     /// Returns the counts of records, indexes, index members and expiries.
     pub(super) fn sizes(&self) -> [usize; 4] {
-        [self.slots.len(), self.heads.len(), self.members.len(), self.expiries.len()]
+        [self.slots.len(), self.index_meta.len(), self.members.len(), self.expiries.len()]
     }
 
     /// Feeds the encoded records, index metadata, index members and expiries to the digest, in that order.
-    pub(super) fn parts(&self, add: Add<'_>) -> ControlFlow<()> {
+    pub(super) fn feed_digest(&self, add: DigestSink<'_>) -> ControlFlow<()> {
         for record in self.iter() {
             add(&mut |to| record.write(to))?;
         }
-        for (_, head) in self.heads.iter() {
-            let (head, index) = split_head(head);
+        for (_, head) in self.index_meta.iter() {
+            let (head, index) = split_index_meta(head);
             add(&mut |to| {
                 to.extend_from_slice(index);
                 codec::write_plain(&head, to)
             })?;
         }
         // Members are ordered by index.
-        let mut heads = self.heads.iter();
-        let (mut place, mut index): (&[u8], &[u8]) = (&[], &[]);
+        let mut heads = self.index_meta.iter();
+        let (mut prefix, mut index): (&[u8], &[u8]) = (&[], &[]);
         for (member, _) in self.members.iter() {
-            while place.is_empty() || !member.starts_with(place) {
+            while prefix.is_empty() || !member.starts_with(prefix) {
                 let Some((next, head)) = heads.next() else { break };
-                (place, index) = (next, split_head(head).1);
+                (prefix, index) = (next, split_index_meta(head).1);
             }
             add(&mut |to| {
                 to.extend_from_slice(index);
-                codec::write_plain(&key(member.strip_prefix(place).unwrap_or_default()), to)
+                codec::write_plain(&key(member.strip_prefix(prefix).unwrap_or_default()), to)
             })?;
         }
         self.expiries.iter().try_for_each(|expiry| add(&mut |to| codec::write_plain(expiry, to)))
@@ -341,12 +347,12 @@ impl Records {
 }
 
 /// Advances the iterator to the given serial and returns its usage, if any. This merge join avoids a lookup per token.
-fn usage_in<'s>(
-    usages: &mut Peekable<impl Iterator<Item = (HeldText<'s>, &'s [u8])>>,
-    wanted: HeldText<'_>,
+fn seek_usage<'s>(
+    usages: &mut Peekable<impl Iterator<Item = (RawStr<'s>, &'s [u8])>>,
+    target: RawStr<'_>,
 ) -> Option<UsageV1> {
-    while usages.next_if(|(serial, _)| *serial < wanted).is_some() {}
-    let (_, bytes) = usages.next_if(|(serial, _)| *serial == wanted)?;
+    while usages.next_if(|(serial, _)| *serial < target).is_some() {}
+    let (_, bytes) = usages.next_if(|(serial, _)| *serial == target)?;
     match read(bytes) {
         (Revision(_), 0_u64.., UsageRecord::Usage(usage)) => Some(usage),
         (_, _, UsageRecord::Token) => None,
@@ -354,13 +360,13 @@ fn usage_in<'s>(
 }
 
 /// Callback that hashes one item, given a function that writes it to a buffer.
-pub(super) type Add<'a> =
+pub(super) type DigestSink<'a> =
     &'a mut dyn FnMut(&mut dyn FnMut(&mut Vec<u8>) -> Result<(), CodecError>) -> ControlFlow<()>;
 
 /// Splits index metadata into (revision, member count) and the encoded index key.
-fn split_head(bytes: &[u8]) -> ((Revision, u64), &[u8]) {
+fn split_index_meta(bytes: &[u8]) -> ((Revision, u64), &[u8]) {
     let mut reader = Reader::new(bytes);
-    (held(reader.next()), reader.rest())
+    (expect_intact(reader.next()), reader.rest())
 }
 
 #[cfg(test)]
@@ -370,7 +376,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_short_way_for_a_usage_leaves_what_the_long_one_does() {
+    fn usage_fast_path_matches_general_path() {
         let key = Key::Usage("T".into());
         let slot = |revision, next_counter| Slot {
             revision: Revision(revision),
@@ -378,13 +384,13 @@ mod tests {
             record: Record::Usage(Arc::new(UsageV1 { next_counter, ..UsageV1::default() })),
         };
         let (old, new) = (slot(1, 5), slot(2, 300));
-        let mut long = Records::default();
-        assert!(!long.replace_usage(&key, &old.record, old.revision), "no existing usage record");
-        long.replace(&key, None, Some(&old), old.revision);
-        let mut short = long.clone();
-        long.replace(&key, Some(&old), Some(&new), new.revision);
-        assert!(short.replace_usage(&key, &new.record, new.revision));
-        assert_eq!(long.sizes(), [1, 0, 0, 0], "usage records are not indexed and do not expire");
-        assert_eq!((short.get(&key), short.sizes()), (Some(new), long.sizes()));
+        let mut general = Records::default();
+        assert!(!general.replace_usage(&key, &old.record, old.revision), "no existing usage record");
+        general.replace(&key, None, Some(&old), old.revision);
+        let mut fast = general.clone();
+        general.replace(&key, Some(&old), Some(&new), new.revision);
+        assert!(fast.replace_usage(&key, &new.record, new.revision));
+        assert_eq!(general.sizes(), [1, 0, 0, 0], "usage records are not indexed and do not expire");
+        assert_eq!((fast.get(&key), fast.sizes()), (Some(new), general.sizes()));
     }
 }

@@ -26,16 +26,22 @@ pub struct Session {
 impl Session {
     /// Returns the cached outcome of a transaction.
     pub(super) fn outcome(&self, sequence: u64) -> Option<&Outcome> {
-        self.outcomes.get(self.place(sequence).ok()?).map(|(_, outcome)| outcome)
+        self.outcomes.get(self.position(sequence).ok()?).map(|(_, outcome)| outcome)
     }
 
-    pub(super) fn remember(&mut self, sequence: u64, outcome: Outcome, acked_below: u64, time: UnixMillis) {
-        let place = self.place(sequence);
+    pub(super) fn record_outcome(
+        &mut self,
+        sequence: u64,
+        outcome: Outcome,
+        acked_below: u64,
+        time: UnixMillis,
+    ) {
+        let position = self.position(sequence);
         let outcomes = Arc::make_mut(&mut self.outcomes);
-        if let Ok(known) = place {
+        if let Ok(known) = position {
             outcomes.remove(known);
         }
-        let (Ok(at) | Err(at)) = place;
+        let (Ok(at) | Err(at)) = position;
         outcomes.insert(at, (sequence, outcome));
         self.last_used = time;
         // Discard acknowledged outcomes and those over the limit. Raising the floor rejects their retries, which would
@@ -50,7 +56,7 @@ impl Session {
     }
 
     /// Returns the position of `sequence`, or its insertion point.
-    fn place(&self, sequence: u64) -> Result<usize, usize> {
+    fn position(&self, sequence: u64) -> Result<usize, usize> {
         if self.outcomes.back().is_none_or(|(last, _)| *last < sequence) {
             return Err(self.outcomes.len());
         }
@@ -70,7 +76,7 @@ mod tests {
     proptest! {
         /// A node's transactions can be reordered, and are retried after a leader change.
         #[test]
-        fn outcomes_are_found_in_whatever_order_they_came(
+        fn outcomes_are_found_regardless_of_arrival_order(
             applied in proptest::collection::vec((0..60u64, 0..30u64), 0..80),
         ) {
             let time = UnixMillis(0);
@@ -79,7 +85,7 @@ mod tests {
             for (revision, (sequence, acked_below)) in (0..).zip(applied) {
                 let (outcome, pinned) = (Outcome::Committed(Revision(revision)), session.clone());
                 let before: Vec<_> = pinned.outcomes.iter().cloned().collect();
-                session.remember(sequence, outcome.clone(), acked_below, time);
+                session.record_outcome(sequence, outcome.clone(), acked_below, time);
                 floor = acked_below.max(floor);
                 expected.insert(sequence, outcome);
                 expected = expected.split_off(&floor);

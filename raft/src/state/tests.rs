@@ -110,7 +110,7 @@ pub(crate) fn any_decision() -> impl Strategy<Value = Decision> {
         })
 }
 
-fn opened() -> State {
+fn state_with_sessions() -> State {
     let mut state = State::default();
     for node in 1..3u8 {
         let command = Command::OpenSession { node: node.into(), incarnation: [node; 16] };
@@ -143,7 +143,7 @@ fn propose(decision: &Decision, seen: &State, at: u64) -> Command {
 
 /// Applies the decisions in order. Returns every state version, the commands with their replies, and the history rows.
 pub(crate) fn run(decisions: &[Decision]) -> (Vec<State>, Vec<(Command, CommandReply)>, Vec<ChainedRow>) {
-    let mut versions = vec![opened()];
+    let mut versions = vec![state_with_sessions()];
     let mut log = Vec::new();
     let mut rows = Vec::new();
     for (at, decision) in decisions.iter().enumerate() {
@@ -179,14 +179,14 @@ proptest! {
     #[test]
     fn replicas_that_apply_the_same_log_are_equal(decisions in proptest::collection::vec(any_decision(), 1..40)) {
         let (versions, log, rows) = run(&decisions);
-        let mut replica = opened();
+        let mut replica = state_with_sessions();
         let mut replica_rows = Vec::new();
         for (at, (command, reply)) in log.into_iter().enumerate() {
             // Round-trip the command through its encoding, as replication does.
             let bytes = crate::batch::encode_command(&command).unwrap();
-            let received = Received::from_log(&bytes).unwrap();
-            prop_assert_eq!(&received, &Received::read(&bytes).unwrap());
-            let again = replica.apply_received(UnixMillis(u64::try_from(at).unwrap()), received, &mut replica_rows);
+            let received = ParsedCommand::from_log(&bytes).unwrap();
+            prop_assert_eq!(&received, &ParsedCommand::read(&bytes).unwrap());
+            let again = replica.apply_parsed(UnixMillis(u64::try_from(at).unwrap()), received, &mut replica_rows);
             prop_assert_eq!(again, reply);
         }
         prop_assert_eq!(replica.digest(), versions[versions.len() - 1].digest());
@@ -194,15 +194,15 @@ proptest! {
     }
 
     #[test]
-    fn overtaken_decision_changes_nothing(decisions in proptest::collection::vec(any_decision(), 1..40)) {
+    fn conflicting_transaction_changes_nothing(decisions in proptest::collection::vec(any_decision(), 1..40)) {
         let (versions, log, _) = run(&decisions);
         for (at, (command, reply)) in log.iter().enumerate() {
             let (before, after) = (&versions[at], &versions[at + 1]);
             let Command::Txn { txn, .. } = command else { continue };
-            let overtaken = txn.expects.iter().any(|e| before.revision_of(&e.dependency) != e.revision);
+            let is_stale = txn.expects.iter().any(|e| before.revision_of(&e.dependency) != e.revision);
             match reply {
                 CommandReply::Txn(Outcome::Committed(revision)) => {
-                    prop_assert!(!overtaken);
+                    prop_assert!(!is_stale);
                     for (key, record) in &txn.writes {
                         prop_assert_eq!(after.record(key).map(|slot| slot.record), record.clone());
                         if record.is_some() {
@@ -212,7 +212,7 @@ proptest! {
                     prop_assert_eq!(after.history().number, before.history().number + 1);
                 }
                 CommandReply::Txn(Outcome::Conflict(dependency, current)) => {
-                    prop_assert!(overtaken);
+                    prop_assert!(is_stale);
                     prop_assert_eq!(before.revision_of(dependency), *current);
                     prop_assert_eq!(decoded(before), decoded(after));
                     prop_assert_eq!(before.history(), after.history());
@@ -232,19 +232,19 @@ proptest! {
     }
 
     #[test]
-    fn indexes_follow_the_records(decisions in proptest::collection::vec(any_decision(), 1..40)) {
+    fn indexes_match_records(decisions in proptest::collection::vec(any_decision(), 1..40)) {
         let (versions, _, _) = run(&decisions);
         for pair in versions.windows(2) {
             let (before, after) = (&pair[0], &pair[1]);
             let (was, is) = (expected_indexes(before), expected_indexes(after));
             for index in was.keys().chain(is.keys()) {
                 let (revision, members) = after.index(index);
-                let wanted: Vec<Key> = is.get(index).into_iter().flatten().cloned().collect();
-                prop_assert_eq!(&members, &wanted);
-                prop_assert_eq!(after.index_len(index), wanted.len());
+                let expected: Vec<Key> = is.get(index).into_iter().flatten().cloned().collect();
+                prop_assert_eq!(&members, &expected);
+                prop_assert_eq!(after.index_len(index), expected.len());
                 if was.get(index) != is.get(index) {
                     prop_assert_ne!(revision, before.index_revision(index), "stale revision for {:?}", index);
-                } else if !index.follows_content() {
+                } else if !index.tracks_content() {
                     prop_assert_eq!(revision, before.index_revision(index));
                 }
             }
@@ -279,8 +279,8 @@ fn outcome(state: &mut State, command: Command) -> Outcome {
 }
 
 #[test]
-fn transaction_proposed_again_is_applied_once() {
-    let mut state = opened();
+fn retried_transaction_is_applied_once() {
+    let mut state = state_with_sessions();
     let first = outcome(&mut state, write(1, 1, 0, 5));
     assert_eq!(first, Outcome::Committed(Revision(1)));
     assert_eq!(outcome(&mut state, write(2, 1, 0, 6)), Outcome::Committed(Revision(2)));
@@ -289,8 +289,8 @@ fn transaction_proposed_again_is_applied_once() {
 }
 
 #[test]
-fn refused_transaction_stays_refused_when_proposed_again() {
-    let mut state = opened();
+fn retried_conflict_returns_cached_outcome() {
+    let mut state = state_with_sessions();
     let expects =
         vec![Expectation { dependency: Dependency::Record(Key::Usage("T".into())), revision: Revision(7) }];
     let txn = Txn { expects, writes: vec![(Key::Usage("T".into()), Some(usage(1)))], ..Txn::default() };
@@ -302,7 +302,7 @@ fn refused_transaction_stays_refused_when_proposed_again() {
 
 #[test]
 fn acknowledged_outcomes_are_forgotten_and_never_applied_again() {
-    let mut state = opened();
+    let mut state = state_with_sessions();
     for sequence in 1..=10 {
         outcome(&mut state, write(1, sequence, sequence, sequence));
     }
@@ -313,8 +313,8 @@ fn acknowledged_outcomes_are_forgotten_and_never_applied_again() {
 }
 
 #[test]
-fn memory_of_a_session_is_bounded() {
-    let mut state = opened();
+fn session_cache_is_bounded() {
+    let mut state = state_with_sessions();
     let many = u64::try_from(OUTCOMES_MAX).unwrap() + 50;
     for sequence in 1..=many {
         outcome(&mut state, write(1, sequence, 0, 1));
@@ -327,7 +327,7 @@ fn memory_of_a_session_is_bounded() {
 
 #[test]
 fn idle_sessions_expire_by_replicated_time() {
-    let mut state = opened();
+    let mut state = state_with_sessions();
     state.apply(UnixMillis(1000), write(1, 1, 0, 1), &mut Vec::new());
     state.apply(UnixMillis(1001), Command::ExpireSessions { idle_since: UnixMillis(500) }, &mut Vec::new());
     assert_eq!(state.sessions().map(|(id, _)| *id).collect::<Vec<_>>(), [1]);
@@ -335,8 +335,8 @@ fn idle_sessions_expire_by_replicated_time() {
 }
 
 #[test]
-fn time_only_goes_back_by_order() {
-    let mut state = opened();
+fn only_set_time_back_rewinds_time() {
+    let mut state = state_with_sessions();
     state.apply(UnixMillis(90_000), write(1, 1, 0, 1), &mut Vec::new());
     state.apply(UnixMillis(1000), write(1, 2, 0, 1), &mut Vec::new());
     assert_eq!(state.time(), UnixMillis(90_000));
@@ -349,8 +349,8 @@ fn time_only_goes_back_by_order() {
 }
 
 #[test]
-fn opening_a_session_again_gives_the_same_one() {
-    let mut state = opened();
+fn open_session_is_idempotent() {
+    let mut state = state_with_sessions();
     let again = Command::OpenSession { node: 1, incarnation: [1; 16] };
     assert_eq!(state.apply(UnixMillis(0), again, &mut Vec::new()), CommandReply::Session(1));
     let other = Command::OpenSession { node: 1, incarnation: [9; 16] };
@@ -359,15 +359,15 @@ fn opening_a_session_again_gives_the_same_one() {
 
 #[test]
 fn replicated_time_never_goes_back() {
-    let mut state = opened();
+    let mut state = state_with_sessions();
     state.apply(UnixMillis(1000), write(1, 1, 0, 1), &mut Vec::new());
     state.apply(UnixMillis(10), write(1, 2, 0, 1), &mut Vec::new());
     assert_eq!(StateRead::time(&state), UnixMillis(1000));
 }
 
 #[test]
-fn creation_number_stays_while_the_record_exists() {
-    let mut state = opened();
+fn creation_number_is_stable_until_deletion() {
+    let mut state = state_with_sessions();
     let key = Key::Usage("T".into());
     outcome(&mut state, write(1, 1, 0, 1));
     let created = state.record(&key).unwrap().created;
@@ -382,12 +382,14 @@ fn creation_number_stays_while_the_record_exists() {
 
 /// Token listings use a separate partial decoder.
 #[test]
-fn lists_see_tokens_and_usages_as_they_are() {
+fn token_listing_matches_decoded_records() {
     let sealed = |n: u8| Sealed { key: KeyId(300), nonce: [n; 12], ciphertext: vec![n; 300].into() };
     let hash = PinHash { key: KeyId(1), salt: [251; 16], mac: [255; 32] };
-    let mut state = opened();
+    let mut state = state_with_sessions();
     for (number, pin) in [Pin::Unset, Pin::Hashed(hash), Pin::Reversible(sealed(9))].into_iter().enumerate() {
-        let Record::Token(plain) = token((number > 0).then_some(7), 0) else { panic!("expected a token record") };
+        let Record::Token(plain) = token((number > 0).then_some(7), 0) else {
+            panic!("expected a token record")
+        };
         let token = TokenV1 {
             seed: (number != 1).then(|| sealed(1)),
             pin,

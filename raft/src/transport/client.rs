@@ -17,18 +17,18 @@ use tonic::{
 
 use super::{
     CONNECT_TIMEOUT, KEEP_ALIVE, MESSAGE_MAX, convert, header, member_name, node_name,
-    pipeline::{Pipeline, Pipelines, Requests, Sent},
+    pipeline::{Pipeline, Pipelines, Requests, SentRequest},
     proto::{self, raft_client::RaftClient, store_client::StoreClient},
 };
 use crate::lock::locked;
 use crate::{
     batcher::Backlog,
-    clock::{Clock, counted},
+    clock::{Clock, monotonic_ms},
     config::StoreConfig,
-    election::{Voters, reached},
+    election::{VoteTransport, wait_until},
     health::Health,
-    identity::OwnIdentity,
-    level::Levels,
+    identity::NodeIdentity,
+    level::FormatLevels,
     status::Member,
     type_config::{ClusterId, LogId, NodeId, TypeConfig, Vote},
 };
@@ -50,19 +50,19 @@ pub(crate) struct Peers {
     cluster: ClusterId,
     cluster_name: String,
     node: NodeId,
-    levels: Levels,
+    levels: FormatLevels,
     /// The last rejection from each peer, used to suppress repeated log messages.
-    refusals: Mutex<BTreeMap<NodeId, String>>,
-    authority: Certificate,
+    last_rejections: Mutex<BTreeMap<NodeId, String>>,
+    ca_cert: Certificate,
     identity: Identity,
-    own: Arc<OwnIdentity>,
+    node_identity: Arc<NodeIdentity>,
     /// Receives the wall clocks of the other nodes.
     clock: Arc<Clock>,
     health: Arc<Health>,
     /// The old leader's vote while leadership is being transferred to this node.
-    handed_over_by: Mutex<Option<Vote>>,
+    transfer_source: Mutex<Option<Vote>>,
     /// While true, this node sends no entries and no heartbeats.
-    silent: watch::Sender<bool>,
+    paused: watch::Sender<bool>,
     /// Set after Raft starts, because the transport must be created first.
     backlog: OnceLock<Backlog>,
     pipelines: Pipelines,
@@ -79,23 +79,23 @@ impl Peers {
     pub(crate) fn new(
         config: &StoreConfig,
         cluster: ClusterId,
-        own: Arc<OwnIdentity>,
-        levels: Levels,
+        own: Arc<NodeIdentity>,
+        levels: FormatLevels,
         clock: Arc<Clock>,
         health: Arc<Health>,
     ) -> Self {
         Self {
             cluster,
-            own,
+            node_identity: own,
             clock,
             health,
-            handed_over_by: Mutex::default(),
-            silent: watch::Sender::new(false),
+            transfer_source: Mutex::default(),
+            paused: watch::Sender::new(false),
             cluster_name: config.cluster_id.clone(),
             node: config.node_id,
             levels,
-            refusals: Mutex::default(),
-            authority: Certificate::from_pem(&config.tls.ca_pem),
+            last_rejections: Mutex::default(),
+            ca_cert: Certificate::from_pem(&config.tls.ca_pem),
             identity: Identity::from_pem(&config.tls.cert_pem, &config.tls.key_pem),
             backlog: OnceLock::new(),
             pipelines: Pipelines::default(),
@@ -104,42 +104,46 @@ impl Peers {
     }
 
     /// Gives the transport a view of the proposal queue, so that it knows when more entries will follow.
-    pub(crate) fn follow(&self, backlog: Backlog) {
+    pub(crate) fn set_backlog(&self, backlog: Backlog) {
         // Called only once per node.
         let _ = self.backlog.set(backlog);
     }
 
     /// Returns true if commands are queued for the next entry.
-    pub(super) fn more_follows(&self) -> bool {
-        self.backlog.get().is_some_and(Backlog::is_waiting)
+    pub(super) fn has_pending_commands(&self) -> bool {
+        self.backlog.get().is_some_and(Backlog::has_pending)
     }
 
     /// Replicates an entry in parallel with the leader's local write.
     pub(crate) fn send_ahead(&self, request: AppendEntriesRequest<TypeConfig>) {
-        if !*self.silent.borrow() {
+        if !*self.paused.borrow() {
             let request = convert::append_to_proto(proto::Header::default(), request);
-            self.pipelines.send_ahead(&request, |member, request| self.addressed(member, request));
+            self.pipelines.send_ahead(&request, |member, request| self.with_metadata(member, request));
         }
     }
 
     /// Adds the header and the leader's quorum and round-trip measurements.
-    pub(super) fn addressed(&self, target: NodeId, request: proto::AppendRequest) -> proto::AppendRequest {
+    pub(super) fn with_metadata(
+        &self,
+        target: NodeId,
+        request: proto::AppendRequest,
+    ) -> proto::AppendRequest {
         let millis = |time: Duration| u32::try_from(time.as_millis()).unwrap_or(u32::MAX);
         proto::AppendRequest {
             header: Some(self.header(target)),
-            majority_age_ms: millis(self.health.majority_age()),
+            majority_age_ms: millis(self.health.time_since_quorum_ack()),
             round_trip_ms: millis(self.health.round_trip_to(target)),
             ..request
         }
     }
 
     /// Records clock and latency samples from a follower's response.
-    pub(super) fn observe(&self, target: NodeId, sent: Sent, reply: &proto::AppendReply) {
-        self.clock.note_wall(target, sent.counted, counted(), reply.wall_clock);
+    pub(super) fn observe(&self, target: NodeId, sent: SentRequest, reply: &proto::AppendReply) {
+        self.clock.record_wall_clock(target, sent.monotonic_ms, monotonic_ms(), reply.wall_clock);
         if reply.result() != proto::append_reply::Result::HigherVote {
             let sync = Duration::from_micros(reply.sync_us.into());
             let on_disk = if sent.has_entries { sync } else { Duration::ZERO };
-            self.health.replied(target, sent.at.elapsed().saturating_sub(on_disk), sync);
+            self.health.record_response(target, sent.at.elapsed().saturating_sub(on_disk), sync);
         }
     }
 
@@ -149,7 +153,7 @@ impl Peers {
         target: NodeId,
         mut client: RaftClient<Channel>,
         vote: Vote,
-        accepted: Sent,
+        accepted: SentRequest,
     ) -> Pipeline {
         let open = |requests: Requests| {
             async move { client.replicate(requests).await.map(tonic::Response::into_inner) }
@@ -164,36 +168,36 @@ impl Peers {
 
     /// Returns the timeout for heartbeats and read index confirmations.
     pub(super) fn heartbeat_timeout(&self) -> Duration {
-        self.health.contact_limit()
+        self.health.quorum_timeout()
     }
 
     pub(crate) fn header(&self, to: NodeId) -> proto::Header {
-        let mut header = header(self.cluster, self.own.genesis(), self.node, to);
+        let mut header = header(self.cluster, self.node_identity.genesis(), self.node, to);
         self.levels.announce(&mut header);
         header
     }
 
     /// Marks vote requests as part of a leadership transfer from `former`. `None` clears the mark.
-    pub(crate) fn set_handed_over_by(&self, former: Option<Vote>) {
-        *locked(&self.handed_over_by) = former;
+    pub(crate) fn set_transfer_source(&self, former: Option<Vote>) {
+        *locked(&self.transfer_source) = former;
     }
 
     /// Pauses or resumes entries and heartbeats. Pending requests wait while paused.
-    pub(crate) fn set_silent(&self, silent: bool) {
-        self.silent.send_replace(silent);
+    pub(crate) fn set_paused(&self, paused: bool) {
+        self.paused.send_replace(paused);
     }
 
-    pub(super) async fn silence_ended(&self) {
+    pub(super) async fn wait_until_resumed(&self) {
         // The sender lives as long as `self`.
-        let _ = reached(&mut self.silent.subscribe(), |silent| !*silent).await;
+        let _ = wait_until(&mut self.paused.subscribe(), |silent| !*silent).await;
     }
 
     /// Logs why a peer rejected this node. openraft would only report the peer as unreachable.
-    pub(super) fn note(&self, target: NodeId, status: &Status) {
+    pub(super) fn log_rejection(&self, target: NodeId, status: &Status) {
         if status.code() != Code::FailedPrecondition {
             return;
         }
-        let mut refusals = locked(&self.refusals);
+        let mut refusals = locked(&self.last_rejections);
         if refusals.get(&target).is_none_or(|known| known != status.message()) {
             tracing::error!(node = target, reason = status.message(), "a peer rejected this node");
             refusals.insert(target, status.message().to_owned());
@@ -229,7 +233,7 @@ impl Peers {
 
     fn open(&self, name: String, address: &str) -> Result<Channel, tonic::transport::Error> {
         let tls = ClientTlsConfig::new()
-            .ca_certificate(self.authority.clone())
+            .ca_certificate(self.ca_cert.clone())
             .identity(self.identity.clone())
             .domain_name(name);
         let endpoint = Endpoint::from_shared(format!("https://{address}"))?
@@ -256,7 +260,7 @@ impl Peers {
 
     /// Asks the target to start an election.
     pub(crate) async fn timeout_now(&self, target: NodeId, address: &str) -> Result<(), Status> {
-        let clock = if self.clock.is_agreed() { self.clock.now().0 } else { 0 };
+        let clock = if self.clock.is_synced() { self.clock.now().0 } else { 0 };
         let request = proto::TimeoutNowRequest { header: Some(self.header(target)), clock };
         self.raft(target, address)?.timeout_now(request).await.map(drop)
     }
@@ -272,7 +276,7 @@ impl Peers {
         let channel = self.open(member_name(&self.cluster_name), address).map_err(failed)?;
         let request = proto::JoinRequest {
             header: Some(self.header(0)),
-            incarnation: self.own.incarnation().to_vec().into(),
+            incarnation: self.node_identity.incarnation().to_vec().into(),
             token: token.map(|token| token.expose().to_owned()).unwrap_or_default(),
             raft_addr: member.raft_addr.clone(),
             api_url: member.api_url.clone(),
@@ -281,7 +285,7 @@ impl Peers {
     }
 
     /// Sends an admin command. Returns the target's error message, or an empty string on success.
-    pub(crate) async fn order(
+    pub(crate) async fn send_admin_command(
         &self,
         target: NodeId,
         address: &str,
@@ -313,14 +317,14 @@ impl Peers {
     }
 }
 
-impl Voters for Peers {
+impl VoteTransport for Peers {
     async fn pre_vote(&self, target: NodeId, address: &str, last: Option<LogId>) -> Result<bool, Status> {
         let request =
             proto::PreVoteRequest { header: Some(self.header(target)), last_log: last.map(Into::into) };
-        let asked = counted();
+        let sent_at = monotonic_ms();
         let reply = self.raft(target, address)?.pre_vote(request).await;
-        let reply = reply.inspect_err(|status| self.note(target, status))?.into_inner();
-        self.clock.note_wall(target, asked, counted(), reply.wall_clock);
+        let reply = reply.inspect_err(|status| self.log_rejection(target, status))?.into_inner();
+        self.clock.record_wall_clock(target, sent_at, monotonic_ms(), reply.wall_clock);
         Ok(reply.granted)
     }
 
@@ -331,11 +335,11 @@ impl Voters for Peers {
         rpc: &VoteRequest<NodeId>,
     ) -> Result<VoteResponse<NodeId>, Status> {
         let mut request = convert::vote_to_proto(self.header(target), rpc);
-        request.hand_over = locked(&self.handed_over_by).map(Into::into);
+        request.hand_over = locked(&self.transfer_source).map(Into::into);
         let reply =
             convert::vote_reply_from_proto(self.raft(target, address)?.vote(request).await?.get_ref())?;
         if reply.vote_granted {
-            self.health.accepted_by(target);
+            self.health.record_vote_from(target);
         }
         Ok(reply)
     }

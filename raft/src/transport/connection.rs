@@ -22,12 +22,12 @@ use super::{
     SNAPSHOT_FRAME,
     client::{PeerChannels, Peers},
     convert,
-    pipeline::{Confirmed, Pipeline, Sent},
+    pipeline::{Ack, Pipeline, SentRequest},
     proto, required,
 };
 use crate::{
-    disk::lacks_files,
-    election::Voters as _,
+    disk::is_fd_exhaustion,
+    election::VoteTransport as _,
     log_store::LogReader,
     type_config::{Entry, NodeId, NodeInfo, TypeConfig, Vote},
 };
@@ -36,7 +36,7 @@ use crate::{
 const BACKOFF_MIN: Duration = Duration::from_millis(50);
 const BACKOFF_MAX: Duration = Duration::from_secs(1);
 /// Delay while an entry is withheld, because openraft would otherwise retry in a busy loop.
-const HELD_BACK_PAUSE: Duration = Duration::from_millis(10);
+const WITHHOLD_DELAY: Duration = Duration::from_millis(10);
 /// How long openraft waits for an `AppendEntries` response before retrying.
 pub(crate) const APPEND_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -60,7 +60,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
         }
         let Self { peers, log } = self.clone();
         let (address, channels) = (node.raft_addr.clone(), channels.ok());
-        Connection { target, address, peers, log, channels, mode: Mode::Call }
+        Connection { target, address, peers, log, channels, mode: SendMode::Unary }
     }
 }
 
@@ -72,42 +72,43 @@ pub(crate) struct Connection {
     log: LogReader,
     /// `None` when the address is invalid.
     channels: Option<PeerChannels>,
-    mode: Mode,
+    mode: SendMode,
 }
 
 /// How the next append request is sent.
-enum Mode {
-    Call,
+enum SendMode {
+    Unary,
     /// The peer accepted a unary request and supports streaming. Read index connections never go past this state.
-    Accepted(Sent),
+    Accepted(SentRequest),
     Pipelined(Pipeline),
 }
 
 impl Connection {
     fn unreachable(&self, status: &Status) -> Unreachable {
-        self.peers.note(self.target, status);
+        self.peers.log_rejection(self.target, status);
         Unreachable::new(status)
     }
 
     fn peer(&self) -> Result<PeerChannels, Unreachable> {
-        self.channels.clone().ok_or_else(unusable)
+        self.channels.clone().ok_or_else(invalid_address)
     }
 
     /// Sends a request through the pipeline if possible, otherwise as a unary RPC.
     async fn append(&mut self, rpc: AppendEntriesRequest<TypeConfig>) -> Result<AppendReply, RpcError> {
         let (target, vote) = (self.target, rpc.vote);
-        let request = self.peers.addressed(target, convert::append_to_proto(proto::Header::default(), rpc));
-        if let Mode::Accepted(accepted) = self.mode {
-            self.mode = Mode::Pipelined(self.peers.pipeline(target, self.peer()?.raft, vote, accepted));
+        let request =
+            self.peers.with_metadata(target, convert::append_to_proto(proto::Header::default(), rpc));
+        if let SendMode::Accepted(accepted) = self.mode {
+            self.mode = SendMode::Pipelined(self.peers.pipeline(target, self.peer()?.raft, vote, accepted));
         }
-        if let Mode::Pipelined(pipeline) = &mut self.mode {
-            match pipeline.append(request.clone(), self.peers.more_follows()).await {
-                Some(Confirmed::All) => return Ok(AppendReply::Success),
-                Some(Confirmed::UpTo(last)) => return Ok(AppendReply::PartialSuccess(last.map(Into::into))),
-                None => self.mode = Mode::Call,
+        if let SendMode::Pipelined(pipeline) = &mut self.mode {
+            match pipeline.append(request.clone(), self.peers.has_pending_commands()).await {
+                Some(Ack::All) => return Ok(AppendReply::Success),
+                Some(Ack::UpTo(last)) => return Ok(AppendReply::PartialSuccess(last.map(Into::into))),
+                None => self.mode = SendMode::Unary,
             }
         }
-        let (sent, mut client) = (Sent::now(&request), self.peer()?.raft);
+        let (sent, mut client) = (SentRequest::now(&request), self.peer()?.raft);
         // Entries need a long timeout on slow links. Heartbeats get a short one, so that reads do not pile up at a
         // stuck peer.
         let limit = if sent.has_entries { APPEND_TIMEOUT } else { self.peers.heartbeat_timeout() };
@@ -116,7 +117,7 @@ impl Connection {
         let result = convert::append_reply_from_proto(&reply).map_err(|status| self.unreachable(&status))?;
         self.peers.observe(target, sent, &reply);
         if result == AppendReply::Success && reply.takes_streams {
-            self.mode = Mode::Accepted(sent);
+            self.mode = SendMode::Accepted(sent);
         }
         Ok(result)
     }
@@ -128,7 +129,7 @@ impl Connection {
 /// If the entry reached only a voter that it removes, that node would have the longest log and deny votes that the
 /// others still need, yet openraft would not let it campaign (Ongaro, "Consensus: Bridging Theory and Practice",
 /// 4.2.2). The commit does not depend on the target, so it receives the entry afterwards.
-pub(crate) fn hold_back(
+pub(crate) fn withhold_membership(
     log: &LogReader,
     target: NodeId,
     rpc: &mut AppendEntriesRequest<TypeConfig>,
@@ -139,7 +140,7 @@ pub(crate) fn hold_back(
                 && !members.voter_ids().any(|id| id == target)
                 // A later membership entry implies that this one is committed, even if a new leader does not know that
                 // yet.
-                && !log.changes_members_after(entry.log_id.index)
+                && !log.has_membership_after(entry.log_id.index)
         }
         EntryPayload::Blank | EntryPayload::Normal(_) => false,
     };
@@ -148,7 +149,7 @@ pub(crate) fn hold_back(
     Some(AppendReply::PartialSuccess(rpc.entries.last().map(|entry| entry.log_id).or(rpc.prev_log_id)))
 }
 
-fn unusable() -> Unreachable {
+fn invalid_address() -> Unreachable {
     Unreachable::new(&io::Error::other("invalid node address"))
 }
 
@@ -158,15 +159,15 @@ impl RaftNetwork<TypeConfig> for Connection {
         mut rpc: AppendEntriesRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Result<AppendEntriesResponse<NodeId>, RpcError> {
-        let partial = hold_back(&self.log, self.target, &mut rpc);
+        let partial = withhold_membership(&self.log, self.target, &mut rpc);
         if partial.is_some() && rpc.entries.is_empty() {
-            tokio::time::sleep(HELD_BACK_PAUSE).await;
+            tokio::time::sleep(WITHHOLD_DELAY).await;
         }
-        self.peers.silence_ended().await;
+        self.peers.wait_until_resumed().await;
         // openraft does not stop a deposed leader's replication tasks. They may read the new leader's entries, and a
         // follower still in the old term would append those after entries that the new leader never had. `HigherVote`
         // ends the task.
-        if let Some(later) = self.log.vote_after(rpc.vote) {
+        if let Some(later) = self.log.higher_vote(rpc.vote) {
             return Ok(AppendEntriesResponse::HigherVote(later));
         }
         let reply = self.append(rpc).await?;
@@ -190,10 +191,10 @@ impl RaftNetwork<TypeConfig> for Connection {
         _option: RPCOption,
     ) -> Result<SnapshotResponse<NodeId>, StreamingError<TypeConfig, Fatal<NodeId>>> {
         // The snapshot invalidates the pipeline's view of the peer's log.
-        self.mode = Mode::Call;
+        self.mode = SendMode::Unary;
         let mut client = self.peer()?.store;
-        let file = File::open(&snapshot.snapshot.path).map_err(|error| unread(&error))?;
-        let bytes = file.metadata().map_err(|error| unread(&error))?.len();
+        let file = File::open(&snapshot.snapshot.path).map_err(|error| snapshot_read_error(&error))?;
+        let bytes = file.metadata().map_err(|error| snapshot_read_error(&error))?.len();
         let start = proto::snapshot_frame::Start {
             header: Some(self.peers.header(self.target)),
             vote: Some(vote.into()),
@@ -207,7 +208,7 @@ impl RaftNetwork<TypeConfig> for Connection {
             sent = client.snapshot(ReceiverStream::new(frames)) => sent,
         };
         if let Ok(Err(error)) = reader.await {
-            return Err(unread(&error));
+            return Err(snapshot_read_error(&error));
         }
         let reply = sent.map_err(|status| self.unreachable(&status))?.into_inner();
         let vote = required(reply.vote, "vote").map_err(|status| NetworkError::new(&status))?;
@@ -224,8 +225,8 @@ impl RaftNetwork<TypeConfig> for Connection {
 ///
 /// A storage error stops the node, which is appropriate for a failed disk. Running out of file descriptors is
 /// transient, so it is reported as `Unreachable` and retried.
-fn unread(error: &io::Error) -> StreamingError<TypeConfig, Fatal<NodeId>> {
-    if lacks_files(error) {
+fn snapshot_read_error(error: &io::Error) -> StreamingError<TypeConfig, Fatal<NodeId>> {
+    if is_fd_exhaustion(error) {
         tracing::warn!(%error, "failed to open the snapshot for transfer; retrying");
         return Unreachable::new(error).into();
     }
@@ -259,12 +260,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_snapshot_that_cannot_be_read_ends_the_leader_unless_it_only_lacks_file_handles() {
-        for passing in [Errno::MFILE, Errno::NFILE] {
-            assert!(matches!(unread(&passing.into()), StreamingError::Unreachable(_)), "{passing}");
+    fn snapshot_read_error_is_fatal_except_fd_exhaustion() {
+        for transient in [Errno::MFILE, Errno::NFILE] {
+            assert!(
+                matches!(snapshot_read_error(&transient.into()), StreamingError::Unreachable(_)),
+                "{transient}"
+            );
         }
-        for lasting in [Errno::IO, Errno::NOENT, Errno::ACCESS] {
-            assert!(matches!(unread(&lasting.into()), StreamingError::StorageError(_)), "{lasting}");
+        for fatal in [Errno::IO, Errno::NOENT, Errno::ACCESS] {
+            assert!(matches!(snapshot_read_error(&fatal.into()), StreamingError::StorageError(_)), "{fatal}");
         }
     }
 }

@@ -176,14 +176,14 @@ mod tests {
         }
     }
 
-    fn there_and_back(
+    fn round_trip(
         original: AppendEntriesRequest<TypeConfig>,
     ) -> Result<AppendEntriesRequest<TypeConfig>, Status> {
         append_from_proto(append_to_proto(proto::Header::default(), original))
     }
 
     #[test]
-    fn append_request_survives_the_wire() {
+    fn append_request_round_trips() {
         let nodes = BTreeMap::from([(1, NodeInfo { raft_addr: "a:1".into(), api_url: "u".into() })]);
         let members = Membership::new(vec![BTreeSet::from([1]), BTreeSet::from([1])], nodes);
         let entries = vec![
@@ -192,7 +192,7 @@ mod tests {
             Entry { log_id: id(7), payload: EntryPayload::Membership(members) },
         ];
         let original = request(Some(id(4)), entries);
-        let read = there_and_back(original.clone()).unwrap();
+        let read = round_trip(original.clone()).unwrap();
         assert_eq!(read.vote, original.vote);
         assert_eq!(read.prev_log_id, original.prev_log_id);
         assert_eq!(read.leader_commit, original.leader_commit);
@@ -202,21 +202,21 @@ mod tests {
     #[test]
     fn first_entry_of_the_log_has_index_zero() {
         let entry = Entry { log_id: LogId::default(), payload: EntryPayload::Blank };
-        let read = there_and_back(request(None, vec![entry.clone()])).unwrap();
+        let read = round_trip(request(None, vec![entry.clone()])).unwrap();
         assert_eq!(read.entries, [entry]);
         assert_eq!(read.prev_log_id, None);
     }
 
     #[test]
-    fn entries_with_a_hole_are_refused() {
+    fn non_consecutive_entries_are_rejected() {
         for (previous, index) in [(Some(id(4)), 6), (None, 1), (Some(id(4)), 4)] {
             let entry = Entry { log_id: id(index), payload: EntryPayload::Blank };
-            assert!(there_and_back(request(previous, vec![entry])).is_err());
+            assert!(round_trip(request(previous, vec![entry])).is_err());
         }
     }
 
     #[test]
-    fn append_replies_survive_the_wire() {
+    fn append_replies_round_trip() {
         for reply in [
             AppendEntriesResponse::Success,
             AppendEntriesResponse::PartialSuccess(Some(id(3))),

@@ -29,35 +29,35 @@ use tonic::Status;
 
 use super::proto::{self, append_reply};
 use crate::batcher::IN_FLIGHT_MAX;
-use crate::clock::counted;
+use crate::clock::monotonic_ms;
 use crate::lock::locked;
 use crate::log_store::READ_BUDGET;
 
 /// For this long after a request that expects a response, commit index updates are sent without requesting another.
-const RECENT: Duration = Duration::from_millis(10);
+const COMMIT_NOTICE_WINDOW: Duration = Duration::from_millis(10);
 /// Maximum number of requests in flight. Allows one heartbeat or commit update per entry.
 const WINDOW: usize = 2 * IN_FLIGHT_MAX as usize;
 
 /// Metadata for a request that is awaiting its response.
 #[derive(Clone, Copy)]
-pub(super) struct Sent {
+pub(super) struct SentRequest {
     /// The member's last entry if it accepts the request.
     last: Option<proto::LogId>,
     bytes: usize,
     pub(super) has_entries: bool,
     pub(super) at: Instant,
     /// The send time according to `monotonic_ms`.
-    pub(super) counted: i64,
+    pub(super) monotonic_ms: i64,
 }
 
-impl Sent {
+impl SentRequest {
     pub(super) fn now(request: &proto::AppendRequest) -> Self {
         Self {
             last: request.entries.last().map_or(request.previous, |entry| entry.log_id),
             bytes: request.encoded_len(),
             has_entries: !request.entries.is_empty(),
             at: Instant::now(),
-            counted: counted(),
+            monotonic_ms: monotonic_ms(),
         }
     }
 }
@@ -72,35 +72,35 @@ struct Outgoing {
     requests: mpsc::UnboundedSender<proto::AppendRequest>,
     vote: Option<proto::VoteValue>,
     /// The latest request that asked for a reply.
-    latest: Sent,
+    latest: SentRequest,
     /// The highest commit index that was sent.
     committed: Option<u64>,
-    unanswered: VecDeque<Sent>,
+    in_flight: VecDeque<SentRequest>,
 }
 
 impl Outgoing {
     fn has_room(&self) -> bool {
-        self.unanswered.len() < WINDOW
-            && self.unanswered.iter().map(|sent| sent.bytes).sum::<usize>() < READ_BUDGET
+        self.in_flight.len() < WINDOW
+            && self.in_flight.iter().map(|sent| sent.bytes).sum::<usize>() < READ_BUDGET
     }
 
     fn send(&mut self, request: proto::AppendRequest) {
         self.committed = self.committed.max(index(request.committed));
         if !request.is_notice {
-            self.latest = Sent::now(&request);
-            self.unanswered.push_back(self.latest);
+            self.latest = SentRequest::now(&request);
+            self.in_flight.push_back(self.latest);
         }
         // If the stream has closed, the response reader reports it.
         let _ = self.requests.send(request);
     }
 
     /// Sends the part of `request` that has not been sent yet: entries, a commit update or a heartbeat.
-    fn send_rest(&mut self, mut request: proto::AppendRequest, more_follows: bool) {
+    fn send_remaining(&mut self, mut request: proto::AppendRequest, more_follows: bool) {
         request.entries.retain(|entry| index(entry.log_id) > index(self.latest.last));
         request.previous = self.latest.last;
         if !request.entries.is_empty() {
             self.send(request);
-        } else if self.latest.at.elapsed() >= RECENT {
+        } else if self.latest.at.elapsed() >= COMMIT_NOTICE_WINDOW {
             if self.has_room() {
                 self.send(request);
             }
@@ -129,7 +129,7 @@ pub(super) type Requests = UnboundedReceiverStream<proto::AppendRequest>;
 
 /// How much of a request the follower has acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) enum Confirmed {
+pub(super) enum Ack {
     All,
     UpTo(Option<proto::LogId>),
 }
@@ -139,16 +139,16 @@ impl Pipeline {
     /// `observe` is called for every successful reply.
     pub(super) fn start<Replies>(
         vote: Option<proto::VoteValue>,
-        accepted: Sent,
+        accepted: SentRequest,
         open: impl FnOnce(Requests) -> Replies,
-        observe: impl Fn(Sent, &proto::AppendReply) + Send + 'static,
+        observe: impl Fn(SentRequest, &proto::AppendReply) + Send + 'static,
     ) -> Self
     where
         Replies: Stream<Item = Result<proto::AppendReply, Status>> + Send + 'static,
     {
         let (requests, queue) = mpsc::unbounded_channel();
         let outgoing =
-            Outgoing { requests, vote, latest: accepted, committed: None, unanswered: VecDeque::new() };
+            Outgoing { requests, vote, latest: accepted, committed: None, in_flight: VecDeque::new() };
         let outgoing = Arc::new(Mutex::new(outgoing));
         let (confirm, matched) = watch::channel(accepted.last);
         let (replies, window) = (open(UnboundedReceiverStream::new(queue)), outgoing.clone());
@@ -156,7 +156,7 @@ impl Pipeline {
             let mut replies = pin!(replies);
             while let Some(Ok(reply)) = replies.next().await
                 && reply.result() == append_reply::Result::Success
-                && let Some(sent) = { locked(&window).unanswered.pop_front() }
+                && let Some(sent) = { locked(&window).in_flight.pop_front() }
             {
                 observe(sent, &reply);
                 confirm.send_replace(sent.last);
@@ -169,11 +169,7 @@ impl Pipeline {
     ///
     /// Returns `None` if the stream has closed or the request does not continue it. If `more_follows` is set, the
     /// commit update is piggybacked on the next entry. Cancel safe: a repeated request waits for the same responses.
-    pub(super) async fn append(
-        &mut self,
-        request: proto::AppendRequest,
-        more_follows: bool,
-    ) -> Option<Confirmed> {
+    pub(super) async fn append(&mut self, request: proto::AppendRequest, more_follows: bool) -> Option<Ack> {
         self.matched.has_changed().ok()?;
         let first = index(request.entries.first().map_or(request.previous, |entry| entry.log_id));
         let last = index(request.entries.last().map_or(request.previous, |entry| entry.log_id));
@@ -182,10 +178,10 @@ impl Pipeline {
             if request.vote != outgoing.vote || index(request.previous) > index(outgoing.latest.last) {
                 return None;
             }
-            outgoing.send_rest(request, more_follows);
+            outgoing.send_remaining(request, more_follows);
         }
         let matched = *self.matched.wait_for(|matched| index(*matched) >= first).await.ok()?;
-        Some(if index(matched) >= last { Confirmed::All } else { Confirmed::UpTo(matched) })
+        Some(if index(matched) >= last { Ack::All } else { Ack::UpTo(matched) })
     }
 }
 
@@ -205,7 +201,7 @@ impl Pipelines {
     pub(super) fn send_ahead(
         &self,
         request: &proto::AppendRequest,
-        addressed: impl Fn(u64, proto::AppendRequest) -> proto::AppendRequest,
+        with_metadata: impl Fn(u64, proto::AppendRequest) -> proto::AppendRequest,
     ) {
         for (member, outgoing) in &*locked(&self.0) {
             let Some(outgoing) = outgoing.upgrade() else { continue };
@@ -214,7 +210,7 @@ impl Pipelines {
                 && outgoing.latest.last == request.previous
                 && outgoing.has_room()
             {
-                outgoing.send(addressed(*member, request.clone()));
+                outgoing.send(with_metadata(*member, request.clone()));
             }
         }
     }

@@ -24,9 +24,9 @@ use x509_parser::{extensions::GeneralName, prelude::FromDer};
 use super::{
     KEEP_ALIVE, MESSAGE_MAX,
     client::Peers,
-    convert, forwarding,
-    joining::JoinQueue,
-    node_of_name,
+    convert, forward_server,
+    join::JoinQueue,
+    parse_node_name,
     proto::{
         self, order_request::Order, raft_server::RaftServer, snapshot_frame::Frame, store_server::StoreServer,
     },
@@ -34,20 +34,20 @@ use super::{
 };
 use crate::lock::locked;
 use crate::{
-    barrier::ReadIndexes,
     batcher::Batcher,
     checkpoint::Checkpoints,
     clock::{Clock, wall_clock},
     config::{StoreConfig, Timing},
-    disk::lacks_files,
-    election::{self, Heard, server_metrics},
+    disk::is_fd_exhaustion,
+    election::{self, ElectionTimers, server_metrics},
     health::Health,
     history::{ChainedRow, HistoryReader},
-    identity::OwnIdentity,
-    level::Levels,
-    membership::Membership,
+    identity::NodeIdentity,
+    level::FormatLevels,
+    membership::MembershipManager,
+    read_index::ReadIndexBatcher,
     snapshot::{SnapshotDir, SnapshotFile, SnapshotReceiver},
-    state_store::snapshot_of,
+    state_machine::to_raft_snapshot,
     status,
     type_config::{ClusterId, LogId, NodeId, TypeConfig, Vote},
 };
@@ -61,10 +61,10 @@ const CONNECTION_WINDOW: u32 = 8 * 1024 * 1024;
 /// limit is safe because peers are authenticated.
 const RESETS_MAX: usize = 4096;
 /// Delay after `accept` runs out of file descriptors. tonic would otherwise retry in a busy loop.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 /// History rows per message.
 const HISTORY_ROWS: usize = 256;
-const KNOWN_CERTIFICATES: usize = 64;
+const CERTIFICATE_CACHE_SIZE: usize = 64;
 
 /// Shared state of the gRPC handlers.
 pub(crate) struct Service {
@@ -73,28 +73,28 @@ pub(crate) struct Service {
     pub(crate) cluster_name: String,
     pub(crate) node: NodeId,
     pub(crate) timing: Timing,
-    pub(crate) own: Arc<OwnIdentity>,
+    pub(crate) identity: Arc<NodeIdentity>,
     pub(crate) peers: Arc<Peers>,
-    pub(crate) membership: Arc<Membership>,
-    pub(crate) joining: JoinQueue,
-    pub(crate) heard: Arc<Heard>,
+    pub(crate) membership: Arc<MembershipManager>,
+    pub(crate) join_queue: JoinQueue,
+    pub(crate) timers: Arc<ElectionTimers>,
     pub(crate) health: Arc<Health>,
     pub(crate) clock: Arc<Clock>,
     pub(crate) batcher: Batcher,
-    pub(crate) read_indexes: ReadIndexes,
+    pub(crate) read_indexes: ReadIndexBatcher,
     pub(crate) snapshots: SnapshotDir,
     pub(crate) history: HistoryReader,
     pub(crate) checkpoints: Arc<Checkpoints>,
-    pub(crate) levels: Levels,
+    pub(crate) levels: FormatLevels,
     /// The last rejection for each peer, used to suppress repeated log messages.
-    pub(crate) refused: Mutex<BTreeMap<NodeId, String>>,
+    pub(crate) last_rejections: Mutex<BTreeMap<NodeId, String>>,
     /// Opaque application data included in status replies.
     pub(crate) announcement: Arc<ArcSwap<String>>,
     pub(crate) zone: Option<String>,
     /// Node ids by certificate, so that certificates are not parsed for every message.
     pub(crate) senders: Mutex<BTreeMap<Vec<u8>, Option<NodeId>>>,
     /// One snapshot is received at a time.
-    pub(crate) receiving: tokio::sync::Mutex<()>,
+    pub(crate) snapshot_lock: tokio::sync::Mutex<()>,
 }
 
 /// Builds a server configured for mutual TLS.
@@ -124,8 +124,8 @@ pub(crate) async fn serve(
         .max_decoding_message_size(MESSAGE_MAX)
         .max_encoding_message_size(MESSAGE_MAX);
     let incoming = TcpIncoming::from(listener).with_nodelay(Some(true)).then(async |accepted| {
-        if accepted.as_ref().is_err_and(lacks_files) {
-            tokio::time::sleep(ACCEPT_PAUSE).await;
+        if accepted.as_ref().is_err_and(is_fd_exhaustion) {
+            tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
         }
         accepted
     });
@@ -133,19 +133,19 @@ pub(crate) async fn serve(
 }
 
 /// Returns the node ID in a certificate issued for this cluster.
-fn node_of_certificate(certificate: &[u8], cluster: &str) -> Option<NodeId> {
+fn node_id_from_certificate(certificate: &[u8], cluster: &str) -> Option<NodeId> {
     let (_, certificate) = x509_parser::certificate::X509Certificate::from_der(certificate).ok()?;
     let names = certificate.subject_alternative_name().ok()??;
     let mut nodes = names.value.general_names.iter().filter_map(|name| {
         let GeneralName::DNSName(name) = name else { return None };
-        node_of_name(name, cluster)
+        parse_node_name(name, cluster)
     });
     // Reject certificates that name several nodes, which would allow impersonation.
     nodes.next().filter(|_| nodes.next().is_none())
 }
 
 impl Service {
-    fn sender_of<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
+    fn authenticate<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
         let refused = || Status::unauthenticated("the certificate does not belong to this cluster");
         let certificates = request.peer_certs().ok_or_else(refused)?;
         let certificate: &CertificateDer<'_> = certificates.first().ok_or_else(refused)?;
@@ -153,8 +153,8 @@ impl Service {
         if let Some(sender) = senders.get(certificate.as_ref()) {
             return sender.ok_or_else(refused);
         }
-        let sender = node_of_certificate(certificate, &self.cluster_name);
-        if senders.len() >= KNOWN_CERTIFICATES {
+        let sender = node_id_from_certificate(certificate, &self.cluster_name);
+        if senders.len() >= CERTIFICATE_CACHE_SIZE {
             senders.clear();
         }
         senders.insert(certificate.to_vec(), sender);
@@ -162,7 +162,7 @@ impl Service {
     }
 
     /// Rejects messages with the wrong cluster or recipient, a spoofed sender, or an incompatible format level.
-    fn check(&self, sender: NodeId, header: Option<proto::Header>) -> Result<NodeId, Status> {
+    fn check_header(&self, sender: NodeId, header: Option<proto::Header>) -> Result<NodeId, Status> {
         let header = required(header, "header")?;
         if *header.cluster_id != self.cluster.0.to_be_bytes() {
             return Err(Status::failed_precondition("the message is meant for another cluster"));
@@ -173,11 +173,11 @@ impl Service {
                 header.to, self.node
             )));
         }
-        let sender = check_name(sender, header.from)?;
+        let sender = check_sender(sender, header.from)?;
         // A node must not vote before admission, because it may have voted before its directory was wiped.
-        let own = self.own.genesis();
+        let own = self.identity.genesis();
         if !header.genesis.is_empty() && own.is_none_or(|own| *header.genesis != own) {
-            self.own.note_claim();
+            self.identity.mark_claimed();
         }
         let Some(genesis) = own else {
             return Err(Status::failed_precondition(format!(
@@ -190,7 +190,7 @@ impl Service {
                 "the sender belongs to a different cluster that was created with the same cluster id",
             ));
         }
-        self.levels.check(sender, &header).inspect_err(|status| self.note(sender, status))?;
+        self.levels.check(sender, &header).inspect_err(|status| self.log_rejection(sender, status))?;
         Ok(sender)
     }
 
@@ -199,20 +199,20 @@ impl Service {
     /// openraft denies votes shortly after hearing from a leader, but in a five-node cluster the transfer target needs
     /// them. An append request with the candidate's vote and an impossible `prev_log_id` clears the lease and changes
     /// nothing else. The vote is then decided as usual.
-    async fn forget_leader(&self, former: &Vote, request: &VoteRequest<NodeId>) -> Result<(), Status> {
+    async fn expire_leader_lease(&self, former: &Vote, request: &VoteRequest<NodeId>) -> Result<(), Status> {
         let metrics = server_metrics(&self.raft);
         let known = former.is_committed() && metrics.vote == *former;
         let newer = !request.vote.is_committed() && request.vote > *former;
-        if !known || !newer || election::last_log(&self.raft) > request.last_log_id {
+        if !known || !newer || election::last_log_id(&self.raft) > request.last_log_id {
             return Ok(());
         }
-        let nowhere = LogId::new(
+        let impossible_log_id = LogId::new(
             CommittedLeaderId::new(request.vote.leader_id.term, request.vote.leader_id.node_id),
             u64::MAX,
         );
         let append = AppendEntriesRequest {
             vote: request.vote,
-            prev_log_id: Some(nowhere),
+            prev_log_id: Some(impossible_log_id),
             entries: Vec::new(),
             leader_commit: None,
         };
@@ -220,34 +220,34 @@ impl Service {
     }
 
     /// Validates an `AppendEntries` request and passes it to Raft.
-    async fn append_from(
+    async fn handle_append(
         &self,
         sender: NodeId,
         mut request: proto::AppendRequest,
     ) -> Result<proto::AppendReply, Status> {
-        self.check(sender, request.header.take())?;
+        self.check_header(sender, request.header.take())?;
         let majority_age = Duration::from_millis(request.majority_age_ms.into());
         let round_trip = Duration::from_millis(request.round_trip_ms.into());
         let request = convert::append_from_proto(request)?;
         self.check_vote(sender, &request.vote)?;
         // Record leader contact both before and after the append, which a slow disk may delay.
         if self.is_current(&request.vote) {
-            self.heard.leader();
-            self.health.leader_said(majority_age, request.leader_commit.map(|id| id.index));
+            self.timers.record_leader_contact();
+            self.health.record_leader_request(majority_age, request.leader_commit.map(|id| id.index));
             self.health.set_round_trip_to_leader(round_trip);
         }
         let reply = self.raft.append_entries(request).await.map_err(|error| stopped(&error))?;
         if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
-            self.heard.leader();
+            self.timers.record_leader_contact();
         }
         let reply = convert::append_reply_to_proto(&reply);
-        let sync_us = u32::try_from(self.health.disk().last_took().as_micros()).unwrap_or(u32::MAX);
+        let sync_us = u32::try_from(self.health.disk().last_write_duration().as_micros()).unwrap_or(u32::MAX);
         Ok(proto::AppendReply { wall_clock: wall_clock(), sync_us, ..reply })
     }
 
     /// Logs a rejection unless it repeats the last one for this peer.
-    fn note(&self, sender: NodeId, status: &Status) {
-        let mut refused = locked(&self.refused);
+    fn log_rejection(&self, sender: NodeId, status: &Status) {
+        let mut refused = locked(&self.last_rejections);
         if refused.get(&sender).is_none_or(|known| known != status.message()) {
             tracing::error!(node = sender, reason = status.message(), "rejected a peer");
             refused.insert(sender, status.message().to_owned());
@@ -272,7 +272,7 @@ impl Service {
 }
 
 /// Checks that the sender ID in the message matches the certificate.
-fn check_name(sender: NodeId, claimed: NodeId) -> Result<NodeId, Status> {
+fn check_sender(sender: NodeId, claimed: NodeId) -> Result<NodeId, Status> {
     if claimed == sender {
         return Ok(sender);
     }
@@ -289,8 +289,8 @@ impl proto::raft_server::Raft for Arc<Service> {
         &self,
         request: Request<proto::AppendRequest>,
     ) -> Result<Response<proto::AppendReply>, Status> {
-        let sender = self.sender_of(&request)?;
-        self.append_from(sender, request.into_inner()).await.map(Response::new)
+        let sender = self.authenticate(&request)?;
+        self.handle_append(sender, request.into_inner()).await.map(Response::new)
     }
 
     type ReplicateStream = Replies<proto::AppendReply>;
@@ -299,30 +299,30 @@ impl proto::raft_server::Raft for Arc<Service> {
         &self,
         request: Request<Streaming<proto::AppendRequest>>,
     ) -> Result<Response<Self::ReplicateStream>, Status> {
-        let sender = self.sender_of(&request)?;
+        let sender = self.authenticate(&request)?;
         let service = self.clone();
         let answer = move |request: proto::AppendRequest| {
             let (service, wants_reply) = (service.clone(), !request.is_notice);
-            async move { Ok(Some(service.append_from(sender, request).await?).filter(|_| wants_reply)) }
+            async move { Ok(Some(service.handle_append(sender, request).await?).filter(|_| wants_reply)) }
         };
         Ok(Response::new(Box::pin(request.into_inner().try_filter_map(answer))))
     }
 
     async fn vote(&self, request: Request<proto::VoteRequest>) -> Result<Response<proto::VoteReply>, Status> {
-        let sender = self.sender_of(&request)?;
+        let sender = self.authenticate(&request)?;
         let mut request = request.into_inner();
-        self.check(sender, request.header.take())?;
+        self.check_header(sender, request.header.take())?;
         let former: Option<Vote> = request.hand_over.take().map(Into::into);
         let request = convert::vote_from_proto(&request)?;
         self.check_vote(sender, &request.vote)?;
         // Record the election first, because a slow disk may delay the vote.
-        self.heard.election();
+        self.timers.record_election();
         if let Some(former) = former {
-            self.forget_leader(&former, &request).await?;
+            self.expire_leader_lease(&former, &request).await?;
         }
         let reply = self.raft.vote(request).await.map_err(|error| stopped(&error))?;
         if reply.vote_granted {
-            self.heard.voted();
+            self.timers.record_vote();
         }
         Ok(Response::new(convert::vote_reply_to_proto(&reply)))
     }
@@ -331,11 +331,11 @@ impl proto::raft_server::Raft for Arc<Service> {
         &self,
         request: Request<proto::PreVoteRequest>,
     ) -> Result<Response<proto::PreVoteReply>, Status> {
-        let sender = self.sender_of(&request)?;
+        let sender = self.authenticate(&request)?;
         let mut request = request.into_inner();
-        self.check(sender, request.header.take())?;
+        self.check_header(sender, request.header.take())?;
         let last = request.last_log.map(LogId::from);
-        let granted = election::would_vote(&self.raft, &self.heard, &self.health, last);
+        let granted = election::would_vote(&self.raft, &self.timers, &self.health, last);
         Ok(Response::new(proto::PreVoteReply { granted, wall_clock: wall_clock() }))
     }
 
@@ -343,9 +343,9 @@ impl proto::raft_server::Raft for Arc<Service> {
         &self,
         request: Request<proto::TimeoutNowRequest>,
     ) -> Result<Response<proto::TimeoutNowReply>, Status> {
-        let sender = self.sender_of(&request)?;
+        let sender = self.authenticate(&request)?;
         let proto::TimeoutNowRequest { header, clock } = request.into_inner();
-        let from = self.check(sender, header)?;
+        let from = self.check_header(sender, header)?;
         let metrics = server_metrics(&self.raft);
         if metrics.current_leader != Some(from) {
             return Err(Status::permission_denied("only the leader can transfer leadership"));
@@ -354,7 +354,7 @@ impl proto::raft_server::Raft for Arc<Service> {
         if !metrics.membership_config.membership().voter_ids().any(|id| id == self.node) {
             return Err(Status::failed_precondition("this node is not a voter"));
         }
-        tokio::spawn(election::take_over(
+        tokio::spawn(election::campaign_for_transfer(
             self.raft.clone(),
             self.peers.clone(),
             self.node,
@@ -373,23 +373,23 @@ impl proto::store_server::Store for Service {
         &self,
         request: Request<Streaming<proto::SnapshotFrame>>,
     ) -> Result<Response<proto::SnapshotReply>, Status> {
-        let sender = self.sender_of(&request)?;
+        let sender = self.authenticate(&request)?;
         let mut frames = request.into_inner();
         let Some(Frame::Start(mut start)) = frames.message().await?.and_then(|frame| frame.frame) else {
             return Err(Status::invalid_argument("the snapshot stream must begin with a start frame"));
         };
-        self.check(sender, start.header.take())?;
+        self.check_header(sender, start.header.take())?;
         let vote: Vote = required(start.vote, "vote")?.into();
         self.check_vote(sender, &vote)?;
-        let _one = self
-            .receiving
+        let _guard = self
+            .snapshot_lock
             .try_lock()
             .map_err(|_| Status::unavailable("another snapshot is being received"))?;
-        let file = self.receive(&vote, start.bytes, frames).await?;
-        let snapshot = snapshot_of(file);
+        let file = self.receive_snapshot(&vote, start.bytes, frames).await?;
+        let snapshot = to_raft_snapshot(file);
         let reply = self.raft.install_full_snapshot(vote, snapshot).await.map_err(|error| stopped(&error))?;
         if self.is_current(&vote) {
-            self.heard.leader();
+            self.timers.record_leader_contact();
         }
         Ok(Response::new(proto::SnapshotReply { vote: Some(reply.vote.into()) }))
     }
@@ -400,12 +400,12 @@ impl proto::store_server::Store for Service {
         &self,
         request: Request<Streaming<proto::ForwardRequests>>,
     ) -> Result<Response<Self::ForwardStream>, Status> {
-        let sender = self.sender_of(&request)?;
+        let sender = self.authenticate(&request)?;
         let mut incoming = request.into_inner();
         let first =
             incoming.message().await?.ok_or_else(|| Status::invalid_argument("the stream is empty"))?;
-        self.check(sender, first.header)?;
-        Ok(Response::new(Box::pin(forwarding::replies(self, first.requests, incoming).map(Ok))))
+        self.check_header(sender, first.header)?;
+        Ok(Response::new(Box::pin(forward_server::replies(self, first.requests, incoming).map(Ok))))
     }
 
     type FetchHistoryStream = Replies<proto::HistoryRows>;
@@ -414,9 +414,9 @@ impl proto::store_server::Store for Service {
         &self,
         request: Request<proto::FetchHistoryRequest>,
     ) -> Result<Response<Self::FetchHistoryStream>, Status> {
-        let sender = self.sender_of(&request)?;
+        let sender = self.authenticate(&request)?;
         let request = request.into_inner();
-        self.check(sender, request.header)?;
+        self.check_header(sender, request.header)?;
         let (sender, rows) = mpsc::channel(4);
         let history = self.history.clone();
         drop(spawn_blocking(move || send_history(&history, request.first, request.last, &sender)));
@@ -424,26 +424,26 @@ impl proto::store_server::Store for Service {
     }
 
     async fn join(&self, request: Request<proto::JoinRequest>) -> Result<Response<proto::JoinReply>, Status> {
-        let sender = self.sender_of(&request)?;
+        let sender = self.authenticate(&request)?;
         let mut request = request.into_inner();
         let header = required(request.header.take(), "header")?;
         if *header.cluster_id != self.cluster.0.to_be_bytes() {
             return Err(Status::failed_precondition("the message is meant for another cluster"));
         }
-        let sender = check_name(sender, header.from)?;
+        let sender = check_sender(sender, header.from)?;
         if sender == self.node {
             return Err(Status::failed_precondition(format!("node {sender} cannot join itself")));
         }
-        Ok(Response::new(self.joining.decide(&self.own, sender, request).await))
+        Ok(Response::new(self.join_queue.decide(&self.identity, sender, request).await))
     }
 
     async fn order(
         &self,
         request: Request<proto::OrderRequest>,
     ) -> Result<Response<proto::OrderReply>, Status> {
-        let sender = self.sender_of(&request)?;
+        let sender = self.authenticate(&request)?;
         let mut request = request.into_inner();
-        self.check(sender, request.header.take())?;
+        self.check_header(sender, request.header.take())?;
         let done = match required(request.order, "order")? {
             Order::HandOverTo(target) => self.membership.transfer_leadership(target).await,
             Order::Snapshot(_) => self.membership.snapshot().await,
@@ -456,8 +456,8 @@ impl proto::store_server::Store for Service {
         &self,
         request: Request<proto::NodeStatusRequest>,
     ) -> Result<Response<proto::NodeStatusReply>, Status> {
-        let sender = self.sender_of(&request)?;
-        self.check(sender, request.into_inner().header)?;
+        let sender = self.authenticate(&request)?;
+        self.check_header(sender, request.into_inner().header)?;
         let metrics = self.raft.metrics().borrow().clone();
         let role = match metrics.state {
             ServerState::Leader => proto::node_status_reply::Role::Leader,
@@ -484,7 +484,7 @@ impl proto::store_server::Store for Service {
 
 impl Service {
     /// Writes the snapshot frames to a file and verifies it.
-    async fn receive(
+    async fn receive_snapshot(
         &self,
         vote: &Vote,
         bytes: u64,
@@ -512,8 +512,8 @@ impl Service {
                 break;
             }
             if self.is_current(vote) {
-                self.heard.leader();
-                self.health.leader_said(Duration::ZERO, None);
+                self.timers.record_leader_contact();
+                self.health.record_leader_request(Duration::ZERO, None);
             }
         }
         drop(chunks);
@@ -524,8 +524,7 @@ impl Service {
             drop(complete);
         }
         let written = writer.await.map_err(|error| failed(&error))?.map_err(|error| failed(&error))?;
-        written
-            .ok_or_else(|| Status::data_loss(format!("received {received} of {bytes} snapshot bytes")))
+        written.ok_or_else(|| Status::data_loss(format!("received {received} of {bytes} snapshot bytes")))
     }
 }
 

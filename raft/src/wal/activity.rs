@@ -8,43 +8,44 @@ use tokio::time::Instant;
 use crate::lock::locked;
 
 /// A new leader writes three times before contacting its followers: its vote, the committed vote and its first entry.
-const WRITES_PER_STEP: u32 = 3;
+const WRITES_PER_ELECTION: u32 = 3;
 /// Caps the allowance, so that one very slow write cannot disable the timeouts.
 const ALLOWANCE_MAX: Duration = Duration::from_secs(4);
 
 #[derive(Clone, Copy, Debug, Default)]
-struct Writes {
+struct WriteTiming {
     running_since: Option<Instant>,
     last_ended: Option<Instant>,
-    last_took: Duration,
+    last_duration: Duration,
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Activity(Mutex<Writes>);
+pub(crate) struct DiskActivity(Mutex<WriteTiming>);
 
-impl Activity {
+impl DiskActivity {
     /// Runs `write` and records its timing.
     pub(super) fn track<T>(&self, write: impl FnOnce() -> T) -> T {
-        let began = Instant::now();
-        locked(&self.0).running_since = Some(began);
+        let started = Instant::now();
+        locked(&self.0).running_since = Some(started);
         let result = write();
         let ended = Instant::now();
-        *locked(&self.0) = Writes { running_since: None, last_ended: Some(ended), last_took: ended - began };
+        *locked(&self.0) =
+            WriteTiming { running_since: None, last_ended: Some(ended), last_duration: ended - started };
         result
     }
 
     /// Returns how long the current write has been running, or zero if idle.
-    pub(crate) fn unfinished_for(&self) -> Duration {
+    pub(crate) fn current_write_duration(&self) -> Duration {
         locked(&self.0).running_since.map_or(Duration::ZERO, |since| since.elapsed())
     }
 
-    pub(crate) fn last_took(&self) -> Duration {
-        locked(&self.0).last_took
+    pub(crate) fn last_write_duration(&self) -> Duration {
+        locked(&self.0).last_duration
     }
 
     /// Returns the extra timeout for a disk as slow as this one. Peers probably have similar disks.
     pub(crate) fn allowance(&self) -> Duration {
-        allowance_for(self.last_took())
+        allowance_for(self.last_write_duration())
     }
 
     /// Estimates when the leader or candidate that triggered the last write will finish its own writes.
@@ -52,12 +53,12 @@ impl Activity {
         let writes = *locked(&self.0);
         match writes.running_since {
             Some(_) => Some(Instant::now() + Duration::from_millis(1)),
-            None => writes.last_ended.map(|ended| ended + allowance_for(writes.last_took)),
+            None => writes.last_ended.map(|ended| ended + allowance_for(writes.last_duration)),
         }
     }
 }
 
 /// Returns the extra timeout for a node with the given write latency.
 pub(crate) fn allowance_for(write: Duration) -> Duration {
-    write.saturating_mul(WRITES_PER_STEP).min(ALLOWANCE_MAX)
+    write.saturating_mul(WRITES_PER_ELECTION).min(ALLOWANCE_MAX)
 }

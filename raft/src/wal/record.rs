@@ -84,36 +84,30 @@ pub enum Record {
 
 /// A decoded record and its header fields.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Decoded {
+pub struct DecodedRecord {
     pub record: Record,
     pub sequence: u64,
     /// The record's position within its write.
-    pub place: u32,
+    pub index_in_write: u32,
     /// Encoded size in bytes.
     pub len: usize,
 }
 
 /// An error decoding a record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
-pub enum RecordFault {
+pub enum RecordError {
     #[error("truncated record")]
-    Short,
+    Truncated,
     #[error("invalid record length {0}")]
     Length(u32),
     #[error("expected record checksum {expected:08x}, found {found:08x}")]
-    Checksum {
-        expected: u32,
-        found: u32,
-    },
+    Checksum { expected: u32, found: u32 },
     /// The checksum is valid, so a newer version wrote the record.
     #[error("unknown record kind {0}")]
-    Kind(u8),
+    UnknownKind(u8),
     /// The checksum is valid, but the body does not match the kind.
     #[error("invalid body of {len} bytes for record kind {kind}")]
-    Body {
-        kind: u8,
-        len: usize,
-    },
+    Body { kind: u8, len: usize },
 }
 
 /// A body longer than [`MAX_RECORD_BODY`].
@@ -151,7 +145,12 @@ impl Record {
     }
 
     /// Appends the encoded record to `out`, which is left unchanged on error.
-    pub fn encode_into(&self, sequence: u64, place: u32, out: &mut Vec<u8>) -> Result<(), RecordTooLong> {
+    pub fn encode_into(
+        &self,
+        sequence: u64,
+        index_in_write: u32,
+        out: &mut Vec<u8>,
+    ) -> Result<(), RecordTooLong> {
         let (kind, position, body) = self.parts();
         let len = match u32::try_from(body.len()) {
             Ok(len) if body.len() <= MAX_RECORD_BODY => len,
@@ -160,7 +159,7 @@ impl Record {
         let mut head = [0u8; RECORD_HEADER_LEN - 8];
         let mut rest = head.as_mut_slice();
         put(&mut rest, &sequence.to_le_bytes());
-        put(&mut rest, &place.to_le_bytes());
+        put(&mut rest, &index_in_write.to_le_bytes());
         put(&mut rest, &position.index.to_le_bytes());
         put(&mut rest, &position.term.to_le_bytes());
         put(&mut rest, &position.node.to_le_bytes());
@@ -178,34 +177,34 @@ impl Record {
     }
 
     /// Decodes the record at the start of `bytes`.
-    pub fn decode(bytes: &[u8]) -> Result<Decoded, RecordFault> {
-        let (len_bytes, rest) = bytes.split_first_chunk::<4>().ok_or(RecordFault::Short)?;
-        let (crc_bytes, rest) = rest.split_first_chunk::<4>().ok_or(RecordFault::Short)?;
+    pub fn decode(bytes: &[u8]) -> Result<DecodedRecord, RecordError> {
+        let (len_bytes, rest) = bytes.split_first_chunk::<4>().ok_or(RecordError::Truncated)?;
+        let (crc_bytes, rest) = rest.split_first_chunk::<4>().ok_or(RecordError::Truncated)?;
         let stored_len = u32::from_le_bytes(*len_bytes);
-        let len = usize::try_from(stored_len).map_err(|_| RecordFault::Length(stored_len))?;
+        let len = usize::try_from(stored_len).map_err(|_| RecordError::Length(stored_len))?;
         if len > MAX_RECORD_BODY {
-            return Err(RecordFault::Length(stored_len));
+            return Err(RecordError::Length(stored_len));
         }
-        let covered = rest.get(..RECORD_HEADER_LEN - 8 + len).ok_or(RecordFault::Short)?;
+        let covered = rest.get(..RECORD_HEADER_LEN - 8 + len).ok_or(RecordError::Truncated)?;
         let mut hasher = crc32fast::Hasher::new();
         hasher.update(len_bytes);
         hasher.update(covered);
         let (expected, found) = (u32::from_le_bytes(*crc_bytes), hasher.finalize());
         if expected != found {
-            return Err(RecordFault::Checksum { expected, found });
+            return Err(RecordError::Checksum { expected, found });
         }
-        let mut fields = Fields(covered);
-        let sequence = fields.u64().ok_or(RecordFault::Short)?;
-        let place = fields.u32().ok_or(RecordFault::Short)?;
-        let index = fields.u64().ok_or(RecordFault::Short)?;
-        let term = fields.u64().ok_or(RecordFault::Short)?;
-        let node = fields.u64().ok_or(RecordFault::Short)?;
-        let kind = fields.u8().ok_or(RecordFault::Short)?;
+        let mut fields = FieldReader(covered);
+        let sequence = fields.u64().ok_or(RecordError::Truncated)?;
+        let index_in_write = fields.u32().ok_or(RecordError::Truncated)?;
+        let index = fields.u64().ok_or(RecordError::Truncated)?;
+        let term = fields.u64().ok_or(RecordError::Truncated)?;
+        let node = fields.u64().ok_or(RecordError::Truncated)?;
+        let kind = fields.u8().ok_or(RecordError::Truncated)?;
         let record = Self::from_parts(kind, LogPosition { term, node, index }, fields.0)?;
-        Ok(Decoded { record, sequence, place, len: RECORD_HEADER_LEN + len })
+        Ok(DecodedRecord { record, sequence, index_in_write, len: RECORD_HEADER_LEN + len })
     }
 
-    fn from_parts(kind: u8, position: LogPosition, body: &[u8]) -> Result<Self, RecordFault> {
+    fn from_parts(kind: u8, position: LogPosition, body: &[u8]) -> Result<Self, RecordError> {
         let entry = |entry_kind| {
             Self::Entry(EntryRecord { position, kind: entry_kind, body: Bytes::copy_from_slice(body) })
         };
@@ -222,9 +221,9 @@ impl Record {
             (TRUNCATE, []) => Self::Truncate { from: position.index },
             (PURGE, []) => Self::Purge(position),
             (BLANK | VOTE | COMMITTED | TRUNCATE | PURGE, _) => {
-                return Err(RecordFault::Body { kind, len: body.len() });
+                return Err(RecordError::Body { kind, len: body.len() });
             }
-            _ => return Err(RecordFault::Kind(kind)),
+            _ => return Err(RecordError::UnknownKind(kind)),
         };
         Ok(record)
     }
@@ -232,8 +231,8 @@ impl Record {
 
 /// Reads the sequence number without validating the record. Avoids computing a checksum at every offset of a corrupt
 /// file.
-pub(super) fn claimed_sequence(bytes: &[u8]) -> Option<u64> {
-    Fields(bytes.get(8..)?).u64()
+pub(super) fn peek_sequence(bytes: &[u8]) -> Option<u64> {
+    FieldReader(bytes.get(8..)?).u64()
 }
 
 fn put(rest: &mut &mut [u8], bytes: &[u8]) {
@@ -245,9 +244,9 @@ fn put(rest: &mut &mut [u8], bytes: &[u8]) {
 }
 
 /// Reads little-endian fields from the front of a slice.
-pub(super) struct Fields<'a>(pub(super) &'a [u8]);
+pub(super) struct FieldReader<'a>(pub(super) &'a [u8]);
 
-impl Fields<'_> {
+impl FieldReader<'_> {
     pub(super) fn array<const N: usize>(&mut self) -> Option<[u8; N]> {
         let (head, rest) = self.0.split_first_chunk::<N>()?;
         self.0 = rest;

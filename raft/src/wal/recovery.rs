@@ -15,14 +15,14 @@ use thiserror::Error;
 
 use super::{
     WalConfig,
-    mark::{Mark, MarkFile},
-    record::{EntryRecord, LogPosition, Record, RecordFault, VoteRecord, claimed_sequence},
-    segment::{HeaderFault, SEGMENT_HEADER_LEN, SealedSegment, SegmentHeader, list_segments},
+    high_water_mark::{HighWaterMark, MarkFile},
+    record::{EntryRecord, LogPosition, Record, RecordError, VoteRecord, peek_sequence},
+    segment::{HeaderError, SEGMENT_HEADER_LEN, SealedSegment, SegmentHeader, list_segments},
 };
 use crate::type_config::ClusterId;
 
 /// Operator instructions for a corrupt log.
-pub const REMEDY: &str = "this node may have lost acknowledged writes and must not vote again: wipe its data directory \
+pub const RECOVERY_HINT: &str = "this node may have lost acknowledged writes and must not vote again: wipe its data directory \
 and rejoin with a new node id (`tessera cluster join`)";
 
 #[derive(Debug, Error)]
@@ -36,59 +36,41 @@ pub enum OpenError {
     },
     /// Another process has the log open.
     #[error("the write-ahead log in {} is in use by another process", path.display())]
-    InUse {
-        path: PathBuf,
-    },
+    InUse { path: PathBuf },
     /// The directory belongs to another cluster or node.
     #[error(
         "{} belongs to node {found_node} of cluster {found_cluster}, but this is node {node} of cluster {cluster}: \
          correct the configuration or the mount; do not copy data directories between nodes", path.display()
     )]
-    WrongOwner {
-        path: PathBuf,
-        cluster: ClusterId,
-        node: u64,
-        found_cluster: ClusterId,
-        found_node: u64,
-    },
+    WrongOwner { path: PathBuf, cluster: ClusterId, node: u64, found_cluster: ClusterId, found_node: u64 },
     /// Records are corrupt or missing.
-    #[error("the write-ahead log is corrupt: {} at byte {offset}: {damage}; {REMEDY}", path.display())]
-    Damaged {
-        path: PathBuf,
-        offset: u64,
-        damage: Damage,
-    },
+    #[error("the write-ahead log is corrupt: {} at byte {offset}: {corruption}; {RECOVERY_HINT}", path.display())]
+    Corrupt { path: PathBuf, offset: u64, corruption: Corruption },
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
-pub enum Damage {
+pub enum Corruption {
     /// An invalid record that cannot be explained by a torn write.
     #[error("{fault}, but record {later} of a later write follows")]
     BadRecord {
-        fault: RecordFault,
+        fault: RecordError,
         /// Sequence number of the later record.
         later: u64,
     },
     /// An invalid record in a sealed segment.
     #[error("{0}, but a newer segment exists")]
-    BadRecordInSealedSegment(RecordFault),
+    BadRecordInSealedSegment(RecordError),
     /// A record this version cannot read.
     #[error("{0}")]
-    Unreadable(RecordFault),
+    Unreadable(RecordError),
     #[error("{0}")]
-    Header(HeaderFault),
+    Header(HeaderError),
     /// A record out of order.
     #[error("expected record {expected}, found record {found}")]
-    Sequence {
-        expected: u64,
-        found: u64,
-    },
+    Sequence { expected: u64, found: u64 },
     /// A segment file is missing or has the wrong name.
     #[error("expected segment {expected}, found segment {found}")]
-    SegmentMissing {
-        expected: u64,
-        found: u64,
-    },
+    SegmentMissing { expected: u64, found: u64 },
     /// There are no segments although records had been written.
     #[error("all segments are missing, but the high-water mark is at record {0}")]
     SegmentsMissing(u64),
@@ -102,7 +84,7 @@ pub enum Damage {
     },
     /// The log ends at the high-water mark, but its last entry differs.
     #[error("the last entry is {found:?} (term, index), but {acknowledged:?} had been acknowledged")]
-    OtherThanMark {
+    MarkMismatch {
         found: Option<(u64, u64)>,
         /// Last entry according to the mark.
         acknowledged: Option<(u64, u64)>,
@@ -121,12 +103,11 @@ pub enum Damage {
     MarkUnreadable,
     /// Entries are missing in the middle.
     #[error("expected entry {expected}, found entry {found}")]
-    Hole {
-        expected: u64,
-        found: u64,
-    },
+    Gap { expected: u64, found: u64 },
     /// A truncation of entries that a snapshot already contains.
-    #[error("the log was truncated at index {from}, but entries up to {purged} were already applied and purged")]
+    #[error(
+        "the log was truncated at index {from}, but entries up to {purged} were already applied and purged"
+    )]
     TruncatedBelowPurged {
         /// First index deleted.
         from: u64,
@@ -158,7 +139,7 @@ impl LogContents {
 }
 
 /// The state of the log after recovery, before any write.
-pub(super) struct Recovered {
+pub(super) struct RecoveredLog {
     pub(super) contents: LogContents,
     pub(super) sealed: VecDeque<SealedSegment>,
     /// Path, number, used bytes and highest index of the newest segment.
@@ -175,12 +156,12 @@ struct Replay {
 }
 
 impl Replay {
-    fn apply(&mut self, record: Record) -> Result<(), Damage> {
+    fn apply(&mut self, record: Record) -> Result<(), Corruption> {
         match record {
             Record::Entry(entry) => {
                 let found = entry.position.index;
                 if let Some(expected) = self.expected.filter(|expected| *expected != found) {
-                    return Err(Damage::Hole { expected, found });
+                    return Err(Corruption::Gap { expected, found });
                 }
                 self.expected = Some(found.saturating_add(1));
                 self.contents.entries.push_back(entry);
@@ -189,7 +170,7 @@ impl Replay {
             Record::Committed(position) => self.contents.committed = Some(position),
             Record::Truncate { from } => {
                 if let Some(purged) = self.contents.purged.filter(|purged| from <= purged.index) {
-                    return Err(Damage::TruncatedBelowPurged { from, purged: purged.index });
+                    return Err(Corruption::TruncatedBelowPurged { from, purged: purged.index });
                 }
                 while self.contents.entries.back().is_some_and(|entry| entry.position.index >= from) {
                     self.contents.entries.pop_back();
@@ -213,14 +194,14 @@ impl Replay {
     }
 
     /// Runs the checks that require the whole log.
-    fn finish(mut self, first_segment: u64) -> Result<LogContents, Damage> {
+    fn finish(mut self, first_segment: u64) -> Result<LogContents, Corruption> {
         let first = self.contents.entries.front().map(|entry| entry.position.index);
         match (first, self.contents.purged) {
             (Some(found), Some(purged)) if found != purged.index.saturating_add(1) => {
-                return Err(Damage::Hole { expected: purged.index.saturating_add(1), found });
+                return Err(Corruption::Gap { expected: purged.index.saturating_add(1), found });
             }
             (_, None) if first_segment != 1 => {
-                return Err(Damage::SegmentMissing { expected: 1, found: first_segment });
+                return Err(Corruption::SegmentMissing { expected: 1, found: first_segment });
             }
             _ => {}
         }
@@ -233,7 +214,7 @@ impl Replay {
 }
 
 /// Reads the log of a data directory.
-pub(super) fn recover(config: &WalConfig) -> Result<Recovered, OpenError> {
+pub(super) fn recover(config: &WalConfig) -> Result<RecoveredLog, OpenError> {
     let dir = config.segment_dir();
     let io = |action, path: &Path, source| OpenError::Io { action, path: path.to_owned(), source };
     let segments = list_segments(&dir).map_err(|source| io("list", &dir, source))?;
@@ -248,22 +229,22 @@ pub(super) fn recover(config: &WalConfig) -> Result<Recovered, OpenError> {
     let segment_count = segments.len();
     for (position, (number, path)) in segments.into_iter().enumerate() {
         let bytes = fs::read(&path).map_err(|source| io("read", &path, source))?;
-        let damaged = |offset, damage| OpenError::Damaged { path: path.clone(), offset, damage };
-        let header = SegmentHeader::decode(&bytes).map_err(|fault| damaged(0, Damage::Header(fault)))?;
+        let corrupt = |offset, damage| OpenError::Corrupt { path: path.clone(), offset, corruption: damage };
+        let header = SegmentHeader::decode(&bytes).map_err(|fault| corrupt(0, Corruption::Header(fault)))?;
         config.check_owner(&path, header.cluster, header.node)?;
         let expected = next_number.unwrap_or(number);
         if number != expected || header.number != number {
             let found = if number == expected { header.number } else { number };
-            return Err(damaged(0, Damage::SegmentMissing { expected, found }));
+            return Err(corrupt(0, Corruption::SegmentMissing { expected, found }));
         }
         let sequence = next_sequence.unwrap_or(header.first_sequence);
         if header.first_sequence != sequence {
             let found = header.first_sequence;
-            return Err(damaged(0, Damage::Sequence { expected: sequence, found }));
+            return Err(corrupt(0, Corruption::Sequence { expected: sequence, found }));
         }
         let is_newest = position + 1 == segment_count;
         let read = read_segment(&bytes, sequence, is_newest, &mut replay)
-            .map_err(|(offset, damage)| damaged(offset, damage))?;
+            .map_err(|(offset, damage)| corrupt(offset, damage))?;
         next_sequence = Some(read.next_sequence);
         next_number = Some(number.saturating_add(1));
         torn_bytes = read.torn_bytes;
@@ -273,46 +254,46 @@ pub(super) fn recover(config: &WalConfig) -> Result<Recovered, OpenError> {
             sealed.push_back(SealedSegment { path, last_index: read.last_index });
         }
     }
-    let damaged = |damage| OpenError::Damaged { path: dir.clone(), offset: 0, damage };
-    let mut contents = replay.finish(first_segment).map_err(damaged)?;
+    let corrupt = |damage| OpenError::Corrupt { path: dir.clone(), offset: 0, corruption: damage };
+    let mut contents = replay.finish(first_segment).map_err(corrupt)?;
     contents.torn_bytes = torn_bytes;
     let next_sequence = next_sequence.unwrap_or(1);
-    check_mark(&mark, next_sequence.saturating_sub(1), &contents).map_err(damaged)?;
-    Ok(Recovered { contents, sealed, newest, next_sequence })
+    check_mark(&mark, next_sequence.saturating_sub(1), &contents).map_err(corrupt)?;
+    Ok(RecoveredLog { contents, sealed, newest, next_sequence })
 }
 
-fn read_mark(config: &WalConfig, segments_exist: bool) -> Result<Mark, OpenError> {
+fn read_mark(config: &WalConfig, segments_exist: bool) -> Result<HighWaterMark, OpenError> {
     let path = config.mark_path();
-    let damaged = |damage| OpenError::Damaged { path: path.clone(), offset: 0, damage };
+    let corrupt = |damage| OpenError::Corrupt { path: path.clone(), offset: 0, corruption: damage };
     let bytes = MarkFile::read(&path).map_err(|source| OpenError::Io {
         action: "read",
         path: path.clone(),
         source,
     })?;
     let mark = match bytes {
-        Some(bytes) => Mark::decode(&bytes).ok_or_else(|| damaged(Damage::MarkUnreadable))?,
-        None if segments_exist => return Err(damaged(Damage::MarkMissing)),
-        None => return Ok(Mark { node: config.node, ..Mark::default() }),
+        Some(bytes) => HighWaterMark::decode(&bytes).ok_or_else(|| corrupt(Corruption::MarkUnreadable))?,
+        None if segments_exist => return Err(corrupt(Corruption::MarkMissing)),
+        None => return Ok(HighWaterMark { node: config.node, ..HighWaterMark::default() }),
     };
     config.check_owner(&path, config.cluster, mark.node)?;
     if !segments_exist && mark.sequence != 0 {
-        return Err(damaged(Damage::SegmentsMissing(mark.sequence)));
+        return Err(corrupt(Corruption::SegmentsMissing(mark.sequence)));
     }
     Ok(mark)
 }
 
-fn check_mark(mark: &Mark, last_sequence: u64, contents: &LogContents) -> Result<(), Damage> {
+fn check_mark(mark: &HighWaterMark, last_sequence: u64, contents: &LogContents) -> Result<(), Corruption> {
     if last_sequence < mark.sequence {
-        return Err(Damage::BelowMark { found: last_sequence, acknowledged: mark.sequence });
+        return Err(Corruption::BelowMark { found: last_sequence, acknowledged: mark.sequence });
     }
     if let Some(acknowledged) = mark.vote
         && contents.vote < Some(acknowledged)
     {
-        return Err(Damage::VoteRolledBack { found: contents.vote, acknowledged });
+        return Err(Corruption::VoteRolledBack { found: contents.vote, acknowledged });
     }
     let found = contents.last().map(|position| (position.term, position.index));
     if last_sequence == mark.sequence && found != mark.last {
-        return Err(Damage::OtherThanMark { found, acknowledged: mark.last });
+        return Err(Corruption::MarkMismatch { found, acknowledged: mark.last });
     }
     Ok(())
 }
@@ -331,7 +312,7 @@ fn read_segment(
     first_sequence: u64,
     is_newest: bool,
     replay: &mut Replay,
-) -> Result<SegmentRead, (u64, Damage)> {
+) -> Result<SegmentRead, (u64, Corruption)> {
     let mut at = SEGMENT_HEADER_LEN;
     let mut sequence = first_sequence;
     let mut last_index = None;
@@ -345,7 +326,7 @@ fn read_segment(
         match Record::decode(rest) {
             Ok(decoded) => {
                 if decoded.sequence != sequence {
-                    let damage = Damage::Sequence { expected: sequence, found: decoded.sequence };
+                    let damage = Corruption::Sequence { expected: sequence, found: decoded.sequence };
                     return Err((offset, damage));
                 }
                 if let Record::Entry(entry) = &decoded.record {
@@ -355,13 +336,13 @@ fn read_segment(
                 sequence = sequence.saturating_add(1);
                 at += decoded.len;
             }
-            Err(fault @ (RecordFault::Kind(_) | RecordFault::Body { .. })) => {
-                return Err((offset, Damage::Unreadable(fault)));
+            Err(fault @ (RecordError::UnknownKind(_) | RecordError::Body { .. })) => {
+                return Err((offset, Corruption::Unreadable(fault)));
             }
-            Err(fault) if !is_newest => return Err((offset, Damage::BadRecordInSealedSegment(fault))),
+            Err(fault) if !is_newest => return Err((offset, Corruption::BadRecordInSealedSegment(fault))),
             Err(fault) => {
                 if let Some(later) = find_later_write(rest, sequence) {
-                    return Err((offset, Damage::BadRecord { fault, later }));
+                    return Err((offset, Corruption::BadRecord { fault, later }));
                 }
                 let torn = rest.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
                 torn_bytes = byte_offset(torn);
@@ -376,12 +357,12 @@ fn read_segment(
 fn find_later_write(bytes: &[u8], bad_sequence: u64) -> Option<u64> {
     (1..bytes.len()).find_map(|at| {
         let rest = bytes.get(at..)?;
-        let claimed = claimed_sequence(rest)?;
+        let claimed = peek_sequence(rest)?;
         // No segment has this many records. The bound only avoids needless checksum computations.
         let plausible = claimed > bad_sequence && claimed - bad_sequence < 1 << 32;
         let decoded = plausible.then(|| Record::decode(rest).ok())??;
-        let write_began_with = decoded.sequence.saturating_sub(u64::from(decoded.place));
-        (write_began_with > bad_sequence).then_some(decoded.sequence)
+        let write_start = decoded.sequence.saturating_sub(u64::from(decoded.index_in_write));
+        (write_start > bad_sequence).then_some(decoded.sequence)
     })
 }
 

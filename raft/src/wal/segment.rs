@@ -13,7 +13,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::record::Fields;
+use super::record::FieldReader;
 use crate::type_config::ClusterId;
 
 pub(super) const SEGMENT_HEADER_LEN: usize = 64;
@@ -36,15 +36,13 @@ pub(super) struct SegmentHeader {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum HeaderFault {
+pub enum HeaderError {
     /// The header is missing, truncated or modified.
     #[error("the segment header is corrupt")]
-    Damaged,
+    Corrupt,
     /// Written by another program version.
     #[error("unsupported segment format {found}; this version reads format {FORMAT}")]
-    Format {
-        found: u32,
-    },
+    Format { found: u32 },
 }
 
 impl SegmentHeader {
@@ -63,11 +61,11 @@ impl SegmentHeader {
         out
     }
 
-    pub(super) fn decode(bytes: &[u8]) -> Result<Self, HeaderFault> {
-        let head = bytes.get(..SEGMENT_HEADER_LEN).ok_or(HeaderFault::Damaged)?;
-        let covered = head.get(..SEGMENT_HEADER_LEN - 8).ok_or(HeaderFault::Damaged)?;
+    pub(super) fn decode(bytes: &[u8]) -> Result<Self, HeaderError> {
+        let head = bytes.get(..SEGMENT_HEADER_LEN).ok_or(HeaderError::Corrupt)?;
+        let covered = head.get(..SEGMENT_HEADER_LEN - 8).ok_or(HeaderError::Corrupt)?;
         let read = || {
-            let mut fields = Fields(head);
+            let mut fields = FieldReader(head);
             let magic = fields.array::<8>()?;
             let format = fields.u32()?;
             let reserved = fields.u32()?;
@@ -79,12 +77,12 @@ impl SegmentHeader {
             };
             Some((magic, format, reserved, header, fields.u32()?, fields.u32()?))
         };
-        let (magic, format, reserved, header, crc, padding) = read().ok_or(HeaderFault::Damaged)?;
+        let (magic, format, reserved, header, crc, padding) = read().ok_or(HeaderError::Corrupt)?;
         if magic != MAGIC || reserved != 0 || padding != 0 || crc != crc32fast::hash(covered) {
-            return Err(HeaderFault::Damaged);
+            return Err(HeaderError::Corrupt);
         }
         if format != FORMAT {
-            return Err(HeaderFault::Format { found: format });
+            return Err(HeaderError::Format { found: format });
         }
         Ok(header)
     }
@@ -113,13 +111,13 @@ pub(super) struct ActiveSegment {
 
 /// The open file handles for a new segment. Acquiring them does not modify the log.
 #[derive(Debug)]
-pub(super) struct Draft {
+pub(super) struct PendingSegment {
     path: PathBuf,
     file: File,
     dir: File,
 }
 
-impl Draft {
+impl PendingSegment {
     pub(super) fn open(dir: &Path, number: u64) -> io::Result<Self> {
         let path = segment_path(dir, number);
         let temporary = path.with_extension("tmp");
@@ -149,7 +147,7 @@ impl Draft {
 
 impl ActiveSegment {
     pub(super) fn create(dir: &Path, header: &SegmentHeader) -> io::Result<Self> {
-        Draft::open(dir, header.number)?.complete(header)
+        PendingSegment::open(dir, header.number)?.complete(header)
     }
 
     /// Reopens the newest segment after recovery, truncating it after the last valid record.

@@ -4,11 +4,11 @@ use bytes::Bytes;
 use proptest::prelude::*;
 
 use super::{
-    record::{Decoded, Record, RecordFault},
+    record::{DecodedRecord, Record, RecordError},
     *,
 };
 
-const HANG_GUARD: Duration = Duration::from_secs(60);
+const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 const POSITION: LogPosition = LogPosition { term: 3, node: 2, index: 5 };
 const CLUSTER: ClusterId = ClusterId(0x0102_0304_0506_0708_090a_0b0c_0d0e_0f10);
@@ -23,7 +23,7 @@ fn entry(kind: EntryKind, body: &'static [u8]) -> Record {
 
 /// Uses sequence 7, second in its write. The expected bytes come from Python's `struct` and `zlib.crc32`.
 #[test]
-fn every_record_kind_has_its_frozen_bytes() {
+fn records_match_golden_bytes() {
     let frozen = [
         (
             entry(EntryKind::Blank, b""),
@@ -63,31 +63,31 @@ fn every_record_kind_has_its_frozen_bytes() {
         record.encode_into(7, 1, &mut bytes).unwrap();
         assert_eq!(hex(&bytes), expected, "{record:?}");
         let decoded = Record::decode(&bytes).unwrap();
-        assert_eq!(decoded, Decoded { record, sequence: 7, place: 1, len: bytes.len() });
+        assert_eq!(decoded, DecodedRecord { record, sequence: 7, index_in_write: 1, len: bytes.len() });
     }
 }
 
 /// Computed with Python's `struct` and `zlib.crc32`.
 #[test]
-fn segment_header_and_mark_have_their_frozen_bytes() {
+fn segment_header_and_mark_match_golden_bytes() {
     let header = SegmentHeader { cluster: CLUSTER, node: 2, number: 3, first_sequence: 4 };
     let expected = "5453535257414c0a0100000000000000100f0e0d0c0b0a090807060504030201020000000000000003000000000000000400000000000000ed22999400000000";
     assert_eq!(hex(&header.encode()), expected);
     assert_eq!(SegmentHeader::decode(&header.encode()), Ok(header));
 
     let vote = VoteRecord { term: 4, node: 1, committed: true };
-    let mark = Mark::new(2, 9, Some(POSITION), Some(vote));
+    let mark = HighWaterMark::new(2, 9, Some(POSITION), Some(vote));
     let expected = "54534d316ad1dc980200000000000000090000000000000005000000000000000300000000000000040000000000000001000000000000000700000000000000";
     assert_eq!(hex(&mark.encode()), expected);
-    assert_eq!(Mark::decode(&mark.encode()), Some(mark));
+    assert_eq!(HighWaterMark::decode(&mark.encode()), Some(mark));
 }
 
 #[test]
-fn every_flipped_bit_of_record_header_and_mark_is_noticed() {
+fn bit_flips_in_record_header_and_mark_are_detected() {
     let mut record = Vec::new();
     entry(EntryKind::Normal, b"batch").encode_into(7, 1, &mut record).unwrap();
     let header = SegmentHeader { cluster: CLUSTER, node: 2, number: 3, first_sequence: 4 }.encode();
-    let mark = Mark::new(2, 9, Some(POSITION), None).encode();
+    let mark = HighWaterMark::new(2, 9, Some(POSITION), None).encode();
     let flipped = |bytes: &[u8], bit: usize| {
         let mut bytes = bytes.to_vec();
         bytes[bit / 8] ^= 1 << (bit % 8);
@@ -98,19 +98,19 @@ fn every_flipped_bit_of_record_header_and_mark_is_noticed() {
     }
     for bit in 0..64 * 8 {
         assert!(SegmentHeader::decode(&flipped(&header, bit)).is_err(), "header, bit {bit}");
-        assert!(Mark::decode(&flipped(&mark, bit)).is_none(), "mark, bit {bit}");
+        assert!(HighWaterMark::decode(&flipped(&mark, bit)).is_none(), "mark, bit {bit}");
     }
 }
 
 #[test]
-fn records_of_a_newer_version_and_zeros_are_no_records() {
-    assert!(matches!(Record::decode(&[0; 4096]), Err(RecordFault::Checksum { .. })));
+fn unknown_kinds_and_zeros_are_rejected() {
+    assert!(matches!(Record::decode(&[0; 4096]), Err(RecordError::Checksum { .. })));
     let mut bytes = Vec::new();
     entry(EntryKind::Blank, b"").encode_into(1, 0, &mut bytes).unwrap();
     bytes[44] = 99;
     let covered = [&bytes[..4], &bytes[8..]].concat();
     bytes[4..8].copy_from_slice(&crc32fast::hash(&covered).to_le_bytes());
-    assert_eq!(Record::decode(&bytes), Err(RecordFault::Kind(99)));
+    assert_eq!(Record::decode(&bytes), Err(RecordError::UnknownKind(99)));
 }
 
 fn config(dir: &Path) -> WalConfig {
@@ -128,14 +128,14 @@ fn normal(term: u64, index: u64, length: usize) -> EntryRecord {
 
 /// Runs one request and waits until it is durable.
 #[track_caller]
-fn durable(request: impl FnOnce(Done)) -> Result<(), WalFailure> {
+fn wait_durable(request: impl FnOnce(Completion)) -> Result<(), WalFailure> {
     let (sender, receiver) = channel();
     request(Box::new(move |outcome| sender.send(outcome).unwrap()));
-    receiver.recv_timeout(HANG_GUARD).unwrap()
+    receiver.recv_timeout(TEST_TIMEOUT).unwrap()
 }
 
 fn append(wal: &Wal, entries: Vec<EntryRecord>) {
-    durable(|done| wal.append(entries, done)).unwrap();
+    wait_durable(|done| wal.append(entries, done)).unwrap();
 }
 
 fn indexes(contents: &LogContents) -> Vec<u64> {
@@ -143,16 +143,16 @@ fn indexes(contents: &LogContents) -> Vec<u64> {
 }
 
 #[test]
-fn everything_comes_back_after_closing() {
+fn contents_survive_reopen() {
     let dir = tempfile::tempdir().unwrap();
     let (wal, empty) = Wal::open(config(dir.path())).unwrap();
     assert_eq!(empty, LogContents::default());
     let entries: Vec<_> = (0..10).map(|index| normal(1, index, 100)).collect();
     append(&wal, entries.clone());
     let vote = VoteRecord { term: 2, node: 3, committed: true };
-    durable(|done| wal.save_vote(vote, done)).unwrap();
-    durable(|done| wal.truncate(8, Some(entries[7].position), done)).unwrap();
-    durable(|done| wal.purge(entries[2].position, done)).unwrap();
+    wait_durable(|done| wal.save_vote(vote, done)).unwrap();
+    wait_durable(|done| wal.truncate(8, Some(entries[7].position), done)).unwrap();
+    wait_durable(|done| wal.purge(entries[2].position, done)).unwrap();
     wal.set_committed(entries[6].position);
     drop(wal);
     let (_wal, contents) = Wal::open(config(dir.path())).unwrap();
@@ -168,13 +168,13 @@ fn old_segments_are_deleted_and_the_vote_outlives_them() {
     let dir = tempfile::tempdir().unwrap();
     let (wal, _) = Wal::open(config(dir.path())).unwrap();
     let vote = VoteRecord { term: 7, node: 2, committed: false };
-    durable(|done| wal.save_vote(vote, done)).unwrap();
+    wait_durable(|done| wal.save_vote(vote, done)).unwrap();
     for index in 0..40 {
         append(&wal, vec![normal(7, index, 1000)]);
     }
     let before = wal.metrics().segments();
     assert!(before > 5, "{before} segments");
-    durable(|done| wal.purge(normal(7, 35, 0).position, done)).unwrap();
+    wait_durable(|done| wal.purge(normal(7, 35, 0).position, done)).unwrap();
     // Segments are deleted after the purge is acknowledged, so wait for one more write.
     append(&wal, vec![normal(7, 40, 10)]);
     assert!(wal.metrics().segments() <= 3, "{} segments", wal.metrics().segments());
@@ -192,7 +192,7 @@ fn a_snapshot_ahead_of_the_log_replaces_it() {
     let dir = tempfile::tempdir().unwrap();
     let (wal, _) = Wal::open(config(dir.path())).unwrap();
     append(&wal, (0..5).map(|index| normal(1, index, 2000)).collect());
-    durable(|done| wal.purge(normal(4, 90, 0).position, done)).unwrap();
+    wait_durable(|done| wal.purge(normal(4, 90, 0).position, done)).unwrap();
     append(&wal, vec![normal(4, 91, 10)]);
     drop(wal);
     let (_wal, contents) = Wal::open(config(dir.path())).unwrap();
@@ -201,7 +201,7 @@ fn a_snapshot_ahead_of_the_log_replaces_it() {
 }
 
 #[test]
-fn one_sync_serves_everything_that_is_queued() {
+fn queued_writes_share_one_sync() {
     let dir = tempfile::tempdir().unwrap();
     let (block, blocked) = (Mutex::new(None), channel());
     let (release, released) = channel::<()>();
@@ -216,24 +216,24 @@ fn one_sync_serves_everything_that_is_queued() {
     }));
     let (wal, _) = Wal::open(WalConfig { before_sync: Some(hook), ..config(dir.path()) }).unwrap();
     let (sender, order) = channel();
-    let answer = |index: u64| -> Done {
+    let callback = |index: u64| -> Completion {
         let sender = sender.clone();
         Box::new(move |outcome| sender.send((index, outcome)).unwrap())
     };
-    wal.append(vec![normal(1, 0, 10)], answer(0));
-    blocked.1.recv_timeout(HANG_GUARD).unwrap();
+    wal.append(vec![normal(1, 0, 10)], callback(0));
+    blocked.1.recv_timeout(TEST_TIMEOUT).unwrap();
     for index in 1..50 {
-        wal.append(vec![normal(1, index, 10)], answer(index));
+        wal.append(vec![normal(1, index, 10)], callback(index));
     }
     release.send(()).unwrap();
     for index in 0..50 {
-        assert_eq!(order.recv_timeout(HANG_GUARD).unwrap(), (index, Ok(())));
+        assert_eq!(order.recv_timeout(TEST_TIMEOUT).unwrap(), (index, Ok(())));
     }
     assert_eq!(wal.metrics().syncs(), 2);
 }
 
 #[test]
-fn after_a_failed_sync_nothing_is_accepted_and_nothing_acknowledged_is_lost() {
+fn failed_sync_is_fatal_and_keeps_acknowledged_entries() {
     let dir = tempfile::tempdir().unwrap();
     let calls = AtomicU64::new(0);
     let hook = SyncHook(Arc::new(move || match calls.fetch_add(1, Ordering::Relaxed) {
@@ -244,10 +244,10 @@ fn after_a_failed_sync_nothing_is_accepted_and_nothing_acknowledged_is_lost() {
     append(&wal, vec![normal(1, 0, 10)]);
     append(&wal, vec![normal(1, 1, 10)]);
     for index in [2, 3] {
-        let failure = durable(|done| wal.append(vec![normal(1, index, 10)], done)).unwrap_err();
+        let failure = wait_durable(|done| wal.append(vec![normal(1, index, 10)], done)).unwrap_err();
         assert_eq!(failure.to_string(), "the write-ahead log failed: no power");
     }
-    let failure = durable(|done| wal.save_vote(VoteRecord::default(), done)).unwrap_err();
+    let failure = wait_durable(|done| wal.save_vote(VoteRecord::default(), done)).unwrap_err();
     assert_eq!(failure.to_string(), "the write-ahead log failed: no power");
     assert!(wal.has_failed());
     assert_eq!(wal.metrics().syncs(), 2, "a failed sync must not be retried");
@@ -257,7 +257,7 @@ fn after_a_failed_sync_nothing_is_accepted_and_nothing_acknowledged_is_lost() {
 }
 
 #[test]
-fn another_nodes_directory_and_one_in_use_are_refused() {
+fn foreign_or_locked_directory_is_rejected() {
     let dir = tempfile::tempdir().unwrap();
     let (wal, _) = Wal::open(config(dir.path())).unwrap();
     assert!(matches!(Wal::open(config(dir.path())), Err(OpenError::InUse { .. })));
@@ -289,8 +289,8 @@ fn used(bytes: &[u8]) -> usize {
 }
 
 /// Rewinds the high-water mark, as if a power failure had interrupted the last write.
-fn unacknowledge(dir: &Path, last: &EntryRecord, sequence: u64) {
-    let mark = Mark::new(1, sequence, Some(last.position), None);
+fn rewind_mark(dir: &Path, last: &EntryRecord, sequence: u64) {
+    let mark = HighWaterMark::new(1, sequence, Some(last.position), None);
     fs::write(dir.join("wal.mark"), mark.encode()).unwrap();
 }
 
@@ -299,9 +299,9 @@ fn reopen(dir: &Path) -> Result<LogContents, OpenError> {
 }
 
 #[track_caller]
-fn damage(dir: &Path) -> Damage {
+fn expect_corruption(dir: &Path) -> Corruption {
     let error = reopen(dir).unwrap_err();
-    let OpenError::Damaged { damage, .. } = error else { panic!("{error}") };
+    let OpenError::Corrupt { corruption: damage, .. } = error else { panic!("{error}") };
     damage
 }
 
@@ -320,9 +320,9 @@ proptest! {
             torn.resize(bytes.len() + 5000, 0);
         }
         fs::write(&path, &torn).unwrap();
-        let below_mark = matches!(damage(dir.path()), Damage::BelowMark { acknowledged: 5, .. });
+        let below_mark = matches!(expect_corruption(dir.path()), Corruption::BelowMark { acknowledged: 5, .. });
         prop_assert!(below_mark);
-        unacknowledge(dir.path(), &normal(1, 1, 0), 2);
+        rewind_mark(dir.path(), &normal(1, 1, 0), 2);
         let contents = reopen(dir.path()).unwrap();
         let found = indexes(&contents);
         prop_assert!((2..5).contains(&found.len()));
@@ -344,8 +344,8 @@ fn pages_of_the_last_write_may_arrive_in_any_order() {
     let mut torn = bytes;
     torn[before..before + 100].fill(0);
     fs::write(&path, &torn).unwrap();
-    assert!(matches!(damage(dir.path()), Damage::BelowMark { found: 2, acknowledged: 5 }));
-    unacknowledge(dir.path(), &normal(1, 1, 0), 2);
+    assert!(matches!(expect_corruption(dir.path()), Corruption::BelowMark { found: 2, acknowledged: 5 }));
+    rewind_mark(dir.path(), &normal(1, 1, 0), 2);
     let contents = reopen(dir.path()).unwrap();
     assert_eq!(indexes(&contents), [0, 1]);
     assert!(contents.torn_bytes > 0);
@@ -354,29 +354,29 @@ fn pages_of_the_last_write_may_arrive_in_any_order() {
 }
 
 #[test]
-fn a_bad_spot_before_a_later_write_refuses_whatever_the_mark_says() {
+fn corruption_before_later_write_is_rejected() {
     let dir = tempfile::tempdir().unwrap();
     let (path, bytes, before) = three_writes(dir.path());
-    let mut damaged = bytes;
-    damaged[before - 20] ^= 1;
-    fs::write(&path, &damaged).unwrap();
-    unacknowledge(dir.path(), &normal(1, 0, 0), 1);
-    let found = damage(dir.path());
-    assert!(matches!(found, Damage::BadRecord { later: 3..=5, .. }), "{found}");
+    let mut corrupted = bytes;
+    corrupted[before - 20] ^= 1;
+    fs::write(&path, &corrupted).unwrap();
+    rewind_mark(dir.path(), &normal(1, 0, 0), 1);
+    let found = expect_corruption(dir.path());
+    assert!(matches!(found, Corruption::BadRecord { later: 3..=5, .. }), "{found}");
     let text = reopen(dir.path()).unwrap_err().to_string();
     assert!(text.contains("tessera cluster join") && text.contains("wipe its data directory"), "{text}");
 }
 
 #[test]
-fn a_missing_or_exchanged_file_refuses() {
-    let check = |damage_it: &dyn Fn(&Path), expected: &str| {
+fn missing_or_swapped_file_is_rejected() {
+    let check = |corrupt: &dyn Fn(&Path), expected: &str| {
         let dir = tempfile::tempdir().unwrap();
         let (wal, _) = Wal::open(config(dir.path())).unwrap();
         for index in 0..20 {
             append(&wal, vec![normal(1, index, 1000)]);
         }
         drop(wal);
-        damage_it(dir.path());
+        corrupt(dir.path());
         let error = Wal::open(config(dir.path())).map(drop).unwrap_err().to_string();
         assert!(error.contains(expected), "{error}");
     };
@@ -396,18 +396,18 @@ fn a_missing_or_exchanged_file_refuses() {
 }
 
 #[test]
-fn a_vote_older_than_the_mark_refuses() {
+fn vote_older_than_mark_is_rejected() {
     let dir = tempfile::tempdir().unwrap();
     let (wal, _) = Wal::open(config(dir.path())).unwrap();
-    durable(|done| wal.save_vote(VoteRecord { term: 4, node: 1, committed: false }, done)).unwrap();
+    wait_durable(|done| wal.save_vote(VoteRecord { term: 4, node: 1, committed: false }, done)).unwrap();
     drop(wal);
     for newer in [
         VoteRecord { term: 5, node: 0, committed: false },
         VoteRecord { term: 4, node: 2, committed: false },
         VoteRecord { term: 4, node: 1, committed: true },
     ] {
-        fs::write(dir.path().join("wal.mark"), Mark::new(1, 1, None, Some(newer)).encode()).unwrap();
-        let found = damage(dir.path());
-        assert!(matches!(found, Damage::VoteRolledBack { .. }), "{found}");
+        fs::write(dir.path().join("wal.mark"), HighWaterMark::new(1, 1, None, Some(newer)).encode()).unwrap();
+        let found = expect_corruption(dir.path());
+        assert!(matches!(found, Corruption::VoteRolledBack { .. }), "{found}");
     }
 }

@@ -14,29 +14,29 @@ use std::{
 };
 
 use super::{
-    Done, Shared, WalConfig, WalFailure,
-    mark::{Mark, MarkFile},
+    Completion, Shared, WalConfig, WalFailure,
+    high_water_mark::{HighWaterMark, MarkFile},
     record::{EntryRecord, LogPosition, Record, RecordTooLong, VoteRecord},
-    segment::{ActiveSegment, Draft, SealedSegment, SegmentHeader},
+    segment::{ActiveSegment, PendingSegment, SealedSegment, SegmentHeader},
 };
-use crate::{disk::lacks_files, fault};
+use crate::{disk::is_fd_exhaustion, fault};
 
 /// A pass stops taking requests once it has buffered this many bytes.
-const MAX_PASS: usize = 4 * 1024 * 1024;
+const MAX_PASS_BYTES: usize = 4 * 1024 * 1024;
 /// The buffer is freed if it grows beyond this capacity.
-const KEEP_BUFFER: usize = 2 * MAX_PASS;
+const MAX_RETAINED_BUFFER: usize = 2 * MAX_PASS_BYTES;
 
 pub(super) enum Request {
-    Append { entries: Vec<EntryRecord>, done: Done },
-    Vote { vote: VoteRecord, done: Done },
-    Truncate { from: u64, last: Option<LogPosition>, done: Done },
-    Purge { upto: LogPosition, done: Done },
+    Append { entries: Vec<EntryRecord>, done: Completion },
+    Vote { vote: VoteRecord, done: Completion },
+    Truncate { from: u64, last: Option<LogPosition>, done: Completion },
+    Purge { upto: LogPosition, done: Completion },
     Close,
 }
 
 /// The net effect of the records written so far, to be written into a new segment and into the mark.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Position {
+pub(super) struct WriterState {
     pub(super) next_sequence: u64,
     pub(super) last: Option<LogPosition>,
     pub(super) vote: Option<VoteRecord>,
@@ -52,9 +52,9 @@ pub(super) struct Writer {
     /// Taken out only while the segment is being replaced.
     pub(super) active: Option<ActiveSegment>,
     pub(super) mark: MarkFile,
-    pub(super) position: Position,
+    pub(super) position: WriterState,
     pub(super) buffer: Vec<u8>,
-    pub(super) place: u32,
+    pub(super) staged_records: u32,
 }
 
 impl Writer {
@@ -62,7 +62,7 @@ impl Writer {
     pub(super) fn run(mut self) {
         let (mut waiting, metrics) = (Vec::new(), self.shared.metrics.clone());
         while let Ok(request) = self.requests.recv() {
-            let (outcome, close) = metrics.activity.track(|| self.pass(request, &mut waiting));
+            let (outcome, close) = metrics.activity.track(|| self.write_batch(request, &mut waiting));
             let outcome = outcome.map_err(|error| WalFailure(Arc::from(error.to_string())));
             let failed = outcome.as_ref().err().cloned();
             for done in waiting.drain(..) {
@@ -73,7 +73,7 @@ impl Writer {
             if let Some(failure) = failed {
                 tracing::error!(error = %failure, "the write-ahead log failed; rejecting all further writes");
                 self.shared.failed.store(true, Ordering::Release);
-                return refuse_all(&self.requests, &failure);
+                return fail_all(&self.requests, &failure);
             }
             if close {
                 return;
@@ -82,9 +82,9 @@ impl Writer {
     }
 
     /// Writes and syncs `first` together with any queued requests. The returned flag is true if `Close` was received.
-    fn pass(&mut self, first: Request, waiting: &mut Vec<Done>) -> (io::Result<()>, bool) {
+    fn write_batch(&mut self, first: Request, waiting: &mut Vec<Completion>) -> (io::Result<()>, bool) {
         self.buffer.clear();
-        self.place = 0;
+        self.staged_records = 0;
         let mut close = false;
         let mut staged = if matches!(first, Request::Close) { Ok(()) } else { self.roll_if_full() };
         let mut next = Some(first);
@@ -102,7 +102,7 @@ impl Writer {
             };
             waiting.push(done);
             staged = staged.and(outcome.map_err(io::Error::other));
-            if staged.is_ok() && self.buffer.len() < MAX_PASS {
+            if staged.is_ok() && self.buffer.len() < MAX_PASS_BYTES {
                 next = match early {
                     // Injected bug: acknowledge now, but write only after the delay.
                     Some(end) => {
@@ -117,9 +117,9 @@ impl Writer {
     }
 
     fn stage(&mut self, record: &Record) -> Result<(), RecordTooLong> {
-        record.encode_into(self.position.next_sequence, self.place, &mut self.buffer)?;
+        record.encode_into(self.position.next_sequence, self.staged_records, &mut self.buffer)?;
         self.position.next_sequence += 1;
-        self.place += 1;
+        self.staged_records += 1;
         Ok(())
     }
 
@@ -177,15 +177,15 @@ impl Writer {
         active.sync()?;
         self.shared.metrics.record_sync(started.elapsed(), self.buffer.len());
         self.write_mark()?;
-        if self.buffer.capacity() > KEEP_BUFFER {
+        if self.buffer.capacity() > MAX_RETAINED_BUFFER {
             self.buffer = Vec::new();
         }
         Ok(())
     }
 
     pub(super) fn write_mark(&self) -> io::Result<()> {
-        let Position { next_sequence, last, vote, .. } = self.position;
-        self.mark.write(&Mark::new(self.config.node, next_sequence.saturating_sub(1), last, vote))
+        let WriterState { next_sequence, last, vote, .. } = self.position;
+        self.mark.write(&HighWaterMark::new(self.config.node, next_sequence.saturating_sub(1), last, vote))
     }
 
     /// Starts a new segment if the current one is full, carrying over the vote and the purged and committed positions.
@@ -195,9 +195,9 @@ impl Writer {
             return Ok(());
         };
         let number = full.number + 1;
-        let draft = match Draft::open(&self.config.segment_dir(), number) {
+        let draft = match PendingSegment::open(&self.config.segment_dir(), number) {
             // The full segment grows until a file handle is free.
-            Err(error) if lacks_files(&error) => return Ok(()),
+            Err(error) if is_fd_exhaustion(&error) => return Ok(()),
             draft => draft?,
         };
         self.sealed.extend(self.active.take().map(ActiveSegment::seal).transpose()?);
@@ -209,7 +209,7 @@ impl Writer {
         };
         self.active = Some(draft.complete(&header)?);
         self.shared.metrics.segments.store(self.segment_count(), Ordering::Relaxed);
-        let Position { vote, purged, committed, .. } = self.position;
+        let WriterState { vote, purged, committed, .. } = self.position;
         let carried = [vote.map(Record::Vote), purged.map(Record::Purge), committed.map(Record::Committed)];
         for record in carried.into_iter().flatten() {
             self.stage(&record).map_err(io::Error::other)?;
@@ -228,7 +228,7 @@ impl Writer {
         {
             let dir = match fs::File::open(self.config.segment_dir()) {
                 // A later pass deletes it.
-                Err(error) if lacks_files(&error) => break,
+                Err(error) if is_fd_exhaustion(&error) => break,
                 dir => dir?,
             };
             fs::remove_file(&oldest.path)?;
@@ -245,7 +245,7 @@ impl Writer {
 }
 
 /// Fails every remaining request with the fatal error.
-fn refuse_all(requests: &Receiver<Request>, failure: &WalFailure) {
+fn fail_all(requests: &Receiver<Request>, failure: &WalFailure) {
     while let Ok(request) = requests.recv() {
         match request {
             Request::Append { done, .. }
@@ -258,12 +258,12 @@ fn refuse_all(requests: &Receiver<Request>, failure: &WalFailure) {
 }
 
 impl super::WalMetrics {
-    fn record_sync(&self, took: Duration, bytes: usize) {
-        let nanos = u64::try_from(took.as_nanos()).unwrap_or(u64::MAX);
+    fn record_sync(&self, latency: Duration, bytes: usize) {
+        let nanos = u64::try_from(latency.as_nanos()).unwrap_or(u64::MAX);
         self.sync_last_nanos.store(nanos, Ordering::Relaxed);
         self.sync_max_nanos.fetch_max(nanos, Ordering::Relaxed);
         self.syncs.fetch_add(1, Ordering::Relaxed);
-        self.sync_times.add_time(took);
+        self.sync_times.add_time(latency);
         self.bytes_written.fetch_add(u64::try_from(bytes).unwrap_or(u64::MAX), Ordering::Relaxed);
     }
 }

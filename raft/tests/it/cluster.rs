@@ -8,30 +8,30 @@ use tessera_raft::cluster::{ClusterError, CommitError, Role, Store};
 use tokio::time::Instant;
 
 use crate::support::{
-    CLUSTER, LONG, Nodes, committed, counter, increment, quick_elections, set, short_log, status_of_all,
-    until, usage_key,
+    CLUSTER, TEST_TIMEOUT, TestCluster, assert_committed, counter, increment, quick_elections, set,
+    short_log, usage_key, wait_all_reachable, wait_until,
 };
 
 #[tokio::test]
 async fn commit_from_any_node_reaches_every_node() {
-    let nodes = Nodes::cluster(3, |_| {}).await;
+    let nodes = TestCluster::bootstrap(3, |_| {}).await;
     for node in 1..=3 {
         let name = format!("t{node}");
-        let revision = committed(nodes.get(node).commit(set(&name, node)).await);
+        let revision = assert_committed(nodes.get(node).commit(set(&name, node)).await);
         for store in nodes.all() {
-            let state = store.wait_applied(revision, Instant::now() + LONG).await.unwrap();
+            let state = store.wait_applied(revision, Instant::now() + TEST_TIMEOUT).await.unwrap();
             assert_eq!(counter(&*state, &name), node);
             assert_eq!(state.record(&usage_key(&name)).unwrap().revision, revision);
         }
     }
-    assert_eq!(nodes.agreed().await.history().number, 3);
+    assert_eq!(nodes.converged_state().await.history().number, 3);
 }
 
 #[tokio::test]
 async fn barrier_sees_what_any_node_has_committed() {
-    let nodes = Nodes::cluster(3, |_| {}).await;
+    let nodes = TestCluster::bootstrap(3, |_| {}).await;
     for round in 0..30 {
-        let revision = committed(nodes.get(1 + round % 3).commit(set("t", round)).await);
+        let revision = assert_committed(nodes.get(1 + round % 3).commit(set("t", round)).await);
         let state = nodes.get(1 + (round + 1) % 3).barrier().await.unwrap();
         assert!(state.revision() >= revision);
         assert_eq!(counter(&*state, "t"), round);
@@ -39,7 +39,7 @@ async fn barrier_sees_what_any_node_has_committed() {
 }
 
 /// Increments a shared counter until `times` commits succeed, and returns their revisions.
-async fn count_up(store: Store, times: usize) -> Vec<Revision> {
+async fn increment_repeatedly(store: Store, times: usize) -> Vec<Revision> {
     let mut revisions = Vec::new();
     while revisions.len() < times {
         let state = store.view();
@@ -47,7 +47,7 @@ async fn count_up(store: Store, times: usize) -> Vec<Revision> {
             Outcome::Committed(revision) => revisions.push(revision),
             Outcome::Conflict(dependency, revision) => {
                 assert_eq!(dependency, Dependency::Record(usage_key("shared")));
-                store.wait_applied(revision, Instant::now() + LONG).await.unwrap();
+                store.wait_applied(revision, Instant::now() + TEST_TIMEOUT).await.unwrap();
             }
             other @ (Outcome::Duplicate(_) | Outcome::UnknownSession) => panic!("{other:?}"),
         }
@@ -56,13 +56,13 @@ async fn count_up(store: Store, times: usize) -> Vec<Revision> {
 }
 
 #[tokio::test]
-async fn of_transactions_that_read_the_same_only_one_is_committed() {
-    let nodes = Nodes::cluster(3, |_| {}).await;
+async fn only_one_conflicting_transaction_commits() {
+    let nodes = TestCluster::bootstrap(3, |_| {}).await;
     let tasks: Vec<_> = nodes
         .all()
         .into_iter()
         .flat_map(|store| [store.clone(), store])
-        .map(|store| tokio::spawn(count_up(store, 10)))
+        .map(|store| tokio::spawn(increment_repeatedly(store, 10)))
         .collect();
     let mut revisions = BTreeSet::new();
     for task in tasks {
@@ -71,16 +71,16 @@ async fn of_transactions_that_read_the_same_only_one_is_committed() {
         }
     }
     assert_eq!(revisions.len(), 60);
-    assert_eq!(counter(&*nodes.agreed().await, "shared"), 60, "an increment was lost or duplicated");
+    assert_eq!(counter(&*nodes.converged_state().await, "shared"), 60, "an increment was lost or duplicated");
 }
 
 #[tokio::test]
-async fn everything_is_there_after_a_restart_of_all_nodes() {
-    let mut nodes = Nodes::cluster(3, quick_elections).await;
+async fn state_survives_full_cluster_restart() {
+    let mut nodes = TestCluster::bootstrap(3, quick_elections).await;
     for value in 1..=20 {
-        committed(nodes.get(1 + value % 3).commit(set("t", value)).await);
+        assert_committed(nodes.get(1 + value % 3).commit(set("t", value)).await);
     }
-    let before = nodes.agreed().await;
+    let before = nodes.converged_state().await;
     for node in 1..=3 {
         nodes.kill(node).await;
     }
@@ -93,24 +93,24 @@ async fn everything_is_there_after_a_restart_of_all_nodes() {
     let state = nodes.get(2).barrier().await.unwrap();
     assert_eq!(counter(&*state, "t"), 20);
     assert_eq!((state.revision(), state.history()), (before.revision(), before.history()));
-    committed(nodes.get(3).commit(set("t", 21)).await);
+    assert_committed(nodes.get(3).commit(set("t", 21)).await);
 }
 
 #[tokio::test]
 async fn single_node_is_a_cluster() {
-    let mut nodes = Nodes::cluster(1, |_| {}).await;
-    committed(nodes.get(1).commit(set("t", 1)).await);
+    let mut nodes = TestCluster::bootstrap(1, |_| {}).await;
+    assert_committed(nodes.get(1).commit(set("t", 1)).await);
     nodes.kill(1).await;
     let store = nodes.start(1).await;
     let state = store.barrier().await.unwrap();
     assert_eq!(counter(&*state, "t"), 1);
-    committed(store.commit(increment(&*state, "t")).await);
+    assert_committed(store.commit(increment(&*state, "t")).await);
     assert!(store.status().quorum);
 }
 
 #[tokio::test]
-async fn bootstrap_refuses_unusable_members() {
-    let mut nodes = Nodes::new(|_| {});
+async fn bootstrap_rejects_invalid_membership() {
+    let mut nodes = TestCluster::new(|_| {});
     nodes.start(1).await;
     nodes.start(2).await;
     let mut without = nodes.members();
@@ -124,7 +124,7 @@ async fn bootstrap_refuses_unusable_members() {
 
 #[tokio::test]
 async fn node_with_the_certificate_of_another_node_is_not_accepted() {
-    let mut nodes = Nodes::new(|config| config.commit_timeout = Duration::from_secs(2));
+    let mut nodes = TestCluster::new(|config| config.commit_timeout = Duration::from_secs(2));
     nodes.start(1).await;
     let mut config = nodes.config(2);
     config.tls = nodes.pki.node(7, CLUSTER);
@@ -141,7 +141,7 @@ async fn node_with_the_certificate_of_another_node_is_not_accepted() {
 
 #[tokio::test]
 async fn node_of_another_cluster_is_not_accepted() {
-    let mut nodes = Nodes::new(|config| config.commit_timeout = Duration::from_secs(2));
+    let mut nodes = TestCluster::new(|config| config.commit_timeout = Duration::from_secs(2));
     nodes.start(1).await;
     let other = "7c9e6679-7425-40de-944b-e07fc1f90ae7";
     let mut config = nodes.config(2);
@@ -154,38 +154,38 @@ async fn node_of_another_cluster_is_not_accepted() {
 }
 
 #[tokio::test]
-async fn node_that_was_away_gets_a_snapshot_and_the_missing_history() {
-    let mut nodes = Nodes::cluster(3, |config| config.snapshot = short_log()).await;
-    committed(nodes.get(1).commit(set("t", 0)).await);
-    nodes.agreed().await;
-    let away = nodes.a_follower().await;
-    nodes.kill(away).await;
+async fn lagging_node_receives_snapshot_and_history() {
+    let mut nodes = TestCluster::bootstrap(3, |config| config.snapshot = short_log()).await;
+    assert_committed(nodes.get(1).commit(set("t", 0)).await);
+    nodes.converged_state().await;
+    let offline = nodes.any_follower().await;
+    nodes.kill(offline).await;
     let mut last = Revision(0);
     for value in 1..=50 {
-        last = committed(nodes.all()[0].commit(set("t", value)).await);
+        last = assert_committed(nodes.all()[0].commit(set("t", value)).await);
     }
     // Snapshot both nodes, because either may be the leader when the third returns.
     for store in nodes.all() {
-        store.wait_applied(last, Instant::now() + LONG).await.unwrap();
+        store.wait_applied(last, Instant::now() + TEST_TIMEOUT).await.unwrap();
         store.snapshot().await.unwrap();
-        until("the node has a snapshot and purged its log", || {
+        wait_until("the node has a snapshot and purged its log", || {
             store.status().snapshot_index >= 50 && store.metrics().log_entries < 20
         })
         .await;
     }
-    let back = nodes.start(away).await;
-    let state = nodes.agreed().await;
+    let restarted = nodes.start(offline).await;
+    let state = nodes.converged_state().await;
     assert_eq!(counter(&*state, "t"), 50);
-    until("the node has installed a snapshot", || back.status().snapshot_index >= 50).await;
-    until("the history is complete", || back.history().status().complete == 51).await;
-    let verified = back.history().verify_tail(1).unwrap().unwrap();
+    wait_until("the node has installed a snapshot", || restarted.status().snapshot_index >= 50).await;
+    wait_until("the history is complete", || restarted.history().status().contiguous == 51).await;
+    let verified = restarted.history().verify_tail(1).unwrap().unwrap();
     assert_eq!(verified, (51, state.history().hash));
 }
 
 #[tokio::test]
 async fn node_is_added_promoted_and_removed() {
-    let mut nodes = Nodes::cluster(3, |_| {}).await;
-    committed(nodes.get(1).commit(set("t", 1)).await);
+    let mut nodes = TestCluster::bootstrap(3, |_| {}).await;
+    assert_committed(nodes.get(1).commit(set("t", 1)).await);
     let leader_id = nodes.leader().await;
     let leader = nodes.get(leader_id);
     let joined = nodes.start(4).await;
@@ -193,19 +193,23 @@ async fn node_is_added_promoted_and_removed() {
     leader.add_learner(4, nodes.member(4)).await.unwrap();
     let taken = leader.add_learner(5, nodes.member(4)).await;
     assert!(matches!(taken, Err(ClusterError::SameAddress(4, 5))));
-    until("the learner is in sync", || leader.lag(4) == Some(0) && joined.status().role == Role::Learner).await;
+    wait_until("the learner is in sync", || {
+        leader.lag(4) == Some(0) && joined.status().role == Role::Learner
+    })
+    .await;
     assert_eq!(counter(&*joined.barrier().await.unwrap(), "t"), 1);
-    committed(joined.commit(set("t", 2)).await);
+    assert_committed(joined.commit(set("t", 2)).await);
     leader.promote(4).await.unwrap();
-    until("node 4 is a voter", || joined.status().voters == [1, 2, 3, 4] && !joined.status().joint).await;
+    wait_until("node 4 is a voter", || joined.status().voters == [1, 2, 3, 4] && !joined.status().joint)
+        .await;
     assert!(matches!(leader.remove(leader_id).await, Err(ClusterError::IsLeader(id)) if id == leader_id));
     let refused = joined.remove(1).await;
     assert!(matches!(refused, Err(ClusterError::NotLeader { leader: Some(id) }) if id == leader_id));
     leader.remove(4).await.unwrap();
-    until("the node is removed", || leader.status().members.into_keys().eq([1, 2, 3])).await;
+    wait_until("the node is removed", || leader.status().members.into_keys().eq([1, 2, 3])).await;
     nodes.kill(4).await;
-    committed(nodes.get(2).commit(set("t", 3)).await);
-    let status = status_of_all(&leader).await;
+    assert_committed(nodes.get(2).commit(set("t", 3)).await);
+    let status = wait_all_reachable(&leader).await;
     assert!(status.iter().all(|node| node.voter && node.version == env!("CARGO_PKG_VERSION")));
     assert_eq!(status.iter().filter(|node| node.role == Some(Role::Leader)).count(), 1);
 }

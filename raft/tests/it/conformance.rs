@@ -11,7 +11,7 @@ use tempfile::TempDir;
 use tessera_raft::{
     log_store::{LogReader, LogStore},
     snapshot::SnapshotDir,
-    state_store::StateStore,
+    state_machine::StateMachine,
     type_config::{ClusterId, Membership, NodeInfo, TypeConfig},
     wal::{VoteRecord, Wal, WalConfig},
 };
@@ -97,25 +97,25 @@ struct Builder {
     segment_bytes: u64,
 }
 
-impl StoreBuilder<TypeConfig, SuiteLog, StateStore, TempDir> for Builder {
-    async fn build(&self) -> Result<(TempDir, SuiteLog, StateStore), StorageError<u64>> {
+impl StoreBuilder<TypeConfig, SuiteLog, StateMachine, TempDir> for Builder {
+    async fn build(&self) -> Result<(TempDir, SuiteLog, StateMachine), StorageError<u64>> {
         let temporary = tempfile::tempdir().unwrap();
         let config =
             WalConfig { segment_bytes: self.segment_bytes, ..WalConfig::new(temporary.path(), CLUSTER, 0) };
         let log = LogStore::open(config).unwrap();
         let dir = SnapshotDir::open(&temporary.path().join("snapshots"), CLUSTER).unwrap();
-        let machine = StateStore::open(dir, Box::new(|_| {}), 1).unwrap();
+        let machine = StateMachine::open(dir, Box::new(|_| {}), 1).unwrap();
         Ok((temporary, SuiteLog(log), machine))
     }
 }
 
 #[test]
-fn the_suite_of_openraft_passes() {
+fn openraft_suite_passes() {
     Suite::test_all(Builder { segment_bytes: tessera_raft::wal::SEGMENT_BYTES }).unwrap();
 }
 
 #[test]
-fn the_suite_of_openraft_passes_with_a_segment_per_write() {
+fn openraft_suite_passes_with_one_segment_per_write() {
     Suite::test_all(Builder { segment_bytes: 1 }).unwrap();
 }
 
@@ -136,7 +136,7 @@ fn normal(index: u64, length: usize) -> Entry<TypeConfig> {
 }
 
 #[test]
-fn entries_votes_and_members_come_back_after_reopening() {
+fn entries_vote_and_membership_survive_reopen() {
     use openraft::storage::RaftLogStorageExt;
 
     let dir = tempfile::tempdir().unwrap();
@@ -165,7 +165,7 @@ fn entries_votes_and_members_come_back_after_reopening() {
 }
 
 #[test]
-fn a_leader_comes_back_as_a_candidate_whichever_version_wrote_or_reads_its_log() {
+fn own_vote_is_never_stored_or_loaded_as_committed() {
     let dir = tempfile::tempdir().unwrap();
     let won = Vote::new_committed(4, 0);
     with_log(&dir, async |log| {
@@ -180,7 +180,7 @@ fn a_leader_comes_back_as_a_candidate_whichever_version_wrote_or_reads_its_log()
 }
 
 #[test]
-fn a_read_for_a_follower_is_limited_in_bytes_and_never_empty_at_a_leader() {
+fn replication_read_is_size_limited_and_non_empty_on_leader() {
     use openraft::storage::RaftLogStorageExt;
 
     let dir = tempfile::tempdir().unwrap();

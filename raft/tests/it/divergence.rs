@@ -21,7 +21,8 @@ use tessera_raft::{
 use tokio::time::Instant;
 
 use crate::support::{
-    CLUSTER, LONG, Nodes, committed, counter, set, short_log, status_of_all, until, usage_key,
+    CLUSTER, TEST_TIMEOUT, TestCluster, assert_committed, counter, set, short_log, usage_key,
+    wait_all_reachable, wait_until,
 };
 
 /// Section of the records in a snapshot file.
@@ -29,9 +30,9 @@ const RECORDS: u8 = 2;
 
 /// Captures the process's log output. Only one test uses it.
 #[derive(Clone)]
-struct Log(Arc<Mutex<Vec<u8>>>);
+struct CapturedLog(Arc<Mutex<Vec<u8>>>);
 
-impl io::Write for Log {
+impl io::Write for CapturedLog {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.0.lock().unwrap().extend_from_slice(bytes);
         Ok(bytes.len())
@@ -42,10 +43,10 @@ impl io::Write for Log {
     }
 }
 
-fn log() -> &'static Log {
-    static LOG: OnceLock<Log> = OnceLock::new();
+fn log() -> &'static CapturedLog {
+    static LOG: OnceLock<CapturedLog> = OnceLock::new();
     LOG.get_or_init(|| {
-        let log = Log(Arc::default());
+        let log = CapturedLog(Arc::default());
         let writer = log.clone();
         tracing_subscriber::fmt()
             .with_max_level(tracing::Level::ERROR)
@@ -68,9 +69,9 @@ fn cluster_id() -> ClusterId {
 fn alter_snapshot(data_dir: &Path, name: &str, value: u64) {
     let snapshots = SnapshotDir::open(&data_dir.join("snapshots"), cluster_id()).unwrap();
     let original = snapshots.newest().unwrap().unwrap();
-    let folder = TempDir::new().unwrap();
+    let dir = TempDir::new().unwrap();
     let mut writer =
-        SnapshotDir::open(folder.path(), cluster_id()).unwrap().begin(original.header.clone()).unwrap();
+        SnapshotDir::open(dir.path(), cluster_id()).unwrap().begin(original.header.clone()).unwrap();
     let mut reader = SnapshotReader::open(&original.path, cluster_id()).unwrap();
     let mut altered = 0;
     while let Some((section, bytes)) = reader.next_record().unwrap() {
@@ -94,9 +95,9 @@ fn alter_snapshot(data_dir: &Path, name: &str, value: u64) {
 
 /// Repeats the comparison until `running` nodes respond, because each one waits only two seconds per member.
 async fn states(store: &Store, running: usize) -> Vec<ComparedState> {
-    let deadline = Instant::now() + LONG;
+    let deadline = Instant::now() + TEST_TIMEOUT;
     loop {
-        let states = store.compare_states(LONG).await.unwrap();
+        let states = store.compare_states(TEST_TIMEOUT).await.unwrap();
         if states.iter().filter(|state| state.checkpoint.is_some()).count() >= running {
             return states;
         }
@@ -105,22 +106,23 @@ async fn states(store: &Store, running: usize) -> Vec<ComparedState> {
 }
 
 #[tokio::test]
-async fn nodes_that_hold_the_same_are_equal_at_every_checkpoint() {
-    let nodes = Nodes::cluster(3, |config| config.checkpoint_interval = Duration::from_millis(300)).await;
-    committed(nodes.get(1).commit(set("t", 1)).await);
-    until("checkpoints are created automatically", || {
+async fn identical_states_match_at_every_checkpoint() {
+    let nodes =
+        TestCluster::bootstrap(3, |config| config.checkpoint_interval = Duration::from_millis(300)).await;
+    assert_committed(nodes.get(1).commit(set("t", 1)).await);
+    wait_until("checkpoints are created automatically", || {
         nodes.all().iter().all(|store| store.metrics().checkpoint_index > 0)
     })
     .await;
-    let follower = nodes.get(nodes.a_follower().await);
+    let follower = nodes.get(nodes.any_follower().await);
     for value in 2..5 {
-        committed(nodes.get(1).commit(set("t", value)).await);
+        assert_committed(nodes.get(1).commit(set("t", value)).await);
         let states = states(&follower, 3).await;
         assert_eq!(states.iter().map(|state| state.node).collect::<Vec<_>>(), [1, 2, 3]);
         assert!(states.iter().all(|state| state.equal && state.checkpoint.is_some()), "{states:?}");
     }
     // With no further writes, the checkpoint digest must match the current state.
-    until("the newest checkpoint has the digest of the state", || {
+    wait_until("the newest checkpoint has the digest of the state", || {
         follower.checkpoints().last().is_some_and(|newest| newest.digest == follower.view().digest())
     })
     .await;
@@ -128,39 +130,39 @@ async fn nodes_that_hold_the_same_are_equal_at_every_checkpoint() {
 }
 
 #[tokio::test]
-async fn a_node_that_does_not_answer_is_not_counted_as_equal() {
-    let mut nodes = Nodes::cluster(3, |_| {}).await;
-    let away = nodes.a_follower().await;
-    nodes.kill(away).await;
+async fn unreachable_node_is_not_reported_as_equal() {
+    let mut nodes = TestCluster::bootstrap(3, |_| {}).await;
+    let offline = nodes.any_follower().await;
+    nodes.kill(offline).await;
     let leader = nodes.get(nodes.leader().await);
     for state in states(&leader, 2).await {
-        assert_eq!((state.equal, state.checkpoint.is_some()), (state.node != away, state.node != away));
+        assert_eq!((state.equal, state.checkpoint.is_some()), (state.node != offline, state.node != offline));
     }
     assert!(leader.status().diverged_from.is_empty(), "an unreachable node has not diverged");
 }
 
 #[tokio::test]
-async fn a_node_with_an_altered_record_is_found_and_named() {
+async fn altered_node_is_detected_and_reported() {
     log();
-    let mut nodes = Nodes::cluster(3, |config| {
+    let mut nodes = TestCluster::bootstrap(3, |config| {
         config.snapshot = short_log();
         config.checkpoint_interval = Duration::from_secs(3600);
     })
     .await;
     for value in 1..=20 {
-        committed(nodes.get(1).commit(set("t", value)).await);
+        assert_committed(nodes.get(1).commit(set("t", value)).await);
     }
-    committed(nodes.get(1).commit(set("other", 7)).await);
-    nodes.agreed().await;
-    let victim = nodes.a_follower().await;
+    assert_committed(nodes.get(1).commit(set("other", 7)).await);
+    nodes.converged_state().await;
+    let victim = nodes.any_follower().await;
     let leader = nodes.leader().await;
     nodes.get(victim).snapshot().await.unwrap();
-    until("the follower has a snapshot", || nodes.get(victim).status().snapshot_index > 20).await;
+    wait_until("the follower has a snapshot", || nodes.get(victim).status().snapshot_index > 20).await;
     nodes.kill(victim).await;
     alter_snapshot(&nodes.data_dir(victim), "other", 8);
     let store = nodes.start(victim).await;
     // The altered node keeps serving requests.
-    committed(store.commit(set("t", 21)).await);
+    assert_committed(store.commit(set("t", 21)).await);
     assert_eq!(counter(&*store.barrier().await.unwrap(), "other"), 8);
     assert_eq!(counter(&*nodes.get(leader).barrier().await.unwrap(), "other"), 7);
 
@@ -172,14 +174,14 @@ async fn a_node_with_an_altered_record_is_found_and_named() {
     assert_eq!(nodes.get(leader).status().diverged_from, [victim]);
     assert_eq!(nodes.get(leader).metrics().diverged_nodes, 1);
     // Every node runs its own comparison, including the altered one.
-    until("the node sees that it differs from both others", || {
+    wait_until("the node sees that it differs from both others", || {
         nodes.get(victim).status().diverged_from.len() == 2
     })
     .await;
-    let seen = status_of_all(&nodes.get(leader)).await;
-    let of_victim = seen.iter().find(|node| node.id == victim).unwrap();
-    assert_eq!(of_victim.diverged_from.len(), 2);
-    let index = of_victim.checkpoint.unwrap().index;
+    let seen = wait_all_reachable(&nodes.get(leader)).await;
+    let victim_status = seen.iter().find(|node| node.id == victim).unwrap();
+    assert_eq!(victim_status.diverged_from.len(), 2);
+    let index = victim_status.checkpoint.unwrap().index;
     let line = format!("the states of node {leader} and node {victim} differ at log index {index}");
     assert!(logged(&line), "{line} not logged");
 }

@@ -13,7 +13,9 @@ use std::{
 use bytes::Bytes;
 use tessera_raft::{
     type_config::ClusterId,
-    wal::{Done, EntryKind, EntryRecord, LogContents, LogPosition, OpenError, VoteRecord, Wal, WalConfig},
+    wal::{
+        Completion, EntryKind, EntryRecord, LogContents, LogPosition, OpenError, VoteRecord, Wal, WalConfig,
+    },
 };
 
 const CHILD_DIR: &str = "TESSERA_KILL_CHILD";
@@ -124,7 +126,7 @@ fn config(dir: &Path) -> WalConfig {
     WalConfig { segment_bytes: 64 * 1024, ..WalConfig::new(dir, ClusterId(9), 1) }
 }
 
-fn request(wal: &Wal, operation: Operation, done: Done) {
+fn request(wal: &Wal, operation: Operation, done: Completion) {
     match operation {
         Operation::Append(entries) => wal.append(entries, done),
         Operation::Vote(vote) => wal.save_vote(vote, done),
@@ -262,33 +264,33 @@ fn used(path: &Path) -> u64 {
 
 /// Recovery results for one kind of corruption.
 #[derive(Default, Debug)]
-struct Verdicts {
+struct RecoveryCounts {
     opened: u64,
-    refused: u64,
+    rejected: u64,
 }
 
 /// Corrupts copies of a log. Each must either recover all acknowledged data or fail with recovery instructions.
-fn check_damage(damage: impl Fn(&Path, &mut Random)) -> Verdicts {
+fn check_corruption(corrupt: impl Fn(&Path, &mut Random)) -> RecoveryCounts {
     let original = tempfile::tempdir().unwrap();
     let model = killed_log(original.path());
-    let mut verdicts = Verdicts::default();
+    let mut counts = RecoveryCounts::default();
     for seed in 0..COPIES {
         let copy = tempfile::tempdir().unwrap();
         copy_dir(original.path(), copy.path());
-        damage(copy.path(), &mut Random(seed));
+        corrupt(copy.path(), &mut Random(seed));
         match Wal::open(config(copy.path())) {
             Ok((_wal, contents)) => {
                 assert_eq!(Model::of(&contents), model, "seed {seed}: recovered different contents");
-                verdicts.opened += 1;
+                counts.opened += 1;
             }
-            Err(error @ OpenError::Damaged { .. }) => {
+            Err(error @ OpenError::Corrupt { .. }) => {
                 assert!(error.to_string().contains("tessera cluster join"), "{error}");
-                verdicts.refused += 1;
+                counts.rejected += 1;
             }
             Err(error) => panic!("seed {seed}: {error}"),
         }
     }
-    verdicts
+    counts
 }
 
 /// Overwrites a byte range with zeros, or with random bytes that differ from the originals.
@@ -314,88 +316,88 @@ fn tail_length(random: &mut Random) -> u64 {
 }
 
 #[test]
-fn a_zeroed_end_of_acknowledged_records_is_refused() {
-    let verdicts = check_damage(|dir, random| {
+fn zeroed_acknowledged_tail_is_rejected() {
+    let counts = check_corruption(|dir, random| {
         let path = newest(dir);
         let end = used(&path);
         let length = tail_length(random);
         overwrite(&path, end - length, length, None);
     });
-    assert_eq!(verdicts.refused, COPIES, "{verdicts:?}");
+    assert_eq!(counts.rejected, COPIES, "{counts:?}");
 }
 
 #[test]
-fn a_randomised_end_of_acknowledged_records_is_refused() {
-    let verdicts = check_damage(|dir, random| {
+fn garbled_acknowledged_tail_is_rejected() {
+    let counts = check_corruption(|dir, random| {
         let path = newest(dir);
         let end = used(&path);
         let length = tail_length(random);
         overwrite(&path, end - length, length, Some(random));
     });
-    assert_eq!(verdicts.refused, COPIES, "{verdicts:?}");
+    assert_eq!(counts.rejected, COPIES, "{counts:?}");
 }
 
 #[test]
-fn garbage_behind_the_last_record_is_cut_off() {
-    let verdicts = check_damage(|dir, random| {
+fn trailing_garbage_is_discarded() {
+    let counts = check_corruption(|dir, random| {
         let path = newest(dir);
         let from = used(&path) + 16;
         overwrite(&path, from, 300, Some(random));
     });
-    assert_eq!(verdicts.opened, COPIES, "{verdicts:?}");
+    assert_eq!(counts.opened, COPIES, "{counts:?}");
 }
 
 #[test]
-fn one_changed_byte_anywhere_in_the_records_is_refused() {
-    let verdicts = check_damage(|dir, random| {
+fn single_corrupt_byte_is_rejected() {
+    let counts = check_corruption(|dir, random| {
         let paths = segments(dir);
         let count = u64::try_from(paths.len()).unwrap();
         let path = &paths[usize::try_from(random.below(count)).unwrap()];
-        let place = random.below(used(path));
-        overwrite(path, place, 1, Some(random));
+        let offset = random.below(used(path));
+        overwrite(path, offset, 1, Some(random));
     });
-    assert_eq!(verdicts.refused, COPIES, "{verdicts:?}");
+    assert_eq!(counts.rejected, COPIES, "{counts:?}");
 }
 
 #[test]
-fn a_file_shortened_by_4_kib_of_records_is_refused() {
-    let verdicts = check_damage(|dir, random| {
+fn truncation_by_4_kib_is_rejected() {
+    let counts = check_corruption(|dir, random| {
         let path = newest(dir);
         let end = used(&path);
         let length = end - 4096 - random.below(512);
         OpenOptions::new().write(true).open(&path).unwrap().set_len(length).unwrap();
     });
-    assert_eq!(verdicts.refused, COPIES, "{verdicts:?}");
+    assert_eq!(counts.rejected, COPIES, "{counts:?}");
 }
 
 #[test]
-fn a_file_shortened_to_a_block_boundary_is_refused() {
-    let verdicts = check_damage(|dir, random| {
+fn truncation_at_block_boundary_is_rejected() {
+    let counts = check_corruption(|dir, random| {
         let path = newest(dir);
         let boundary = ((used(&path) - 1) / 4096 - random.below(2)) * 4096;
         OpenOptions::new().write(true).open(&path).unwrap().set_len(boundary).unwrap();
     });
-    assert_eq!(verdicts.refused, COPIES, "{verdicts:?}");
+    assert_eq!(counts.rejected, COPIES, "{counts:?}");
 }
 
 #[test]
-fn a_missing_segment_is_refused() {
-    let verdicts = check_damage(|dir, random| {
+fn missing_segment_is_rejected() {
+    let counts = check_corruption(|dir, random| {
         let paths = segments(dir);
         let count = u64::try_from(paths.len()).unwrap();
         fs::remove_file(&paths[usize::try_from(random.below(count)).unwrap()]).unwrap();
     });
     // The deleted segment may have contained only purged entries, which is harmless.
-    assert!(verdicts.refused > 0, "{verdicts:?}");
+    assert!(counts.rejected > 0, "{counts:?}");
 }
 
-fn settle(receiver: &Receiver<Result<(), tessera_raft::wal::WalFailure>>) {
-    receiver.recv_timeout(crate::support::LONG).unwrap().unwrap();
+fn wait_durable(receiver: &Receiver<Result<(), tessera_raft::wal::WalFailure>>) {
+    receiver.recv_timeout(crate::support::TEST_TIMEOUT).unwrap().unwrap();
 }
 
 /// A backup of the log restored next to a newer high-water mark: later entries or votes are missing.
 #[test]
-fn a_restored_older_log_is_refused() {
+fn stale_log_copy_is_rejected() {
     for only_vote in [false, true] {
         let dir = tempfile::tempdir().unwrap();
         let backup = tempfile::tempdir().unwrap();
@@ -414,7 +416,7 @@ fn a_restored_older_log_is_refused() {
         };
         model.apply(&operation);
         request(&wal, operation, Box::new(move |outcome| sender.send(outcome).unwrap()));
-        settle(&receiver);
+        wait_durable(&receiver);
         drop(wal);
         fs::remove_dir_all(dir.path().join("wal")).unwrap();
         copy_dir(&backup.path().join("wal"), &dir.path().join("wal"));

@@ -5,17 +5,17 @@ use std::{env, fs::File, process::Command, sync::mpsc::channel};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tessera_raft::{
     type_config::ClusterId,
-    wal::{Done, EntryKind, EntryRecord, LogPosition, Wal, WalConfig},
+    wal::{Completion, EntryKind, EntryRecord, LogPosition, Wal, WalConfig},
 };
 
-use crate::support::LONG;
+use crate::support::TEST_TIMEOUT;
 
 const IN_CHILD: &str = "TESSERA_TEST_WITHOUT_FILE_HANDLES";
 
-fn durable(request: impl FnOnce(Done)) {
+fn wait_durable(request: impl FnOnce(Completion)) {
     let (sender, receiver) = channel();
     request(Box::new(move |outcome| sender.send(outcome).unwrap()));
-    receiver.recv_timeout(LONG).unwrap().unwrap();
+    receiver.recv_timeout(TEST_TIMEOUT).unwrap().unwrap();
 }
 
 const fn position(index: u64) -> LogPosition {
@@ -26,7 +26,7 @@ const fn position(index: u64) -> LogPosition {
 fn append(wal: &Wal, index: u64) {
     let entry =
         EntryRecord { position: position(index), kind: EntryKind::Normal, body: vec![7; 4096].into() };
-    durable(|done| wal.append(vec![entry], done));
+    wait_durable(|done| wal.append(vec![entry], done));
 }
 
 #[test]
@@ -36,8 +36,8 @@ fn the_log_is_written_while_no_file_can_be_opened() {
         let name = "file_handles::the_log_is_written_while_no_file_can_be_opened";
         let child =
             Command::new(env::current_exe().unwrap()).args(["--exact", name]).env(IN_CHILD, "1").output();
-        let said = String::from_utf8(child.unwrap().stdout).unwrap();
-        assert!(said.contains("ok. 1 passed"), "{said}");
+        let stdout = String::from_utf8(child.unwrap().stdout).unwrap();
+        assert!(stdout.contains("ok. 1 passed"), "{stdout}");
         return;
     }
     let dir = tempfile::tempdir().unwrap();
@@ -48,7 +48,7 @@ fn the_log_is_written_while_no_file_can_be_opened() {
     let limit = getrlimit(Resource::Nofile);
     setrlimit(Resource::Nofile, Rlimit { current: Some(0), ..limit }).unwrap();
     assert!(File::open(dir.path()).is_err());
-    durable(|done| wal.purge(position(1), done));
+    wait_durable(|done| wal.purge(position(1), done));
     (3..6).for_each(|index| append(&wal, index));
     assert_eq!(wal.metrics().segments(), 3, "no segment was added or deleted");
     setrlimit(Resource::Nofile, limit).unwrap();

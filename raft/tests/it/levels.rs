@@ -13,14 +13,15 @@ use tessera_raft::{
 use tokio::time::Instant;
 
 use crate::support::{
-    LONG, Nodes, committed, counter, holds, open, quick_elections, set, short_log, status_of_all, until,
+    TEST_TIMEOUT, TestCluster, assert_committed, assert_stays_true, counter, open, quick_elections, set,
+    short_log, wait_all_reachable, wait_until,
 };
 
 /// A version that is one format level ahead.
 const NEWER: u32 = FIRST_LEVEL + 1;
 
 /// Builds the transaction that raises the format level.
-pub(crate) fn raise(state: &State, level: u32) -> Txn {
+pub(crate) fn raise_level(state: &State, level: u32) -> Txn {
     let revision = state.record(&Key::FormatLevel).map(|slot| slot.revision).unwrap_or_default();
     Txn {
         expects: vec![Expectation { dependency: Dependency::Record(Key::FormatLevel), revision }],
@@ -35,30 +36,30 @@ fn newer(mut config: StoreConfig) -> StoreConfig {
 }
 
 /// Starts three nodes of the newer version and raises the format level.
-async fn raised() -> Nodes {
-    let nodes = Nodes::cluster(3, |config| {
+async fn upgraded_cluster() -> TestCluster {
+    let nodes = TestCluster::bootstrap(3, |config| {
         config.format_level = NEWER;
         config.snapshot = short_log();
     })
     .await;
     let store = nodes.get(1);
-    until("a leader is elected", || store.status().leader.is_some()).await;
-    assert_eq!(wait_raisable(&store).await, NEWER);
-    committed(store.commit(raise(&store.view(), NEWER)).await);
-    nodes.agreed().await;
+    wait_until("a leader is elected", || store.status().leader.is_some()).await;
+    assert_eq!(wait_for_upgrade(&store).await, NEWER);
+    assert_committed(store.commit(raise_level(&store.view(), NEWER)).await);
+    nodes.converged_state().await;
     nodes
 }
 
-async fn level_when_known(store: &Store) -> Option<u32> {
-    status_of_all(store).await;
-    store.raisable_level().await
+async fn available_upgrade(store: &Store) -> Option<u32> {
+    wait_all_reachable(store).await;
+    store.available_format_upgrade().await
 }
 
 /// Waits until the level can be raised, which requires every member to respond in time.
-async fn wait_raisable(store: &Store) -> u32 {
-    let deadline = Instant::now() + LONG;
+async fn wait_for_upgrade(store: &Store) -> u32 {
+    let deadline = Instant::now() + TEST_TIMEOUT;
     loop {
-        if let Some(level) = level_when_known(store).await {
+        if let Some(level) = available_upgrade(store).await {
             return level;
         }
         assert!(Instant::now() < deadline, "the level cannot be raised");
@@ -66,7 +67,7 @@ async fn wait_raisable(store: &Store) -> u32 {
 }
 
 /// Formats an error and all its sources.
-fn chain(error: &dyn std::error::Error) -> String {
+fn error_chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();
     while let Some(error) = source {
@@ -77,57 +78,57 @@ fn chain(error: &dyn std::error::Error) -> String {
 }
 
 #[tokio::test]
-async fn cluster_works_at_the_level_of_its_oldest_version_until_the_last_node_is_upgraded() {
-    let mut nodes = Nodes::cluster(3, |config| {
+async fn level_stays_low_until_all_nodes_are_upgraded() {
+    let mut nodes = TestCluster::bootstrap(3, |config| {
         quick_elections(config);
         config.format_level = FIRST_LEVEL;
     })
     .await;
     for node in 1..=3 {
-        committed(nodes.get(node).commit(set("t", node)).await);
+        assert_committed(nodes.get(node).commit(set("t", node)).await);
         let status = nodes.get(node).status();
         assert_eq!((status.format_level, status.supported_level), (FIRST_LEVEL, FIRST_LEVEL));
         let any = nodes.get(1 + node % 3);
-        assert_eq!(level_when_known(&any).await, None, "node {node} and later ones are still old");
+        assert_eq!(available_upgrade(&any).await, None, "node {node} and later ones are still old");
         nodes.kill(node).await;
         nodes.leader().await;
         let config = newer(nodes.config(node));
         nodes.start_with(node, config).await;
         nodes.leader().await;
-        committed(nodes.get(node).commit(set("t", 10 + node)).await);
+        assert_committed(nodes.get(node).commit(set("t", 10 + node)).await);
     }
     let store = nodes.get(2);
-    assert_eq!(wait_raisable(&store).await, NEWER);
-    committed(store.commit(raise(&store.view(), NEWER)).await);
-    let state = nodes.agreed().await;
+    assert_eq!(wait_for_upgrade(&store).await, NEWER);
+    assert_committed(store.commit(raise_level(&store.view(), NEWER)).await);
+    let state = nodes.converged_state().await;
     assert_eq!((state.format_level(), counter(&*state, "t")), (NEWER, 13));
-    assert_eq!(level_when_known(&store).await, None, "already at the highest level");
+    assert_eq!(available_upgrade(&store).await, None, "already at the highest level");
 }
 
 #[tokio::test]
-async fn level_is_not_raised_while_a_member_does_not_answer() {
-    let mut nodes = Nodes::cluster(3, |config| config.format_level = NEWER).await;
-    let away = nodes.a_follower().await;
-    nodes.kill(away).await;
+async fn level_is_not_raised_while_a_member_is_unreachable() {
+    let mut nodes = TestCluster::bootstrap(3, |config| config.format_level = NEWER).await;
+    let offline = nodes.any_follower().await;
+    nodes.kill(offline).await;
     let leader = nodes.get(nodes.leader().await);
-    assert_eq!(leader.raisable_level().await, None);
+    assert_eq!(leader.available_format_upgrade().await, None);
 }
 
 #[tokio::test]
-async fn node_that_was_downgraded_stops_and_says_why() {
-    let mut nodes = raised().await;
-    let victim = nodes.a_follower().await;
+async fn downgraded_node_stops_with_clear_error() {
+    let mut nodes = upgraded_cluster().await;
+    let victim = nodes.any_follower().await;
     nodes.kill(victim).await;
     let mut old = nodes.config(victim);
     old.format_level = FIRST_LEVEL;
     // Without a snapshot, the node stops at the entry that raised the level, or at the first message from a peer.
     match open(old.clone()).await {
         Err(error) => {
-            let text = chain(&error);
+            let text = error_chain(&error);
             assert!(text.contains("level 2") && text.contains("upgrade this node"), "{text}");
         }
         Ok(store) => {
-            until("the node stops", || !store.status().running).await;
+            wait_until("the node stops", || !store.status().running).await;
             assert_eq!(store.view().format_level(), FIRST_LEVEL, "nothing of the new level is applied");
             store.kill().await;
         }
@@ -135,21 +136,21 @@ async fn node_that_was_downgraded_stops_and_says_why() {
     // Repeat with a snapshot at the newer level.
     nodes.start(victim).await;
     nodes.leader().await;
-    nodes.agreed().await;
+    nodes.converged_state().await;
     nodes.get(victim).snapshot().await.unwrap();
-    until("there is a snapshot", || nodes.get(victim).status().snapshot_index > 0).await;
+    wait_until("there is a snapshot", || nodes.get(victim).status().snapshot_index > 0).await;
     nodes.kill(victim).await;
     let error = open(old).await.expect_err("loaded a snapshot with an unsupported level");
-    let text = chain(&error);
+    let text = error_chain(&error);
     assert!(text.contains("format level 2") && text.contains("upgrade this node"), "{text}");
     // After upgrading, the node rejoins.
     nodes.start(victim).await;
-    committed(nodes.get(victim).commit(set("t", 1)).await);
+    assert_committed(nodes.get(victim).commit(set("t", 1)).await);
 }
 
 #[tokio::test]
 async fn old_version_that_joins_a_newer_cluster_is_refused() {
-    let mut nodes = raised().await;
+    let mut nodes = upgraded_cluster().await;
     let mut old = nodes.config(4);
     old.format_level = FIRST_LEVEL;
     old.commit_timeout = Duration::from_secs(1);
@@ -157,10 +158,11 @@ async fn old_version_that_joins_a_newer_cluster_is_refused() {
     let joining = nodes.start_with(4, old).await;
     // The others commit the membership change itself.
     leader.add_learner(4, nodes.member(4)).await.unwrap();
-    holds("nothing reaches the old node", Duration::from_secs(2), || !joining.is_initialized()).await;
+    assert_stays_true("nothing reaches the old node", Duration::from_secs(2), || !joining.is_initialized())
+        .await;
     assert!(matches!(joining.commit(set("t", 1)).await, Err(CommitError::Unavailable)));
     let status = leader.cluster_status().await;
     let refused = status.iter().find(|node| node.id == 4).unwrap();
     assert!(!refused.reachable);
-    committed(leader.commit(set("t", 2)).await);
+    assert_committed(leader.commit(set("t", 2)).await);
 }

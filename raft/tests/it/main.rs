@@ -3,15 +3,17 @@
 #[cfg(test)]
 mod admission;
 #[cfg(test)]
+mod at_most_once;
+#[cfg(test)]
 mod audit;
 #[cfg(test)]
-mod away;
+mod catch_up;
 #[cfg(test)]
 mod cluster;
 #[cfg(test)]
 mod conformance;
 #[cfg(test)]
-mod deposed;
+mod deposed_leader;
 #[cfg(test)]
 mod divergence;
 #[cfg(test)]
@@ -21,13 +23,11 @@ mod failover;
 #[cfg(test)]
 mod file_handles;
 #[cfg(test)]
-mod frozen;
-#[cfg(test)]
-mod interrupted_change;
+mod golden_format;
 #[cfg(test)]
 mod levels;
 #[cfg(test)]
-mod replay;
+mod membership_change;
 #[cfg(test)]
 mod restore;
 #[cfg(test)]

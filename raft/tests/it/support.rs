@@ -27,24 +27,24 @@ pub(crate) const CLUSTER: &str = "0f8fad5b-d9cb-469f-a165-70867728950e";
 /// All nodes of a test belong to one cluster from the start.
 const GENESIS: [u8; 16] = [7; 16];
 /// Timeout for every wait and commit. It only guards against hangs.
-pub(crate) const LONG: Duration = Duration::from_secs(60);
+pub(crate) const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Default timing. The long election timeout avoids spurious elections on a busy machine, while still allowing a retry
 /// within [`TEST_TIMEOUT`].
-const STABLE: Timing = Timing { heartbeat_ms: 500, election_min_ms: 2000, election_max_ms: 20_000 };
+const STABLE_TIMING: Timing = Timing { heartbeat_ms: 500, election_min_ms: 2000, election_max_ms: 20_000 };
 /// For tests that wait for an election timeout, see [`quick_elections`].
-const QUICK: Timing = Timing { election_max_ms: 3000, ..STABLE };
+const QUICK_TIMING: Timing = Timing { election_max_ms: 3000, ..STABLE_TIMING };
 /// Long enough for the election timeout to expire with [`quick_elections`].
-pub(crate) const SILENCE: Duration = Duration::from_millis(QUICK.election_max_ms + 500);
+pub(crate) const PAST_ELECTION_TIMEOUT: Duration = Duration::from_millis(QUICK_TIMING.election_max_ms + 500);
 
 /// Shortens the election timeout, so that a failed leader is replaced within seconds.
 pub(crate) fn quick_elections(config: &mut StoreConfig) {
-    config.timing = QUICK;
+    config.timing = QUICK_TIMING;
 }
 
 /// Opens a store; waits while its previous instance still holds the address or the log.
 pub(crate) async fn open(config: StoreConfig) -> Result<Store, OpenError> {
-    let deadline = Instant::now() + LONG;
+    let deadline = Instant::now() + TEST_TIMEOUT;
     loop {
         match Store::open(config.clone()).await {
             Err(
@@ -97,16 +97,16 @@ impl Pki {
 }
 
 /// A set of in-process nodes. A stopped node keeps its directory and address.
-pub(crate) struct Nodes {
+pub(crate) struct TestCluster {
     pub(crate) pki: Pki,
     dir: TempDir,
     addresses: BTreeMap<u64, SocketAddr>,
     ports: Mutex<BTreeMap<u64, TcpSocket>>,
     running: BTreeMap<u64, Store>,
-    change: Arc<dyn Fn(&mut StoreConfig) + Send + Sync>,
+    configure: Arc<dyn Fn(&mut StoreConfig) + Send + Sync>,
 }
 
-impl Nodes {
+impl TestCluster {
     pub(crate) fn new(change: impl Fn(&mut StoreConfig) + Send + Sync + 'static) -> Self {
         Self {
             pki: Pki::new(),
@@ -114,7 +114,7 @@ impl Nodes {
             addresses: BTreeMap::new(),
             ports: Mutex::default(),
             running: BTreeMap::new(),
-            change: Arc::new(change),
+            configure: Arc::new(change),
         }
     }
 
@@ -123,9 +123,9 @@ impl Nodes {
             self.ports.lock().unwrap().entry(node).or_insert_with(reserve_port).local_addr().unwrap();
         let tls = self.pki.node(node, CLUSTER);
         let mut config = StoreConfig::new(self.data_dir(node), CLUSTER.into(), node, listen, tls);
-        config.commit_timeout = LONG;
-        config.timing = STABLE;
-        (self.change)(&mut config);
+        config.commit_timeout = TEST_TIMEOUT;
+        config.timing = STABLE_TIMING;
+        (self.configure)(&mut config);
         config
     }
 
@@ -139,7 +139,8 @@ impl Nodes {
     }
 
     pub(crate) async fn start_with(&mut self, node: u64, config: StoreConfig) -> Store {
-        let store = open(config).await.unwrap_or_else(|error| panic!("failed to start node {node}: {error:?}"));
+        let store =
+            open(config).await.unwrap_or_else(|error| panic!("failed to start node {node}: {error:?}"));
         store.admit(GENESIS).await.unwrap();
         self.addresses.insert(node, store.listen_addr());
         self.running.insert(node, store.clone());
@@ -175,7 +176,7 @@ impl Nodes {
             data_dir: self.data_dir(1),
             cluster_id: CLUSTER.to_owned(),
             node_id: 1,
-            place: self.member(1),
+            advertised: self.member(1),
         }
     }
 
@@ -184,7 +185,7 @@ impl Nodes {
     }
 
     /// Starts nodes 1 to `count`, bootstraps them from node 1 and waits for a leader.
-    pub(crate) async fn cluster(
+    pub(crate) async fn bootstrap(
         count: u64,
         change: impl Fn(&mut StoreConfig) + Send + Sync + 'static,
     ) -> Self {
@@ -200,7 +201,7 @@ impl Nodes {
     /// Waits until all running nodes agree on a leader, and returns it.
     pub(crate) async fn leader(&self) -> u64 {
         let mut leader = 0;
-        until("the nodes agree on a leader", || {
+        wait_until("the nodes agree on a leader", || {
             let seen: Vec<_> = self.all().iter().map(|store| store.status()).collect();
             let Some(first) = seen[0].leader.filter(|id| self.running.contains_key(id)) else { return false };
             leader = first;
@@ -213,8 +214,8 @@ impl Nodes {
 
     /// Retries the leadership transfer until `target` is the leader. An attempt can fail because of new log entries or,
     /// with five voters, an unexpired leader lease.
-    pub(crate) async fn hand_over(&self, target: u64) {
-        let deadline = Instant::now() + LONG;
+    pub(crate) async fn transfer_leadership(&self, target: u64) {
+        let deadline = Instant::now() + TEST_TIMEOUT;
         loop {
             let leader = self.leader().await;
             if leader == target {
@@ -225,18 +226,18 @@ impl Nodes {
         }
     }
 
-    pub(crate) async fn a_follower(&self) -> u64 {
+    pub(crate) async fn any_follower(&self) -> u64 {
         let leader = self.leader().await;
         *self.running.keys().find(|id| **id != leader).unwrap()
     }
 
     /// Waits until all running nodes have the same state, and returns it.
-    pub(crate) async fn agreed(&self) -> Arc<State> {
+    pub(crate) async fn converged_state(&self) -> Arc<State> {
         let newest = self.get(*self.running.keys().next().unwrap()).barrier().await.unwrap();
         for store in self.all() {
-            store.wait_applied(newest.revision(), Instant::now() + LONG).await.unwrap();
+            store.wait_applied(newest.revision(), Instant::now() + TEST_TIMEOUT).await.unwrap();
         }
-        until("all nodes have the same state", || {
+        wait_until("all nodes have the same state", || {
             let digests: Vec<_> = self.all().iter().map(|store| store.view().digest()).collect();
             digests.windows(2).all(|pair| pair[0] == pair[1])
         })
@@ -247,18 +248,21 @@ impl Nodes {
 
 /// Returns a snapshot policy that retains almost no log entries.
 pub(crate) fn short_log() -> SnapshotPolicy {
-    SnapshotPolicy { keep_entries: 2, pause: Duration::ZERO, ..SnapshotPolicy::default() }
+    SnapshotPolicy { keep_entries: 2, min_interval: Duration::ZERO, ..SnapshotPolicy::default() }
 }
 
 /// Waits for a condition.
 #[track_caller]
-pub(crate) fn until(what: &str, mut condition: impl FnMut() -> bool) -> impl Future<Output = ()> {
+pub(crate) fn wait_until(what: &str, mut condition: impl FnMut() -> bool) -> impl Future<Output = ()> {
     let caller = std::panic::Location::caller();
     let what = what.to_owned();
     async move {
-        let deadline = Instant::now() + LONG;
+        let deadline = Instant::now() + TEST_TIMEOUT;
         while !condition() {
-            assert!(Instant::now() < deadline, "{caller}: timed out after {LONG:?} waiting until {what}");
+            assert!(
+                Instant::now() < deadline,
+                "{caller}: timed out after {TEST_TIMEOUT:?} waiting until {what}"
+            );
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     }
@@ -266,7 +270,7 @@ pub(crate) fn until(what: &str, mut condition: impl FnMut() -> bool) -> impl Fut
 
 /// Asserts that a condition stays true for the given time.
 #[track_caller]
-pub(crate) fn holds(
+pub(crate) fn assert_stays_true(
     what: &str,
     time: Duration,
     mut condition: impl FnMut() -> bool,
@@ -314,7 +318,7 @@ pub(crate) fn increment(state: &dyn StateRead, name: &str) -> Txn {
 
 /// Asserts that a commit succeeded and returns its revision.
 #[track_caller]
-pub(crate) fn committed(outcome: Result<Outcome, CommitError>) -> Revision {
+pub(crate) fn assert_committed(outcome: Result<Outcome, CommitError>) -> Revision {
     match outcome.map(Outcome::settled) {
         Ok(Outcome::Committed(revision)) => revision,
         other => panic!("not committed: {other:?}"),
@@ -322,19 +326,19 @@ pub(crate) fn committed(outcome: Result<Outcome, CommitError>) -> Revision {
 }
 
 /// Retries a commit until it succeeds, for tests with a short `commit_timeout`. The transaction must be idempotent.
-pub(crate) async fn committed_at_last(store: &Store, txn: &Txn) -> Revision {
-    let deadline = Instant::now() + LONG;
+pub(crate) async fn commit_with_retry(store: &Store, txn: &Txn) -> Revision {
+    let deadline = Instant::now() + TEST_TIMEOUT;
     loop {
         match store.commit(txn.clone()).await {
             Err(CommitError::Unavailable | CommitError::OutcomeUnknown) if Instant::now() < deadline => {}
-            outcome => return committed(outcome),
+            outcome => return assert_committed(outcome),
         }
     }
 }
 
 /// Retries a linearizable read until it succeeds.
-pub(crate) async fn barrier_at_last(store: &Store) -> Arc<State> {
-    let deadline = Instant::now() + LONG;
+pub(crate) async fn barrier_with_retry(store: &Store) -> Arc<State> {
+    let deadline = Instant::now() + TEST_TIMEOUT;
     loop {
         match store.barrier().await {
             Err(CommitError::Unavailable) if Instant::now() < deadline => {}
@@ -344,8 +348,8 @@ pub(crate) async fn barrier_at_last(store: &Store) -> Arc<State> {
 }
 
 /// Polls the cluster status until every member responds within the one-second timeout.
-pub(crate) async fn status_of_all(store: &Store) -> Vec<NodeStatus> {
-    let deadline = Instant::now() + LONG;
+pub(crate) async fn wait_all_reachable(store: &Store) -> Vec<NodeStatus> {
+    let deadline = Instant::now() + TEST_TIMEOUT;
     loop {
         let status = store.cluster_status().await;
         if status.iter().all(|node| node.reachable) {
@@ -357,9 +361,9 @@ pub(crate) async fn status_of_all(store: &Store) -> Vec<NodeStatus> {
 }
 
 /// Blocks all threads of a node's Raft runtime, like a stopped process.
-pub(crate) struct Frozen(Arc<(Mutex<bool>, Condvar)>);
+pub(crate) struct FrozenRuntime(Arc<(Mutex<bool>, Condvar)>);
 
-impl Frozen {
+impl FrozenRuntime {
     pub(crate) async fn freeze(store: &Store) -> Self {
         let threads = store.raft_runtime().metrics().num_workers();
         let gate = Arc::new((Mutex::new(false), Condvar::new()));
@@ -372,7 +376,8 @@ impl Frozen {
                 drop(opened.wait_while(open.lock().unwrap(), |open| !*open).unwrap());
             });
         }
-        until("all threads are blocked", || held.load(std::sync::atomic::Ordering::SeqCst) == threads).await;
+        wait_until("all threads are blocked", || held.load(std::sync::atomic::Ordering::SeqCst) == threads)
+            .await;
         Self(gate)
     }
 
@@ -381,7 +386,7 @@ impl Frozen {
     }
 }
 
-impl Drop for Frozen {
+impl Drop for FrozenRuntime {
     fn drop(&mut self) {
         *self.0.0.lock().unwrap() = true;
         self.0.1.notify_all();

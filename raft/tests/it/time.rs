@@ -11,8 +11,8 @@ use tessera_raft::{
 };
 
 use crate::{
-    levels::raise,
-    support::{Nodes, committed, set, until},
+    levels::raise_level,
+    support::{TestCluster, assert_committed, set, wait_until},
 };
 
 const DAY: u64 = 86_400_000;
@@ -23,8 +23,8 @@ fn now() -> u64 {
 
 /// Up to format level 2 a leader trusted its own clock, and if that was a day ahead, the state stayed ahead.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_state_that_is_ahead_is_put_right_after_the_upgrade() {
-    let first = Nodes::cluster(1, |_| {}).await;
+async fn future_state_time_is_rewound_after_upgrade() {
+    let first = TestCluster::bootstrap(1, |_| {}).await;
     let state = first.get(1).barrier().await.unwrap();
     let header =
         archive::header(&state, "9a0d7f3c-1111-4222-8333-444455556666", 1, UnixMillis(5), Vec::new());
@@ -32,9 +32,9 @@ async fn a_state_that_is_ahead_is_put_right_after_the_upgrade() {
     archive::write(&state, &header, &mut bytes).unwrap();
     drop(first);
 
-    let mut nodes = Nodes::new(|config| {
+    let mut nodes = TestCluster::new(|config| {
         config.format_level = 2;
-        config.clock_distrust = Duration::ZERO;
+        config.clock_grace_period = Duration::ZERO;
     });
     let target = nodes.restore_target().await;
     let ahead = Txn { now: UnixMillis(now() + DAY), ..set("a", 1) };
@@ -42,7 +42,7 @@ async fn a_state_that_is_ahead_is_put_right_after_the_upgrade() {
 
     let store = nodes.start(1).await;
     nodes.leader().await;
-    committed(store.commit(set("a", 2)).await);
+    assert_committed(store.commit(set("a", 2)).await);
     assert!(store.now().0 > now() + DAY / 2, "the time must stay ahead before the upgrade");
     assert!(store.time_ahead_ms() > DAY / 2);
     drop(store);
@@ -53,11 +53,11 @@ async fn a_state_that_is_ahead_is_put_right_after_the_upgrade() {
     config.format_level = FORMAT_LEVEL;
     let store = nodes.start_with(1, config).await;
     nodes.leader().await;
-    committed(store.commit(raise(&store.view(), FORMAT_LEVEL)).await);
-    until("the state's time is rewound", || store.time_ahead_ms() == 0).await;
+    assert_committed(store.commit(raise_level(&store.view(), FORMAT_LEVEL)).await);
+    wait_until("the state's time is rewound", || store.time_ahead_ms() == 0).await;
     let time = StateRead::time(&*store.view()).0;
     assert!((upgraded - 60_000..now() + 60_000).contains(&time), "{time}");
-    until("time has passed", || store.now().0 > time).await;
-    committed(store.commit(set("a", 3)).await);
+    wait_until("time has passed", || store.now().0 > time).await;
+    assert_committed(store.commit(set("a", 3)).await);
     assert!(StateRead::time(&*store.view()).0 > time, "time must advance after the rewind");
 }

@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::describe::{Param, ParamType, optional};
 use tessera_api_http::params::Params;
-use tessera_api_http::reply::Each;
+use tessera_api_http::reply::LazyList;
 use tessera_core::decide::users::userlist::ListedUser;
 use tessera_core::decision::Refusal;
 use tessera_core::facts::SearchTerm;
@@ -23,7 +23,7 @@ struct Paged<T> {
     page_size: u64,
     total_pages: u64,
     total_records: u64,
-    page_records: Each<T>,
+    page_records: LazyList<T>,
 }
 
 /// Sortable user fields.
@@ -99,8 +99,8 @@ const PAGING: &[Param] = &[
 const FIELDS: &str = "pattern for the attribute with this name; `*` is a wildcard";
 
 /// Builds search terms from all non-empty parameters not in `reserved`, mapping API field names to resolver attributes.
-fn terms(params: &Params, beside: &[&str]) -> Vec<SearchTerm> {
-    let fields = params.iter().filter(|(name, text)| !beside.contains(name) && !text.is_empty());
+fn terms(params: &Params, reserved: &[&str]) -> Vec<SearchTerm> {
+    let fields = params.iter().filter(|(name, text)| !reserved.contains(name) && !text.is_empty());
     let field = |name: &str| match name {
         "userId" => "userid".to_owned(),
         "givenName" => "givenname".to_owned(),

@@ -11,16 +11,16 @@ pub(crate) mod trail;
 use bytes::Bytes;
 use http::HeaderValue;
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{PieceSender, Pieces, Reply};
-use tessera_api_ops::audit::unreadable;
+use tessera_api_http::reply::{ChunkSender, ChunkedBody, Reply};
+use tessera_api_ops::audit::search_failure;
 use tessera_core::audit::search::Column;
-use tessera_node::Turns;
-use tessera_node::audit::{Trail, TrailRow};
+use tessera_node::ListPermits;
+use tessera_node::audit::{AuditLogReader, AuditLogRow};
 use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
 
 /// Replies with more rows than this are streamed in chunks of this size.
-const ROWS_AT_ONCE: usize = 1000;
+const CHUNK_ROWS: usize = 1000;
 
 /// Each column with its name in the legacy API and in `/api/v2`.
 pub(crate) const COLUMNS: [(Column, &str, &str); 15] = [
@@ -47,53 +47,58 @@ fn quoted(administrator: &str) -> String {
 }
 
 /// The framing and row encoding of a reply.
-struct Form {
+struct RowFormat {
     content_type: HeaderValue,
-    before: String,
-    between: &'static str,
-    after: String,
-    row: fn(&TrailRow, bool) -> Vec<u8>,
+    prefix: String,
+    separator: &'static str,
+    suffix: String,
+    row: fn(&AuditLogRow, bool) -> Vec<u8>,
     /// Whether each row includes the column names.
     named: bool,
 }
 
-impl Form {
-    fn rows(&self, rows: &[TrailRow], first: bool) -> Vec<u8> {
+impl RowFormat {
+    fn rows(&self, rows: &[AuditLogRow], first: bool) -> Vec<u8> {
         let mut text = Vec::new();
         for (count, row) in rows.iter().enumerate() {
             if count > 0 || !first {
-                text.extend_from_slice(self.between.as_bytes());
+                text.extend_from_slice(self.separator.as_bytes());
             }
             text.extend((self.row)(row, self.named));
         }
         text
     }
 
-    async fn reply(self, trail: Trail, numbers: Vec<u64>, turns: Turns) -> Result<Reply, Failure> {
+    async fn reply(
+        self,
+        audit_log: AuditLogReader,
+        numbers: Vec<u64>,
+        permits: ListPermits,
+    ) -> Result<Reply, Failure> {
         let content_type = self.content_type.clone();
-        if numbers.len() > ROWS_AT_ONCE {
-            let (sender, pieces) = Pieces::channel();
+        if numbers.len() > CHUNK_ROWS {
+            let (sender, chunks) = ChunkedBody::channel();
             let send = async move {
-                let _until_then = turns;
-                self.send(trail, numbers, sender).await;
+                let _permits = permits;
+                self.send(audit_log, numbers, sender).await;
             };
             tokio::spawn(send.instrument(request_span()));
-            return Ok(Reply::streamed(content_type, pieces));
+            return Ok(Reply::streamed(content_type, chunks));
         }
-        let rows = trail.rows(numbers).await.map_err(unreadable)?;
-        let mut body = self.before.clone().into_bytes();
+        let rows = audit_log.rows(numbers).await.map_err(search_failure)?;
+        let mut body = self.prefix.clone().into_bytes();
         body.extend(self.rows(&rows, true));
-        body.extend_from_slice(self.after.as_bytes());
+        body.extend_from_slice(self.suffix.as_bytes());
         Ok(Reply::new(content_type, body))
     }
 
-    async fn send(self, trail: Trail, numbers: Vec<u64>, sender: PieceSender) {
-        if !sender.send(Bytes::from(self.before.clone())).await {
+    async fn send(self, audit_log: AuditLogReader, numbers: Vec<u64>, sender: ChunkSender) {
+        if !sender.send(Bytes::from(self.prefix.clone())).await {
             return;
         }
         let mut first = true;
-        for part in numbers.chunks(ROWS_AT_ONCE) {
-            match trail.rows(part.to_vec()).await {
+        for part in numbers.chunks(CHUNK_ROWS) {
+            match audit_log.rows(part.to_vec()).await {
                 Ok(rows) => {
                     let text = self.rows(&rows, first);
                     first &= rows.is_empty();
@@ -107,7 +112,7 @@ impl Form {
                 }
             }
         }
-        if sender.send(Bytes::from(self.after)).await {
+        if sender.send(Bytes::from(self.suffix)).await {
             sender.finish();
         }
     }

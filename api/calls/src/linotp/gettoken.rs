@@ -9,7 +9,7 @@ use tessera_api_http::reply::Reply;
 use tessera_core::decision::Refusal;
 
 /// Sets `id` 0 on a refusal and, unless it is a policy denial, prefixes the message with the endpoint name.
-fn failed(method: &str, failure: Failure) -> Failure {
+fn map_failure(method: &str, failure: Failure) -> Failure {
     match failure {
         Failure::Refused { refusal: refusal @ Refusal::NotAllowed(_), .. } => {
             Failure::Refused { refusal, id: 0 }
@@ -18,7 +18,7 @@ fn failed(method: &str, failure: Failure) -> Failure {
             let refusal = Refusal::Other(format!("gettoken/{method} failed: {refusal}"));
             Failure::Refused { refusal, id: 0 }
         }
-        other @ (Failure::Unread(_) | Failure::Status { .. } | Failure::Run(_)) => other,
+        other @ (Failure::Unaudited(_) | Failure::Status { .. } | Failure::Run(_)) => other,
     }
 }
 

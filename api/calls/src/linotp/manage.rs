@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::describe::{Param, ParamType, optional};
 use tessera_api_http::params::Params;
-use tessera_api_http::reply::Each;
+use tessera_api_http::reply::LazyList;
 use tessera_core::decision::Refusal;
 
 /// Rows per page unless the request specifies a number.
@@ -21,7 +21,7 @@ struct Table<C> {
     page: u64,
     /// Rows on all pages.
     total: u64,
-    rows: Each<Row<C>>,
+    rows: LazyList<Row<C>>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -42,7 +42,7 @@ struct GridQuery {
     field: Option<String>,
 }
 
-const TABLE: &[Param] = &[
+const GRID_PARAMS: &[Param] = &[
     optional("page", ParamType::Number, "page number, starting at 1"),
     optional("rp", ParamType::Number, "rows per page (default: 20)"),
     optional("sortname", ParamType::Text, "column to sort by"),

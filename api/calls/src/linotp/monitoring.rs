@@ -7,14 +7,14 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Anything, Doc, Param, ParamType, optional, value};
+use tessera_api_http::describe::{AnyJson, Doc, Param, ParamType, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::reports::count::{Counts, TokenStatus};
 use tessera_core::decide::system::monitoring::{
-    CheckEncryption, CheckLicense, CountActiveUsers, CountConfig, CountTokens, CountUsers, LicenseUse,
-    UserNumbers,
+    CheckEncryption, CheckLicense, CountActiveUsers, CountConfig, CountTokens, CountUsers, LicenseUsage,
+    UserCounts,
 };
 use tessera_core::licence::Volume;
 
@@ -29,7 +29,7 @@ fn realms(call: &Call) -> String {
 }
 
 /// Labels the counts with the status names that the client sent.
-fn named(counts: &Counts, names: &[(String, Option<TokenStatus>)]) -> Members<u64> {
+fn label_counts(counts: &Counts, names: &[(String, Option<TokenStatus>)]) -> Members<u64> {
     let number = |status: &Option<TokenStatus>| {
         status.and_then(|status| counts.get(&status)).copied().unwrap_or_default()
     };
@@ -66,8 +66,12 @@ pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
         }
     }
     let found = call.run(CountTokens { realms: realms(&call), status }).await?;
-    let by_realm = found.realms.iter().map(|(realm, counts)| (realm.to_string(), named(counts, &names)));
-    Ok(reply::value(Tokens { summary: named(&found.summary, &names), realms: Members(by_realm.collect()) }))
+    let by_realm =
+        found.realms.iter().map(|(realm, counts)| (realm.to_string(), label_counts(counts, &names)));
+    Ok(reply::value(Tokens {
+        summary: label_counts(&found.summary, &names),
+        realms: Members(by_realm.collect()),
+    }))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -102,7 +106,7 @@ pub(crate) async fn config(call: Call) -> Result<Reply, Failure> {
         passwdresolver: found.passwd,
         policies: found.policies,
         realms: found.realms,
-        netto: found.netto,
+        netto: found.settings,
     }))
 }
 
@@ -124,7 +128,7 @@ pub(crate) async fn storage_encryption(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const LICENSE: Doc =
-    Doc::new("Shows how much of the subscription is used.", &[value::<Members<Anything>>()]).notes(
+    Doc::new("Shows how much of the subscription is used.", &[value::<Members<AnyJson>>()]).notes(
         "Returns `token-num`, `token-active` and `token-left`, or their `user` equivalents. Without a valid \
          subscription (none is required), `valid` is false and `message` gives the reason.",
     );
@@ -134,16 +138,16 @@ pub(crate) async fn license(call: Call) -> Result<Reply, Failure> {
         vec![("valid".to_owned(), Value::Bool(false)), ("message".to_owned(), message.into())]
     };
     let members = match call.run(CheckLicense).await? {
-        LicenseUse::None => invalid("license file is empty!"),
-        LicenseUse::Invalid(message) => invalid(&message),
-        LicenseUse::Valid(None) => Vec::new(),
-        LicenseUse::Valid(Some((volume, used))) => {
-            let (what, most) = match volume {
-                Volume::Tokens(most) => ("token", most),
-                Volume::Users(most) => ("user", most),
+        LicenseUsage::None => invalid("license file is empty!"),
+        LicenseUsage::Invalid(message) => invalid(&message),
+        LicenseUsage::Valid(None) => Vec::new(),
+        LicenseUsage::Valid(Some((volume, used))) => {
+            let (unit, limit) = match volume {
+                Volume::Tokens(limit) => ("token", limit),
+                Volume::Users(limit) => ("user", limit),
             };
-            let numbers = [("num", most), ("active", used), ("left", most.saturating_sub(used))];
-            numbers.map(|(name, number)| (format!("{what}-{name}"), number.into())).into()
+            let numbers = [("num", limit), ("active", used), ("left", limit.saturating_sub(used))];
+            numbers.map(|(name, number)| (format!("{unit}-{name}"), number.into())).into()
         }
     };
     Ok(reply::value(Members(members)))
@@ -156,12 +160,11 @@ struct Users {
     realms: Members<BTreeMap<String, u64>>,
 }
 
-fn by_realm(numbers: UserNumbers) -> Members<BTreeMap<String, u64>> {
+fn by_realm(numbers: UserCounts) -> Members<BTreeMap<String, u64>> {
     Members(numbers.into_iter().map(|(realm, resolvers)| (realm.to_string(), resolvers)).collect())
 }
 
-pub(crate) const USERINFO: Doc =
-    Doc::new("Counts users per resolver.", &[value::<Users>()]).takes(&[REALMS]);
+pub(crate) const USERINFO: Doc = Doc::new("Counts users per resolver.", &[value::<Users>()]).takes(&[REALMS]);
 
 pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
     let numbers = call.run(CountUsers { realms: realms(&call) }).await?;

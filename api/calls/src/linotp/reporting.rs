@@ -11,12 +11,12 @@ use tessera_api_http::describe::{Doc, Param, ParamType, optional, required, valu
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid};
 use tessera_api_http::reply::{self, Members, Reply};
-use tessera_api_ops::reporting::{DAY_MS, day, remove, visible};
+use tessera_api_ops::reporting::{DAY_MS, date_param, remove, visible_reports};
 use tessera_core::audit::ReportRowV1;
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::reports::count::TokenStatus;
 use tessera_core::decide::reports::reporting::ReportedStatuses;
-use tessera_core::decide::system::monitoring::statuses;
+use tessera_core::decide::system::monitoring::parse_statuses;
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::Action;
 use tessera_core::policy::catalogue::access::{DELETE_ALL, DELETE_BEFORE, MAXIMUM, PERIOD};
@@ -31,21 +31,21 @@ const REALMS: Param = optional(
 const STATUS: Param =
     optional("status", ParamType::Text, "comma-separated states, or `*` for all (default: `total`)");
 
-fn wanted(params: &Params, default: &str) -> Result<BTreeSet<TokenStatus>, Refusal> {
-    match params.filled("status").unwrap_or(default).trim() {
+fn requested_statuses(params: &Params, default: &str) -> Result<BTreeSet<TokenStatus>, Refusal> {
+    match params.non_empty("status").unwrap_or(default).trim() {
         "*" => Ok(TokenStatus::ALL.into()),
-        list => statuses(list),
+        list => parse_statuses(list),
     }
 }
 
 /// Token counts by realm and state.
-type Numbers = BTreeMap<(Box<str>, Box<str>), u64>;
+type TokenCounts = BTreeMap<(Box<str>, Box<str>), u64>;
 
-fn of(numbers: &Numbers, realm: &RealmName, status: TokenStatus) -> Option<u64> {
+fn count_for(numbers: &TokenCounts, realm: &RealmName, status: TokenStatus) -> Option<u64> {
     numbers.get(&(realm.as_str().into(), status.name().into())).copied()
 }
 
-fn keep_highest(numbers: &mut Numbers, report: ReportRowV1) {
+fn keep_highest(numbers: &mut TokenCounts, report: ReportRowV1) {
     let highest = numbers.entry((report.realm, report.status)).or_default();
     *highest = report.count.max(*highest);
 }
@@ -56,12 +56,12 @@ pub(crate) const MAXIMUM_DOC: Doc =
         .takes(&[&[REALMS, STATUS]]);
 
 pub(crate) async fn maximum(call: Call) -> Result<Reply, Failure> {
-    let statuses = wanted(&call.params, "total")?;
-    let (realms, reports) = visible(&call, &MAXIMUM, &statuses).await?;
-    let mut most = Numbers::new();
-    reports.each(|_, report| keep_highest(&mut most, report)).await?;
+    let statuses = requested_statuses(&call.params, "total")?;
+    let (realms, reports) = visible_reports(&call, &MAXIMUM, &statuses).await?;
+    let mut maxima = TokenCounts::new();
+    reports.for_each(|_, report| keep_highest(&mut maxima, report)).await?;
     let highest = |realm: &RealmName, status: TokenStatus| {
-        of(&most, realm, status).map_or(-1, |most| i64::try_from(most).unwrap_or(i64::MAX))
+        count_for(&maxima, realm, status).map_or(-1, |maxima| i64::try_from(maxima).unwrap_or(i64::MAX))
     };
     let by_status = |realm| {
         Members(statuses.iter().map(|status| (status.name().to_owned(), highest(realm, *status))).collect())
@@ -97,27 +97,27 @@ pub(crate) const PERIOD_DOC: Doc =
     ]]);
 
 pub(crate) async fn period(call: Call) -> Result<Reply, Failure> {
-    let statuses = wanted(&call.params, "total")?;
-    let from = day(&call.params, "from")?.unwrap_or_default();
+    let statuses = requested_statuses(&call.params, "total")?;
+    let from = date_param(&call.params, "from")?.unwrap_or_default();
     let today = call.shared.node.store().now().0 / DAY_MS;
-    let to = day(&call.params, "to")?.unwrap_or(UnixMillis((today + 1) * DAY_MS));
-    let (realms, reports) = visible(&call, &PERIOD, &statuses).await?;
-    let (mut within, mut before) = (Numbers::new(), Numbers::new());
-    let look = |_, report: ReportRowV1| {
+    let to = date_param(&call.params, "to")?.unwrap_or(UnixMillis((today + 1) * DAY_MS));
+    let (realms, reports) = visible_reports(&call, &PERIOD, &statuses).await?;
+    let (mut within, mut before) = (TokenCounts::new(), TokenCounts::new());
+    let accumulate = |_, report: ReportRowV1| {
         if report.at < from {
             before.insert((report.realm, report.status), report.count);
         } else if report.at < to {
             keep_highest(&mut within, report);
         }
     };
-    reports.each(look).await?;
-    let most = |realm: &RealmName, status: TokenStatus| {
-        of(&within, realm, status).or_else(|| of(&before, realm, status))
+    reports.for_each(accumulate).await?;
+    let peak = |realm: &RealmName, status: TokenStatus| {
+        count_for(&within, realm, status).or_else(|| count_for(&before, realm, status))
     };
     let row = |realm: &RealmName| RealmPeriod {
         name: realm.to_string(),
         maxtokencount: Members(
-            statuses.iter().map(|status| (status.name().to_owned(), most(realm, *status))).collect(),
+            statuses.iter().map(|status| (status.name().to_owned(), peak(realm, *status))).collect(),
         ),
     };
     let iso = |at: UnixMillis| timestamp(at).chars().take(19).collect();
@@ -140,8 +140,8 @@ pub(crate) const DELETE_BEFORE_DOC: Doc = Doc::new("Deletes reports older than a
     ]]);
 
 pub(crate) async fn delete_before(call: Call) -> Result<Reply, Failure> {
-    let before =
-        day(&call.params, "date")?.ok_or_else(|| invalid("date", "expected a date such as 2026-11-21"))?;
+    let before = date_param(&call.params, "date")?
+        .ok_or_else(|| invalid("date", "expected a date such as 2026-11-21"))?;
     delete(&call, &DELETE_BEFORE, before).await
 }
 
@@ -161,7 +161,7 @@ pub(crate) async fn get_reported_statuses(call: Call) -> Result<Reply, Failure> 
 
 /// Replies with the number of reports deleted.
 async fn delete(call: &Call, action: &'static Action<bool>, before: UnixMillis) -> Result<Reply, Failure> {
-    let statuses = wanted(&call.params, "total")?;
+    let statuses = requested_statuses(&call.params, "total")?;
     Ok(reply::value(remove(call, action, &statuses, before).await?))
 }
 
@@ -173,8 +173,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn days_are_read_in_one_form() {
-        let read = |text: &str| day(&decode(Some(text), BodyKind::None, b"").unwrap(), "d");
+    fn dates_must_be_iso_8601() {
+        let read = |text: &str| date_param(&decode(Some(text), BodyKind::None, b"").unwrap(), "d");
         // date -u -d 2026-11-21 +%s
         assert_eq!(read("d=2026-11-21"), Ok(Some(UnixMillis::from_seconds(1_795_219_200))));
         assert_eq!(read("d="), Ok(None));

@@ -1,6 +1,6 @@
 //! The routes of the LinOTP API.
 
-use tessera_api_http::endpoint::{Access, DECIDED, Methods, SESSION, to};
+use tessera_api_http::endpoint::{Access, IN_HANDLER, Methods, SESSION, needs};
 use tessera_api_http::router::RouteTable;
 use tessera_core::decide::rights::Right;
 use tessera_core::policy::catalogue::{access, cluster};
@@ -26,7 +26,7 @@ use super::{maintenance, monitoring, ttype};
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
     [
         tokens,
-        about_tokens,
+        token_utilities,
         logins,
         system,
         policies,
@@ -44,19 +44,31 @@ fn radius_clients(table: RouteTable) -> RouteTable {
     use Methods::{Any, Post};
 
     table
-        .add("/system/getRadiusClients", Any, to(&access::READ), radius_clients::list, &radius_clients::LIST)
-        .add("/system/setRadiusClient", Post, to(&access::WRITE), radius_clients::set, &radius_clients::SET)
+        .add(
+            "/system/getRadiusClients",
+            Any,
+            needs(&access::READ),
+            radius_clients::list,
+            &radius_clients::LIST,
+        )
+        .add(
+            "/system/setRadiusClient",
+            Post,
+            needs(&access::WRITE),
+            radius_clients::set,
+            &radius_clients::SET,
+        )
         .add(
             "/system/delRadiusClient",
             Post,
-            to(&access::WRITE),
+            needs(&access::WRITE),
             radius_clients::remove,
             &radius_clients::REMOVE,
         )
         .add(
             "/system/testRadiusClient",
             Post,
-            to(&access::WRITE),
+            needs(&access::WRITE),
             radius_clients::test,
             &radius_clients::TEST,
         )
@@ -71,43 +83,43 @@ fn tokens(table: RouteTable) -> RouteTable {
         .add("/admin/getsession", Any, Open, getsession::getsession, &getsession::GETSESSION)
         .add("/admin/login", Post, Open, login::login, &login::LOGIN)
         .add("/admin/logout", Any, SESSION, logout::logout, &logout::LOGOUT)
-        .add("/admin/init", Post, DECIDED, init::init, &init::INIT)
-        .add_upload("/admin/loadtokens", Post, DECIDED, loadtokens::loadtokens, &loadtokens::LOADTOKENS)
-        .add_listing("/admin/show", Any, DECIDED, show::show, &show::SHOW)
-        .add("/admin/remove", Post, DECIDED, lifecycle::remove, &lifecycle::REMOVE)
-        .add_listing("/admin/enable", Post, DECIDED, lifecycle::enable, &lifecycle::ENABLE)
-        .add_listing("/admin/disable", Post, DECIDED, lifecycle::disable, &lifecycle::DISABLE)
-        .add("/admin/assign", Post, DECIDED, lifecycle::assign, &lifecycle::ASSIGN)
-        .add("/admin/unassign", Post, DECIDED, lifecycle::unassign, &lifecycle::UNASSIGN)
-        .add_listing("/admin/reset", Post, DECIDED, lifecycle::reset, &lifecycle::RESET)
-        .add("/admin/losttoken", Post, DECIDED, losttoken::losttoken, &losttoken::LOSTTOKEN)
-        .add_listing("/admin/set", Post, DECIDED, set::set, &set::SET)
-        .add("/admin/setPin", Post, DECIDED, set::set_pin, &set::SET_PIN)
-        .add("/admin/resync", Post, DECIDED, resync::resync, &resync::RESYNC)
-        .add_listing("/admin/userlist", Any, DECIDED, userlist::userlist, &userlist::USERLIST)
+        .add("/admin/init", Post, IN_HANDLER, init::init, &init::INIT)
+        .add_upload("/admin/loadtokens", Post, IN_HANDLER, loadtokens::loadtokens, &loadtokens::LOADTOKENS)
+        .add_listing("/admin/show", Any, IN_HANDLER, show::show, &show::SHOW)
+        .add("/admin/remove", Post, IN_HANDLER, lifecycle::remove, &lifecycle::REMOVE)
+        .add_listing("/admin/enable", Post, IN_HANDLER, lifecycle::enable, &lifecycle::ENABLE)
+        .add_listing("/admin/disable", Post, IN_HANDLER, lifecycle::disable, &lifecycle::DISABLE)
+        .add("/admin/assign", Post, IN_HANDLER, lifecycle::assign, &lifecycle::ASSIGN)
+        .add("/admin/unassign", Post, IN_HANDLER, lifecycle::unassign, &lifecycle::UNASSIGN)
+        .add_listing("/admin/reset", Post, IN_HANDLER, lifecycle::reset, &lifecycle::RESET)
+        .add("/admin/losttoken", Post, IN_HANDLER, losttoken::losttoken, &losttoken::LOSTTOKEN)
+        .add_listing("/admin/set", Post, IN_HANDLER, set::set, &set::SET)
+        .add("/admin/setPin", Post, IN_HANDLER, set::set_pin, &set::SET_PIN)
+        .add("/admin/resync", Post, IN_HANDLER, resync::resync, &resync::RESYNC)
+        .add_listing("/admin/userlist", Any, IN_HANDLER, userlist::userlist, &userlist::USERLIST)
         .add_listing(
             "/admin/testresolver",
             Post,
-            to(&access::READ),
+            needs(&access::READ),
             testresolver::testresolver,
             &testresolver::TESTRESOLVER,
         )
         .add_upload(
             "/tools/import_users",
             Post,
-            to(&access::IMPORT_USERS),
+            needs(&access::IMPORT_USERS),
             import_users::import_users,
             &import_users::IMPORT_USERS,
         )
         .add_listing(
             "/tools/migrate_resolver",
             Post,
-            to(&access::MIGRATE_RESOLVER),
+            needs(&access::MIGRATE_RESOLVER),
             migrate_resolver::migrate_resolver,
             &migrate_resolver::MIGRATE_RESOLVER,
         )
-        .add("/gettoken/getotp", Any, DECIDED, getotp::getotp, &getotp::GETOTP)
-        .add("/gettoken/getmultiotp", Any, DECIDED, getmultiotp::getmultiotp, &getmultiotp::GETMULTIOTP)
+        .add("/gettoken/getotp", Any, IN_HANDLER, getotp::getotp, &getotp::GETOTP)
+        .add("/gettoken/getmultiotp", Any, IN_HANDLER, getmultiotp::getmultiotp, &getmultiotp::GETMULTIOTP)
 }
 
 /// Adds logins and phone callbacks.
@@ -143,31 +155,31 @@ fn logins(table: RouteTable) -> RouteTable {
 }
 
 /// Adds token lookups, copying between tokens, and validity limits.
-fn about_tokens(table: RouteTable) -> RouteTable {
+fn token_utilities(table: RouteTable) -> RouteTable {
     use Methods::{Any, Post};
 
     table
         .add("/tools/setPassword", Post, SESSION, set_password::set_password, &set_password::SET_PASSWORD)
-        .add("/admin/setValidity", Post, DECIDED, set_validity::set_validity, &set_validity::SET_VALIDITY)
-        .add("/admin/tokenrealm", Post, DECIDED, owner::token_realm, &owner::TOKEN_REALM)
-        .add("/admin/unpair", Post, DECIDED, unpair::unpair, &unpair::UNPAIR)
-        .add("/admin/endsessions", Post, DECIDED, endsessions::end_sessions, &endsessions::END_SESSIONS)
-        .add("/admin/getTokenOwner", Any, DECIDED, owner::get_token_owner, &owner::GET_TOKEN_OWNER)
+        .add("/admin/setValidity", Post, IN_HANDLER, set_validity::set_validity, &set_validity::SET_VALIDITY)
+        .add("/admin/tokenrealm", Post, IN_HANDLER, owner::token_realm, &owner::TOKEN_REALM)
+        .add("/admin/unpair", Post, IN_HANDLER, unpair::unpair, &unpair::UNPAIR)
+        .add("/admin/endsessions", Post, IN_HANDLER, endsessions::end_sessions, &endsessions::END_SESSIONS)
+        .add("/admin/getTokenOwner", Any, IN_HANDLER, owner::get_token_owner, &owner::GET_TOKEN_OWNER)
         .add(
             "/admin/checkstatus",
             Any,
-            DECIDED,
+            IN_HANDLER,
             admin::check_status::check_status,
             &admin::check_status::CHECK_STATUS,
         )
-        .add("/admin/verify", Post, DECIDED, init::verify, &init::VERIFY)
-        .add("/admin/invite", Post, DECIDED, invite::invite, &invite::INVITE)
-        .add("/admin/why", Any, DECIDED, why::why, &why::WHY)
-        .add("/admin/copyTokenPin", Post, DECIDED, copy::copy_token_pin, &copy::COPY_TOKEN_PIN)
-        .add("/admin/copyTokenUser", Post, DECIDED, copy::copy_token_user, &copy::COPY_TOKEN_USER)
+        .add("/admin/verify", Post, IN_HANDLER, init::verify, &init::VERIFY)
+        .add("/admin/invite", Post, IN_HANDLER, invite::invite, &invite::INVITE)
+        .add("/admin/why", Any, IN_HANDLER, why::why, &why::WHY)
+        .add("/admin/copyTokenPin", Post, IN_HANDLER, copy::copy_token_pin, &copy::COPY_TOKEN_PIN)
+        .add("/admin/copyTokenUser", Post, IN_HANDLER, copy::copy_token_user, &copy::COPY_TOKEN_USER)
         .add("/admin/check_serial", Any, SESSION, find::check_serial, &find::CHECK_SERIAL)
-        .add("/admin/getSerialByOtp", Any, DECIDED, find::get_serial_by_otp, &find::GET_SERIAL_BY_OTP)
-        .add("/admin/totp_lookup", Any, DECIDED, find::totp_lookup, &find::TOTP_LOOKUP)
+        .add("/admin/getSerialByOtp", Any, IN_HANDLER, find::get_serial_by_otp, &find::GET_SERIAL_BY_OTP)
+        .add("/admin/totp_lookup", Any, IN_HANDLER, find::totp_lookup, &find::TOTP_LOOKUP)
 }
 
 fn system(table: RouteTable) -> RouteTable {
@@ -177,58 +189,88 @@ fn system(table: RouteTable) -> RouteTable {
         .add_listing(
             "/system/setResolver",
             Post,
-            to(&access::WRITE),
+            needs(&access::WRITE),
             resolver::set_resolver,
             &resolver::SET_RESOLVER,
         )
         .add(
             "/system/getResolvers",
             Any,
-            to(&access::READ),
+            needs(&access::READ),
             resolver::get_resolvers,
             &resolver::GET_RESOLVERS,
         )
-        .add("/system/getResolver", Any, to(&access::READ), resolver::get_resolver, &resolver::GET_RESOLVER)
-        .add("/system/delResolver", Post, to(&access::WRITE), resolver::del_resolver, &resolver::DEL_RESOLVER)
-        .add("/system/setRealm", Post, to(&access::WRITE), realm::set_realm, &realm::SET_REALM)
-        .add("/system/getRealms", Any, to(&access::READ), realm::get_realms, &realm::GET_REALMS)
-        .add("/system/delRealm", Post, to(&access::WRITE), realm::del_realm, &realm::DEL_REALM)
+        .add(
+            "/system/getResolver",
+            Any,
+            needs(&access::READ),
+            resolver::get_resolver,
+            &resolver::GET_RESOLVER,
+        )
+        .add(
+            "/system/delResolver",
+            Post,
+            needs(&access::WRITE),
+            resolver::del_resolver,
+            &resolver::DEL_RESOLVER,
+        )
+        .add("/system/setRealm", Post, needs(&access::WRITE), realm::set_realm, &realm::SET_REALM)
+        .add("/system/getRealms", Any, needs(&access::READ), realm::get_realms, &realm::GET_REALMS)
+        .add("/system/delRealm", Post, needs(&access::WRITE), realm::del_realm, &realm::DEL_REALM)
         .add(
             "/system/setDefaultRealm",
             Post,
-            to(&access::WRITE),
+            needs(&access::WRITE),
             realm::set_default_realm,
             &realm::SET_DEFAULT_REALM,
         )
         .add(
             "/system/getDefaultRealm",
             Any,
-            to(&access::READ),
+            needs(&access::READ),
             realm::get_default_realm,
             &realm::GET_DEFAULT_REALM,
         )
-        .add("/system/setConfig", Post, to(&access::WRITE), config::set_config, &config::SET_CONFIG)
-        .add("/system/setDefault", Post, to(&access::WRITE), config::set_default, &config::SET_DEFAULT)
-        .add("/system/getConfig", Any, to(&access::READ), config::get_config, &config::GET_CONFIG)
-        .add("/system/delConfig", Post, to(&access::WRITE), config::del_config, &config::DEL_CONFIG)
-        .add("/system/setProvider", Post, to(&access::WRITE), provider::set_provider, &provider::SET_PROVIDER)
-        .add("/system/getProvider", Any, to(&access::READ), provider::get_provider, &provider::GET_PROVIDER)
-        .add("/system/delProvider", Post, to(&access::WRITE), provider::del_provider, &provider::DEL_PROVIDER)
+        .add("/system/setConfig", Post, needs(&access::WRITE), config::set_config, &config::SET_CONFIG)
+        .add("/system/setDefault", Post, needs(&access::WRITE), config::set_default, &config::SET_DEFAULT)
+        .add("/system/getConfig", Any, needs(&access::READ), config::get_config, &config::GET_CONFIG)
+        .add("/system/delConfig", Post, needs(&access::WRITE), config::del_config, &config::DEL_CONFIG)
+        .add(
+            "/system/setProvider",
+            Post,
+            needs(&access::WRITE),
+            provider::set_provider,
+            &provider::SET_PROVIDER,
+        )
+        .add(
+            "/system/getProvider",
+            Any,
+            needs(&access::READ),
+            provider::get_provider,
+            &provider::GET_PROVIDER,
+        )
+        .add(
+            "/system/delProvider",
+            Post,
+            needs(&access::WRITE),
+            provider::del_provider,
+            &provider::DEL_PROVIDER,
+        )
         .add(
             "/system/testProvider",
             Post,
-            to(&access::READ),
+            needs(&access::READ),
             provider::test_provider,
             &provider::TEST_PROVIDER,
         )
         .add(
             "/system/setDefaultProvider",
             Post,
-            to(&access::WRITE),
+            needs(&access::WRITE),
             provider::set_default_provider,
             &provider::SET_DEFAULT_PROVIDER,
         )
-        .add("/system/setSupport", Post, DECIDED, support::set_support, &support::SET_SUPPORT)
+        .add("/system/setSupport", Post, IN_HANDLER, support::set_support, &support::SET_SUPPORT)
         .add("/system/getSupportInfo", Any, SESSION, support::get_support_info, &support::GET_SUPPORT_INFO)
         .add("/system/isSupportValid", Any, SESSION, support::is_support_valid, &support::IS_SUPPORT_VALID)
         .add(
@@ -244,19 +286,37 @@ fn policies(table: RouteTable) -> RouteTable {
     use Methods::{Any, Post};
 
     table
-        .add("/system/setPolicy", Post, to(&access::WRITE), policy::set_policy, &policy::SET_POLICY)
-        .add("/system/getPolicy", Any, to(&access::READ), policy::get_policy, &policy::GET_POLICY)
+        .add("/system/setPolicy", Post, needs(&access::WRITE), policy::set_policy, &policy::SET_POLICY)
+        .add("/system/getPolicy", Any, needs(&access::READ), policy::get_policy, &policy::GET_POLICY)
         // Old clients append a file name when exporting.
-        .add("/system/getPolicy/{file}", Any, to(&access::READ), policy::get_policy, &policy::GET_POLICY_FILE)
-        .add("/system/delPolicy", Post, to(&access::WRITE), policy::del_policy, &policy::DEL_POLICY)
-        .add("/system/importPolicy", Post, DECIDED, policy::import_policy, &policy::IMPORT_POLICY)
-        .add("/system/checkPolicy", Any, to(&access::READ), policy::check_policy, &policy::CHECK_POLICY)
-        .add("/system/explainPolicy", Any, to(&access::READ), policy::explain_policy, &policy::EXPLAIN_POLICY)
-        .add("/system/getPolicyDef", Any, to(&access::READ), policy::get_policy_def, &policy::GET_POLICY_DEF)
+        .add(
+            "/system/getPolicy/{file}",
+            Any,
+            needs(&access::READ),
+            policy::get_policy,
+            &policy::GET_POLICY_FILE,
+        )
+        .add("/system/delPolicy", Post, needs(&access::WRITE), policy::del_policy, &policy::DEL_POLICY)
+        .add("/system/importPolicy", Post, IN_HANDLER, policy::import_policy, &policy::IMPORT_POLICY)
+        .add("/system/checkPolicy", Any, needs(&access::READ), policy::check_policy, &policy::CHECK_POLICY)
+        .add(
+            "/system/explainPolicy",
+            Any,
+            needs(&access::READ),
+            policy::explain_policy,
+            &policy::EXPLAIN_POLICY,
+        )
+        .add(
+            "/system/getPolicyDef",
+            Any,
+            needs(&access::READ),
+            policy::get_policy_def,
+            &policy::GET_POLICY_DEF,
+        )
         .add(
             "/system/policies_flexi",
             Any,
-            to(&access::READ),
+            needs(&access::READ),
             policy::policies_flexi,
             &policy::POLICIES_FLEXI,
         )
@@ -266,13 +326,19 @@ fn api_v2(table: RouteTable) -> RouteTable {
     use Methods::Get;
 
     table
-        .add_listing("/api/v2/tokens/", Get, DECIDED, tokens::list, &tokens::LIST)
-        .add("/api/v2/tokens/{serial}", Get, DECIDED, tokens::one, &tokens::ONE)
-        .add("/api/v2/realms/", Get, to(&access::READ), realms::list, &realms::LIST)
-        .add_listing("/api/v2/realms/{realm}/users", Get, DECIDED, realms::users, &realms::USERS)
-        .add("/api/v2/resolvers/", Get, to(&access::READ), resolvers::list, &resolvers::LIST)
-        .add_listing("/api/v2/resolvers/{resolver}/users", Get, DECIDED, resolvers::users, &resolvers::USERS)
-        .add("/api/v2/resolvers/{resolver}/users/{user}", Get, DECIDED, resolvers::user, &resolvers::USER)
+        .add_listing("/api/v2/tokens/", Get, IN_HANDLER, tokens::list, &tokens::LIST)
+        .add("/api/v2/tokens/{serial}", Get, IN_HANDLER, tokens::get, &tokens::GET)
+        .add("/api/v2/realms/", Get, needs(&access::READ), realms::list, &realms::LIST)
+        .add_listing("/api/v2/realms/{realm}/users", Get, IN_HANDLER, realms::users, &realms::USERS)
+        .add("/api/v2/resolvers/", Get, needs(&access::READ), resolvers::list, &resolvers::LIST)
+        .add_listing(
+            "/api/v2/resolvers/{resolver}/users",
+            Get,
+            IN_HANDLER,
+            resolvers::users,
+            &resolvers::USERS,
+        )
+        .add("/api/v2/resolvers/{resolver}/users/{user}", Get, IN_HANDLER, resolvers::user, &resolvers::USER)
 }
 
 fn manage(table: RouteTable) -> RouteTable {
@@ -283,12 +349,12 @@ fn manage(table: RouteTable) -> RouteTable {
         .add_listing(
             "/manage/tokenview_flexi",
             Any,
-            DECIDED,
+            IN_HANDLER,
             manage::tokens::token_view,
             &manage::tokens::TOKEN_VIEW,
         )
-        .add("/manage/tokeninfo", Any, DECIDED, manage::tokens::token_info, &manage::tokens::TOKEN_INFO)
-        .add_listing("/manage/userview_flexi", Any, DECIDED, users::user_view, &users::USER_VIEW)
+        .add("/manage/tokeninfo", Any, IN_HANDLER, manage::tokens::token_info, &manage::tokens::TOKEN_INFO)
+        .add_listing("/manage/userview_flexi", Any, IN_HANDLER, users::user_view, &users::USER_VIEW)
 }
 
 /// Adds audit, monitoring, reporting and maintenance.
@@ -296,44 +362,44 @@ fn monitoring(table: RouteTable) -> RouteTable {
     use Methods::{Any, Get, Post};
 
     table
-        .add("/audit/search", Any, to(&access::VIEW), search::search, &search::SEARCH)
-        .add("/audit/trail", Get, to(&access::VIEW), trail::trail, &trail::TRAIL)
-        .add("/audit/key", Get, to(&access::VIEW), key::key, &key::KEY)
-        .add("/api/v2/auditlog/", Get, to(&access::VIEW), auditlog::auditlog, &auditlog::AUDITLOG)
-        .add("/monitoring/tokens", Any, DECIDED, monitoring::tokens, &monitoring::TOKENS)
-        .add("/monitoring/config", Any, to(&access::CONFIG), monitoring::config, &monitoring::CONFIG)
+        .add("/audit/search", Any, needs(&access::VIEW), search::search, &search::SEARCH)
+        .add("/audit/trail", Get, needs(&access::VIEW), trail::trail, &trail::TRAIL)
+        .add("/audit/key", Get, needs(&access::VIEW), key::key, &key::KEY)
+        .add("/api/v2/auditlog/", Get, needs(&access::VIEW), auditlog::auditlog, &auditlog::AUDITLOG)
+        .add("/monitoring/tokens", Any, IN_HANDLER, monitoring::tokens, &monitoring::TOKENS)
+        .add("/monitoring/config", Any, needs(&access::CONFIG), monitoring::config, &monitoring::CONFIG)
         .add(
             "/monitoring/storageEncryption",
             Any,
-            to(&access::STORAGE_ENCRYPTION),
+            needs(&access::STORAGE_ENCRYPTION),
             monitoring::storage_encryption,
             &monitoring::STORAGE_ENCRYPTION,
         )
-        .add("/monitoring/license", Any, to(&access::LICENSE), monitoring::license, &monitoring::LICENSE)
-        .add("/monitoring/userinfo", Any, DECIDED, monitoring::userinfo, &monitoring::USERINFO)
-        .add("/monitoring/activeUsers", Any, DECIDED, monitoring::active_users, &monitoring::ACTIVE_USERS)
+        .add("/monitoring/license", Any, needs(&access::LICENSE), monitoring::license, &monitoring::LICENSE)
+        .add("/monitoring/userinfo", Any, IN_HANDLER, monitoring::userinfo, &monitoring::USERINFO)
+        .add("/monitoring/activeUsers", Any, IN_HANDLER, monitoring::active_users, &monitoring::ACTIVE_USERS)
         .add(
             "/system/getReportedStatuses",
             Any,
-            DECIDED,
+            IN_HANDLER,
             reporting::get_reported_statuses,
             &reporting::GET_REPORTED_STATUSES,
         )
-        .add("/reporting/maximum", Any, DECIDED, reporting::maximum, &reporting::MAXIMUM_DOC)
-        .add("/reporting/period", Any, DECIDED, reporting::period, &reporting::PERIOD_DOC)
-        .add("/reporting/show", Any, DECIDED, list::show, &list::SHOW_DOC)
-        .add("/reporting/delete_all", Post, DECIDED, reporting::delete_all, &reporting::DELETE_ALL_DOC)
+        .add("/reporting/maximum", Any, IN_HANDLER, reporting::maximum, &reporting::MAXIMUM_DOC)
+        .add("/reporting/period", Any, IN_HANDLER, reporting::period, &reporting::PERIOD_DOC)
+        .add("/reporting/show", Any, IN_HANDLER, list::show, &list::SHOW_DOC)
+        .add("/reporting/delete_all", Post, IN_HANDLER, reporting::delete_all, &reporting::DELETE_ALL_DOC)
         .add(
             "/reporting/delete_before",
             Post,
-            DECIDED,
+            IN_HANDLER,
             reporting::delete_before,
             &reporting::DELETE_BEFORE_DOC,
         )
         .add(
             "/maintenance/setLogLevel",
             Post,
-            to(&cluster::MAINTENANCE),
+            needs(&cluster::MAINTENANCE),
             maintenance::set_log_level,
             &maintenance::SET_LOG_LEVEL,
         )

@@ -6,9 +6,11 @@ use std::sync::Arc;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::batches;
-use tessera_api_http::reply::{BatchSender, Each};
-use tessera_core::decide::tokens::show::{Listing, LongPage, NextRows, Rows, Show, TokenPage, TokenRow};
-use tessera_node::Pinned;
+use tessera_api_http::reply::{BatchSender, LazyList};
+use tessera_core::decide::tokens::show::{
+    LargePage, NextRows, Rows, ShowTokens, StreamTokens, TokenPage, TokenRow,
+};
+use tessera_node::PinnedList;
 use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
 
@@ -20,8 +22,8 @@ pub(crate) struct TokenRows {
 
 impl TokenRows {
     /// Maps the rows into a lazily serialized sequence.
-    pub(crate) fn each<T: 'static>(self, form: impl Fn(TokenRow) -> T + Send + 'static) -> Each<T> {
-        Each::new(self.map(move |row| row.map(&form)))
+    pub(crate) fn each<T: 'static>(self, convert: impl Fn(TokenRow) -> T + Send + 'static) -> LazyList<T> {
+        LazyList::new(self.map(move |row| row.map(&convert)))
     }
 }
 
@@ -39,20 +41,20 @@ impl From<Vec<TokenRow>> for TokenRows {
     }
 }
 
-pub(crate) async fn list_tokens(call: &Call, show: Show) -> Result<TokenPage<TokenRows>, Failure> {
-    let (page, pinned) = call.run_list(Listing(show)).await?;
+pub(crate) async fn list_tokens(call: &Call, show: ShowTokens) -> Result<TokenPage<TokenRows>, Failure> {
+    let (page, pinned) = call.run_list(StreamTokens(show)).await?;
     Ok(page.map(|rows| match rows {
         Rows::All(rows) => rows.into(),
-        Rows::Later(page) => {
+        Rows::Deferred(page) => {
             let (sender, rows) = batches();
-            tokio::spawn(make(page, pinned.without_users(), sender).instrument(request_span()));
+            tokio::spawn(produce_rows(page, pinned.without_users(), sender).instrument(request_span()));
             TokenRows { is_long: true, rows: Box::new(rows) }
         }
     }))
 }
 
 /// Builds rows on demand and releases the list permit when done.
-async fn make(page: Arc<LongPage>, pinned: Pinned, batches: BatchSender<TokenRow>) {
+async fn produce_rows(page: Arc<LargePage>, pinned: PinnedList, batches: BatchSender<TokenRow>) {
     let mut from = 0;
     while from < page.len() {
         let rows = match pinned.reply(&NextRows { page: Arc::clone(&page), from }).await {

@@ -6,13 +6,13 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Anything, Content, Doc, Param, ParamType, optional, value_with};
+use tessera_api_http::describe::{AnyJson, Content, Doc, Param, ParamType, optional, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, NO_DETAIL, Reply, ReplyOutcome};
-use tessera_core::decide::login::phone::{DecideFreely, EnrolPhone, NewAddress, Poll};
+use tessera_core::decide::login::phone::{EnrollPhone, Poll, PrivacyideaPushResponse, UpdatePushAddress};
 use tessera_core::decision::Refusal;
 
-const SENT: &[Param] = &[
+const PARAMS: &[Param] = &[
     optional("serial", ParamType::Text, "the token"),
     optional("timestamp", ParamType::Text, "request time in UTC"),
     optional("signature", ParamType::Text, "the phone's signature"),
@@ -29,13 +29,11 @@ const SENT: &[Param] = &[
 
 pub(crate) const PUSH: Doc = Doc::new(
     "Serves the privacyIDEA Authenticator: pairing, polling and responses.",
-    &[value_with::<Anything, Members<Anything>>(), Content::Failure, Content::Other("text/html")],
+    &[value_with::<AnyJson, Members<AnyJson>>(), Content::Failure, Content::Other("text/html")],
 )
 .statuses(&[(400, "The request is not a valid request from a phone.")])
-.notes(
-    "GET lists a phone's pending requests. The phone signs every request, so no session is required.",
-)
-.takes(&[SENT]);
+.notes("GET lists a phone's pending requests. The phone signs every request, so no session is required.")
+.takes(&[PARAMS]);
 
 #[derive(Serialize, JsonSchema)]
 struct Paired {
@@ -50,26 +48,26 @@ struct Code {
 
 pub(crate) async fn push(mut call: Call) -> Result<Reply, Failure> {
     let credential = call.params.take_secret("enrollment_credential");
-    let sent = |name: &str| call.params.text(name).unwrap_or_default().to_owned();
+    let param = |name: &str| call.params.text(name).unwrap_or_default().to_owned();
     let refused = |failure: Failure| failure.with_status(StatusCode::BAD_REQUEST);
     let has = |name: &str| call.params.has(name);
     if credential.is_none() && has("timestamp") && !has("new_fb_token") {
         let poll =
-            Poll { serial: sent("serial"), timestamp: sent("timestamp"), signature: sent("signature") };
+            Poll { serial: param("serial"), timestamp: param("timestamp"), signature: param("signature") };
         let open: Vec<BTreeMap<&str, String>> = call.run(poll).await.map_err(refused)?;
         return Ok(reply::value(open));
     }
     if let Some(credential) = credential {
-        let request = EnrolPhone { serial: sent("serial"), credential, public_key: sent("pubkey") };
+        let request = EnrollPhone { serial: param("serial"), credential, public_key: param("pubkey") };
         let public_key = call.run(request).await.map_err(refused)?;
         return Ok(reply::success(true, 1, Some(Paired { public_key })));
     }
     if has("new_fb_token") {
-        let request = NewAddress {
-            serial: sent("serial"),
-            address: sent("new_fb_token"),
-            timestamp: sent("timestamp"),
-            signature: sent("signature"),
+        let request = UpdatePushAddress {
+            serial: param("serial"),
+            address: param("new_fb_token"),
+            timestamp: param("timestamp"),
+            signature: param("signature"),
         };
         call.run(request).await.map_err(refused)?;
         return Ok(reply::value(true));
@@ -79,23 +77,23 @@ pub(crate) async fn push(mut call: Call) -> Result<Reply, Failure> {
         return Err(refused(Failure::Refused { refusal: Refusal::MissingParameter("nonce"), id: 0 }));
     }
     let decided = call
-        .run(DecideFreely {
-            serial: sent("serial"),
-            nonce: sent("nonce"),
-            signature: sent("signature"),
+        .run(PrivacyideaPushResponse {
+            serial: param("serial"),
+            nonce: param("nonce"),
+            signature: param("signature"),
             answer: call.params.owned("presence_answer"),
             declines: has("decline"),
             reason: call.params.owned("decline_reason"),
         })
         .await
         .map_err(refused)?;
-    let ending = if decided.is_taken { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
+    let outcome = if decided.is_accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
     let reply = match decided.code {
         Some(display_code) => {
             let message = "Enter this code on the login screen";
-            reply::success(decided.is_taken, 1, Some(Code { display_code, message }))
+            reply::success(decided.is_accepted, 1, Some(Code { display_code, message }))
         }
-        None => reply::success(decided.is_taken, 1, NO_DETAIL),
+        None => reply::success(decided.is_accepted, 1, NO_DETAIL),
     };
-    Ok(reply.ending(ending))
+    Ok(reply.outcome(outcome))
 }

@@ -5,24 +5,24 @@ use tessera_api_http::reply::png_uri;
 use tessera_core::decide::challenge::ChallengedToken;
 use tessera_core::decide::login::validate::Verdict;
 use tessera_core::record::TokenType;
-use tessera_core::token::push_wish;
+use tessera_core::token::parse_push_prompt;
 
-use super::{merge, their_type};
+use super::{merge, privacyidea_type};
 
 /// Client modes in order of preference.
 const MODES: [&str; 3] = ["interactive", "webauthn", "poll"];
 
 /// Returns one entry per challenge that a plugin can display.
 pub(super) fn entries(verdict: &Verdict) -> Vec<Value> {
-    if let Some(posed) = &verdict.challenge {
-        return posed
+    if let Some(issued) = &verdict.challenge {
+        return issued
             .tokens()
             .iter()
-            .filter_map(|token| entry(token, posed.transaction_id().as_str()))
+            .filter_map(|token| entry(token, issued.transaction_id().as_str()))
             .collect();
     }
     let remote = verdict.detail.iter().filter_map(|detail| detail.remote_challenge());
-    remote.map(|(transaction, message)| typed(&transaction, "", "remote", &message)).collect()
+    remote.map(|(transaction, message)| interactive_entry(&transaction, "", "remote", &message)).collect()
 }
 
 /// Builds the `detail` for these entries. The last entry's fields are repeated at the top level.
@@ -43,19 +43,19 @@ pub(super) fn detail(entries: &[Value]) -> Value {
     detail
 }
 
-fn typed(transaction: &str, serial: &str, token_type: &str, message: &str) -> Value {
+fn interactive_entry(transaction: &str, serial: &str, token_type: &str, message: &str) -> Value {
     json!({
         "transaction_id": transaction,
         "serial": serial,
-        "type": their_type(token_type),
+        "type": privacyidea_type(token_type),
         "client_mode": "interactive",
         "message": message,
     })
 }
 
 fn entry(token: &ChallengedToken, transaction: &str) -> Option<Value> {
-    let object = |name| serde_json::from_str::<Value>(token.text(name)?).ok();
-    let more = match (token.answers_as()?, token.seed(), object("registerrequest")) {
+    let object = |name| serde_json::from_str::<Value>(token.attribute(name)?).ok();
+    let extra = match (token.effective_type()?, token.enrollment_url(), object("registerrequest")) {
         (_, Some(link), _) => {
             json!({ "enroll_via_multichallenge": true, "link": link, "image": png_uri(link)? })
         }
@@ -65,7 +65,7 @@ fn entry(token: &ChallengedToken, transaction: &str) -> Option<Value> {
             "client_mode": "webauthn",
             "passkey_registration": options,
         }),
-        (TokenType::Push, ..) if !push_wish(&token.message).1 => {
+        (TokenType::Push, ..) if !parse_push_prompt(&token.message).1 => {
             json!({ "client_mode": "poll", "attributes": { "hideResponseInput": true } })
         }
         (TokenType::Fido2, ..) => json!({
@@ -76,13 +76,14 @@ fn entry(token: &ChallengedToken, transaction: &str) -> Option<Value> {
             json!({ "message": "Scan the code with your app, then enter what it shows", "image": png_uri(&token.message)? })
         }
         (TokenType::Ocra2, ..) => {
-            json!({ "message": format!("Your answer to {}", token.text("challenge")?) })
+            json!({ "message": format!("Your answer to {}", token.attribute("challenge")?) })
         }
         (TokenType::U2f, ..) => return None,
         _ => json!({}),
     };
-    let mut entry = typed(transaction, token.serial.as_str(), token.answers_as()?.name(), &token.message);
-    merge(&mut entry, more);
+    let mut entry =
+        interactive_entry(transaction, token.serial.as_str(), token.effective_type()?.name(), &token.message);
+    merge(&mut entry, extra);
     Some(entry)
 }
 

@@ -10,48 +10,53 @@ use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, ReplyOutcome};
 use tessera_core::decide::login::authorize::LoginDetail;
 use tessera_core::decide::login::passkey::CheckPasskey;
-use tessera_core::decide::login::plugin::{Credential, PluginCheck, PluginVerdict, PollTransaction};
+use tessera_core::decide::login::privacyidea::{Credential, PluginCheck, PluginVerdict, PollTransaction};
 use tessera_core::decide::login::validate::Check;
 use tessera_core::secret::SecretText;
 
 use super::{
-    ENVELOPE, answer, challenge, envelope, is_one_of, merge, offline, result, understood, wanted_type,
+    ENVELOPE, answer, challenge, envelope, is_one_of, merge, normalize, offline, requested_type, result,
 };
-use crate::linotp::validate::check::{STATION, source};
+use crate::linotp::validate::check::{CALLING_STATION_ID, source};
 use crate::linotp::validate::passkey::{self, Detail};
-use crate::linotp::validate::wait::{self, Phone};
+use crate::linotp::validate::wait::{self, PhoneConfirmation};
 
 /// Plugins that store offline data. Sending it to others would waste a hundred of the token's codes.
-const OFFLINE: [&str; 4] = ["privacyidea-cp", "privacyidea-pam", "pam-privacyidea", "PAM"];
+const OFFLINE_PLUGINS: [&str; 4] = ["privacyidea-cp", "privacyidea-pam", "pam-privacyidea", "PAM"];
 
 pub(super) const TOKEN: &[Param] = &[
     optional("serial", ParamType::Text, "only this token"),
     optional("type", ParamType::Text, "only tokens of this type"),
-    STATION,
+    CALLING_STATION_ID,
 ];
 
 pub(crate) const CHECK: Doc = Doc::new("Checks a login and replies in privacyIDEA's format.", ENVELOPE)
     .takes(&[USER, TOKEN, TRANSACTION, &[optional("pass", ParamType::Secret, "the PIN, OTP or both")]])
-    .others("a field of the passkey assertion");
+    .extra_params("a field of the passkey assertion");
 
 pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
-    let mut call = understood(call, "validate/check");
-    let request = PluginCheck { credential: read(&mut call), works_offline: is_one_of(&call, &OFFLINE) };
+    let mut call = normalize(call, "validate/check");
+    let request =
+        PluginCheck { credential: read(&mut call), supports_offline: is_one_of(&call, &OFFLINE_PLUGINS) };
     let is_passkey = matches!(request.credential, Credential::Passkey(_));
-    let PluginVerdict { verdict, accepted, supply } = run(&call, request).await?;
+    let PluginVerdict { verdict, accepted, offline: supply } = run(&call, request).await?;
     if !verdict.accepted {
-        let (word, detail) = match (challenge::entries(&verdict).as_slice(), &verdict.detail) {
+        let (authentication, detail) = match (challenge::entries(&verdict).as_slice(), &verdict.detail) {
             ([], Some(LoginDetail::Failure(reason))) => ("REJECT", json!({ "message": reason })),
             ([], _) => ("REJECT", json!({ "message": "Authentication failed." })),
             (entries, _) => ("CHALLENGE", challenge::detail(entries)),
         };
-        return Ok(answer(&call, false, word, &detail).ending(ReplyOutcome::Rejected));
+        return Ok(answer(&call, false, authentication, &detail).outcome(ReplyOutcome::Rejected));
     }
     let mut members = json!({ "result": result(true, "ACCEPT") });
     let mut detail = json!({ "message": verdict.warning.as_deref().unwrap_or("matching 1 tokens") });
-    if let Some(LoginDetail::Success(told)) = verdict.detail {
-        let user: Value =
-            told.user.into_iter().flatten().map(|(name, value)| (name, value.unwrap_or_default())).collect();
+    if let Some(LoginDetail::Success(success)) = verdict.detail {
+        let user: Value = success
+            .user
+            .into_iter()
+            .flatten()
+            .map(|(name, value)| (name, value.unwrap_or_default()))
+            .collect();
         merge(&mut detail, json!({ "user": user }));
     }
     if let Some((login, realm, serial)) = accepted {
@@ -72,7 +77,7 @@ pub(crate) const RADIUSCHECK: Doc =
 pub(crate) async fn radiuscheck(call: Call) -> Result<Reply, Failure> {
     // The caller is the `rest` module, which also identifies as FreeRADIUS but encodes only once.
     let mut call = call.audited_as("validate/check");
-    let request = PluginCheck { credential: read(&mut call), works_offline: false };
+    let request = PluginCheck { credential: read(&mut call), supports_offline: false };
     Ok(match run(&call, request).await?.verdict.accepted {
         true => Reply::empty(StatusCode::NO_CONTENT, ReplyOutcome::Ok),
         false => Reply::empty(StatusCode::BAD_REQUEST, ReplyOutcome::Rejected),
@@ -86,20 +91,20 @@ async fn run(call: &Call, request: PluginCheck) -> Result<PluginVerdict, Failure
     };
     let first = decide(request).await?;
     match wait::for_phone(call, &first.verdict).await? {
-        Phone::Unasked => Ok(first),
-        Phone::Confirmed(check) => {
-            decide(PluginCheck { credential: Credential::Named(*check), works_offline: false }).await
+        PhoneConfirmation::NotRequired => Ok(first),
+        PhoneConfirmation::Confirmed(check) => {
+            decide(PluginCheck { credential: Credential::Named(*check), supports_offline: false }).await
         }
-        Phone::Unconfirmed => Ok(PluginVerdict::default()),
+        PhoneConfirmation::Unconfirmed => Ok(PluginVerdict::default()),
     }
 }
 
 /// Builds a check for the user and tokens that the request selects.
-pub(super) fn named(call: &Call) -> Check {
+pub(super) fn base_check(call: &Call) -> Check {
     Check {
         user: call.user(),
         serial: call.params.owned("serial"),
-        token_type: wanted_type(call),
+        token_type: requested_type(call),
         source: source(call),
         ..Check::default()
     }
@@ -112,29 +117,29 @@ fn read(call: &mut Call) -> Credential {
         .iter()
         .flat_map(|id| id.chars())
         .all(|letter| letter.is_ascii_digit() || letter == '.');
-    match signed(&call.params) {
+    match read_assertion(&call.params) {
         Some(answer) if !is_stored => {
-            let Check { user, serial, .. } = named(call);
+            let Check { user, serial, .. } = base_check(call);
             Credential::Passkey(CheckPasskey { transaction_id, answer, user, serial, signs_text: true })
         }
         answer => {
             let pass = answer.or_else(|| call.params.take_secret("pass")).unwrap_or_default();
-            Credential::Named(Check { pass: Some(pass), transaction_id, ..named(call) })
+            Credential::Named(Check { pass: Some(pass), transaction_id, ..base_check(call) })
         }
     }
 }
 
 /// Reads the browser's assertion under either set of parameter names. Ignores the user handle: older plugins garble it,
 /// and the credential identifies its owner.
-fn signed(params: &Params) -> Option<SecretText> {
-    let sent = |new, old| params.filled(new).or_else(|| params.filled(old));
+fn read_assertion(params: &Params) -> Option<SecretText> {
+    let param = |new, old| params.non_empty(new).or_else(|| params.non_empty(old));
     let answer = json!({
-        "id": sent("credential_id", "credentialid")?,
+        "id": param("credential_id", "credentialid")?,
         "response": {
-            "clientDataJSON": sent("clientDataJSON", "clientdata"),
-            "authenticatorData": sent("authenticatorData", "authenticatordata"),
-            "signature": sent("signature", "signaturedata"),
-            "attestationObject": params.filled("attestationObject"),
+            "clientDataJSON": param("clientDataJSON", "clientdata"),
+            "authenticatorData": param("authenticatorData", "authenticatordata"),
+            "signature": param("signature", "signaturedata"),
+            "attestationObject": params.non_empty("attestationObject"),
         },
     });
     Some(SecretText::new(answer.to_string()))
@@ -143,7 +148,7 @@ fn signed(params: &Params) -> Option<SecretText> {
 pub(crate) const INITIALIZE: Doc = Doc { replies: ENVELOPE, ..passkey::INITIALIZE };
 
 pub(crate) async fn initialize(call: Call) -> Result<Reply, Failure> {
-    let call = understood(call, "validate/initialize");
+    let call = normalize(call, "validate/initialize");
     Ok(answer(&call, false, "CHALLENGE", &json!(Detail::of(&passkey::begin(&call).await?))))
 }
 
@@ -153,12 +158,13 @@ pub(crate) const POLL: Doc =
 pub(crate) async fn poll(call: Call) -> Result<Reply, Failure> {
     let confirmed =
         call.run(PollTransaction(call.params.transaction().unwrap_or_default().to_owned())).await?;
-    let (word, status) = match confirmed {
+    let (authentication, status) = match confirmed {
         Some(true) => ("ACCEPT", "accept"),
         Some(false) => ("DECLINED", "declined"),
         None => ("REJECT", "pending"),
     };
     // Login pages on other origins may poll from the browser.
-    let reply = answer(&call, confirmed == Some(true), word, &json!({ "challenge_status": status }));
+    let reply =
+        answer(&call, confirmed == Some(true), authentication, &json!({ "challenge_status": status }));
     Ok(reply.header(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*")))
 }

@@ -9,29 +9,28 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::algo::pbkdf2;
 use tessera_core::base64url;
-use tessera_core::decide::login::plugin::refill::{Refill, Supply};
+use tessera_core::decide::login::privacyidea::offline_refill::{OfflineCredentials, Refill};
 use tessera_core::secret::SecretText;
 use tessera_node::RunError;
 use uuid::Uuid;
 
-use super::{ENVELOPE, envelope, error, merge, understood};
+use super::{ENVELOPE, envelope, error, merge, normalize};
 
 /// privacyIDEA's default.
 const ROUNDS: u32 = 6549;
 
-pub(crate) const REFILL: Doc =
-    Doc::new("Replaces the codes that a device has used offline.", ENVELOPE)
-        .takes(&[
-            ONE_SERIAL,
-            &[
-                required("refilltoken", ParamType::Secret, "refill token from the previous offline data"),
-                optional("pass", ParamType::Secret, "the last PIN and code that the device accepted"),
-            ],
-        ])
-        .statuses(&[(400, "The refill was rejected.")]);
+pub(crate) const REFILL: Doc = Doc::new("Replaces the codes that a device has used offline.", ENVELOPE)
+    .takes(&[
+        ONE_SERIAL,
+        &[
+            required("refilltoken", ParamType::Secret, "refill token from the previous offline data"),
+            optional("pass", ParamType::Secret, "the last PIN and code that the device accepted"),
+        ],
+    ])
+    .statuses(&[(400, "The refill was rejected.")]);
 
 pub(crate) async fn refill(call: Call) -> Result<Reply, Failure> {
-    let mut call = understood(call, "validate/offlinerefill");
+    let mut call = normalize(call, "validate/offlinerefill");
     let request = Refill {
         serial: call.params.text("serial").unwrap_or_default().into(),
         refill_token: call.params.take_secret("refilltoken").unwrap_or_default(),
@@ -52,14 +51,18 @@ pub(crate) async fn refill(call: Call) -> Result<Reply, Failure> {
 }
 
 /// Builds the `auth_items` field. `item` identifies the owner.
-pub(super) async fn items(supply: Supply, mut item: Value, is_passkey: bool) -> Result<Value, RunError> {
-    let Supply { refill_token, codes, key } = supply;
+pub(super) async fn items(
+    supply: OfflineCredentials,
+    mut item: Value,
+    is_passkey: bool,
+) -> Result<Value, RunError> {
+    let OfflineCredentials { refill_token, codes, key } = supply;
     let response = match key {
         Some(key) => {
-            let told = |name| key.get(name).and_then(Value::as_str).unwrap_or_default();
-            let public = base64url::decode(told("public_key")).unwrap_or_default();
+            let field = |name| key.get(name).and_then(Value::as_str).unwrap_or_default();
+            let public = base64url::decode(field("public_key")).unwrap_or_default();
             let public = if is_passkey { base64url::encode(&public) } else { HEXLOWER.encode(&public) };
-            json!({ "pubKey": public, "credentialId": told("credential_id"), "rpId": told("rp_id") })
+            json!({ "pubKey": public, "credentialId": field("credential_id"), "rpId": field("rp_id") })
         }
         None => {
             let hashing =

@@ -1,7 +1,7 @@
 //! The routes of the privacyIDEA API.
 
 use tessera_api_http::endpoint::Access::Open;
-use tessera_api_http::endpoint::DECIDED;
+use tessera_api_http::endpoint::IN_HANDLER;
 use tessera_api_http::endpoint::Methods::{Any, Get, Post};
 use tessera_api_http::router::RouteTable;
 
@@ -16,7 +16,7 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
         .add("/privacyidea/validate/polltransaction", Get, Open, check::poll, &check::POLL)
         .add("/privacyidea/validate/offlinerefill", Post, Open, offline::refill, &offline::REFILL)
         .add("/privacyidea/auth", Post, Open, service::auth, &service::AUTH)
-        .add("/privacyidea/validate/triggerchallenge", Post, DECIDED, service::trigger, &service::TRIGGER)
-        .add_listing("/privacyidea/token/", Get, DECIDED, service::list, &service::LIST)
-        .add("/privacyidea/token/init", Post, DECIDED, service::init, &service::INIT)
+        .add("/privacyidea/validate/triggerchallenge", Post, IN_HANDLER, service::trigger, &service::TRIGGER)
+        .add_listing("/privacyidea/token/", Get, IN_HANDLER, service::list, &service::LIST)
+        .add("/privacyidea/token/init", Post, IN_HANDLER, service::init, &service::INIT)
 }

@@ -2,17 +2,19 @@
 
 use http::StatusCode;
 use serde_json::{Value, json};
-use tessera_api_http::auth::session::Proof;
+use tessera_api_http::auth::session::ScopedToken;
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Doc, ParamType, SERIAL, USER, optional, required};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, png_uri};
-use tessera_core::decide::login::plugin::TriggerChallenge;
-use tessera_core::decide::tokens::show::{Show, TokenRow};
+use tessera_core::decide::login::privacyidea::TriggerChallenge;
+use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::token::init::{Init, SeedSource};
 
-use super::check::{TOKEN, named};
-use super::{ENVELOPE, answer, challenge, envelope, error, merge, their_type, understood, wanted_type};
+use super::check::{TOKEN, base_check};
+use super::{
+    ENVELOPE, answer, challenge, envelope, error, merge, normalize, privacyidea_type, requested_type,
+};
 use crate::linotp::admin::init::url_of;
 use crate::linotp::admin::login::sign_in;
 use crate::linotp::token_rows::list_tokens;
@@ -20,21 +22,20 @@ use crate::linotp::token_rows::list_tokens;
 /// Plugins only list the tokens of one user.
 const PAGE_SIZE: u32 = 100;
 
-fn done(call: &Call, value: &Value, detail: &Value) -> Reply {
+fn success(call: &Call, value: &Value, detail: &Value) -> Reply {
     envelope(call, json!({ "result": { "status": true, "value": value }, "detail": detail }))
 }
 
-pub(crate) const AUTH: Doc =
-    Doc::new("Issues a one-hour token for a plugin's service account.", ENVELOPE)
-        .notes("Send it in the `Authorization` header without a scheme. It is valid only under `/privacyidea`.")
-        .takes(&[&[
-            required("username", ParamType::Text, "administrator username"),
-            required("password", ParamType::Secret, "password"),
-        ]])
-        .statuses(&[(401, "The username or password is wrong, or the account requires a second factor.")]);
+pub(crate) const AUTH: Doc = Doc::new("Issues a one-hour token for a plugin's service account.", ENVELOPE)
+    .notes("Send it in the `Authorization` header without a scheme. It is valid only under `/privacyidea`.")
+    .takes(&[&[
+        required("username", ParamType::Text, "administrator username"),
+        required("password", ParamType::Secret, "password"),
+    ]])
+    .statuses(&[(401, "The username or password is wrong, or the account requires a second factor.")]);
 
 pub(crate) async fn auth(call: Call) -> Result<Reply, Failure> {
-    let mut call = understood(call, "admin/login");
+    let mut call = normalize(call, "admin/login");
     let password = call.params.take_secret("password").unwrap_or_default();
     let admitted =
         match sign_in(&call, call.params.text("username").unwrap_or_default(), password, None).await? {
@@ -43,13 +44,13 @@ pub(crate) async fn auth(call: Call) -> Result<Reply, Failure> {
         };
     let node = &call.shared.node;
     let Ok(token) =
-        Proof::PLUGIN.issue(&*node.store().view(), &node.keyring(), &admitted, node.store().now())
+        ScopedToken::PLUGIN.issue(&*node.store().view(), &node.keyring(), &admitted, node.store().now())
     else {
         return Ok(Reply::unavailable());
     };
     let account = &admitted.administrator;
     let value = json!({ "token": token, "role": "admin", "username": account.login, "realm": account.realm, "auth": true });
-    Ok(done(&call, &value, &json!({})))
+    Ok(success(&call, &value, &json!({})))
 }
 
 pub(crate) const TRIGGER: Doc =
@@ -57,10 +58,10 @@ pub(crate) const TRIGGER: Doc =
         .takes(&[USER, TOKEN]);
 
 pub(crate) async fn trigger(call: Call) -> Result<Reply, Failure> {
-    let call = understood(call, "validate/triggerchallenge");
-    let entries = challenge::entries(&call.run(TriggerChallenge(named(&call))).await?);
-    let word = if entries.is_empty() { "REJECT" } else { "CHALLENGE" };
-    Ok(answer(&call, entries.len(), word, &challenge::detail(&entries)))
+    let call = normalize(call, "validate/triggerchallenge");
+    let entries = challenge::entries(&call.run(TriggerChallenge(base_check(&call))).await?);
+    let authentication = if entries.is_empty() { "REJECT" } else { "CHALLENGE" };
+    Ok(answer(&call, entries.len(), authentication, &challenge::detail(&entries)))
 }
 
 pub(crate) const LIST: Doc = Doc::new("Lists the tokens of a user.", ENVELOPE).takes(&[
@@ -70,29 +71,29 @@ pub(crate) const LIST: Doc = Doc::new("Lists the tokens of a user.", ENVELOPE).t
 ]);
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
-    let call = understood(call, "admin/show");
+    let call = normalize(call, "admin/show");
     let page = call.params.number("page")?.unwrap_or(1_u32);
-    let show = Show {
+    let show = ShowTokens {
         user: call.user(),
         serial: call.params.owned("serial"),
         page: Some(page.to_string()),
         page_size: Some(PAGE_SIZE.to_string()),
         strict: true,
-        ..Show::default()
+        ..ShowTokens::default()
     };
     let found = list_tokens(&call, show).await?;
-    Ok(done(
+    Ok(success(
         &call,
-        &json!({ "count": found.tokens, "current": page, "tokens": found.rows.each(|row| listed(&row)) }),
+        &json!({ "count": found.tokens, "current": page, "tokens": found.rows.each(|row| token_json(&row)) }),
         &json!({}),
     ))
 }
 
-fn listed(row: &TokenRow) -> Value {
+fn token_json(row: &TokenRow) -> Value {
     json!({
         "id": row.id,
         "serial": row.serial,
-        "tokentype": their_type(row.token_type),
+        "tokentype": privacyidea_type(row.token_type),
         "description": row.description,
         "active": row.active,
         "failcount": row.fail_count,
@@ -116,10 +117,10 @@ pub(crate) const INIT: Doc = Doc::new("Enrolls a token with a new seed.", ENVELO
 ]);
 
 pub(crate) async fn init(call: Call) -> Result<Reply, Failure> {
-    let mut call = understood(call, "admin/init");
+    let mut call = normalize(call, "admin/init");
     let given = call.params.take_secret("otpkey").filter(|seed| !seed.expose().is_empty());
     let request = Init {
-        token_type: wanted_type(&call),
+        token_type: requested_type(&call),
         user: call.user(),
         seed: SeedSource { generate: given.is_none(), given },
         description: call.params.owned("description"),
@@ -143,5 +144,5 @@ pub(crate) async fn init(call: Call) -> Result<Reply, Failure> {
             merge(&mut detail, json!({ "otpkey": key }));
         }
     }
-    Ok(done(&call, &json!(true), &detail))
+    Ok(success(&call, &json!(true), &detail))
 }

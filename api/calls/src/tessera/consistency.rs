@@ -13,14 +13,14 @@ use tessera_api_http::params::invalid;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decision::Refusal;
 use tessera_node::RunError;
-use tessera_node::audit::seal::NotSealed;
+use tessera_node::audit::seal::SignAuditError;
 
 /// How long a comparison waits for the digests of large states, in seconds; shorter than the request timeout.
 const LIMIT_SECONDS: std::ops::RangeInclusive<u64> = 1..=15;
 /// Default timeout in seconds.
 const LIMIT_DEFAULT: u64 = 8;
 /// Audit log rows verified per request.
-const ROWS_AT_ONCE: usize = 20_000;
+const BATCH_ROWS: usize = 20_000;
 
 #[derive(Serialize, JsonSchema)]
 struct Checkpoint {
@@ -152,21 +152,21 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();
     let node = store.status().node_id;
     if let Some(row) = number(&call, "row")? {
-        let hash = store.history().hash(row).map_err(|error| unreadable(&error))?;
+        let hash = store.history().hash(row).map_err(|error| read_failure(&error))?;
         return Ok(reply::value(Row { node, row, hash: hash.map(|hash| HEXLOWER.encode(&hash)) }));
     }
     let from = number(&call, "from")?.unwrap_or(1);
     let audit =
-        call.shared.node.verify_audit(from, ROWS_AT_ONCE).await.map_err(|error| unreadable(&error))?;
+        call.shared.node.verify_audit(from, BATCH_ROWS).await.map_err(|error| read_failure(&error))?;
     let check = audit.chain;
     let broken = check.fault.map(|fault| Fault { row: fault.row(), text: fault.to_string() });
     let forged = audit.fault.map(|fault| Fault { row: fault.row(), text: fault.to_string() });
     let complete = check.is_complete() || forged.is_some();
     Ok(reply::value(History {
         node,
-        anchor: place(check.anchor.number, &check.anchor.hash),
-        head: place(check.head.number, &check.head.hash),
-        verified: place(check.verified.number, &check.verified.hash),
+        anchor: position(check.anchor.number, &check.anchor.hash),
+        head: position(check.head.number, &check.head.hash),
+        verified: position(check.verified.number, &check.verified.hash),
         signatures: audit.seals,
         signed: audit.signed,
         // Signatures follow the rows they cover, so a chain error is the earlier one.
@@ -184,20 +184,20 @@ pub(crate) async fn sign(call: Call) -> Result<Reply, Failure> {
     let node = &call.shared.node;
     match node.seal_audit().await {
         Ok(_) => {}
-        Err(NotSealed::Run(error)) => return Err(error.into()),
-        Err(error @ (NotSealed::Key | NotSealed::History(_) | NotSealed::Refused(_))) => {
+        Err(SignAuditError::Run(error)) => return Err(error.into()),
+        Err(error @ (SignAuditError::Key | SignAuditError::History(_) | SignAuditError::Refused(_))) => {
             return Err(Refusal::Other(format!("failed to sign the audit log: {error}")).into());
         }
     }
-    node.trail().await?;
+    node.audit_log().await?;
     Ok(reply::value(true))
 }
 
-fn place(row: u64, hash: &[u8]) -> ChainPosition {
+fn position(row: u64, hash: &[u8]) -> ChainPosition {
     ChainPosition { row, hash: HEXLOWER.encode(hash) }
 }
 
-fn unreadable(error: &dyn std::error::Error) -> Failure {
+fn read_failure(error: &dyn std::error::Error) -> Failure {
     Failure::Refused { refusal: Refusal::Other(format!("failed to read the audit log: {error}")), id: 1 }
 }
 

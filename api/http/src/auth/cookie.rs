@@ -15,12 +15,12 @@ const ACCESS: &str = "access_token_cookie";
 /// Carries the CSRF token. Readable by page scripts.
 const CSRF: &str = "csrf_access_token";
 /// Cookies that older clients may still hold. Cleared at logout.
-const FORMER: [&str; 2] = ["refresh_token_cookie", "csrf_refresh_token"];
+const LEGACY_NAMES: [&str; 2] = ["refresh_token_cookie", "csrf_refresh_token"];
 /// Lifetime of persistent cookies in seconds.
 const MAX_AGE: u32 = 31_540_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct CookieRules {
+pub struct CookieOptions {
     /// Only sent over HTTPS.
     pub(crate) secure: bool,
     /// Expires when the browser is closed.
@@ -28,14 +28,14 @@ pub struct CookieRules {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Names {
+pub struct CookieNames {
     /// Distinguishes this cluster's cookies from those of others.
     cluster: String,
     /// Whether to also write the common names. False if they hold another cluster's session.
     pub(crate) common: bool,
 }
 
-impl Names {
+impl CookieNames {
     /// Derives the cluster's cookie names from its session signing key.
     pub fn new(key: &[u8]) -> Self {
         let [a, b, c, d, ..] = hmac_sha256(key, &[b"cookies"]);
@@ -43,18 +43,18 @@ impl Names {
     }
 
     /// Returns the cluster-specific names of the session and CSRF cookies.
-    pub(super) fn own(&self) -> [String; 2] {
+    pub(super) fn cluster_specific(&self) -> [String; 2] {
         [ACCESS, CSRF].map(|name| format!("{name}_{}", self.cluster))
     }
 
     fn pairs(&self) -> Vec<[String; 2]> {
         let common = self.common.then(|| [ACCESS, CSRF].map(str::to_owned));
-        common.into_iter().chain([self.own()]).collect()
+        common.into_iter().chain([self.cluster_specific()]).collect()
     }
 
     /// Returns the request's session tokens under the cluster-specific and the common name.
     pub fn tokens<'a>(&self, headers: &'a HeaderMap) -> [Option<&'a str>; 2] {
-        let [own, _] = self.own();
+        let [own, _] = self.cluster_specific();
         [read(headers, &own), read(headers, ACCESS)]
     }
 }
@@ -73,7 +73,7 @@ pub(crate) fn read<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     })
 }
 
-impl CookieRules {
+impl CookieOptions {
     /// Other sites can link to a page with the session, but cannot send requests with it (`SameSite=Lax`).
     fn line(self, name: &str, value: &str, http_only: bool) -> String {
         let age = if self.session { String::new() } else { format!(" Max-Age={MAX_AGE};") };
@@ -88,7 +88,7 @@ impl CookieRules {
     }
 
     /// Adds the session cookies to a reply.
-    pub fn set(self, reply: Reply, names: &Names, token: &str, csrf: &str) -> Reply {
+    pub fn set(self, reply: Reply, names: &CookieNames, token: &str, csrf: &str) -> Reply {
         names.pairs().iter().fold(reply, |reply, [access, readable]| {
             let reply = with_cookie(reply, &self.line(access, token, true));
             with_cookie(reply, &self.line(readable, csrf, false))
@@ -97,8 +97,8 @@ impl CookieRules {
 }
 
 /// Clears all cookies of a session.
-pub fn clear(reply: Reply, names: &Names) -> Reply {
-    let former = FORMER.iter().filter(|_| names.common).map(|name| (*name).to_owned());
+pub fn clear(reply: Reply, names: &CookieNames) -> Reply {
+    let former = LEGACY_NAMES.iter().filter(|_| names.common).map(|name| (*name).to_owned());
     names.pairs().into_iter().flatten().chain(former).fold(reply, |reply, name| {
         let ended = "Expires=Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=0; Path=/; SameSite=Lax";
         with_cookie(reply, &format!("{name}=; {ended}"))
@@ -122,13 +122,13 @@ mod tests {
         reply.headers.get_all(SET_COOKIE).iter().map(|value| value.to_str().unwrap()).collect()
     }
 
-    fn names(common: bool) -> Names {
-        Names { cluster: "00c0ffee".to_owned(), common }
+    fn names(common: bool) -> CookieNames {
+        CookieNames { cluster: "00c0ffee".to_owned(), common }
     }
 
     #[test]
     fn only_the_token_is_hidden_from_scripts() {
-        let rules = CookieRules { secure: true, session: false };
+        let rules = CookieOptions { secure: true, session: false };
         let reply = rules.set(reply::value(true), &names(true), "TOKEN", "CSRF");
         assert_eq!(
             lines(&reply),
@@ -139,7 +139,7 @@ mod tests {
                 "csrf_access_token_00c0ffee=CSRF; Max-Age=31540000; Secure; Path=/; SameSite=Lax",
             ]
         );
-        let rules = CookieRules { secure: false, session: true };
+        let rules = CookieOptions { secure: false, session: true };
         let reply = rules.set(reply::value(true), &names(false), "TOKEN", "CSRF");
         assert_eq!(
             lines(&reply),
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn logout_clears_the_own_names_and_the_common_ones_unless_another_cluster_holds_them() {
+    fn logout_keeps_common_cookies_of_another_cluster() {
         for (common, count) in [(true, 6), (false, 2)] {
             let reply = clear(reply::value(true), &names(common));
             assert_eq!(lines(&reply).len(), count);
@@ -172,7 +172,7 @@ mod tests {
 
     #[test]
     fn clusters_with_different_keys_have_different_names() {
-        assert_eq!(Names::new(&[1; 32]), Names::new(&[1; 32]));
-        assert_ne!(Names::new(&[1; 32]), Names::new(&[2; 32]));
+        assert_eq!(CookieNames::new(&[1; 32]), CookieNames::new(&[1; 32]));
+        assert_ne!(CookieNames::new(&[1; 32]), CookieNames::new(&[2; 32]));
     }
 }

@@ -67,20 +67,20 @@ pub struct Claims {
 /// The token was rejected. The reason is deliberately not disclosed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("invalid session token")]
-pub struct Refused;
+pub struct InvalidToken;
 
-fn mac(key: &[u8], signed: &str) -> Result<Hmac<Sha256>, Refused> {
-    let mut mac = Hmac::<Sha256>::new_from_slice(key).map_err(|_| Refused)?;
+fn mac(key: &[u8], signed: &str) -> Result<Hmac<Sha256>, InvalidToken> {
+    let mut mac = Hmac::<Sha256>::new_from_slice(key).map_err(|_| InvalidToken)?;
     mac.update(signed.as_bytes());
     Ok(mac)
 }
 
 /// Signs the claims. Never fails in practice: claims always serialize, and HMAC accepts keys of any length.
-pub(crate) fn sign(claims: &Claims, key: &[u8]) -> Result<String, Refused> {
+pub(crate) fn sign(claims: &Claims, key: &[u8]) -> Result<String, InvalidToken> {
     let mut token = String::with_capacity(640);
     token.push_str(HEADER);
     token.push('.');
-    URL_SAFE_NO_PAD.encode_string(serde_json::to_vec(claims).map_err(|_| Refused)?, &mut token);
+    URL_SAFE_NO_PAD.encode_string(serde_json::to_vec(claims).map_err(|_| InvalidToken)?, &mut token);
     let tag = mac(key, &token)?.finalize().into_bytes();
     token.push('.');
     URL_SAFE_NO_PAD.encode_string(tag, &mut token);
@@ -88,23 +88,23 @@ pub(crate) fn sign(claims: &Claims, key: &[u8]) -> Result<String, Refused> {
 }
 
 /// Verifies the signature in constant time and returns the payload.
-fn signed(token: &str, key: &[u8]) -> Result<Vec<u8>, Refused> {
+fn verified_payload(token: &str, key: &[u8]) -> Result<Vec<u8>, InvalidToken> {
     if token.len() > LENGTH_MAX {
-        return Err(Refused);
+        return Err(InvalidToken);
     }
-    let (signed, tag) = token.rsplit_once('.').ok_or(Refused)?;
-    let (header, payload) = signed.split_once('.').ok_or(Refused)?;
+    let (signed, tag) = token.rsplit_once('.').ok_or(InvalidToken)?;
+    let (header, payload) = signed.split_once('.').ok_or(InvalidToken)?;
     if header != HEADER {
-        return Err(Refused);
+        return Err(InvalidToken);
     }
-    let tag = URL_SAFE_NO_PAD.decode(tag).map_err(|_| Refused)?;
-    mac(key, signed)?.verify_slice(&tag).map_err(|_| Refused)?;
-    URL_SAFE_NO_PAD.decode(payload).map_err(|_| Refused)
+    let tag = URL_SAFE_NO_PAD.decode(tag).map_err(|_| InvalidToken)?;
+    mac(key, signed)?.verify_slice(&tag).map_err(|_| InvalidToken)?;
+    URL_SAFE_NO_PAD.decode(payload).map_err(|_| InvalidToken)
 }
 
 /// Returns true if a token was signed with this key, even if it has expired.
 pub(crate) fn is_signed(token: &str, key: &[u8]) -> bool {
-    signed(token, key).is_ok()
+    verified_payload(token, key).is_ok()
 }
 
 /// Token type for sessions.
@@ -115,22 +115,22 @@ pub(crate) const PASSWORD: &str = "password";
 pub(crate) const PLUGIN: &str = "plugin";
 
 /// Verifies a session token's signature, type and validity period.
-pub(crate) fn verify(token: &str, key: &[u8], now: u64) -> Result<Claims, Refused> {
+pub(crate) fn verify(token: &str, key: &[u8], now: u64) -> Result<Claims, InvalidToken> {
     verify_kind(token, key, now, ACCESS)
 }
 
 /// Like [`verify`], for any token type.
-pub(crate) fn verify_kind(token: &str, key: &[u8], now: u64, kind: &str) -> Result<Claims, Refused> {
-    let claims: Claims = serde_json::from_slice(&signed(token, key)?).map_err(|_| Refused)?;
+pub(crate) fn verify_kind(token: &str, key: &[u8], now: u64, kind: &str) -> Result<Claims, InvalidToken> {
+    let claims: Claims = serde_json::from_slice(&verified_payload(token, key)?).map_err(|_| InvalidToken)?;
     // Cluster time may step back by the clock skew between nodes when the leader changes, so tolerate tokens issued
     // that far in the future.
-    let early = claims.nbf > now.saturating_add(CLOCK_SPREAD);
+    let early = claims.nbf > now.saturating_add(MAX_CLOCK_SKEW);
     let late = claims.exp.is_some_and(|end| end <= now);
-    if early || late || claims.kind != kind { Err(Refused) } else { Ok(claims) }
+    if early || late || claims.kind != kind { Err(InvalidToken) } else { Ok(claims) }
 }
 
 /// The largest tolerated backward step of cluster time, in seconds.
-const CLOCK_SPREAD: u64 = 5;
+const MAX_CLOCK_SKEW: u64 = 5;
 
 #[cfg(test)]
 mod tests {
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn tokens_are_those_of_an_independent_implementation() {
+    fn tokens_match_an_independent_implementation() {
         assert_eq!(sign(&claims(), KEY).unwrap(), VECTOR.trim());
         assert_eq!(verify(VECTOR.trim(), KEY, 1_795_293_181), Ok(claims()));
     }
@@ -174,25 +174,29 @@ mod tests {
     fn times_are_checked() {
         let token = VECTOR.trim();
         assert!(verify(token, KEY, 1_795_294_979).is_ok());
-        assert_eq!(verify(token, KEY, 1_795_294_980), Err(Refused));
+        assert_eq!(verify(token, KEY, 1_795_294_980), Err(InvalidToken));
         assert!(verify(token, KEY, 1_795_293_175).is_ok());
-        assert_eq!(verify(token, KEY, 1_795_293_174), Err(Refused));
+        assert_eq!(verify(token, KEY, 1_795_293_174), Err(InvalidToken));
         let endless = sign(&Claims { exp: None, ..claims() }, KEY).unwrap();
         assert!(verify(&endless, KEY, u64::MAX).is_ok());
     }
 
     #[test]
-    fn every_change_is_refused() {
+    fn tampered_tokens_are_rejected() {
         let token = VECTOR.trim();
         let now = 1_795_293_181;
-        assert_eq!(verify(token, b"another key", now), Err(Refused));
+        assert_eq!(verify(token, b"another key", now), Err(InvalidToken));
         for at in 0..token.len() {
             let mut bytes = token.as_bytes().to_vec();
             bytes[at] = if bytes[at] == b'A' { b'B' } else { b'A' };
-            assert_eq!(verify(std::str::from_utf8(&bytes).unwrap(), KEY, now), Err(Refused), "byte {at}");
+            assert_eq!(
+                verify(std::str::from_utf8(&bytes).unwrap(), KEY, now),
+                Err(InvalidToken),
+                "byte {at}"
+            );
         }
         for broken in ["", ".", "..", "a.b.c", &token[..token.len() - 1], &format!("{token}A")] {
-            assert_eq!(verify(broken, KEY, now), Err(Refused), "{broken}");
+            assert_eq!(verify(broken, KEY, now), Err(InvalidToken), "{broken}");
         }
     }
 
@@ -201,8 +205,8 @@ mod tests {
         let payload = VECTOR.trim().split('.').nth(1).unwrap();
         // {"alg":"none","typ":"JWT"} without a signature (RFC 7519 section 6.1).
         let unsigned = format!("eyJhbGciOiJub25lIiwidHlwIjoiSldUIn0.{payload}.");
-        assert_eq!(verify(&unsigned, KEY, 1_795_293_181), Err(Refused));
+        assert_eq!(verify(&unsigned, KEY, 1_795_293_181), Err(InvalidToken));
         let refresh = sign(&Claims { kind: "refresh".to_owned(), ..claims() }, KEY).unwrap();
-        assert_eq!(verify(&refresh, KEY, 1_795_293_181), Err(Refused));
+        assert_eq!(verify(&refresh, KEY, 1_795_293_181), Err(InvalidToken));
     }
 }

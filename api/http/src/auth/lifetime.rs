@@ -6,7 +6,7 @@ use super::jwt::Claims;
 
 /// The minimum time to keep a revocation, in seconds. During a configuration rollout, other nodes may issue longer
 /// sessions than this one.
-const LIFETIME_ELSEWHERE: u64 = 24 * 3600;
+const MIN_REVOCATION_SECONDS: u64 = 24 * 3600;
 
 /// Lifetimes of sessions, in seconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,10 +44,10 @@ impl Claims {
 
     /// Returns the latest time at which any copy of the session can expire. A copy may have just been renewed, possibly
     /// by a node with a longer lifetime.
-    pub fn last_end(&self, now: UnixMillis, lifetime: Lifetime) -> UnixMillis {
+    pub fn latest_expiry(&self, now: UnixMillis, lifetime: Lifetime) -> UnixMillis {
         match self.exp {
             Some(end) if lifetime.expires > 0 => {
-                let longest = lifetime.expires.max(LIFETIME_ELSEWHERE);
+                let longest = lifetime.expires.max(MIN_REVOCATION_SECONDS);
                 UnixMillis::from_seconds(end.max(now.seconds().saturating_add(longest)))
             }
             // A session that never expires must stay revoked forever.
@@ -56,7 +56,7 @@ impl Claims {
     }
 
     /// Returns true if the session is close enough to expiry to be renewed.
-    pub fn due(&self, now: UnixMillis, lifetime: Lifetime) -> bool {
+    pub fn needs_renewal(&self, now: UnixMillis, lifetime: Lifetime) -> bool {
         let can_be_extended = |end: &u64| *end < lifetime.limit(self.began_at());
         self.exp
             .filter(can_be_extended)

@@ -7,13 +7,13 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use tessera_core::decide::admins::session::{Membership, StillThere};
+use tessera_core::decide::admins::session::{AdminStatus, RevalidateAdmin};
 use tessera_core::facts::Caller;
 use tessera_core::resolver_name::is_local_admins;
 use tessera_node::Node;
 
 use super::jwt::{Claims, Subject};
-use super::session::still_fits;
+use super::session::revalidate;
 
 /// Cache capacity. When it is exceeded, all sessions are revalidated.
 const SESSIONS_MAX: usize = 10_000;
@@ -21,21 +21,21 @@ const SESSIONS_MAX: usize = 10_000;
 /// Caches when a resolver last confirmed each session.
 #[derive(Debug)]
 pub struct MembershipCache {
-    age: Duration,
-    asked: Mutex<HashMap<String, Answered>>,
+    ttl: Duration,
+    entries: Mutex<HashMap<String, CacheEntry>>,
 }
 
 /// A session's claims when it was last confirmed. An older cookie may lack some of them and is then revalidated.
 #[derive(Debug)]
-struct Answered {
+struct CacheEntry {
     at: Instant,
     sub: Subject,
     credential: String,
 }
 
 impl MembershipCache {
-    pub fn new(age: Duration) -> Self {
-        Self { age, asked: Mutex::default() }
+    pub fn new(ttl: Duration) -> Self {
+        Self { ttl, entries: Mutex::default() }
     }
 
     /// Returns true if the session may continue, and fills in missing claims. Fails open if the resolver is
@@ -45,12 +45,12 @@ impl MembershipCache {
         if is_local_admins(&administrator.resolver) || self.is_fresh(claims, Instant::now()) {
             return true;
         }
-        let allowed = match node.run(StillThere(administrator), Caller::default()).await {
-            Ok(Ok(Membership::Gone)) => false,
-            Ok(Ok(Membership::Member(now))) => {
-                still_fits(&*node.store().view(), &node.keyring(), claims, &now)
+        let allowed = match node.run(RevalidateAdmin(administrator), Caller::default()).await {
+            Ok(Ok(AdminStatus::Gone)) => false,
+            Ok(Ok(AdminStatus::Active(now))) => {
+                revalidate(&*node.store().view(), &node.keyring(), claims, &now)
             }
-            Ok(Ok(Membership::Unknown) | Err(_)) | Err(_) => true,
+            Ok(Ok(AdminStatus::Unknown) | Err(_)) | Err(_) => true,
         };
         if allowed {
             self.remember(claims, Instant::now());
@@ -59,23 +59,23 @@ impl MembershipCache {
     }
 
     fn is_fresh(&self, claims: &Claims, now: Instant) -> bool {
-        let asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
-        asked.get(&claims.jti).is_some_and(|then| {
-            let same = then.sub == claims.sub && then.credential == claims.credential;
-            same && now.saturating_duration_since(then.at) < self.age
+        let entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
+        entries.get(&claims.jti).is_some_and(|entry| {
+            let same = entry.sub == claims.sub && entry.credential == claims.credential;
+            same && now.saturating_duration_since(entry.at) < self.ttl
         })
     }
 
     fn remember(&self, claims: &Claims, now: Instant) {
-        let mut asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
-        if asked.len() >= SESSIONS_MAX {
-            asked.retain(|_, then| now.saturating_duration_since(then.at) < self.age);
+        let mut entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
+        if entries.len() >= SESSIONS_MAX {
+            entries.retain(|_, entry| now.saturating_duration_since(entry.at) < self.ttl);
         }
-        if asked.len() >= SESSIONS_MAX {
-            asked.clear();
+        if entries.len() >= SESSIONS_MAX {
+            entries.clear();
         }
-        let then = Answered { at: now, sub: claims.sub.clone(), credential: claims.credential.clone() };
-        asked.insert(claims.jti.clone(), then);
+        let entry = CacheEntry { at: now, sub: claims.sub.clone(), credential: claims.credential.clone() };
+        entries.insert(claims.jti.clone(), entry);
     }
 }
 
@@ -109,24 +109,24 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_counts_for_a_while_and_for_one_session() {
-        let (watch, now) = (MembershipCache::new(AGE), Instant::now());
+    fn entries_are_per_session_and_expire() {
+        let (cache, now) = (MembershipCache::new(AGE), Instant::now());
         let (one, other) = (claims("a", "eve", "x"), claims("b", "eve", "x"));
-        assert!(!watch.is_fresh(&one, now));
-        watch.remember(&one, now);
-        assert!(watch.is_fresh(&one, now) && !watch.is_fresh(&other, now));
-        assert!(!watch.is_fresh(&one, now + AGE));
+        assert!(!cache.is_fresh(&one, now));
+        cache.remember(&one, now);
+        assert!(cache.is_fresh(&one, now) && !cache.is_fresh(&other, now));
+        assert!(!cache.is_fresh(&one, now + AGE));
         for older in [claims("a", "EVE", "x"), claims("a", "eve", "")] {
-            assert!(!watch.is_fresh(&older, now), "{older:?}");
+            assert!(!cache.is_fresh(&older, now), "{older:?}");
         }
     }
 
     #[test]
     fn memory_is_bounded() {
-        let (watch, now) = (MembershipCache::new(AGE), Instant::now());
+        let (cache, now) = (MembershipCache::new(AGE), Instant::now());
         for number in 0..=SESSIONS_MAX {
-            watch.remember(&claims(&number.to_string(), "eve", "x"), now);
+            cache.remember(&claims(&number.to_string(), "eve", "x"), now);
         }
-        assert!(watch.asked.lock().unwrap().len() <= SESSIONS_MAX);
+        assert!(cache.entries.lock().unwrap().len() <= SESSIONS_MAX);
     }
 }

@@ -4,25 +4,27 @@
 
 use http::{HeaderMap, Method};
 use subtle::ConstantTimeEq as _;
-use tessera_core::decide::admins::session::{Admitted, is_revoked, signing_key, standing};
+use tessera_core::decide::admins::session::{
+    AuthenticatedAdmin, is_revoked, session_fingerprint, signing_key,
+};
 use tessera_core::decide::admins::sign_out::is_signed_out;
 use tessera_core::facts::{AdminSession, Administrator};
 use tessera_core::resolver_name::is_local_admins;
-use tessera_core::secret::{Keyring, SecretText, equal, hmac_sha256};
+use tessera_core::secret::{Keyring, SecretText, constant_time_eq, hmac_sha256};
 use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::{Owner, ResolverSpec};
 use uuid::Uuid;
 use zeroize::Zeroizing;
 
-use super::cookie::{self, Names};
-use super::jwt::{self, Claims, Refused, Subject};
+use super::cookie::{self, CookieNames};
+use super::jwt::{self, Claims, InvalidToken, Subject};
 use super::lifetime::Lifetime;
 
 const CSRF_HEADER: &str = "x-csrf-token";
 
 /// A new pair of cookie values.
-pub struct Issued {
+pub struct IssuedSession {
     pub token: String,
     pub csrf: String,
     /// Stays the same when the session is renewed.
@@ -44,11 +46,11 @@ fn key(state: &dyn StateRead, keyring: &Keyring) -> Option<Zeroizing<Vec<u8>>> {
 #[derive(Clone, Debug)]
 pub struct Session {
     pub claims: Claims,
-    pub names: Names,
+    pub names: CookieNames,
     /// Whether the resolver has supplied claims that the cookies lack.
     pub(crate) is_outdated: bool,
     /// Whether this call may renew the session. True only if the administrator is known to still exist.
-    pub(crate) renews: bool,
+    pub(crate) may_renew: bool,
 }
 
 /// Validates the request's session. `state` must include every logout so far.
@@ -58,41 +60,46 @@ pub struct Session {
 pub(crate) fn resume(
     state: &dyn StateRead,
     keyring: &Keyring,
-    presented: Presented<'_>,
+    presented: RequestCredentials<'_>,
     now: UnixMillis,
     lifetime: Lifetime,
-) -> Result<Session, Refused> {
-    let key = key(state, keyring).ok_or(Refused)?;
+) -> Result<Session, InvalidToken> {
+    let key = key(state, keyring).ok_or(InvalidToken)?;
     let session = presented.check(state, &key, now)?;
     if session.claims.is_too_old(now, lifetime) || session.claims.is_signed_out(state) {
-        return Err(Refused);
+        return Err(InvalidToken);
     }
-    let standing = standing(state, keyring, &key, &session.claims.administrator()).ok_or(Refused)?;
-    if equal(standing.as_bytes(), session.claims.standing.as_bytes()) { Ok(session) } else { Err(Refused) }
+    let standing =
+        session_fingerprint(state, keyring, &key, &session.claims.administrator()).ok_or(InvalidToken)?;
+    if constant_time_eq(standing.as_bytes(), session.claims.standing.as_bytes()) {
+        Ok(session)
+    } else {
+        Err(InvalidToken)
+    }
 }
 
 /// Starts a session for an authenticated administrator.
 pub fn begin(
     state: &dyn StateRead,
     keyring: &Keyring,
-    admitted: &Admitted,
+    admitted: &AuthenticatedAdmin,
     now: UnixMillis,
     lifetime: Lifetime,
-) -> Result<(Issued, Names), Refused> {
-    let key = key(state, keyring).ok_or(Refused)?;
-    let basis = basis(state, keyring, &key, admitted)?;
-    Ok((issue(&admitted.administrator, basis, &key, now, lifetime)?, Names::new(&key)))
+) -> Result<(IssuedSession, CookieNames), InvalidToken> {
+    let key = key(state, keyring).ok_or(InvalidToken)?;
+    let basis = new_identity(state, keyring, &key, admitted)?;
+    Ok((issue(&admitted.administrator, basis, &key, now, lifetime)?, CookieNames::new(&key)))
 }
 
-fn basis(
+fn new_identity(
     state: &dyn StateRead,
     keyring: &Keyring,
     key: &[u8],
-    admitted: &Admitted,
-) -> Result<Basis, Refused> {
-    let standing = standing(state, keyring, key, &admitted.administrator).ok_or(Refused)?;
-    let credential = admitted.credential.as_ref().map(|text| sealed_credential(key, text));
-    Ok(Basis {
+    admitted: &AuthenticatedAdmin,
+) -> Result<SessionIdentity, InvalidToken> {
+    let standing = session_fingerprint(state, keyring, key, &admitted.administrator).ok_or(InvalidToken)?;
+    let credential = admitted.credential.as_ref().map(|text| credential_fingerprint(key, text));
+    Ok(SessionIdentity {
         jti: Uuid::new_v4().to_string(),
         standing,
         credential: credential.unwrap_or_default(),
@@ -102,7 +109,7 @@ fn basis(
 }
 
 /// Returns the value of [`Subject::user_id`].
-fn claimed_id(admitted: &Admitted) -> String {
+fn claimed_id(admitted: &AuthenticatedAdmin) -> String {
     if is_local_admins(&admitted.administrator.resolver) {
         String::new()
     } else {
@@ -112,12 +119,12 @@ fn claimed_id(admitted: &Admitted) -> String {
 
 /// A stateless token that proves a sign-in for a single purpose.
 #[derive(Clone, Copy, Debug)]
-pub struct Proof {
+pub struct ScopedToken {
     kind: &'static str,
     seconds: u64,
 }
 
-impl Proof {
+impl ScopedToken {
     /// Proves to the second sign-in step that the password was correct.
     pub const FIRST_STEP: Self = Self { kind: jwt::PASSWORD, seconds: 300 };
     /// Authenticates privacyIDEA plugins.
@@ -127,11 +134,11 @@ impl Proof {
         self,
         state: &dyn StateRead,
         keyring: &Keyring,
-        admitted: &Admitted,
+        admitted: &AuthenticatedAdmin,
         now: UnixMillis,
-    ) -> Result<String, Refused> {
-        let key = key(state, keyring).ok_or(Refused)?;
-        let basis = basis(state, keyring, &key, admitted)?;
+    ) -> Result<String, InvalidToken> {
+        let key = key(state, keyring).ok_or(InvalidToken)?;
+        let basis = new_identity(state, keyring, &key, admitted)?;
         let lifetime = Lifetime { expires: self.seconds, refresh: 0, max: self.seconds };
         let claims =
             Claims { kind: self.kind.to_owned(), ..claims(&admitted.administrator, basis, now, lifetime) };
@@ -145,20 +152,25 @@ impl Proof {
         keyring: &Keyring,
         proof: &str,
         now: UnixMillis,
-    ) -> Result<Claims, Refused> {
-        let key = key(state, keyring).ok_or(Refused)?;
+    ) -> Result<Claims, InvalidToken> {
+        let key = key(state, keyring).ok_or(InvalidToken)?;
         let claims = jwt::verify_kind(proof, &key, now.seconds(), self.kind)?;
         if claims.is_signed_out(state) {
-            return Err(Refused);
+            return Err(InvalidToken);
         }
-        let standing = standing(state, keyring, &key, &claims.administrator()).ok_or(Refused)?;
-        if equal(standing.as_bytes(), claims.standing.as_bytes()) { Ok(claims) } else { Err(Refused) }
+        let standing =
+            session_fingerprint(state, keyring, &key, &claims.administrator()).ok_or(InvalidToken)?;
+        if constant_time_eq(standing.as_bytes(), claims.standing.as_bytes()) {
+            Ok(claims)
+        } else {
+            Err(InvalidToken)
+        }
     }
 }
 
 /// Returns the names of this cluster's cookies.
-pub fn names(state: &dyn StateRead, keyring: &Keyring) -> Result<Names, Refused> {
-    Ok(Names::new(&key(state, keyring).ok_or(Refused)?))
+pub fn names(state: &dyn StateRead, keyring: &Keyring) -> Result<CookieNames, InvalidToken> {
+    Ok(CookieNames::new(&key(state, keyring).ok_or(InvalidToken)?))
 }
 
 /// Extends a session, keeping its ID.
@@ -168,37 +180,42 @@ pub fn renew(
     claims: &Claims,
     now: UnixMillis,
     lifetime: Lifetime,
-) -> Result<Issued, Refused> {
-    let key = key(state, keyring).ok_or(Refused)?;
+) -> Result<IssuedSession, InvalidToken> {
+    let key = key(state, keyring).ok_or(InvalidToken)?;
     let Claims { jti, standing, credential, sub, .. } = claims.clone();
-    let basis = Basis { jti, standing, credential, user_id: sub.user_id, began_at: claims.began_at() };
+    let basis =
+        SessionIdentity { jti, standing, credential, user_id: sub.user_id, began_at: claims.began_at() };
     issue(&claims.administrator(), basis, &key, now, lifetime)
 }
 
 /// Reissues the token with updated claims, keeping its expiry and CSRF token.
-pub(crate) fn rewrite(state: &dyn StateRead, keyring: &Keyring, claims: &Claims) -> Result<Issued, Refused> {
-    let key = key(state, keyring).ok_or(Refused)?;
-    Ok(Issued { token: jwt::sign(claims, &key)?, csrf: claims.csrf.clone(), id: claims.jti.clone() })
+pub(crate) fn reissue(
+    state: &dyn StateRead,
+    keyring: &Keyring,
+    claims: &Claims,
+) -> Result<IssuedSession, InvalidToken> {
+    let key = key(state, keyring).ok_or(InvalidToken)?;
+    Ok(IssuedSession { token: jwt::sign(claims, &key)?, csrf: claims.csrf.clone(), id: claims.jti.clone() })
 }
 
 /// Computes a keyed fingerprint that allows comparing a resolver credential without revealing it.
-fn sealed_credential(key: &[u8], text: &SecretText) -> String {
+fn credential_fingerprint(key: &[u8], text: &SecretText) -> String {
     let [a, b, c, d, e, f, g, h, ..] = hmac_sha256(key, &[b"credential", text.expose().as_bytes()]);
     format!("{:016x}", u64::from_be_bytes([a, b, c, d, e, f, g, h]))
 }
 
 /// Returns true if the session still matches the resolver's data, and fills in missing claims.
-pub(crate) fn still_fits(
+pub(crate) fn revalidate(
     state: &dyn StateRead,
     keyring: &Keyring,
     claims: &mut Claims,
-    now: &Admitted,
+    current: &AuthenticatedAdmin,
 ) -> bool {
-    key(state, keyring).is_some_and(|key| claims.take_over(&key, now)) && !claims.is_signed_out(state)
+    key(state, keyring).is_some_and(|key| claims.update_from(&key, current)) && !claims.is_signed_out(state)
 }
 
 /// The claims that stay the same across renewals, apart from the administrator.
-struct Basis {
+struct SessionIdentity {
     jti: String,
     standing: String,
     credential: String,
@@ -208,40 +225,40 @@ struct Basis {
 
 fn issue(
     admin: &Administrator,
-    basis: Basis,
+    identity: SessionIdentity,
     key: &[u8],
     now: UnixMillis,
     lifetime: Lifetime,
-) -> Result<Issued, Refused> {
-    let claims = claims(admin, basis, now, lifetime);
-    Ok(Issued { token: jwt::sign(&claims, key)?, csrf: claims.csrf, id: claims.jti })
+) -> Result<IssuedSession, InvalidToken> {
+    let claims = claims(admin, identity, now, lifetime);
+    Ok(IssuedSession { token: jwt::sign(&claims, key)?, csrf: claims.csrf, id: claims.jti })
 }
 
-fn claims(admin: &Administrator, basis: Basis, now: UnixMillis, lifetime: Lifetime) -> Claims {
+fn claims(admin: &Administrator, identity: SessionIdentity, now: UnixMillis, lifetime: Lifetime) -> Claims {
     Claims {
         fresh: false,
         iat: now.seconds(),
-        began_at: Some(basis.began_at.0),
-        jti: basis.jti,
+        began_at: Some(identity.began_at.0),
+        jti: identity.jti,
         kind: jwt::ACCESS.to_owned(),
         sub: Subject {
             username: admin.login.clone(),
             realm: admin.realm.clone(),
             resolver: admin.resolver.as_str().to_owned(),
-            ignores_case: admin.folded.is_some(),
-            user_id: basis.user_id,
+            ignores_case: admin.lowercase_login.is_some(),
+            user_id: identity.user_id,
         },
         nbf: now.seconds(),
         csrf: Uuid::new_v4().to_string(),
-        standing: basis.standing,
-        credential: basis.credential,
-        exp: lifetime.expiry(basis.began_at, now),
+        standing: identity.standing,
+        credential: identity.credential,
+        exp: lifetime.expiry(identity.began_at, now),
     }
 }
 
 /// The parts of a request that carry session credentials.
 #[derive(Clone, Copy, Debug)]
-pub struct Presented<'a> {
+pub struct RequestCredentials<'a> {
     /// All methods except GET and HEAD require the CSRF token.
     pub method: &'a Method,
     pub headers: &'a HeaderMap,
@@ -251,45 +268,45 @@ pub struct Presented<'a> {
     pub(crate) legacy: Option<&'a str>,
 }
 
-impl Presented<'_> {
+impl RequestCredentials<'_> {
     /// Validates the session. `state` must include every logout so far.
     ///
     /// If two sessions are valid, the newer one wins. An older node updates only the common cookies, and pages read the
     /// newest CSRF token, so reads and writes could otherwise run as different administrators.
-    pub fn check(self, state: &dyn StateRead, key: &[u8], now: UnixMillis) -> Result<Session, Refused> {
-        let mut names = Names::new(key);
+    pub fn check(self, state: &dyn StateRead, key: &[u8], now: UnixMillis) -> Result<Session, InvalidToken> {
+        let mut names = CookieNames::new(key);
         let tokens = names.tokens(self.headers);
         let [_, common] = tokens;
         names.common = common.is_none_or(|token| token.is_empty() || jwt::is_signed(token, key));
-        let good = tokens
+        let valid = tokens
             .into_iter()
             .flatten()
             .filter_map(|token| self.check_token(token, &names, state, key, now).ok());
-        let newest = good.max_by_key(|claims| claims.iat).ok_or(Refused)?;
-        Ok(Session { claims: newest, names, is_outdated: false, renews: true })
+        let newest = valid.max_by_key(|claims| claims.iat).ok_or(InvalidToken)?;
+        Ok(Session { claims: newest, names, is_outdated: false, may_renew: true })
     }
 
     fn check_token(
         self,
         token: &str,
-        names: &Names,
+        names: &CookieNames,
         state: &dyn StateRead,
         key: &[u8],
         now: UnixMillis,
-    ) -> Result<Claims, Refused> {
+    ) -> Result<Claims, InvalidToken> {
         let claims = jwt::verify(token, key, now.seconds())?;
-        let is_meant = matches!(*self.method, Method::GET | Method::HEAD)
+        let passes_csrf = matches!(*self.method, Method::GET | Method::HEAD)
             || self.csrf_matches(&claims.csrf, names)
-            || self.legacy.is_some_and(|id| equal(id.as_bytes(), claims.jti.as_bytes()));
-        if !is_meant {
-            return Err(Refused);
+            || self.legacy.is_some_and(|id| constant_time_eq(id.as_bytes(), claims.jti.as_bytes()));
+        if !passes_csrf {
+            return Err(InvalidToken);
         }
         if is_revoked(state, &claims.jti) {
             tracing::warn!(
                 session.login = claims.sub.username,
                 "a session that was logged out is still in use"
             );
-            return Err(Refused);
+            return Err(InvalidToken);
         }
         Ok(claims)
     }
@@ -298,7 +315,7 @@ impl Presented<'_> {
     ///
     /// If another cluster on this host holds the common cookies, a page reads that cluster's token. Echoing it in a
     /// header is still proof, because a cross-site form cannot do that.
-    fn csrf_matches(self, expected: &str, names: &Names) -> bool {
+    fn csrf_matches(self, expected: &str, names: &CookieNames) -> bool {
         let same = |presented: &[u8], expected: &str| presented.ct_eq(expected.as_bytes()).into();
         match self.headers.get(CSRF_HEADER).map(http::HeaderValue::as_bytes) {
             Some(header) => {
@@ -315,18 +332,18 @@ impl Claims {
     /// Updates the claims from the resolver. Returns false if the account or its password has changed.
     ///
     /// Sessions from version 0.1.0 hold the username as typed, not the canonical one that permissions apply to.
-    fn take_over(&mut self, key: &[u8], now: &Admitted) -> bool {
-        if let Some(text) = &now.credential {
-            let credential = sealed_credential(key, text);
+    fn update_from(&mut self, key: &[u8], current: &AuthenticatedAdmin) -> bool {
+        if let Some(text) = &current.credential {
+            let credential = credential_fingerprint(key, text);
             if self.credential.is_empty() {
                 self.credential = credential;
-            } else if !equal(credential.as_bytes(), self.credential.as_bytes()) {
+            } else if !constant_time_eq(credential.as_bytes(), self.credential.as_bytes()) {
                 return false;
             }
         }
-        self.sub.username.clone_from(&now.administrator.login);
-        self.sub.ignores_case = now.administrator.folded.is_some();
-        self.sub.user_id = claimed_id(now);
+        self.sub.username.clone_from(&current.administrator.login);
+        self.sub.ignores_case = current.administrator.lowercase_login.is_some();
+        self.sub.user_id = claimed_id(current);
         true
     }
 
@@ -335,7 +352,7 @@ impl Claims {
         let resolver = ResolverSpec::from(self.sub.resolver.as_str());
         let user_id = if is_local_admins(&resolver) { &self.sub.username } else { &self.sub.user_id };
         let owner = Owner { resolver, user_id: user_id.as_str().into() };
-        AdminSession { id: self.jti.clone(), owner, began_at: self.began_at() }
+        AdminSession { id: self.jti.clone(), owner, started_at: self.began_at() }
     }
 
     fn is_signed_out(&self, state: &dyn StateRead) -> bool {
@@ -345,7 +362,7 @@ impl Claims {
     pub fn administrator(&self) -> Administrator {
         Administrator {
             login: self.sub.username.clone(),
-            folded: self.sub.ignores_case.then(|| self.sub.username.to_lowercase()),
+            lowercase_login: self.sub.ignores_case.then(|| self.sub.username.to_lowercase()),
             realm: self.sub.realm.clone(),
             resolver: ResolverSpec::from(self.sub.resolver.as_str()),
         }

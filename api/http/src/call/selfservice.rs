@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use tessera_core::decide::selfservice::session::{Errand, InSession, Presented};
+use tessera_core::decide::selfservice::session::{InSession, SelfServiceAction, SessionCredential};
 use tessera_core::decide::selfservice::sign_in::SignIn;
-use tessera_core::decide::stored::sessions::{Door, Issued};
+use tessera_core::decide::stored::sessions::{IssuedSession, SessionKind};
 use tessera_core::decision::Refusal;
 
 use super::Call;
@@ -14,29 +14,29 @@ use crate::reply::{Reply, date};
 use crate::user_session::{UserCookie, portal_cookie_name};
 
 /// The minimum duration of a failed sign-in, so that timing does not reveal whether the user exists.
-const REFUSAL_TIME: Duration = Duration::from_millis(500);
+const MIN_REJECTION_TIME: Duration = Duration::from_millis(500);
 
 impl Call {
     /// Returns the request's self-service session credentials.
-    pub fn presented(&self) -> Option<Presented> {
-        self.user_cookie.as_ref().filter(|cookie| cookie.is_repeated).map(|cookie| cookie.presented.clone())
+    pub fn user_session(&self) -> Option<SessionCredential> {
+        self.user_cookie.as_ref().filter(|cookie| cookie.passes_csrf).map(|cookie| cookie.credentials.clone())
     }
 
     /// Runs a self-service action in the user's session, audited as `userservice/{name}`.
-    pub async fn run_in_session<E: Errand + 'static>(
+    pub async fn run_in_session<E: SelfServiceAction + 'static>(
         &self,
         name: &str,
         errand: E,
     ) -> Result<E::Reply, Failure> {
-        let presented = self.presented().ok_or(Refusal::NoSession)?;
+        let presented = self.user_session().ok_or(Refusal::NoSession)?;
         self.run_as(&format!("userservice/{name}"), InSession(presented, errand)).await
     }
 
     /// Attaches a newly created session to this call.
-    pub fn enter(&mut self, door: Door, issued: &Issued) {
+    pub fn attach_session(&mut self, kind: SessionKind, issued: &IssuedSession) {
         self.user_cookie = Some(UserCookie {
-            presented: Presented { door, secret: issued.secret.clone() },
-            is_repeated: true,
+            credentials: SessionCredential { kind, secret: issued.secret.clone() },
+            passes_csrf: true,
         });
     }
 
@@ -45,11 +45,11 @@ impl Call {
         &mut self,
         name: &str,
         request: SignIn,
-    ) -> Result<Option<(Issued, tessera_core::record::Stage)>, Failure> {
-        let (door, earliest) = (request.door, tokio::time::Instant::now() + REFUSAL_TIME);
+    ) -> Result<Option<(IssuedSession, tessera_core::record::SessionStage)>, Failure> {
+        let (door, earliest) = (request.kind, tokio::time::Instant::now() + MIN_REJECTION_TIME);
         match self.run_as(&format!("userservice/{name}"), request).await {
             Ok(Some((issued, stage))) => {
-                self.enter(door, &issued);
+                self.attach_session(door, &issued);
                 Ok(Some((issued, stage)))
             }
             Ok(None) | Err(Failure::Refused { .. }) => {
@@ -61,13 +61,13 @@ impl Call {
     }
 
     /// Sets or clears one of LinOTP's cookies, which its self-service application reads.
-    pub fn with_linotps_cookie(&self, reply: Reply, name: &str, issued: Option<&Issued>) -> Reply {
+    pub fn with_linotp_cookie(&self, reply: Reply, name: &str, issued: Option<&IssuedSession>) -> Reply {
         let expires = issued.map(|issued| format!("Expires={}; ", date::http_date(issued.expires_at)));
         self.with_user_cookie(reply, name, issued, &format!("{}SameSite=Strict", expires.unwrap_or_default()))
     }
 
     /// Sets or clears the portal cookie. It is a session cookie because the browser may be shared.
-    pub fn with_portal_cookie(&self, reply: Reply, issued: Option<&Issued>) -> Reply {
+    pub fn with_portal_cookie(&self, reply: Reply, issued: Option<&IssuedSession>) -> Reply {
         self.with_user_cookie(
             reply,
             portal_cookie_name(&self.shared.settings),
@@ -76,9 +76,15 @@ impl Call {
         )
     }
 
-    fn with_user_cookie(&self, reply: Reply, name: &str, issued: Option<&Issued>, rules: &str) -> Reply {
+    fn with_user_cookie(
+        &self,
+        reply: Reply,
+        name: &str,
+        issued: Option<&IssuedSession>,
+        attributes: &str,
+    ) -> Reply {
         let value = issued.map_or("; Max-Age=0", |issued| issued.secret.expose());
         let secure = if self.shared.settings.cookie_secure { "; Secure" } else { "" };
-        cookie::with_cookie(reply, &format!("{name}={value}; Path=/; {rules}{secure}"))
+        cookie::with_cookie(reply, &format!("{name}={value}; Path=/; {attributes}{secure}"))
     }
 }

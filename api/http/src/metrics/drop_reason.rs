@@ -4,7 +4,7 @@ use crate::language::Language;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DropReason {
-    Stranger,
+    UnknownClient,
     /// The Message-Authenticator is wrong.
     WrongSecret,
     /// The Message-Authenticator is missing.
@@ -12,7 +12,7 @@ pub enum DropReason {
     /// Not a valid RADIUS packet.
     Malformed,
     /// Neither a login nor a health check.
-    NoLogin,
+    UnsupportedCode,
     /// The TLS handshake failed.
     Handshake,
     /// The node is overloaded or shutting down.
@@ -23,11 +23,11 @@ pub enum DropReason {
 
 impl DropReason {
     pub const ALL: [Self; 8] = [
-        Self::Stranger,
+        Self::UnknownClient,
         Self::WrongSecret,
         Self::Unsigned,
         Self::Malformed,
-        Self::NoLogin,
+        Self::UnsupportedCode,
         Self::Handshake,
         Self::Busy,
         Self::Duplicate,
@@ -37,11 +37,11 @@ impl DropReason {
     #[must_use]
     pub const fn label(self) -> &'static str {
         match self {
-            Self::Stranger => "unknown_client",
+            Self::UnknownClient => "unknown_client",
             Self::WrongSecret => "wrong_secret",
             Self::Unsigned => "unsigned",
             Self::Malformed => "malformed",
-            Self::NoLogin => "no_login",
+            Self::UnsupportedCode => "no_login",
             Self::Handshake => "handshake",
             Self::Busy => "busy",
             Self::Duplicate => "duplicate",
@@ -50,9 +50,9 @@ impl DropReason {
 
     /// Returns the explanation shown to administrators.
     #[must_use]
-    pub const fn words(self, language: Language) -> &'static str {
+    pub const fn message(self, language: Language) -> &'static str {
         let (english, german) = match self {
-            Self::Stranger => (
+            Self::UnknownClient => (
                 "no RADIUS client matches this address or certificate",
                 "kein RADIUS-Client hat diese Adresse oder dieses Zertifikat",
             ),
@@ -61,7 +61,7 @@ impl DropReason {
             }
             Self::Unsigned => ("the Message-Authenticator is missing", "der Message-Authenticator fehlt"),
             Self::Malformed => ("the packet is malformed", "das Paket ist fehlerhaft"),
-            Self::NoLogin => (
+            Self::UnsupportedCode => (
                 "not a login request; accounting is not supported",
                 "keine Anmeldeanfrage; Accounting wird nicht unterstützt",
             ),
@@ -69,7 +69,9 @@ impl DropReason {
                 "the TLS handshake failed; check the certificates on both sides",
                 "der TLS-Handshake ist fehlgeschlagen; prüfen Sie die Zertifikate beider Seiten",
             ),
-            Self::Busy => ("the node is overloaded or stopping", "der Knoten ist überlastet oder wird beendet"),
+            Self::Busy => {
+                ("the node is overloaded or stopping", "der Knoten ist überlastet oder wird beendet")
+            }
             Self::Duplicate => {
                 ("an identical packet is already being processed", "dasselbe Paket wird gerade beantwortet")
             }

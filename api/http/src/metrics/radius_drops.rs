@@ -13,15 +13,15 @@ use crate::language::Language;
 /// The minimum interval between log lines per reason, because anyone can send packets.
 const LOG_SECONDS: u64 = 10;
 /// How long a dropped packet is shown to administrators.
-const TOLD_SECONDS: u64 = 600;
+const RETENTION_SECONDS: u64 = 600;
 
 /// The packets that this node has dropped.
 pub struct Drops {
     counters: BTreeMap<DropReason, IntCounter>,
-    last: Mutex<BTreeMap<DropReason, Last>>,
+    last: Mutex<BTreeMap<DropReason, LastDrop>>,
 }
 
-struct Last {
+struct LastDrop {
     from: IpAddr,
     at: UnixMillis,
     logged_at: UnixMillis,
@@ -29,11 +29,11 @@ struct Last {
 
 impl Drops {
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let about = Opts::new(
+        let opts = Opts::new(
             "tessera_radius_dropped_total",
             "RADIUS packets dropped without processing, by reason.",
         );
-        let all = IntCounterVec::new(about, &["reason"])?;
+        let all = IntCounterVec::new(opts, &["reason"])?;
         registry.register(Box::new(all.clone()))?;
         let counters =
             DropReason::ALL.map(|reason| (reason, all.with_label_values(&[reason.label()]))).into();
@@ -50,17 +50,17 @@ impl Drops {
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let logged_at =
             last.get(&reason).map(|last| last.logged_at).filter(|at| now < at.plus_seconds(LOG_SECONDS));
-        last.insert(reason, Last { from, at: now, logged_at: logged_at.unwrap_or(now) });
+        last.insert(reason, LastDrop { from, at: now, logged_at: logged_at.unwrap_or(now) });
         drop(last);
         if logged_at.is_none() {
-            tracing::warn!(%from, "dropped a RADIUS packet: {}", reason.words(Language::English));
+            tracing::warn!(%from, "dropped a RADIUS packet: {}", reason.message(Language::English));
         }
     }
 
     /// Returns the last packet for each reason, if it is recent.
     pub fn recent(&self, now: UnixMillis) -> Vec<(DropReason, IpAddr, UnixMillis)> {
         let last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
-        let recent = last.iter().filter(|(_, last)| now < last.at.plus_seconds(TOLD_SECONDS));
+        let recent = last.iter().filter(|(_, last)| now < last.at.plus_seconds(RETENTION_SECONDS));
         recent.map(|(reason, last)| (*reason, last.from, last.at)).collect()
     }
 }

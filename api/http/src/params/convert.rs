@@ -14,7 +14,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn boolean_words() {
+    fn parses_booleans() {
         for (text, value) in [
             ("1", Some(true)),
             ("Yes", Some(true)),

@@ -3,10 +3,10 @@
 use std::borrow::Cow;
 
 use percent_encoding::percent_decode;
-use tessera_core::typed::is_garbled;
+use tessera_core::user_input::is_garbled;
 use zeroize::Zeroizing;
 
-use super::{Control, MAX_PARAMETERS, Params, Value};
+use super::{ControlParams, MAX_PARAMETERS, Params, Value};
 
 /// The encoding of a request body.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub enum BodyKind {
 
 /// An error decoding a request's parameters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Malformed {
+pub enum DecodeError {
     #[error("the body is not a JSON object")]
     Json,
     #[error("the body is not a multipart form")]
@@ -35,7 +35,7 @@ pub enum Malformed {
 
 impl BodyKind {
     #[must_use]
-    pub fn of(content_type: Option<&str>) -> Self {
+    pub fn from_content_type(content_type: Option<&str>) -> Self {
         let Some(header) = content_type else { return Self::None };
         let (mime, attributes) = header.split_once(';').unwrap_or((header, ""));
         let mime = mime.trim();
@@ -55,8 +55,8 @@ fn boundary(attributes: &str) -> Option<String> {
     attributes.split(';').find_map(|attribute| {
         let (name, value) = attribute.split_once('=')?;
         let value = value.trim().trim_matches('"');
-        let fits = !value.is_empty() && value.len() <= 70;
-        (name.trim().eq_ignore_ascii_case("boundary") && fits).then(|| value.to_owned())
+        let is_valid = !value.is_empty() && value.len() <= 70;
+        (name.trim().eq_ignore_ascii_case("boundary") && is_valid).then(|| value.to_owned())
     })
 }
 
@@ -64,7 +64,7 @@ fn boundary(attributes: &str) -> Option<String> {
 ///
 /// # Errors
 /// If the body does not match its type, or there are too many parameters.
-pub fn decode(query: Option<&str>, kind: BodyKind, body: &[u8]) -> Result<Params, Malformed> {
+pub fn decode(query: Option<&str>, kind: BodyKind, body: &[u8]) -> Result<Params, DecodeError> {
     let mut collected = Collector::default();
     match kind {
         BodyKind::Json => collected.json(body)?,
@@ -85,14 +85,14 @@ pub fn decode(query: Option<&str>, kind: BodyKind, body: &[u8]) -> Result<Params
 struct Collector {
     entries: Vec<(String, Value)>,
     files: Vec<(String, String, Vec<u8>)>,
-    control: Control,
+    control: ControlParams,
     last_httperror: Option<String>,
     latin1: bool,
     garbled: bool,
 }
 
 impl Collector {
-    fn urlencoded(&mut self, text: &[u8]) -> Result<(), Malformed> {
+    fn urlencoded(&mut self, text: &[u8]) -> Result<(), DecodeError> {
         if text.is_empty() {
             return Ok(());
         }
@@ -115,13 +115,13 @@ impl Collector {
 
     /// Decodes UTF-8, falling back to Latin-1 and recording that it did.
     fn text(&mut self, bytes: &[u8]) -> String {
-        let (text, is_utf8) = readable(bytes);
+        let (text, is_utf8) = utf8_or_latin1(bytes);
         self.latin1 |= !is_utf8;
         text
     }
 
     /// Adds a parameter. U+FFFD indicates that an upstream program failed to decode it.
-    fn add(&mut self, name: &str, value: String) -> Result<(), Malformed> {
+    fn add(&mut self, name: &str, value: String) -> Result<(), DecodeError> {
         self.garbled |= is_garbled(name) || is_garbled(&value);
         match name.strip_suffix("[]") {
             Some(list) => self.append(list, value),
@@ -129,18 +129,18 @@ impl Collector {
         }
     }
 
-    fn append(&mut self, name: &str, element: String) -> Result<(), Malformed> {
+    fn append(&mut self, name: &str, element: String) -> Result<(), DecodeError> {
         if let Some((_, Value::List(list))) =
             self.entries.iter_mut().find(|(known, value)| known == name && matches!(value, Value::List(_)))
         {
             list.push(element);
-            return if list.len() > MAX_PARAMETERS { Err(Malformed::TooMany) } else { Ok(()) };
+            return if list.len() > MAX_PARAMETERS { Err(DecodeError::TooMany) } else { Ok(()) };
         }
         self.entries.retain(|(known, _)| known != name);
         self.insert(name, Value::List(vec![element]))
     }
 
-    fn insert(&mut self, name: &str, value: Value) -> Result<(), Malformed> {
+    fn insert(&mut self, name: &str, value: Value) -> Result<(), DecodeError> {
         if let Some(slot) = self.control_slot(name) {
             if let Value::Text(text) = value {
                 slot.get_or_insert_with(|| text.clone());
@@ -154,7 +154,7 @@ impl Collector {
             return Ok(());
         }
         if self.entries.len() >= MAX_PARAMETERS {
-            return Err(Malformed::TooMany);
+            return Err(DecodeError::TooMany);
         }
         self.entries.push((name.to_owned(), value));
         Ok(())
@@ -170,10 +170,10 @@ impl Collector {
         }
     }
 
-    fn json(&mut self, body: &[u8]) -> Result<(), Malformed> {
+    fn json(&mut self, body: &[u8]) -> Result<(), DecodeError> {
         let body = Zeroizing::new(self.text(body));
         let object: serde_json::Map<String, serde_json::Value> =
-            serde_json::from_str(&body).map_err(|_| Malformed::Json)?;
+            serde_json::from_str(&body).map_err(|_| DecodeError::Json)?;
         for (name, value) in object {
             if let serde_json::Value::Array(elements) = value {
                 let elements: Vec<String> = elements.into_iter().map(json_text).collect();
@@ -185,17 +185,17 @@ impl Collector {
         Ok(())
     }
 
-    fn multipart(&mut self, body: &[u8], boundary: &str) -> Result<(), Malformed> {
+    fn multipart(&mut self, body: &[u8], boundary: &str) -> Result<(), DecodeError> {
         let delimiter = format!("--{boundary}");
-        let (_, mut rest) = split_once(body, delimiter.as_bytes()).ok_or(Malformed::Multipart)?;
+        let (_, mut rest) = split_once(body, delimiter.as_bytes()).ok_or(DecodeError::Multipart)?;
         let separator = format!("\r\n{delimiter}");
         while !rest.starts_with(b"--") {
-            let (_, part) = split_once(rest, b"\r\n").ok_or(Malformed::Multipart)?;
-            let (part, next) = split_once(part, separator.as_bytes()).ok_or(Malformed::Multipart)?;
+            let (_, part) = split_once(rest, b"\r\n").ok_or(DecodeError::Multipart)?;
+            let (part, next) = split_once(part, separator.as_bytes()).ok_or(DecodeError::Multipart)?;
             // No empty line means no body: RFC 2046 section 5.1.1 allows omitting both.
             let (head, content) = split_once(part, b"\r\n\r\n").unwrap_or((part, b""));
             // Only the content of a file matters, so its name may have any encoding.
-            let (head, is_utf8) = readable(head);
+            let (head, is_utf8) = utf8_or_latin1(head);
             match field_of(&head) {
                 Some((name, None)) => {
                     self.latin1 |= !is_utf8;
@@ -203,7 +203,7 @@ impl Collector {
                     self.add(&name, value)?;
                 }
                 Some((name, Some(_))) if self.files.iter().any(|(known, _, _)| *known == name) => {}
-                Some((_, Some(_))) if self.files.len() >= MAX_PARAMETERS => return Err(Malformed::TooMany),
+                Some((_, Some(_))) if self.files.len() >= MAX_PARAMETERS => return Err(DecodeError::TooMany),
                 Some((name, Some(file))) => self.files.push((name, file, content.to_vec())),
                 None => {}
             }
@@ -233,7 +233,7 @@ fn form_decoded(text: &[u8]) -> Zeroizing<Vec<u8>> {
 }
 
 /// Decodes UTF-8, or Latin-1 for old clients. The flag is true for UTF-8.
-fn readable(bytes: &[u8]) -> (String, bool) {
+fn utf8_or_latin1(bytes: &[u8]) -> (String, bool) {
     match std::str::from_utf8(bytes) {
         Ok(text) => (text.to_owned(), true),
         Err(_) => (latin1(bytes), false),
@@ -305,14 +305,14 @@ mod tests {
     }
 
     #[test]
-    fn query_string_wins_and_the_first_value_counts() {
+    fn query_string_and_first_value_win() {
         let params = form("user=query&user=second", "user=form&pass=1%2B2+3");
         assert_eq!(params.text("user"), Some("query"));
         assert_eq!(params.text("pass"), Some("1+2 3"));
     }
 
     #[test]
-    fn json_stands_alone() {
+    fn json_body_replaces_query_string() {
         let body = br#"{"user": "alice", "otplen": 8, "enable": true, "serial": ["A", "B"], "x": null, "o": {"a": 1}}"#;
         let params = decode(Some("user=query&pass=1"), BodyKind::Json, body).unwrap();
         assert_eq!(params.text("user"), Some("alice"));
@@ -327,7 +327,11 @@ mod tests {
     #[test]
     fn malformed_json_is_refused() {
         for body in ["", "{", "[]", "\"text\"", "{\"a\":1} x", "nul"] {
-            assert_eq!(decode(None, BodyKind::Json, body.as_bytes()).err(), Some(Malformed::Json), "{body}");
+            assert_eq!(
+                decode(None, BodyKind::Json, body.as_bytes()).err(),
+                Some(DecodeError::Json),
+                "{body}"
+            );
         }
     }
 
@@ -340,7 +344,7 @@ mod tests {
     }
 
     #[test]
-    fn session_is_ignored_and_control_parameters_are_kept_apart() {
+    fn control_parameters_are_stored_separately() {
         let params = form("session=x&httperror=403&client=10.0.0.1&csrf_token=t", "key=v");
         assert_eq!(params.iter().collect::<Vec<_>>(), [("key", "v")]);
         assert_eq!(params.control().httperror.as_deref(), Some("403"));
@@ -349,7 +353,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_httperror_counts_where_text_is_not_utf8() {
+    fn last_httperror_wins_with_invalid_utf8() {
         let params = form("httperror=400&httperror=404&user=%ff", "pass=1");
         assert!(params.has_invalid_utf8());
         assert_eq!(params.control().httperror.as_deref(), Some("404"));
@@ -361,7 +365,7 @@ mod tests {
 
     /// `ü` is 0xfc in ISO 8859-1 and `€` 0x80 in Windows-1252.
     #[test]
-    fn latin1_is_read_wherever_it_comes_from() {
+    fn latin1_is_decoded_from_every_source() {
         let multipart = b"--x\r\nContent-Disposition: form-data; name=pass\r\n\r\nh\xfch\xfc\x80\r\n--x--";
         let cases: [(Option<&str>, BodyKind, &[u8]); 4] = [
             (Some("pass=h%FCh%fc%80"), BodyKind::None, b""),
@@ -382,7 +386,7 @@ mod tests {
 
     /// Old browsers and Windows send file names unencoded. File content is treated as bytes.
     #[test]
-    fn names_of_files_may_be_written_in_any_way() {
+    fn file_names_may_use_any_encoding() {
         let part = |head: &[u8], content: &[u8]| {
             [b"--x\r\nContent-Disposition: form-data; ", head, b"\r\n\r\n", content, b"\r\n"].concat()
         };
@@ -390,10 +394,10 @@ mod tests {
         let lost = part(b"name=\"file\"; filename=\"schl\xef\xbf\xbdssel.csv\"", b"\xef\xbf\xbd");
         let field = part(b"name=\"realm\"", b"b\xfcro");
         let name = part(b"name=\"b\xfcro\"", b"1");
-        for (parts, damaged) in [(&file, false), (&lost, false), (&field, true), (&name, true)] {
+        for (parts, is_invalid) in [(&file, false), (&lost, false), (&field, true), (&name, true)] {
             let body = [parts.as_slice(), b"--x--"].concat();
             let params = decode(None, BodyKind::Multipart("x".to_owned()), &body).unwrap();
-            assert_eq!(params.has_invalid_utf8(), damaged, "{}", String::from_utf8_lossy(parts));
+            assert_eq!(params.has_invalid_utf8(), is_invalid, "{}", String::from_utf8_lossy(parts));
         }
         let body = [file, b"--x--".to_vec()].concat();
         let mut params = decode(None, BodyKind::Multipart("x".to_owned()), &body).unwrap();
@@ -402,14 +406,14 @@ mod tests {
 
     /// A buffer that grows leaves a copy of its contents behind.
     #[test]
-    fn decoded_text_has_room_from_the_beginning() {
+    fn decode_buffer_is_preallocated() {
         for text in ["secret+password".to_owned(), "%41".repeat(100), "a%fc".repeat(1000)] {
             assert_eq!(form_decoded(text.as_bytes()).capacity(), text.len());
         }
     }
 
     #[test]
-    fn text_that_was_lost_before_is_not_taken_for_latin1() {
+    fn replacement_character_is_not_treated_as_latin1() {
         let lost = form("", "pass=h%EF%BF%BD");
         assert_eq!((lost.has_invalid_utf8(), lost.is_latin1()), (true, false));
         let old = form("", "pass=h%FC");
@@ -432,7 +436,7 @@ mod tests {
         let body = "preamble\r\n--xyz\r\nContent-Disposition: form-data; name=\"type\"\r\n\r\npskc\r\n\
             --xyz\r\ncontent-disposition: form-data; name=\"file\"; filename=\"a.xml\"\r\n\
             Content-Type: text/xml\r\n\r\n<a/>\r\n--xyz--\r\n";
-        let kind = BodyKind::of(Some("multipart/form-data; boundary=xyz"));
+        let kind = BodyKind::from_content_type(Some("multipart/form-data; boundary=xyz"));
         let mut params = decode(Some("realm=r"), kind.clone(), body.as_bytes()).unwrap();
         assert_eq!(params.iter().collect::<Vec<_>>(), [("realm", "r"), ("type", "pskc")]);
         assert_eq!(params.take_file("type"), None);
@@ -441,7 +445,7 @@ mod tests {
         for broken in ["", "--xyz", "--xyz\r\n", "--xyz\r\nContent-Disposition: form-data; name=a\r\n\r\nb"] {
             assert_eq!(
                 decode(None, kind.clone(), broken.as_bytes()).err(),
-                Some(Malformed::Multipart),
+                Some(DecodeError::Multipart),
                 "{broken}"
             );
         }
@@ -450,9 +454,9 @@ mod tests {
     #[test]
     fn the_number_of_parameters_is_bounded() {
         let many: String = (0..=MAX_PARAMETERS).map(|i| format!("p{i}=&")).collect();
-        assert_eq!(decode(Some(&many), BodyKind::None, b"").err(), Some(Malformed::TooMany));
+        assert_eq!(decode(Some(&many), BodyKind::None, b"").err(), Some(DecodeError::TooMany));
         let list: String = (0..=MAX_PARAMETERS).map(|_| "p[]=&").collect();
-        assert_eq!(decode(Some(&list), BodyKind::None, b"").err(), Some(Malformed::TooMany));
+        assert_eq!(decode(Some(&list), BodyKind::None, b"").err(), Some(DecodeError::TooMany));
     }
 
     #[test]
@@ -466,7 +470,7 @@ mod tests {
             (Some("multipart/form-data"), BodyKind::None),
             (Some("text/plain"), BodyKind::None),
         ] {
-            assert_eq!(BodyKind::of(header), kind, "{header:?}");
+            assert_eq!(BodyKind::from_content_type(header), kind, "{header:?}");
         }
     }
 }

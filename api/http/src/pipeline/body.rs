@@ -15,40 +15,42 @@ use crate::params::decode;
 use crate::params::{BodyKind, Params};
 use crate::reply::{Reply, plain_page};
 use crate::settings::BODY_BYTES_MAX;
-use crate::state::Shared;
-use crate::uploads::{BodyBuffer, Reservation, by_length};
+use crate::state::SharedState;
+use crate::uploads::{BodyBuffer, Reservation, offload_if_large};
 
 /// How much of an oversized body is read and discarded before the reply.
 const DISCARDED_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// Returns the path parameters, request parameters and memory reservation, or an error page.
 pub(super) async fn read(
-    shared: &Shared,
+    shared: &SharedState,
     endpoint: &Endpoint,
     parts: &mut Parts,
     body: Body,
 ) -> Result<(Vec<(String, String)>, Params, Reservation), Reply> {
-    let path = path_elements(endpoint, parts).await?;
+    let path = path_params(endpoint, parts).await?;
     // Clients without a session get the small body limit.
-    let takes = if endpoint.takes == RequestClass::File && access_control::is_known(shared, parts) {
-        RequestClass::File
-    } else {
-        RequestClass::Form
-    };
-    let bytes_max = if takes == RequestClass::File { shared.uploads.file_max() } else { BODY_BYTES_MAX };
-    let mut room = shared.uploads.room();
-    let body = collect(body, &parts.headers, bytes_max, &mut room).await.inspect_err(|page| {
+    let class =
+        if endpoint.class == RequestClass::File && access_control::has_admin_credentials(shared, parts) {
+            RequestClass::File
+        } else {
+            RequestClass::Form
+        };
+    let bytes_max = if class == RequestClass::File { shared.uploads.file_max() } else { BODY_BYTES_MAX };
+    let mut reservation = shared.uploads.reserve();
+    let body = collect(body, &parts.headers, bytes_max, &mut reservation).await.inspect_err(|page| {
         if page.has_status(StatusCode::PAYLOAD_TOO_LARGE) {
             shared.metrics.rate_limited(Limit::Size);
         }
     })?;
-    let kind = BodyKind::of(parts.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()));
-    let params = by_length(body.len(), || decode(parts.uri.query(), kind, &body.whole()));
-    Ok((path, params.map_err(error::malformed)?, room))
+    let kind =
+        BodyKind::from_content_type(parts.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()));
+    let params = offload_if_large(body.len(), || decode(parts.uri.query(), kind, &body.into_vec()));
+    Ok((path, params.map_err(error::malformed)?, reservation))
 }
 
 /// Returns the path parameters, or an error page if they are not UTF-8.
-async fn path_elements(endpoint: &Endpoint, parts: &mut Parts) -> Result<Vec<(String, String)>, Reply> {
+async fn path_params(endpoint: &Endpoint, parts: &mut Parts) -> Result<Vec<(String, String)>, Reply> {
     if !endpoint.has_pattern {
         return Ok(Vec::new());
     }
@@ -66,7 +68,7 @@ async fn collect(
     mut body: Body,
     headers: &HeaderMap,
     bytes_max: usize,
-    room: &mut Reservation,
+    reservation: &mut Reservation,
 ) -> Result<BodyBuffer, Reply> {
     let too_large = || {
         let text = format!("The request is larger than {} MiB.", bytes_max / (1024 * 1024));
@@ -76,7 +78,7 @@ async fn collect(
         return Err(too_large());
     }
     let announced = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
-    let mut kept = BodyBuffer::new(announced);
+    let mut buffer = BodyBuffer::new(announced);
     let (mut discarded, mut is_busy) = (0_usize, false);
     let refused = |is_busy| if is_busy { Reply::busy() } else { too_large() };
     while let Some(frame) = body.frame().await {
@@ -85,22 +87,22 @@ async fn collect(
         };
         // Trailers carry nothing we need.
         let Ok(data) = frame.into_data() else { continue };
-        if discarded > 0 || kept.len().saturating_add(data.len()) > bytes_max {
+        if discarded > 0 || buffer.len().saturating_add(data.len()) > bytes_max {
             discarded = discarded.saturating_add(data.len());
             if discarded > DISCARDED_BYTES_MAX {
                 return Err(refused(is_busy));
             }
         } else {
-            if room.grow(kept.len().saturating_add(data.len())).await {
-                kept.add(&data);
+            if reservation.grow(buffer.len().saturating_add(data.len())).await {
+                buffer.add(&data);
             } else {
                 (is_busy, discarded) = (true, data.len());
-                kept = BodyBuffer::default();
-                room.give_back();
+                buffer = BodyBuffer::default();
+                reservation.release();
             }
         }
     }
-    if discarded > 0 { Err(refused(is_busy)) } else { Ok(kept) }
+    if discarded > 0 { Err(refused(is_busy)) } else { Ok(buffer) }
 }
 
 fn to_u64(length: usize) -> u64 {

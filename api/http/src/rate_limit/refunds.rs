@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::{LimitKey, MINUTE_MICROS, REMEMBERED_MAX};
+use super::{LimitKey, MINUTE_MICROS, TRACKED_MAX};
 
 /// Refundable failures per user and key.
 #[derive(Debug, Default)]
@@ -22,21 +22,21 @@ type Accounts = BTreeMap<(LimitKey, LimitKey), Account>;
 #[derive(Clone, Copy, Debug)]
 struct Account {
     /// The user's failures that have not been refunded yet.
-    refusals: u32,
+    failures: u32,
     has_used_exception: bool,
     ends_at: u64,
 }
 
 impl Refunds {
     /// Records that a failure concerning `owners` was counted against `counted`.
-    pub(super) fn note_refusal(&self, counted: LimitKey, owners: &[LimitKey], now: u64) {
+    pub(super) fn record_failure(&self, counted: LimitKey, owners: &[LimitKey], now: u64) {
         if matches!(counted, LimitKey::User(_)) {
             return;
         }
         for owner in owners {
             let mut accounts = self.lock();
             let account = account(&mut accounts, (counted, *owner), now);
-            account.refusals = account.refusals.saturating_add(1);
+            account.failures = account.failures.saturating_add(1);
         }
     }
 
@@ -47,8 +47,8 @@ impl Refunds {
         }
         let mut accounts = self.lock();
         let account = account(&mut accounts, (counted, owner), now);
-        if let Some(left) = account.refusals.checked_sub(1) {
-            account.refusals = left;
+        if let Some(left) = account.failures.checked_sub(1) {
+            account.failures = left;
             return true;
         }
         matches!(counted, LimitKey::Client(..)) && !std::mem::replace(&mut account.has_used_exception, true)
@@ -60,10 +60,10 @@ impl Refunds {
 }
 
 fn account(accounts: &mut Accounts, key: (LimitKey, LimitKey), now: u64) -> &mut Account {
-    if accounts.len() >= REMEMBERED_MAX {
+    if accounts.len() >= TRACKED_MAX {
         accounts.clear();
     }
-    let new = Account { refusals: 0, has_used_exception: false, ends_at: now.saturating_add(MINUTE_MICROS) };
+    let new = Account { failures: 0, has_used_exception: false, ends_at: now.saturating_add(MINUTE_MICROS) };
     let account = accounts.entry(key).or_insert(new);
     if account.ends_at <= now {
         *account = new;

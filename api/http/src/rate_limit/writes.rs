@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use super::{LimitKey, Limits, MINUTE_MICROS, REMEMBERED_MAX, multiple, too_many};
+use super::{LimitKey, Limits, MINUTE_MICROS, TRACKED_MAX, multiplier, too_many_requests};
 use crate::reply::Reply;
 
 /// The minimum per-user allowance per minute, regardless of the failure limit. A login page polls about once a second.
@@ -21,7 +21,7 @@ pub(crate) enum Write {
     /// RADIUS clients or clients that disconnect before the reply.
     FailedLogin,
     /// Only an audit row.
-    Row(Option<LimitKey>),
+    AuditRow(Option<LimitKey>),
     /// A state change.
     Change(Option<LimitKey>),
 }
@@ -31,12 +31,12 @@ pub(crate) enum Write {
 pub(crate) struct WriteLimiter {
     limits: Limits,
     started: Instant,
-    whole_at: Mutex<BTreeMap<(LimitKey, Write), u64>>,
+    refilled_at: Mutex<BTreeMap<(LimitKey, Write), u64>>,
 }
 
 impl WriteLimiter {
     pub(crate) fn new(limits: Limits) -> Self {
-        Self { limits, started: Instant::now(), whole_at: Mutex::default() }
+        Self { limits, started: Instant::now(), refilled_at: Mutex::default() }
     }
 
     /// Returns the allowances that a write counts against, each with the write's cost in microseconds.
@@ -46,17 +46,17 @@ impl WriteLimiter {
         write: Write,
     ) -> impl Iterator<Item = ((LimitKey, Write), u64)> {
         let Limits { client_refusals, user_refusals, .. } = self.limits;
-        let of_user =
+        let per_user =
             if user_refusals == 0 { 0 } else { user_refusals.saturating_mul(2).max(USER_WRITES_MIN) };
         client.iter().filter_map(move |network| {
-            let times = if let LimitKey::Client(_, prefix) = network { multiple(*prefix) } else { 1 };
-            let each_minute = match write {
-                Write::Row(Some(_)) | Write::Change(Some(_)) => of_user,
+            let times = if let LimitKey::Client(_, prefix) = network { multiplier(*prefix) } else { 1 };
+            let per_minute = match write {
+                Write::AuditRow(Some(_)) | Write::Change(Some(_)) => per_user,
                 Write::FailedLogin => client_refusals.saturating_mul(times * 2),
                 Write::Change(None) => client_refusals.saturating_mul(times),
-                Write::Row(None) => client_refusals.div_ceil(5).saturating_mul(times),
+                Write::AuditRow(None) => client_refusals.div_ceil(5).saturating_mul(times),
             };
-            Some(((*network, write), MINUTE_MICROS.checked_div(each_minute)?))
+            Some(((*network, write), MINUTE_MICROS.checked_div(per_minute)?))
         })
     }
 
@@ -65,41 +65,42 @@ impl WriteLimiter {
     }
 
     /// Returns the time until the write is allowed, or `None` if it is allowed now.
-    pub(crate) fn waiting(&self, client: &[LimitKey], write: Write) -> Option<Duration> {
-        let whole_at = self.whole_at.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn retry_after(&self, client: &[LimitKey], write: Write) -> Option<Duration> {
+        let refilled_at = self.refilled_at.lock().unwrap_or_else(PoisonError::into_inner);
         self.allowances(client, write).find_map(|(key, weight)| {
-            let used = whole_at.get(&key)?.saturating_sub(self.now());
+            let used = refilled_at.get(&key)?.saturating_sub(self.now());
             let excess = used.saturating_add(weight).saturating_sub(MINUTE_MICROS);
             (excess > 0).then(|| Duration::from_micros(excess))
         })
     }
 
     pub(crate) fn count(&self, client: &[LimitKey], write: Write) {
-        let (mut whole_at, now) = (self.whole_at.lock().unwrap_or_else(PoisonError::into_inner), self.now());
-        if whole_at.len() >= REMEMBERED_MAX {
+        let (mut refilled_at, now) =
+            (self.refilled_at.lock().unwrap_or_else(PoisonError::into_inner), self.now());
+        if refilled_at.len() >= TRACKED_MAX {
             // Evict in bulk to keep this scan rare. Nearly exhausted allowances are kept if there is room.
-            whole_at.retain(|_, whole| *whole > now.saturating_add(MINUTE_MICROS / 2));
-            if whole_at.len() >= REMEMBERED_MAX / 2 {
-                whole_at.clear();
+            refilled_at.retain(|_, time| *time > now.saturating_add(MINUTE_MICROS / 2));
+            if refilled_at.len() >= TRACKED_MAX / 2 {
+                refilled_at.clear();
             }
         }
         for (key, weight) in self.allowances(client, write) {
-            let whole = whole_at.entry(key).or_insert(now);
-            *whole = (*whole).max(now).saturating_add(weight);
+            let time = refilled_at.entry(key).or_insert(now);
+            *time = (*time).max(now).saturating_add(weight);
         }
     }
 
     pub(crate) fn refund(&self, client: &[LimitKey], write: Write) {
-        let mut whole_at = self.whole_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut refilled_at = self.refilled_at.lock().unwrap_or_else(PoisonError::into_inner);
         for (key, weight) in self.allowances(client, write) {
-            if let Some(whole) = whole_at.get_mut(&key) {
-                *whole = whole.saturating_sub(weight);
+            if let Some(time) = refilled_at.get_mut(&key) {
+                *time = time.saturating_sub(weight);
             }
         }
     }
 }
 
 /// Builds a 429 reply with `Retry-After`.
-pub(crate) fn wait(time: Duration) -> Reply {
-    too_many("requests from this address", time)
+pub(crate) fn throttled_reply(time: Duration) -> Reply {
+    too_many_requests("requests from this address", time)
 }

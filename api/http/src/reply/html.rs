@@ -64,7 +64,7 @@ fn page(status: StatusCode, title: &str, text: &str) -> Reply {
         "<!DOCTYPE html>\n<html lang=\"en\">\n<head><title>{title}</title></head>\n\
          <body><h1>{title}</h1><p>{text}</p></body>\n</html>\n"
     );
-    Reply::html(body).status(status).ending(ReplyOutcome::Refused)
+    Reply::html(body).status(status).outcome(ReplyOutcome::Refused)
 }
 
 /// Renders an error for requests that never reached an endpoint: unknown path, wrong method, unreadable body.
@@ -74,10 +74,10 @@ pub fn plain_page(status: StatusCode, text: &str) -> Reply {
 
 /// Renders the page that replaces an error envelope under `httperror`. The heading shows `requested`; the reply has
 /// `status`.
-pub(crate) fn error_page(status: StatusCode, shown: StatusCode, code: i32, message: &str) -> Reply {
-    let number = shown.as_u16();
+pub(crate) fn error_page(status: StatusCode, requested: StatusCode, code: i32, message: &str) -> Reply {
+    let number = requested.as_u16();
     let reason = match number {
-        400 | 401 | 403 | 404 | 410 | 500..=503 => shown.canonical_reason().unwrap_or("LinOTP Error"),
+        400 | 401 | 403 | 404 | 410 | 500..=503 => requested.canonical_reason().unwrap_or("LinOTP Error"),
         _ => "LinOTP Error",
     };
     page(status, &format!("{number} {number} {reason}"), &format!("[{PRODUCT}] {code}: {message}"))

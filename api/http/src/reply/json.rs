@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn layout_and_escapes_are_those_of_python_json_dumps() {
+    fn output_matches_python_json_dumps() {
         // python3 -c 'import json; print(json.dumps({"a": [1, "é\x7f\n\"\x01"], "b": {}, "c": []}, indent=3))'
         let value = serde_json::json!({"a": [1, "\u{e9}\u{7f}\n\"\u{1}"], "b": {}, "c": []});
         let expected = "{\n   \"a\": [\n      1,\n      \"\\u00e9\\u007f\\n\\\"\\u0001\"\n   ],\n   \"b\": {},\n   \"c\": []\n}";

@@ -23,7 +23,7 @@ pub(super) struct TooLong;
 
 /// The reply format selected by the `qr` parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum QrForm {
+pub enum QrFormat {
     /// An `<img>` element alone.
     Image,
     /// The PNG file.
@@ -32,7 +32,7 @@ pub enum QrForm {
     Page,
 }
 
-impl QrForm {
+impl QrFormat {
     pub fn parse(value: &str) -> Self {
         match value {
             "img" | "embed" => Self::Image,
@@ -136,19 +136,19 @@ pub fn png_uri(text: &str) -> Option<String> {
 
 /// Renders `text` as a QR code. The page format also lists `details`.
 pub fn qr_reply(
-    form: QrForm,
+    form: QrFormat,
     text: &str,
     width: Option<u32>,
     alt: Option<&str>,
     details: &[(String, String)],
 ) -> Reply {
     match form {
-        QrForm::Png => match png(text) {
+        QrFormat::Png => match png(text) {
             Ok(file) => Reply::new(HeaderValue::from_static("image/png"), Bytes::from(file)),
             Err(TooLong) => Reply::html(""),
         },
-        QrForm::Image => Reply::html(image_tag(text, width, alt)),
-        QrForm::Page => {
+        QrFormat::Image => Reply::html(image_tag(text, width, alt)),
+        QrFormat::Page => {
             let mut page =
                 format!("<html><body><div>{}<ul id=\"challenge_data\">", image_tag(text, width, alt));
             for (key, value) in details {
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn the_image_of_an_enrolment_is_small() {
+    fn enrollment_image_is_small() {
         let url =
             "otpauth://hotp/LinOTP:alice?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ&counter=0&issuer=LinOTP";
         let length = png(url).unwrap().len();
@@ -197,7 +197,7 @@ mod tests {
 
     /// The SVG's dark modules must match the symbol, and the finder pattern must start right after the border.
     #[test]
-    fn the_svg_has_the_modules_of_the_symbol() {
+    fn svg_matches_the_symbol() {
         let symbol = QrCode::with_error_correction_level("A", EcLevel::M).unwrap().into_colors();
         let svg = svg("A").unwrap();
         let mut drawn = vec![Color::Light; 21 * 21];
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn too_long_texts_give_no_image() {
+    fn oversized_text_yields_no_image() {
         assert_eq!(png(&"x".repeat(3000)), Err(TooLong));
         assert_eq!(image_tag(&"x".repeat(3000), None, None), "");
     }
@@ -231,13 +231,13 @@ mod tests {
     #[test]
     fn page_lists_the_details() {
         let details = [("serial".to_owned(), "<A1>".to_owned())];
-        let reply = qr_reply(QrForm::parse("html"), "text", None, None, &details);
+        let reply = qr_reply(QrFormat::parse("html"), "text", None, None, &details);
         let body = std::str::from_utf8(&reply.body).unwrap();
         assert!(body.starts_with("<html><body><div><img id=\"challenge_qrcode\" src="));
         assert!(body.ends_with(
             "<ul id=\"challenge_data\"><li> serial: <span class=\"serial\">&lt;A1&gt;</span> </li></ul></div></body></html>"
         ));
-        assert_eq!(QrForm::parse("embed"), QrForm::Image);
-        assert_eq!(QrForm::parse("png"), QrForm::Png);
+        assert_eq!(QrFormat::parse("embed"), QrFormat::Image);
+        assert_eq!(QrFormat::parse("png"), QrFormat::Png);
     }
 }

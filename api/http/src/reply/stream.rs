@@ -5,7 +5,7 @@ use std::io;
 use serde::Serialize;
 use tessera_core::decide::tokens::show::ROWS_MAX;
 use tessera_core::decision::Refusal;
-use tessera_node::Turns;
+use tessera_node::ListPermits;
 
 use super::{API_VERSION, JSON, PRODUCT, Reply, ReplyOutcome};
 use crate::params::Params;
@@ -28,7 +28,7 @@ pub enum Page {
         size: usize,
     },
     /// `page` was not a number.
-    Unreadable,
+    Invalid,
 }
 
 impl Page {
@@ -38,10 +38,10 @@ impl Page {
     /// If `rp` is not a number.
     pub fn read(params: &Params) -> Result<Self, Refusal> {
         let size = params.number("rp")?;
-        let Some(page) = params.filled("page") else { return Ok(Self::All) };
+        let Some(page) = params.non_empty("page") else { return Ok(Self::All) };
         Ok(match page.trim().parse() {
             Ok(number) => Self::One { number, size: size.unwrap_or(DEFAULT_PAGE_SIZE) },
-            Err(_) => Self::Unreadable,
+            Err(_) => Self::Invalid,
         })
     }
 
@@ -58,7 +58,7 @@ impl Page {
 
     /// Renders this page on a single line, holding the permits until the reply is sent. `queried` counts the rows up to
     /// the end of the page.
-    pub fn render<R, T>(self, rows: Vec<R>, form: fn(&R) -> T, turns: Turns) -> Reply
+    pub fn render<R, T>(self, rows: Vec<R>, convert: fn(&R) -> T, permits: ListPermits) -> Reply
     where
         R: Send + 'static,
         T: Serialize + 'static,
@@ -66,12 +66,12 @@ impl Page {
         let (skip, take, number) = match self {
             Self::All => (0, rows.len(), None),
             Self::One { number, size } => (number.saturating_mul(size), size, Some(number)),
-            Self::Unreadable => return bad_page(),
+            Self::Invalid => return bad_page(),
         };
         let queried = skip.saturating_add(take).min(rows.len());
         let page = rows.into_iter().skip(skip).take(take);
-        Reply::written(JSON, page.len() > ROWS_MAX, move |out| {
-            write_rows(out, turns.hold(page).map(|row| Ok(form(&row?))), queried, number)?;
+        Reply::from_writer(JSON, page.len() > ROWS_MAX, move |out| {
+            write_rows(out, permits.hold(page).map(|row| Ok(convert(&row?))), queried, number)?;
             write!(out, "}}, \"version\": \"{PRODUCT}\", \"id\": 1}}")
         })
     }
@@ -82,11 +82,11 @@ fn bad_page() -> Reply {
         "{{\"jsonrpc\": \"{API_VERSION}\", \"result\": {{\"status\": false, \"error\": {{\"code\": {BAD_PAGE}, \
          \"message\": \"ERR{BAD_PAGE}: parameter 'page' is not a number\"}}}}, \"version\": \"{PRODUCT}\", \"id\": 1}}"
     );
-    Reply::new(JSON, body).ending(ReplyOutcome::Refused)
+    Reply::new(JSON, body).outcome(ReplyOutcome::Refused)
 }
 
 /// Streams a list followed by a `detail`. Echoes `page` if it was requested.
-pub fn listed<T, D>(
+pub fn list_with_detail<T, D>(
     count: usize,
     rows: impl Iterator<Item = io::Result<T>> + Send + 'static,
     page: Option<usize>,
@@ -96,7 +96,7 @@ where
     T: Serialize,
     D: Serialize + Send + 'static,
 {
-    Reply::written(JSON, count > ROWS_MAX, move |out| {
+    Reply::from_writer(JSON, count > ROWS_MAX, move |out| {
         write_rows(out, rows, count, page)?;
         write!(out, "}}, \"version\": \"{PRODUCT}\", \"id\": 1, \"detail\": ")?;
         out.write_all(&reply::json::one_line(&detail))?;
@@ -135,7 +135,7 @@ mod tests {
     }
 
     fn render<T: Clone + Serialize + Send + 'static>(page: Page, rows: Vec<T>) -> Reply {
-        page.render(rows, T::clone, Turns::default())
+        page.render(rows, T::clone, ListPermits::default())
     }
 
     fn body(reply: &Reply) -> (String, Value) {
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn unreadable_paging_is_an_error() {
+    fn invalid_paging_is_an_error() {
         let (text, value) = body(&render(page("page=x").unwrap(), vec![1]));
         assert_eq!(value["result"]["error"]["code"], 9876);
         assert!(!text.contains('\n'));

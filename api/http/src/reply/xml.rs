@@ -23,7 +23,7 @@ pub fn xml_failure(code: i32, message: &str) -> Reply {
          <message>{}</message>\n        </error>",
         escape(message)
     );
-    document("2.0802", &result, "").ending(ReplyOutcome::Refused)
+    document("2.0802", &result, "").outcome(ReplyOutcome::Refused)
 }
 
 fn document(version: &str, result: &str, options: &str) -> Reply {
@@ -45,7 +45,7 @@ mod tests {
     }
 
     #[test]
-    fn success_is_written_as_linotp_does() {
+    fn success_matches_linotp() {
         let reply = xml_success("2 tokens", &[("imported", "2".to_owned())]);
         let expected = format!(
             "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<jsonrpc version=\"2.0\">\n    <result>\n        \
@@ -58,7 +58,7 @@ mod tests {
     }
 
     #[test]
-    fn failures_have_code_and_message_and_nothing_breaks_out() {
+    fn failure_has_code_and_escaped_message() {
         let text = text(&xml_failure(-311, "line 1: <a> & \"b\""));
         assert!(text.contains("<jsonrpc version=\"2.0802\">") && text.contains("<status>False</status>"));
         assert!(text.contains("<code>-311</code>"), "{text}");

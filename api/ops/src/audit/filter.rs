@@ -7,12 +7,12 @@ use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 use tessera_core::calendar::DateTime;
 use tessera_core::decision::Refusal;
 use tessera_core::time::UnixMillis;
-use tessera_core::zone::{Moment, Zone};
+use tessera_core::zone::{WallTime, Zone};
 use tessera_node::Node;
 
-use super::labels::{called, reasoned};
+use super::labels::{actions_matching, reasons_matching};
 use super::patterns;
-use super::search::{Search, Show, Time};
+use super::search::{EventFilter, Search, TimeFilter};
 
 const DAY: u64 = 86_400;
 
@@ -28,13 +28,17 @@ pub const PARAMS: &[Param] = &[
         ParamType::OneOf(&["today", "7", "30", "days"]),
         "Tessera extension: only today, or the last 7 or 30 days",
     ),
-    optional("from", ParamType::Text, "Tessera extension: first day, in the site's time zone, such as `2026-11-21`"),
+    optional(
+        "from",
+        ParamType::Text,
+        "Tessera extension: first day, in the site's time zone, such as `2026-11-21`",
+    ),
     optional("to", ParamType::Text, "Tessera extension: last day"),
     optional("looked", ParamType::Flag, "Tessera extension: `false` omits read-only events"),
 ];
 
 /// Actions that change nothing and reveal no secrets.
-const LOOKS: [&str; 35] = [
+const READ_ONLY_ACTIONS: [&str; 35] = [
     "admin/show",
     "admin/userlist",
     "admin/check_serial",
@@ -76,7 +80,7 @@ const LOOKS: [&str; 35] = [
 const SIGN_IN: [&str; 2] = ["admin/login", "admin/logout"];
 
 /// Parses the search. `include_reads` is the default for the `looked` parameter.
-pub fn read(params: &Params, looked: bool) -> Result<Search, Refusal> {
+pub fn read(params: &Params, include_reads: bool) -> Result<Search, Refusal> {
     let text = |name| params.text(name).unwrap_or_default().trim().to_owned();
     let (show, time) = (text("show"), text("time"));
     let unknown = |name| invalid(name, "unknown value");
@@ -88,55 +92,64 @@ pub fn read(params: &Params, looked: bool) -> Result<Search, Refusal> {
     }
     Ok(Search {
         text: text("q"),
-        show: Show::ALL.into_iter().find(|known| known.code() == show).ok_or_else(|| unknown("show"))?,
-        time: Time::ALL.into_iter().find(|known| known.code() == time).ok_or_else(|| unknown("time"))?,
+        events: EventFilter::ALL
+            .into_iter()
+            .find(|known| known.code() == show)
+            .ok_or_else(|| unknown("show"))?,
+        time: TimeFilter::ALL
+            .into_iter()
+            .find(|known| known.code() == time)
+            .ok_or_else(|| unknown("time"))?,
         from,
         to,
-        looked: params.flag("looked")?.unwrap_or(looked),
+        include_reads: params.flag("looked")?.unwrap_or(include_reads),
     })
 }
 
 /// Adds the search's filters to the query.
-pub fn narrowed(query: Query, search: &Search, node: &Node) -> Query {
-    let written = written(search, &node.configuration().zone, node.store().now());
-    Query { filter: filter(search), written, ..query }
+pub fn apply(query: Query, search: &Search, node: &Node) -> Query {
+    let written = time_range(search, &node.configuration().zone, node.store().now());
+    Query { filter: filter(search), time_range: written, ..query }
 }
 
 fn filter(search: &Search) -> Filter {
     let mut all = Vec::new();
     if !search.text.is_empty() {
-        all.push(mentions(&search.text));
+        all.push(free_text(&search.text));
     }
-    match search.show {
-        Show::All => {}
-        Show::Refused => {
+    match search.events {
+        EventFilter::All => {}
+        EventFilter::Refused => {
             all.push(succeeded(false));
             // Issuing a challenge is not a rejection.
             all.push(Filter::except(globs(Column::ActionDetail, &["*challenge created"])));
             all.push(Filter::except(globs(Column::Action, &["validate/check_status"])));
         }
-        Show::Changes => {
+        EventFilter::Changes => {
             all.push(succeeded(true));
             all.push(Filter::except(Filter::is(Column::Administrator, vec![Pattern::exactly("")])));
             all.push(Filter::except(Filter::Any(vec![
-                globs(Column::Action, &LOOKS),
+                globs(Column::Action, &READ_ONLY_ACTIONS),
                 globs(Column::Action, &SIGN_IN),
             ])));
         }
-        Show::Logins => {
+        EventFilter::Logins => {
             all.push(globs(Column::Action, &["validate/*", "admin/login"]));
             all.push(Filter::except(globs(Column::Action, &["validate/check_status"])));
         }
     }
-    if !search.looked {
+    if !search.include_reads {
         // Denied reads are still shown.
-        all.push(Filter::except(Filter::All(vec![succeeded(true), globs(Column::Action, &LOOKS)])));
+        all.push(Filter::except(Filter::All(vec![
+            succeeded(true),
+            globs(Column::Action, &READ_ONLY_ACTIONS),
+        ])));
     }
     Filter::All(all)
 }
 
 /// Matches rows that contain `text` in a searchable column or in their UI label.
-fn mentions(text: &str) -> Filter {
+fn free_text(text: &str) -> Filter {
     let anywhere = |column, text: &str| {
         Filter::is(column, patterns(column, text, |text| Pattern::glob(&format!("*{text}*"))))
     };
@@ -153,41 +166,41 @@ fn mentions(text: &str) -> Filter {
     if let Some((login, realm)) = text.rsplit_once('@') {
         any.push(Filter::All(vec![anywhere(Column::User, login), anywhere(Column::Realm, realm)]));
     }
-    let meant = |column, words: Vec<String>| {
-        let words: Vec<&str> = words.iter().map(String::as_str).collect();
-        globs(column, &words)
+    let any_glob = |column, matches: Vec<String>| {
+        let matches: Vec<&str> = matches.iter().map(String::as_str).collect();
+        globs(column, &matches)
     };
-    any.push(meant(Column::Action, called(text)));
-    any.push(meant(Column::ActionDetail, reasoned(text)));
+    any.push(any_glob(Column::Action, actions_matching(text)));
+    any.push(any_glob(Column::ActionDetail, reasons_matching(text)));
     Filter::Any(any)
 }
 
-fn succeeded(wanted: bool) -> Filter {
-    Filter::is(Column::Success, vec![Pattern::exactly(if wanted { "1" } else { "0" })])
+fn succeeded(success: bool) -> Filter {
+    Filter::is(Column::Success, vec![Pattern::exactly(if success { "1" } else { "0" })])
 }
 
 fn globs(column: Column, texts: &[&str]) -> Filter {
     Filter::is(column, texts.iter().map(|text| Pattern::glob(text)).collect())
 }
 
-fn written(search: &Search, zone: &Zone, now: UnixMillis) -> std::ops::Range<UnixMillis> {
+fn time_range(search: &Search, zone: &Zone, now: UnixMillis) -> std::ops::Range<UnixMillis> {
     let ago = |days: u64| UnixMillis::from_seconds(now.seconds().saturating_sub(days * DAY));
-    let ever = UnixMillis(u64::MAX);
+    let unbounded = UnixMillis(u64::MAX);
     let begin = match search.time {
-        Time::Any => UnixMillis(0),
-        Time::Today => {
-            let Moment { year, month, day, .. } = zone.moment(now);
+        TimeFilter::Any => UnixMillis(0),
+        TimeFilter::Today => {
+            let WallTime { year, month, day, .. } = zone.wall_time(now);
             midnight(zone, DateTime { year, month, day, hour: 0, minute: 0, second: 0 })
         }
-        Time::Week => ago(7),
-        Time::Month => ago(30),
-        Time::Days => {
+        TimeFilter::Week => ago(7),
+        TimeFilter::Month => ago(30),
+        TimeFilter::Custom => {
             let first = date(&search.from).map_or(UnixMillis(0), |day| midnight(zone, day));
-            let end = date(&search.to).and_then(next).map_or(ever, |day| midnight(zone, day));
+            let end = date(&search.to).and_then(next_day).map_or(unbounded, |day| midnight(zone, day));
             return first..end;
         }
     };
-    begin..ever
+    begin..unbounded
 }
 
 /// Parses `YYYY-MM-DD`, as sent by date inputs.
@@ -198,20 +211,20 @@ fn date(text: &str) -> Option<DateTime> {
     day.instant().filter(|_| parts.next().is_none()).map(|_| day)
 }
 
-fn next(day: DateTime) -> Option<DateTime> {
+fn next_day(day: DateTime) -> Option<DateTime> {
     Some(DateTime::of(UnixMillis::from_seconds(day.instant()?.seconds() + DAY)))
 }
 
 /// Returns the start of a day in the site's time zone.
 fn midnight(zone: &Zone, day: DateTime) -> UnixMillis {
-    let wanted = day.instant().unwrap_or(UnixMillis(0)).seconds();
-    let shown_at = |at: u64| {
-        let Moment { year, month, day, hour, minute, .. } = zone.moment(UnixMillis::from_seconds(at));
+    let target = day.instant().unwrap_or(UnixMillis(0)).seconds();
+    let local_seconds = |at: u64| {
+        let WallTime { year, month, day, hour, minute, .. } = zone.wall_time(UnixMillis::from_seconds(at));
         DateTime { year, month, day, hour, minute, second: 0 }.instant().unwrap_or(UnixMillis(0)).seconds()
     };
     // The second step handles a DST change between local midnight and UTC midnight.
-    let step = |at: u64| (at + wanted).saturating_sub(shown_at(at));
-    UnixMillis::from_seconds(step(step(wanted)))
+    let step = |at: u64| (at + target).saturating_sub(local_seconds(at));
+    UnixMillis::from_seconds(step(step(target)))
 }
 
 #[cfg(test)]
@@ -227,7 +240,7 @@ mod tests {
 
     /// Expected values from `TZ=Europe/Berlin date -d <day> +%s`; clocks change on 25 October.
     #[test]
-    fn days_begin_at_midnight_of_the_site() {
+    fn days_start_at_local_midnight() {
         let zone = Zone::parse("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
         let now = UnixMillis::from_seconds(1_792_965_600);
         for (query, first, end) in [
@@ -236,14 +249,17 @@ mod tests {
             ("time=today", 1_792_879_200, u64::MAX / 1000),
             ("time=7", 1_792_965_600 - 7 * DAY, u64::MAX / 1000),
         ] {
-            let found = written(&search(query).unwrap(), &zone, now);
+            let found = time_range(&search(query).unwrap(), &zone, now);
             assert_eq!((found.start.seconds(), found.end.seconds()), (first, end), "{query}");
         }
-        assert_eq!(written(&search("time=days").unwrap(), &zone, now), UnixMillis(0)..UnixMillis(u64::MAX));
+        assert_eq!(
+            time_range(&search("time=days").unwrap(), &zone, now),
+            UnixMillis(0)..UnixMillis(u64::MAX)
+        );
     }
 
     #[test]
-    fn what_is_no_choice_is_refused() {
+    fn unknown_values_are_rejected() {
         for query in ["show=some", "time=8", "from=21.11.2026", "to=2026-02-30", "looked=perhaps"] {
             assert!(search(query).is_err(), "{query}");
         }

@@ -4,16 +4,16 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 use tessera_core::decide::selfservice::account::OpenHistory;
-use tessera_core::typed::composed;
-use tessera_node::audit::TrailRow;
+use tessera_core::user_input::composed;
+use tessera_node::audit::AuditLogRow;
 
-use super::{patterns, unreadable};
+use super::{patterns, search_failure};
 
 /// The maximum number of rows per reply.
 const ROWS_MAX: u64 = 500;
 
 /// Returns the session user's matching rows and the total across all pages.
-pub async fn own_rows(call: &Call, query: Query) -> Result<(Vec<TrailRow>, u64), Failure> {
+pub async fn own_rows(call: &Call, query: Query) -> Result<(Vec<AuditLogRow>, u64), Failure> {
     let user = call.run_in_session("history", OpenHistory).await?;
     let exactly = |column, text| Filter::is(column, patterns(column, text, Pattern::exactly));
     let filter = Filter::All(vec![
@@ -21,11 +21,13 @@ pub async fn own_rows(call: &Call, query: Query) -> Result<(Vec<TrailRow>, u64),
         exactly(Column::Realm, user.realm.as_str()),
         query.filter,
     ]);
-    let trail = call.shared.node.trail().await?;
-    let found =
-        trail.search(Query { filter, take: query.take.min(ROWS_MAX), ..query }).await.map_err(unreadable)?;
-    let mut rows = trail.rows(found.numbers).await.map_err(unreadable)?;
+    let audit_log = call.shared.node.audit_log().await?;
+    let found = audit_log
+        .search(Query { filter, take: query.take.min(ROWS_MAX), ..query })
+        .await
+        .map_err(search_failure)?;
+    let mut rows = audit_log.rows(found.numbers).await.map_err(search_failure)?;
     // Patterns ignore case, but some resolvers are case-sensitive.
-    rows.retain(|found| user.folded.is_some() || composed(&found.row.user) == user.login);
+    rows.retain(|found| user.lowercase_login.is_some() || composed(&found.row.user) == user.login);
     Ok((rows, found.total))
 }

@@ -5,7 +5,7 @@
 use tessera_api_http::language::Language;
 
 /// Lowercase action paths with English and German labels. A trailing `*` matches any suffix.
-const CALLS: &[(&str, &str, &str)] = &[
+const ACTIONS: &[(&str, &str, &str)] = &[
     // Signing in.
     ("admin/login", "Administrator sign-in", "Anmeldung eines Administrators"),
     ("admin/getsession", "Administrator sign-in", "Anmeldung eines Administrators"),
@@ -201,23 +201,23 @@ const REASONS: &[(&str, &str, &str)] = &[
 ];
 
 /// The minimum query length for label searches. Shorter queries would match nearly every login.
-const WORD_MIN: usize = 3;
+const QUERY_CHARS_MIN: usize = 3;
 
 /// Returns the label for an audit action, if it has one.
 #[must_use]
-pub fn text(language: Language, action: &str) -> Option<&'static str> {
+pub fn action_label(language: Language, action: &str) -> Option<&'static str> {
     let action = action.to_ascii_lowercase();
-    let fits = |known: &str| match known.strip_suffix('*') {
+    let matches = |known: &str| match known.strip_suffix('*') {
         Some(beginning) => action.starts_with(beginning),
         None => action == known,
     };
-    let (_, english, german) = CALLS.iter().find(|(known, ..)| fits(known))?;
+    let (_, english, german) = ACTIONS.iter().find(|(known, ..)| matches(known))?;
     Some(language.say(english, german))
 }
 
 /// Returns the label for a login failure, if it has one.
 #[must_use]
-pub fn reason(language: Language, detail: &str) -> Option<&'static str> {
+pub fn reason_label(language: Language, detail: &str) -> Option<&'static str> {
     let detail = detail.to_ascii_lowercase();
     let (_, english, german) = REASONS.iter().find(|(known, ..)| detail.ends_with(known))?;
     Some(language.say(english, german))
@@ -225,25 +225,27 @@ pub fn reason(language: Language, detail: &str) -> Option<&'static str> {
 
 /// Returns glob patterns for the actions whose label matches `text` in either language.
 #[must_use]
-pub fn called(text: &str) -> Vec<String> {
-    let meant = CALLS.iter().filter(|(_, english, german)| has(text, english) || has(text, german));
-    meant.map(|(path, ..)| (*path).to_owned()).collect()
+pub fn actions_matching(text: &str) -> Vec<String> {
+    let matching =
+        ACTIONS.iter().filter(|(_, english, german)| starts_word(text, english) || starts_word(text, german));
+    matching.map(|(path, ..)| (*path).to_owned()).collect()
 }
 
 /// Returns glob patterns for the failure reasons whose label matches `text` in either language.
 #[must_use]
-pub fn reasoned(text: &str) -> Vec<String> {
-    let meant = REASONS.iter().filter(|(_, english, german)| has(text, english) || has(text, german));
-    meant.map(|(detail, ..)| format!("*{detail}")).collect()
+pub fn reasons_matching(text: &str) -> Vec<String> {
+    let matching =
+        REASONS.iter().filter(|(_, english, german)| starts_word(text, english) || starts_word(text, german));
+    matching.map(|(detail, ..)| format!("*{detail}")).collect()
 }
 
 /// Returns true if `text` occurs at the start of a word in `label`.
-fn has(text: &str, words: &str) -> bool {
-    let (text, words) = (text.trim().to_lowercase(), words.to_lowercase());
-    text.chars().count() >= WORD_MIN
-        && (words.starts_with(&text)
-            || words.contains(&format!(" {text}"))
-            || words.contains(&format!("-{text}")))
+fn starts_word(text: &str, label: &str) -> bool {
+    let (text, label) = (text.trim().to_lowercase(), label.to_lowercase());
+    text.chars().count() >= QUERY_CHARS_MIN
+        && (label.starts_with(&text)
+            || label.contains(&format!(" {text}"))
+            || label.contains(&format!("-{text}")))
 }
 
 #[cfg(test)]
@@ -251,33 +253,33 @@ mod tests {
     use super::*;
 
     #[test]
-    fn actions_have_words_in_both_languages() {
+    fn actions_have_labels_in_both_languages() {
         for (action, english, german) in [
             ("admin/init", "Token enrolled", "Token ausgerollt"),
             ("system/getPolicy/policy.cfg", "Policies viewed", "Richtlinien angesehen"),
             ("api/v2/tokens/TOTP1", "Tokens viewed", "Token angesehen"),
             ("manage/audit", "Page opened", "Seite geöffnet"),
         ] {
-            assert_eq!(text(Language::English, action), Some(english), "{action}");
-            assert_eq!(text(Language::German, action), Some(german), "{action}");
+            assert_eq!(action_label(Language::English, action), Some(english), "{action}");
+            assert_eq!(action_label(Language::German, action), Some(german), "{action}");
         }
-        assert_eq!(text(Language::English, "nothing/known"), None);
+        assert_eq!(action_label(Language::English, "nothing/known"), None);
     }
 
     #[test]
-    fn reasons_are_told_by_the_end_of_the_column() {
+    fn reasons_match_by_suffix() {
         let detail = "Failed to connect to: ldap. wrong otp value";
-        assert_eq!(reason(Language::German, detail), Some("Falscher Code"));
-        assert_eq!(reason(Language::English, "something else"), None);
+        assert_eq!(reason_label(Language::German, detail), Some("Falscher Code"));
+        assert_eq!(reason_label(Language::English, "something else"), None);
     }
 
     #[test]
-    fn words_lead_to_actions() {
-        assert_eq!(called("Token disabled"), ["admin/disable", "userservice/disable"]);
-        assert!(called("entsperrt").contains(&"admin/reset".to_owned()));
-        assert_eq!(reasoned("unbekannter"), ["*user not found"]);
+    fn label_search_finds_actions() {
+        assert_eq!(actions_matching("Token disabled"), ["admin/disable", "userservice/disable"]);
+        assert!(actions_matching("entsperrt").contains(&"admin/reset".to_owned()));
+        assert_eq!(reasons_matching("unbekannter"), ["*user not found"]);
         for text in ["ab", "isabled", "alice", ""] {
-            assert!(called(text).is_empty() && reasoned(text).is_empty(), "{text}");
+            assert!(actions_matching(text).is_empty() && reasons_matching(text).is_empty(), "{text}");
         }
     }
 }

@@ -3,18 +3,18 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
-use tessera_core::typed::composed;
 use tessera_core::user::RealmName;
-use tessera_node::audit::TrailRow;
+use tessera_core::user_input::composed;
+use tessera_node::audit::AuditLogRow;
 
-use super::{patterns, unreadable};
+use super::{patterns, search_failure};
 
 /// Audit actions for logins by username.
 pub const LOGINS: [&str; 5] =
     ["validate/radius", "validate/check", "validate/check_s", "validate/samlcheck", "validate/simplecheck"];
 
 /// Finds the user's latest login. The caller must have permission to view the audit log.
-pub async fn find(call: &Call, login: &str, realm: &RealmName) -> Result<Option<TrailRow>, Failure> {
+pub async fn find(call: &Call, login: &str, realm: &RealmName) -> Result<Option<AuditLogRow>, Failure> {
     let exactly = |column, text| Condition { column, any_of: patterns(column, text, Pattern::exactly) };
     let logins = LOGINS.iter().map(|action| Pattern::exactly(action)).collect();
     let query = Query {
@@ -27,9 +27,9 @@ pub async fn find(call: &Call, login: &str, realm: &RealmName) -> Result<Option<
         take: 1,
         ..Query::default()
     };
-    let trail = call.shared.node.trail().await?;
-    let found = trail.search(query).await.map_err(unreadable)?;
+    let audit_log = call.shared.node.audit_log().await?;
+    let found = audit_log.search(query).await.map_err(search_failure)?;
     // Patterns ignore case, but some resolvers are case-sensitive.
-    let is_theirs = |found: &TrailRow| composed(&found.row.user) == composed(login);
-    Ok(trail.rows(found.numbers).await.map_err(unreadable)?.pop().filter(is_theirs))
+    let is_theirs = |found: &AuditLogRow| composed(&found.row.user) == composed(login);
+    Ok(audit_log.rows(found.numbers).await.map_err(search_failure)?.pop().filter(is_theirs))
 }

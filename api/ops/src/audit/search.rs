@@ -1,10 +1,10 @@
 //! Options of the audit log search form.
 
 use tessera_api_http::language::Language;
-use tessera_api_http::page::encoded;
+use tessera_api_http::page::url_encode;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Show {
+pub enum EventFilter {
     #[default]
     All,
     /// Rejected requests.
@@ -15,7 +15,7 @@ pub enum Show {
     Logins,
 }
 
-impl Show {
+impl EventFilter {
     /// All variants in display order.
     pub const ALL: [Self; 4] = [Self::All, Self::Refused, Self::Changes, Self::Logins];
 
@@ -30,7 +30,7 @@ impl Show {
         }
     }
 
-    pub const fn name(self, language: Language) -> &'static str {
+    pub const fn label(self, language: Language) -> &'static str {
         match self {
             Self::All => language.say("All", "Alle"),
             Self::Refused => language.say("Rejected", "Abgelehnt"),
@@ -41,7 +41,7 @@ impl Show {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Time {
+pub enum TimeFilter {
     #[default]
     Any,
     /// Since midnight.
@@ -51,12 +51,12 @@ pub enum Time {
     /// The last 30 days.
     Month,
     /// A custom date range.
-    Days,
+    Custom,
 }
 
-impl Time {
+impl TimeFilter {
     /// All variants in display order.
-    pub const ALL: [Self; 5] = [Self::Any, Self::Today, Self::Week, Self::Month, Self::Days];
+    pub const ALL: [Self; 5] = [Self::Any, Self::Today, Self::Week, Self::Month, Self::Custom];
 
     /// Returns the query string value.
     #[must_use]
@@ -66,17 +66,17 @@ impl Time {
             Self::Today => "today",
             Self::Week => "7",
             Self::Month => "30",
-            Self::Days => "days",
+            Self::Custom => "days",
         }
     }
 
-    pub const fn name(self, language: Language) -> &'static str {
+    pub const fn label(self, language: Language) -> &'static str {
         match self {
             Self::Any => language.say("Any time", "Jederzeit"),
             Self::Today => language.say("Today", "Heute"),
             Self::Week => language.say("7 days", "7 Tage"),
             Self::Month => language.say("30 days", "30 Tage"),
-            Self::Days => language.say("Custom range", "Zeitraum"),
+            Self::Custom => language.say("Custom range", "Zeitraum"),
         }
     }
 }
@@ -85,20 +85,20 @@ impl Time {
 pub struct Search {
     /// Free text, such as a username, serial, address or action.
     pub text: String,
-    pub show: Show,
-    pub time: Time,
+    pub events: EventFilter,
+    pub time: TimeFilter,
     /// The first day, `2026-11-21`; may be empty.
     pub from: String,
     /// The last day, in the same format.
     pub to: String,
     /// Whether to include read-only events.
-    pub looked: bool,
+    pub include_reads: bool,
 }
 
 impl Search {
     /// Builds the query string for this search with a different event filter.
-    pub fn query(&self, show: Show) -> String {
-        let looked = if self.looked { "true" } else { "" };
+    pub fn query(&self, show: EventFilter) -> String {
+        let looked = if self.include_reads { "true" } else { "" };
         let all = [
             ("q", self.text.as_str()),
             ("show", show.code()),
@@ -108,6 +108,6 @@ impl Search {
             ("looked", looked),
         ];
         let sent = all.into_iter().filter(|(_, value)| !value.is_empty());
-        sent.map(|(name, value)| format!("{name}={}&", encoded(value))).collect()
+        sent.map(|(name, value)| format!("{name}={}&", url_encode(value))).collect()
     }
 }

@@ -4,16 +4,16 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::doctor::{Administrators, SafeDefault, Tokens};
 use tessera_core::resolver_name::ADMIN_REALM;
-use tessera_core::user::{GatewayName, PolicyName, ResolverName};
+use tessera_core::user::{PolicyName, RadiusClientName, ResolverName};
 
-use super::{Description, Object, names, shell_word};
+use super::{Description, Object, names, shell_quote};
 
 pub(crate) fn pass_on_user_not_found(language: Language) -> Description {
     let effect = language.say(
         "unknown users can log in with any password",
         "Unbekannte Benutzer können sich mit beliebigem Passwort anmelden",
     );
-    open_setting(language, "PassOnUserNotFound", effect)
+    bypass_setting(language, "PassOnUserNotFound", effect)
 }
 
 pub(crate) fn pass_on_user_no_token(language: Language) -> Description {
@@ -21,10 +21,10 @@ pub(crate) fn pass_on_user_no_token(language: Language) -> Description {
         "users without a token can log in with any password",
         "Benutzer ohne Token können sich mit beliebigem Passwort anmelden",
     );
-    open_setting(language, "PassOnUserNoToken", effect)
+    bypass_setting(language, "PassOnUserNoToken", effect)
 }
 
-fn open_setting(language: Language, key: &str, effect: &str) -> Description {
+fn bypass_setting(language: Language, key: &str, effect: &str) -> Description {
     Description {
         object: Object::Setting,
         names: names(&[key]),
@@ -145,7 +145,7 @@ pub(crate) fn without_token(language: Language, administrators: &Administrators)
     let (fix, command) = match administrators {
         Administrators::Local(logins) => {
             let enroll = |login: &str| {
-                format!("tessera token init --type totp --owner={} --realm {ADMIN_REALM}", shell_word(login))
+                format!("tessera token init --type totp --owner={} --realm {ADMIN_REALM}", shell_quote(login))
             };
             let fix = say!(
                 language,
@@ -187,7 +187,7 @@ pub(crate) fn unchecked(language: Language, resolver: &ResolverName) -> Descript
     }
 }
 
-pub(crate) fn unsigned_radius(language: Language, client: &GatewayName) -> Description {
+pub(crate) fn unsigned_radius(language: Language, client: &RadiusClientName) -> Description {
     Description {
         object: Object::RadiusClient,
         names: names(&[client]),
@@ -206,7 +206,7 @@ pub(crate) fn unsigned_radius(language: Language, client: &GatewayName) -> Descr
             .to_owned(),
         command: Some(format!(
             "tessera radius client set {} --allow-unsigned=false",
-            shell_word(client.as_str())
+            shell_quote(client.as_str())
         )),
     }
 }
@@ -220,7 +220,7 @@ pub(crate) fn unlimited_pairing(language: Language, tokens: &Tokens) -> Descript
         "Enroll each of them again, or remove it with `tessera token remove SERIAL`.",
         "Richten Sie jedes neu ein, oder entfernen Sie es mit `tessera token remove SERIAL`.",
     );
-    about_tokens(language, tokens, problem, fix)
+    token_finding(language, tokens, problem, fix)
 }
 
 pub(crate) fn static_tokens(language: Language, tokens: &Tokens) -> Description {
@@ -232,10 +232,10 @@ pub(crate) fn static_tokens(language: Language, tokens: &Tokens) -> Description 
         "Give their owners other tokens, then remove each with `tessera token remove SERIAL`.",
         "Geben Sie den Besitzern andere Token, und entfernen Sie dann jedes mit `tessera token remove SERIAL`.",
     );
-    about_tokens(language, tokens, problem, fix)
+    token_finding(language, tokens, problem, fix)
 }
 
-fn about_tokens(language: Language, tokens: &Tokens, problem: &str, fix: &str) -> Description {
+fn token_finding(language: Language, tokens: &Tokens, problem: &str, fix: &str) -> Description {
     let (serials, count) = (names(&tokens.serials), tokens.count);
     let (named, more) = (serials.join(", "), count.saturating_sub(serials.len()));
     let listed = match (serials.is_empty(), more) {

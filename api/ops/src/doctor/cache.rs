@@ -22,10 +22,10 @@ const WAIT_MAX: Duration = Duration::from_millis(250);
 
 /// The number of serious findings when the checks last ran on this node.
 #[derive(Clone, Debug, Default)]
-pub struct DoctorCache(Arc<Mutex<Last>>);
+pub struct DoctorCache(Arc<Mutex<LastRun>>);
 
 #[derive(Debug, Default)]
-struct Last {
+struct LastRun {
     serious: usize,
     /// When a page last started the checks, and the configuration revision at that time.
     started: Option<(Instant, Revision)>,
@@ -51,7 +51,7 @@ impl DoctorCache {
     }
 
     async fn refresh(&self, node: &Node, caller: &Caller) -> Result<Vec<Finding>, Failure> {
-        let findings = node.doctor(caller).await?.map_err(Failure::Unread)?;
+        let findings = node.doctor(caller).await?.map_err(Failure::Unaudited)?;
         self.last().serious = count_serious(&findings);
         Ok(findings)
     }
@@ -65,7 +65,7 @@ impl DoctorCache {
         is_due
     }
 
-    fn last(&self) -> MutexGuard<'_, Last> {
+    fn last(&self) -> MutexGuard<'_, LastRun> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -9,7 +9,7 @@ use tessera_core::time::UnixMillis;
 use super::{Description, Object, names};
 use crate::cluster::node_list;
 
-fn about_nodes(nodes: &[u64], message: String, fix: &str) -> Description {
+fn node_finding(nodes: &[u64], message: String, fix: &str) -> Description {
     Description { object: Object::Node, names: names(nodes), message, fix: fix.to_owned(), command: None }
 }
 
@@ -31,7 +31,7 @@ pub(crate) fn plain_http(language: Language, nodes: &[u64]) -> Description {
         "Setzen Sie http.certificate_file und http.private_key_file, oder schalten Sie einen TLS-Proxy davor; starten Sie \
          dann jeden Knoten mit einer https://-Adresse in http.url neu.",
     );
-    about_nodes(nodes, message, fix)
+    node_finding(nodes, message, fix)
 }
 
 pub(crate) fn certificate(
@@ -82,7 +82,7 @@ pub(crate) fn certificate(
             )
         }
     };
-    about_nodes(nodes, message, fix)
+    node_finding(nodes, message, fix)
 }
 
 pub(crate) fn backup(language: Language, last: Option<UnixMillis>) -> Description {
@@ -114,7 +114,7 @@ pub(crate) fn no_spare(language: Language, voters: usize, unreachable: &[u64]) -
             "{reachable} von {voters} stimmberechtigten Knoten sind erreichbar, das Quorum hat also keine Reserve. \
              Nicht erreichbar: {listed}."
         );
-        return about_nodes(unreachable, message, restart(language));
+        return node_finding(unreachable, message, restart(language));
     }
     let message = say!(
         language,
@@ -136,7 +136,7 @@ pub(crate) fn unreachable(language: Language, nodes: &[u64]) -> Description {
         "Failed to reach {listed}; the certificates there were not checked.",
         "Keine Antwort von {listed}; die Zertifikate dort sind ungeprüft."
     );
-    about_nodes(nodes, message, restart(language))
+    node_finding(nodes, message, restart(language))
 }
 
 const fn restart(language: Language) -> &'static str {

@@ -5,16 +5,16 @@ use tessera_api_http::say;
 use tessera_core::decide::system::doctor::{PolicyRisk, SharedResolver};
 use tessera_core::user::PolicyName;
 
-use super::{Description, Object, shell_word};
+use super::{Description, Object, shell_quote};
 
 /// A policy and its risky actions.
-pub(super) struct Risky<'a> {
+pub(super) struct RiskyPolicy<'a> {
     pub name: &'a PolicyName,
     pub actions: &'a [Box<str>],
     pub(crate) is_whole_policy: bool,
 }
 
-impl Risky<'_> {
+impl RiskyPolicy<'_> {
     pub(super) fn describe(
         &self,
         language: Language,
@@ -27,7 +27,7 @@ impl Risky<'_> {
             "Policy {name} ({actions}) {effect}.",
             "Die Richtlinie {name} ({actions}) {effect}."
         );
-        if let Some(SharedResolver { named, other }) = shared {
+        if let Some(SharedResolver { policy_realm: named, other }) = shared {
             message.push_str(&say!(
                 language,
                 " It names realm {named}, so it also applies to users who have their token in realm {other}.",
@@ -57,7 +57,7 @@ impl Risky<'_> {
             false => "",
         };
         if self.is_whole_policy {
-            let command = format!("tessera policy delete {}", shell_word(self.name.as_str()));
+            let command = format!("tessera policy delete {}", shell_quote(self.name.as_str()));
             return (
                 say!(language, "Delete the policy{when}.", "Löschen Sie die Richtlinie{when}."),
                 Some(command),

@@ -11,8 +11,8 @@ use tessera_core::audit::search::{Column, Condition, Pattern, Query, RowKind};
 use tessera_core::decide::reports::count::TokenStatus;
 use tessera_core::decide::tokens::show::ROWS_MAX;
 use tessera_core::decision::Refusal;
-use tessera_node::Turns;
-use tessera_node::audit::{SearchError, Trail};
+use tessera_node::ListPermits;
+use tessera_node::audit::{AuditLogReader, SearchError};
 use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
 
@@ -20,13 +20,13 @@ type Filter = Box<dyn Fn(u64, &ReportRowV1) -> bool + Send + Sync>;
 
 /// A set of reports, oldest first.
 pub struct Reports {
-    trail: Trail,
+    trail: AuditLogReader,
     numbers: Vec<u64>,
     filter: Filter,
-    turns: Turns,
+    permits: ListPermits,
 }
 
-fn unreadable(error: SearchError) -> Failure {
+fn read_failure(error: SearchError) -> Failure {
     match error {
         SearchError::Run(error) => Failure::Run(error),
         SearchError::History(error) => Refusal::Other(format!("failed to read the reports: {error}")).into(),
@@ -38,22 +38,22 @@ impl Reports {
     pub async fn find(call: &Call, statuses: &BTreeSet<TokenStatus>) -> Result<Self, Failure> {
         let any_of = statuses.iter().map(|status| Pattern::exactly(status.name())).collect();
         let conditions = vec![Condition { column: Column::TokenType, any_of }];
-        let trail = call.shared.node.trail().await?;
+        let trail = call.shared.node.audit_log().await?;
         let query = Query { kind: RowKind::Report, conditions, ..Query::default() };
-        let (found, turns) = trail.list(query).await.map_err(unreadable)?;
-        Ok(Self { trail, numbers: found.numbers, filter: Box::new(|_, _| true), turns })
+        let (found, turns) = trail.list(query).await.map_err(read_failure)?;
+        Ok(Self { trail, numbers: found.numbers, filter: Box::new(|_, _| true), permits: turns })
     }
 
-    pub fn only(self, passes: impl Fn(u64, &ReportRowV1) -> bool + Send + Sync + 'static) -> Self {
-        Self { filter: Box::new(passes), ..self }
+    pub fn with_filter(self, predicate: impl Fn(u64, &ReportRowV1) -> bool + Send + Sync + 'static) -> Self {
+        Self { filter: Box::new(predicate), ..self }
     }
 
     /// Calls `visit` with each report and its row number.
-    pub async fn each(&self, mut look: impl FnMut(u64, ReportRowV1) + Send) -> Result<(), Failure> {
+    pub async fn for_each(&self, mut visit: impl FnMut(u64, ReportRowV1) + Send) -> Result<(), Failure> {
         for part in self.numbers.chunks(ROWS_MAX) {
-            for (number, report) in self.trail.reports(part.to_vec()).await.map_err(unreadable)? {
+            for (number, report) in self.trail.reports(part.to_vec()).await.map_err(read_failure)? {
                 if (self.filter)(number, &report) {
-                    look(number, report);
+                    visit(number, report);
                 }
             }
         }
@@ -66,14 +66,14 @@ impl Reports {
         self,
         numbers: Vec<u64>,
     ) -> Result<Box<dyn Iterator<Item = io::Result<ReportRowV1>> + Send>, Failure> {
-        let Self { trail, turns, .. } = self;
+        let Self { trail, permits: turns, .. } = self;
         if numbers.len() <= ROWS_MAX {
-            let reports = trail.reports(numbers).await.map_err(unreadable)?;
+            let reports = trail.reports(numbers).await.map_err(read_failure)?;
             return Ok(Box::new(reports.into_iter().map(|(_, report)| Ok(report))));
         }
         let (sender, rows) = batches();
         let read = async move {
-            let _until_then = turns;
+            let _permits = turns;
             for part in numbers.chunks(ROWS_MAX) {
                 match trail.reports(part.to_vec()).await {
                     Ok(reports) => {
@@ -81,7 +81,9 @@ impl Reports {
                             return;
                         }
                     }
-                    Err(error) => return tracing::warn!(%error, "failed to read the reports; the reply is truncated"),
+                    Err(error) => {
+                        return tracing::warn!(%error, "failed to read the reports; the reply is truncated");
+                    }
                 }
             }
             sender.finish().await;

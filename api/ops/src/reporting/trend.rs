@@ -12,14 +12,14 @@ use tessera_core::policy::catalogue::access::{DELETE_BEFORE, PERIOD};
 use tessera_core::time::UnixMillis;
 use tessera_core::user::RealmName;
 
-use super::{DAY_MS, day, remove, visible};
+use super::{DAY_MS, date_param, remove, visible_reports};
 
 /// The maximum number of steps, unless the period spans more years than this.
 const STEPS_MAX: u64 = 31;
 /// Step lengths in days: a day, a week, roughly a month, a year.
 const STEP_DAYS: [u64; 4] = [1, 7, 30, 365];
 /// The default period length.
-const USUAL_DAYS: u64 = 30;
+const DEFAULT_DAYS: u64 = 30;
 /// The hard limit on the number of steps.
 const YEARS_MAX: u64 = 100;
 
@@ -34,24 +34,25 @@ pub struct Steps {
 }
 
 impl Steps {
-    pub fn usual(now: UnixMillis) -> Self {
+    pub fn last_30_days(now: UnixMillis) -> Self {
         let tomorrow = (now.0 / DAY_MS + 1) * DAY_MS;
-        Self::of(UnixMillis(tomorrow.saturating_sub(USUAL_DAYS * DAY_MS)), UnixMillis(tomorrow))
+        Self::new(UnixMillis(tomorrow.saturating_sub(DEFAULT_DAYS * DAY_MS)), UnixMillis(tomorrow))
     }
 
     /// Reads the `from` and `to` parameters. Here `to` is inclusive.
     pub fn read(params: &Params, now: UnixMillis) -> Result<Self, Refusal> {
-        let usual = Self::usual(now);
-        let to = day(params, "to")?.map_or(usual.to, |last| UnixMillis(last.0.saturating_add(DAY_MS)));
-        let before = || UnixMillis(to.0.saturating_sub(USUAL_DAYS * DAY_MS));
-        let from = day(params, "from")?.unwrap_or_else(before);
+        let fallback = Self::last_30_days(now);
+        let to =
+            date_param(params, "to")?.map_or(fallback.to, |last| UnixMillis(last.0.saturating_add(DAY_MS)));
+        let before = || UnixMillis(to.0.saturating_sub(DEFAULT_DAYS * DAY_MS));
+        let from = date_param(params, "from")?.unwrap_or_else(before);
         if from >= to {
             return Err(invalid("from", "the period ends before it begins"));
         }
-        Ok(Self::of(from, to))
+        Ok(Self::new(from, to))
     }
 
-    fn of(from: UnixMillis, to: UnixMillis) -> Self {
+    fn new(from: UnixMillis, to: UnixMillis) -> Self {
         let length = to.0.saturating_sub(from.0) / DAY_MS;
         let [.., longest] = STEP_DAYS;
         let days = STEP_DAYS.into_iter().find(|days| length.div_ceil(*days) <= STEPS_MAX).unwrap_or(longest);
@@ -64,12 +65,12 @@ impl Steps {
     }
 
     /// Returns the index of the step that contains `at`.
-    fn place(self, at: UnixMillis) -> Option<usize> {
+    fn index_of(self, at: UnixMillis) -> Option<usize> {
         let since = at.0.checked_sub(self.from.0).filter(|_| at < self.to)?;
         usize::try_from(since / DAY_MS / self.days).ok()
     }
 
-    pub fn begins(self) -> impl Iterator<Item = UnixMillis> {
+    pub fn start_times(self) -> impl Iterator<Item = UnixMillis> {
         let length = self.days * DAY_MS;
         (0..self.count()).map(move |step| {
             let step = u64::try_from(step).unwrap_or_default();
@@ -86,7 +87,7 @@ pub struct Trend {
     /// The period's peak count, and its time unless it predates the period.
     pub highest: Option<(u64, Option<UnixMillis>)>,
     /// The all-time peak count.
-    pub ever: Option<u64>,
+    pub all_time: Option<u64>,
 }
 
 /// Accumulates a realm's reports.
@@ -96,7 +97,7 @@ struct Tally {
     steps: BTreeMap<usize, (u64, u64)>,
     /// The period's peak count.
     highest: Option<(u64, UnixMillis)>,
-    ever: Option<u64>,
+    all_time: Option<u64>,
     /// The last count before the period.
     before: Option<u64>,
 }
@@ -104,21 +105,21 @@ struct Tally {
 impl Tally {
     /// Adds a report. Reports must be added in chronological order.
     fn add(&mut self, period: Steps, at: UnixMillis, count: u64) {
-        self.ever = self.ever.max(Some(count));
+        self.all_time = self.all_time.max(Some(count));
         if at < period.from {
             self.before = Some(count);
         }
-        let Some(place) = period.place(at) else { return };
-        let step = self.steps.entry(place).or_default();
+        let Some(index) = period.index_of(at) else { return };
+        let step = self.steps.entry(index).or_default();
         *step = (count.max(step.0), count);
         if self.highest.is_none_or(|(highest, _)| count > highest) {
             self.highest = Some((count, at));
         }
     }
 
-    fn course(&self, period: Steps) -> Trend {
+    fn trend(&self, period: Steps) -> Trend {
         let mut current = self.before;
-        let step = |place| match self.steps.get(&place) {
+        let step = |index| match self.steps.get(&index) {
             Some((highest, last)) => {
                 current = Some(*last);
                 Some(*highest)
@@ -127,7 +128,11 @@ impl Tally {
         };
         let steps = (0..period.count()).map(step).collect();
         let highest = self.highest.map(|(count, at)| (count, Some(at)));
-        Trend { steps, highest: highest.or(self.before.map(|before| (before, None))), ever: self.ever }
+        Trend {
+            steps,
+            highest: highest.or(self.before.map(|before| (before, None))),
+            all_time: self.all_time,
+        }
     }
 }
 
@@ -137,20 +142,20 @@ pub async fn trends(
     status: TokenStatus,
     period: Steps,
 ) -> Result<Vec<(RealmName, Trend)>, Failure> {
-    let (realms, reports) = visible(call, &PERIOD, &[status].into()).await?;
+    let (realms, reports) = visible_reports(call, &PERIOD, &[status].into()).await?;
     let mut tallies: BTreeMap<Box<str>, Tally> = BTreeMap::new();
-    let look = |_, report: ReportRowV1| {
+    let accumulate = |_, report: ReportRowV1| {
         tallies.entry(report.realm).or_default().add(period, report.at, report.count);
     };
-    reports.each(look).await?;
-    let mut course = |realm: &RealmName| tallies.remove(realm.as_str()).unwrap_or_default().course(period);
-    Ok(realms.into_iter().map(|realm| (realm.clone(), course(&realm))).collect())
+    reports.for_each(accumulate).await?;
+    let mut trend_for = |realm: &RealmName| tallies.remove(realm.as_str()).unwrap_or_default().trend(period);
+    Ok(realms.into_iter().map(|realm| (realm.clone(), trend_for(&realm))).collect())
 }
 
 /// Deletes reports older than the `date` parameter. Returns the date and the count.
 pub async fn delete_old(call: &Call) -> Result<(String, u64), Failure> {
     let missing = || invalid("date", "expected a date such as 2026-11-21");
-    let before = day(&call.params, "date")?.ok_or_else(missing)?;
+    let before = date_param(&call.params, "date")?.ok_or_else(missing)?;
     let date = call.params.text("date").unwrap_or_default().trim().to_owned();
     Ok((date, remove(call, &DELETE_BEFORE, &TokenStatus::ALL.into(), before).await?))
 }
@@ -174,38 +179,38 @@ mod tests {
             (3650, 365, 10),
             (20_000, 365, 55),
         ] {
-            let steps = Steps::of(day_of(0), day_of(length));
+            let steps = Steps::new(day_of(0), day_of(length));
             assert_eq!((steps.days, steps.count()), (days, count), "{length}");
-            assert_eq!(steps.begins().count(), count);
+            assert_eq!(steps.start_times().count(), count);
         }
-        let week = Steps::of(day_of(100), day_of(107));
-        let places = [99, 100, 106, 107].map(|number| week.place(day_of(number)));
-        assert_eq!(places, [None, Some(0), Some(6), None]);
+        let week = Steps::new(day_of(100), day_of(107));
+        let indexes = [99, 100, 106, 107].map(|number| week.index_of(day_of(number)));
+        assert_eq!(indexes, [None, Some(0), Some(6), None]);
     }
 
-    fn course(period: Steps, reports: &[(u64, u64)]) -> Trend {
+    fn trend_of(period: Steps, reports: &[(u64, u64)]) -> Trend {
         let mut tally = Tally::default();
         for (day, count) in reports {
             tally.add(period, day_of(*day), *count);
         }
-        tally.course(period)
+        tally.trend(period)
     }
 
     /// Ten tokens before; eleven and then nine on the second day; twelve after the period.
     #[test]
     fn days_without_a_change_keep_the_last_number() {
-        let period = Steps::of(day_of(10), day_of(14));
-        let course = course(period, &[(3, 15), (5, 10), (11, 11), (11, 9), (14, 12)]);
+        let period = Steps::new(day_of(10), day_of(14));
+        let course = trend_of(period, &[(3, 15), (5, 10), (11, 11), (11, 9), (14, 12)]);
         assert_eq!(course.steps, [Some(10), Some(11), Some(9), Some(9)]);
-        assert_eq!((course.highest, course.ever), (Some((11, Some(day_of(11)))), Some(15)));
+        assert_eq!((course.highest, course.all_time), (Some((11, Some(day_of(11)))), Some(15)));
     }
 
     #[test]
-    fn a_period_without_reports_has_the_number_of_before_or_none() {
-        let period = Steps::of(day_of(10), day_of(12));
-        let nothing = course(period, &[]);
+    fn empty_period_uses_the_previous_count() {
+        let period = Steps::new(day_of(10), day_of(12));
+        let nothing = trend_of(period, &[]);
         assert_eq!((nothing.steps, nothing.highest), (vec![None, None], None));
-        let quiet = course(period, &[(1, 4)]);
+        let quiet = trend_of(period, &[(1, 4)]);
         assert_eq!((quiet.steps, quiet.highest), (vec![Some(4), Some(4)], Some((4, None))));
     }
 }

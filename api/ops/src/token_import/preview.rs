@@ -4,14 +4,14 @@ use serde_json::{Map, Value, json};
 use tessera_core::import::Row;
 use tessera_core::serial;
 
-const SHOWN: usize = 5;
+const PREVIEW_ROWS: usize = 5;
 
 /// Returns the first rows without secrets, omitting fields that the file does not set.
-pub fn first_of(rows: &[Row]) -> Vec<Value> {
-    rows.iter().take(SHOWN).map(shown).collect()
+pub fn first_rows(rows: &[Row]) -> Vec<Value> {
+    rows.iter().take(PREVIEW_ROWS).map(preview_row).collect()
 }
 
-fn shown(Row { place, token, counter, .. }: &Row) -> Value {
+fn preview_row(Row { line_number: place, token, counter, .. }: &Row) -> Value {
     let holder = token.holder.as_deref();
     let user = holder.and_then(|holder| holder.user.as_deref());
     let has_pin = holder.is_some_and(|holder| holder.pin.is_some());
@@ -29,6 +29,6 @@ fn shown(Row { place, token, counter, .. }: &Row) -> Value {
         ("user", json!(user)),
         ("has_pin", json!(has_pin)),
     ];
-    let said = all.into_iter().filter(|(_, value)| !value.is_null());
-    Value::Object(said.map(|(name, value)| (name.to_owned(), value)).collect::<Map<_, _>>())
+    let present = all.into_iter().filter(|(_, value)| !value.is_null());
+    Value::Object(present.map(|(name, value)| (name.to_owned(), value)).collect::<Map<_, _>>())
 }

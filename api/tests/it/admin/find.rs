@@ -38,7 +38,7 @@ pub(crate) async fn free_serials_are_proposed(server: &Server) {
     assert_eq!(admin.get("/admin/check_serial").await.error().0, 905);
 }
 
-pub(crate) async fn look_ups_of_other_types_and_tokens_have_their_answers(server: &Server) {
+pub(crate) async fn totp_lookup_handles_other_types_and_unknown_tokens(server: &Server) {
     let admin = server.admin().await;
     admin.enroll("H1", "").await;
     let answer = admin.get("/admin/totp_lookup?serial=H1&otp=755224").await;

@@ -5,7 +5,7 @@ use http::header::CONTENT_TYPE;
 
 use crate::server::{SEED, Server};
 
-pub(crate) async fn enrolment_shows_seed_and_url(server: &Server) {
+pub(crate) async fn enrollment_returns_seed_and_url(server: &Server) {
     let admin = server.admin().await;
     let answer = admin.post("/admin/init", &format!("serial=H1&otpkey={SEED}")).await;
     assert_eq!(answer.value(), true);
@@ -19,7 +19,7 @@ pub(crate) async fn enrolment_shows_seed_and_url(server: &Server) {
     assert_eq!(detail["enrollment_url"], detail["googleurl"]);
 }
 
-pub(crate) async fn generated_tokens_get_a_serial_of_their_type(server: &Server) {
+pub(crate) async fn generated_serials_have_the_type_prefix(server: &Server) {
     let admin = server.admin().await;
     let hotp = admin.post("/admin/init", "genkey=1").await.json();
     assert!(hotp["detail"]["serial"].as_str().unwrap().starts_with("OATH"), "{hotp}");
@@ -27,7 +27,7 @@ pub(crate) async fn generated_tokens_get_a_serial_of_their_type(server: &Server)
     assert!(totp["detail"]["serial"].as_str().unwrap().starts_with("TOTP"), "{totp}");
 }
 
-pub(crate) async fn each_refusal_has_its_number(server: &Server) {
+pub(crate) async fn errors_have_linotp_codes(server: &Server) {
     let admin = server.admin().await;
     admin.enroll("H1", "").await;
     for (form, code) in [
@@ -52,7 +52,7 @@ pub(crate) async fn each_refusal_has_its_number(server: &Server) {
     assert_eq!(admin.get("/admin/init?genkey=1").await.status, StatusCode::METHOD_NOT_ALLOWED);
 }
 
-pub(crate) async fn qr_parameter_changes_the_form(server: &Server) {
+pub(crate) async fn qr_parameter_selects_the_reply_format(server: &Server) {
     let admin = server.admin().await;
     for (qr, kind, start) in [
         ("png", "image/png", &b"\x89PNG"[..]),

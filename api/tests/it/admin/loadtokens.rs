@@ -6,7 +6,7 @@ use http::{Request, StatusCode};
 use serde_json::{Value, json};
 use tokio::runtime::{Builder, Runtime};
 
-use crate::server::{Admin, Answer, OTPS, SEED, Server};
+use crate::server::{Admin, OTPS, SEED, Server, TestResponse};
 
 const BOUNDARY: &str = "xyz";
 
@@ -45,7 +45,7 @@ async fn upload(
     admin: Option<&Admin<'_>>,
     parameters: &[(&str, &str)],
     file: Option<&[u8]>,
-) -> Answer {
+) -> TestResponse {
     server.send(request(admin, parameters, file)).await
 }
 
@@ -59,7 +59,7 @@ fn oath_csv() -> String {
     format!("A1,{SEED}\nA2, {SEED}, totp, 8\n")
 }
 
-pub(crate) async fn an_uploaded_file_is_answered_in_xml_and_its_tokens_work(server: &Server) {
+pub(crate) async fn upload_imports_tokens_and_replies_in_xml(server: &Server) {
     let admin = server.admin().await;
     server.realm(&admin).await;
     let parameters = [("type", "oathcsv"), ("realm", "MyRealm")];
@@ -90,7 +90,7 @@ pub(crate) async fn an_uploaded_file_is_answered_in_xml_and_its_tokens_work(serv
     assert_eq!(server.get(&check).await.value(), false, "a replay after a repeated import");
 }
 
-pub(crate) async fn a_bad_row_stops_everything_unless_it_may_not(server: &Server) {
+pub(crate) async fn bad_row_aborts_only_a_strict_import(server: &Server) {
     let admin = server.admin().await;
     let file = format!("A1,{SEED}\nA2,{SEED},hotp,six\nA3,nothex\n");
     let answer = upload(server, Some(&admin), &[("type", "oathcsv")], Some(file.as_bytes())).await;
@@ -112,7 +112,7 @@ pub(crate) async fn a_bad_row_stops_everything_unless_it_may_not(server: &Server
     assert_eq!(serials(&admin).await, ["A1"]);
 }
 
-pub(crate) async fn a_dry_run_changes_nothing_and_a_report_has_a_line_for_each_batch(server: &Server) {
+pub(crate) async fn dry_run_streams_batches_without_importing(server: &Server) {
     let admin = server.admin().await;
     let parameters = [("type", "oathcsv"), ("dryrun", "true"), ("report", "lines"), ("strict", "false")];
     let file = format!("{}A3,nothex\nA4\n", oath_csv());
@@ -129,7 +129,7 @@ pub(crate) async fn a_dry_run_changes_nothing_and_a_report_has_a_line_for_each_b
     assert_eq!(serials(&admin).await, Vec::<String>::new());
 }
 
-pub(crate) async fn a_plain_field_is_answered_in_json(server: &Server) {
+pub(crate) async fn plain_field_gets_a_json_reply(server: &Server) {
     let admin = server.admin().await;
     let file = format!("A1%2C{SEED}");
     let answer = admin.post("/admin/loadtokens", &format!("type=oathcsv&file={file}")).await;
@@ -192,7 +192,7 @@ pub(crate) async fn a_large_file_needs_a_session(server: &Server) {
 }
 
 #[test]
-fn an_import_that_gets_no_turn_is_told_to_come_again() {
+fn import_without_a_permit_gets_retry_after() {
     let runtime = Runtime::new().unwrap();
     let server = runtime.block_on(Server::start());
     let admin = runtime.block_on(server.admin());
@@ -202,13 +202,13 @@ fn an_import_that_gets_no_turn_is_told_to_come_again() {
     let mut stalled = Vec::new();
     let refused = loop {
         assert!(stalled.len() <= 2, "a node has at most two import permits");
-        let own = Builder::new_current_thread().enable_all().build().unwrap();
+        let idle_runtime = Builder::new_current_thread().enable_all().build().unwrap();
         let request = request(Some(&admin), &parameters, Some(file.join("\n").as_bytes()));
-        let reply = own.block_on(server.router.answer(([127, 0, 0, 1], 4711).into(), request));
+        let reply = idle_runtime.block_on(server.router.handle(([127, 0, 0, 1], 4711).into(), request));
         if reply.status() != StatusCode::OK {
             break reply;
         }
-        stalled.push(own);
+        stalled.push(idle_runtime);
     };
     assert_eq!(refused.status(), StatusCode::SERVICE_UNAVAILABLE);
     assert_eq!(refused.headers()[RETRY_AFTER], "1");

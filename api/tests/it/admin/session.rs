@@ -14,10 +14,10 @@ use tessera_api::ApiSettings;
 use tessera_core::decide::admins::session::signing_key;
 use tessera_core::secret::hmac_sha256;
 
-use crate::server::{ADMIN, Admin, Answer, PATIENCE, Server};
+use crate::server::{ADMIN, Admin, Server, TEST_TIMEOUT, TestResponse};
 
 #[track_caller]
-pub(super) fn assert_unauthenticated(answer: &Answer) {
+pub(super) fn assert_unauthenticated(answer: &TestResponse) {
     assert_eq!(answer.status, StatusCode::UNAUTHORIZED);
     let expected = json!({"status": false, "error": {"code": -311, "message": "Not authenticated"}});
     assert_eq!(answer.json()["result"], expected);
@@ -54,7 +54,7 @@ async fn login_by_json_sets_both_cookies() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn posts_need_the_csrf_value_and_gets_do_not() {
+async fn only_posts_need_the_csrf_token() {
     let server = Server::start().await;
     let admin = server.admin().await;
     assert_eq!(admin.get("/admin/show").await.status, StatusCode::OK);
@@ -83,7 +83,7 @@ async fn httperror_does_not_change_the_status_of_a_missing_session() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_session_ends_with_its_logout() {
+async fn logout_ends_the_session() {
     let server = Server::start().await;
     let admin = server.admin().await;
     let other = server.admin().await;
@@ -98,7 +98,7 @@ async fn a_session_ends_with_its_logout() {
 }
 
 /// Returns settings that renew the session on every call.
-pub(super) fn renewing_always() -> ApiSettings {
+pub(super) fn always_renew() -> ApiSettings {
     ApiSettings {
         session_lifetime: Duration::from_secs(100),
         session_refresh: Duration::from_secs(101),
@@ -107,8 +107,8 @@ pub(super) fn renewing_always() -> ApiSettings {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_session_near_its_end_is_renewed() {
-    let server = Server::with(renewing_always()).await;
+async fn session_is_renewed_near_expiry() {
+    let server = Server::with(always_renew()).await;
     let admin = server.admin().await;
     let answer = admin.get("/admin/show").await;
     let csrf = answer.cookie("csrf_access_token").unwrap();
@@ -123,17 +123,17 @@ async fn a_session_near_its_end_is_renewed() {
 /// Every call renews the session. Logging out either copy ends both.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_logout_ends_every_renewal_of_the_session() {
-    let server = Server::with(renewing_always()).await;
+    let server = Server::with(always_renew()).await;
     for ends_the_copy in [true, false] {
         let first = server.admin().await;
         let answer = first.get("/admin/show").await;
         let token = answer.cookie("access_token_cookie").unwrap();
         let renewed = first.with(token, answer.cookie("csrf_access_token").unwrap());
         assert_eq!(renewed.get("/admin/show").await.status, StatusCode::OK);
-        let (ends, goes_on) = if ends_the_copy { (&renewed, &first) } else { (&first, &renewed) };
-        assert_eq!(ends.get("/admin/logout").await.value(), true);
-        assert_unauthenticated(&goes_on.get("/admin/show").await);
-        assert_unauthenticated(&ends.get("/admin/show").await);
+        let (logged_out, other_copy) = if ends_the_copy { (&renewed, &first) } else { (&first, &renewed) };
+        assert_eq!(logged_out.get("/admin/logout").await.value(), true);
+        assert_unauthenticated(&other_copy.get("/admin/show").await);
+        assert_unauthenticated(&logged_out.get("/admin/show").await);
     }
 }
 
@@ -144,7 +144,7 @@ pub(super) const HASHES: [&str; 2] = [
 ];
 
 /// Makes the users in a passwd file administrators, revalidated on every call.
-async fn with_administrators_of(lines: &str) -> (Server, PathBuf) {
+async fn with_file_administrators(lines: &str) -> (Server, PathBuf) {
     with_settings_and_administrators(ApiSettings::default(), lines).await
 }
 
@@ -154,7 +154,7 @@ pub(super) async fn with_settings_and_administrators(
 ) -> (Server, PathBuf) {
     let settings = ApiSettings { membership_age: Duration::ZERO, ..settings };
     let server = Server::with(settings).await;
-    let file = server.folder.path().join("administrators");
+    let file = server.dir.path().join("administrators");
     std::fs::write(&file, lines).unwrap();
     let admin = server.admin().await;
     let form = format!("name=chiefs&type=passwdresolver&fileName={}", file.display());
@@ -166,10 +166,10 @@ pub(super) async fn with_settings_and_administrators(
     (server, file)
 }
 
-async fn ended(session: &Admin<'_>) {
+async fn wait_until_ended(session: &Admin<'_>) {
     let begin = Instant::now();
     while session.get("/admin/show").await.status == StatusCode::OK {
-        assert!(begin.elapsed() < PATIENCE, "the session is still valid");
+        assert!(begin.elapsed() < TEST_TIMEOUT, "the session is still valid");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     assert_unauthenticated(&session.get("/admin/show").await);
@@ -177,13 +177,13 @@ async fn ended(session: &Admin<'_>) {
 
 /// Rewrites a session token into the 0.1.0 format, which has no credential fingerprint.
 fn without_credential(server: &Server, token: &str) -> String {
-    rewritten(server, token, |claims| {
+    with_modified_claims(server, token, |claims| {
         assert!(claims.as_object_mut().unwrap().remove("credential").is_some(), "{claims}");
     })
 }
 
 /// Modifies a session token's claims and signs it again with the cluster's key.
-pub(super) fn rewritten(server: &Server, token: &str, change: impl FnOnce(&mut Value)) -> String {
+pub(super) fn with_modified_claims(server: &Server, token: &str, change: impl FnOnce(&mut Value)) -> String {
     let (head, rest) = token.split_once('.').unwrap();
     let payload = URL_SAFE_NO_PAD.decode(rest.split_once('.').unwrap().0).unwrap();
     let mut claims: Value = serde_json::from_slice(&payload).unwrap();
@@ -194,9 +194,9 @@ pub(super) fn rewritten(server: &Server, token: &str, change: impl FnOnce(&mut V
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_session_begun_at_an_older_member_ends_with_its_password_too() {
+async fn password_change_ends_a_session_from_an_older_version() {
     let eve = |hash: &str| format!("eve:{hash}:1:1:Eve::\n");
-    let (server, file) = with_administrators_of(&eve(HASHES[0])).await;
+    let (server, file) = with_file_administrators(&eve(HASHES[0])).await;
     let session = server.login("eve", "geheim").await;
     assert_eq!(session.get("/admin/show").await.cookie("access_token_cookie"), None);
     let old = session.with(without_credential(&server, &session.token), session.csrf.clone());
@@ -207,18 +207,16 @@ async fn a_session_begun_at_an_older_member_ends_with_its_password_too() {
     let answer = session.post("/admin/show", "").await;
     assert_eq!((answer.status, answer.cookie("access_token_cookie")), (StatusCode::OK, None));
     std::fs::write(&file, eve(HASHES[1])).unwrap();
-    ended(&session).await;
+    wait_until_ended(&session).await;
 }
 
 /// Calls that work without quorum skip the resolver, so a deleted user could otherwise renew a session forever.
 #[tokio::test(flavor = "multi_thread")]
-async fn only_calls_that_ask_the_user_store_prolong_its_sessions() {
+async fn resolver_sessions_are_renewed_only_after_revalidation() {
     let (server, _) =
-        with_settings_and_administrators(renewing_always(), &format!("eve:{}:1:1:Eve::\n", HASHES[0])).await;
-    for (session, without_asking) in
-        [(server.login("eve", "geheim").await, false), (server.admin().await, true)]
-    {
-        for (path, renews) in [("/cluster/status", without_asking), ("/admin/show", true)] {
+        with_settings_and_administrators(always_renew(), &format!("eve:{}:1:1:Eve::\n", HASHES[0])).await;
+    for (session, is_local) in [(server.login("eve", "geheim").await, false), (server.admin().await, true)] {
+        for (path, renews) in [("/cluster/status", is_local), ("/admin/show", true)] {
             let answer = session.get(path).await;
             assert_eq!(answer.status, StatusCode::OK, "{path}");
             assert_eq!(answer.cookie("access_token_cookie").is_some(), renews, "{path}");
@@ -227,24 +225,24 @@ async fn only_calls_that_ask_the_user_store_prolong_its_sessions() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_administrator_from_a_user_store_ends_with_his_password_and_with_himself() {
+async fn resolver_session_ends_on_password_change_or_deletion() {
     let lines = |line: &str| format!("zoe:x:9:9:Zoe::\n{line}");
     let eve = |hash: &str| format!("eve:{hash}:1:1:Eve::\n");
-    let (server, file) = with_administrators_of(&lines(&eve(HASHES[0]))).await;
+    let (server, file) = with_file_administrators(&lines(&eve(HASHES[0]))).await;
     let write = |line: &str| std::fs::write(&file, lines(line)).unwrap();
 
-    for ending in [eve(HASHES[1]), String::new()] {
+    for replacement in [eve(HASHES[1]), String::new()] {
         write(&eve(HASHES[0]));
         let begin = Instant::now();
         // A changed file is noticed after a moment.
         while server.post("/admin/login", "username=eve&password=geheim").await.status != StatusCode::OK {
-            assert!(begin.elapsed() < PATIENCE, "eve cannot log in");
+            assert!(begin.elapsed() < TEST_TIMEOUT, "eve cannot log in");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
         let session = server.login("eve", "geheim").await;
         assert_eq!(session.get("/admin/show").await.status, StatusCode::OK);
-        write(&ending);
-        ended(&session).await;
+        write(&replacement);
+        wait_until_ended(&session).await;
     }
 }
 
@@ -253,7 +251,7 @@ async fn an_administrator_from_a_user_store_ends_with_his_password_and_with_hims
 struct Browser(BTreeMap<String, String>);
 
 impl Browser {
-    async fn send(&mut self, server: &Server, request: http::request::Builder, form: &str) -> Answer {
+    async fn send(&mut self, server: &Server, request: http::request::Builder, form: &str) -> TestResponse {
         let cookies: Vec<String> = self.0.iter().map(|(name, value)| format!("{name}={value}")).collect();
         let mut request = request
             .header(CONTENT_TYPE, "application/x-www-form-urlencoded")

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::server::Server;
 
-pub(crate) async fn properties_are_set_by_names_in_any_case(server: &Server) {
+pub(crate) async fn property_names_are_case_insensitive(server: &Server) {
     let admin = server.admin().await;
     admin.enroll("H1", "").await;
     let answer = admin.post("/admin/set", "SERIAL=H1&otplen=8&PIN=secret&description=d").await;
@@ -17,7 +17,7 @@ pub(crate) async fn properties_are_set_by_names_in_any_case(server: &Server) {
     assert_eq!(admin.post("/admin/set", "serial=NOPE&otplen=8").await.value(), json!({"set OtpLen": 0}));
 }
 
-pub(crate) async fn each_refusal_has_its_number(server: &Server) {
+pub(crate) async fn errors_have_linotp_codes(server: &Server) {
     let admin = server.admin().await;
     admin.enroll("H1", "").await;
     assert_eq!(admin.post("/admin/set", "serial=H1").await.error().0, 77);
@@ -36,7 +36,7 @@ pub(crate) async fn each_refusal_has_its_number(server: &Server) {
 
 /// Card PINs are set at enrollment and can be changed later.
 #[tokio::test(flavor = "multi_thread")]
-async fn pins_of_a_smart_card_are_kept_with_its_token() {
+async fn smart_card_pins_are_stored_with_the_token() {
     let server = Server::start().await;
     let admin = server.admin().await;
     admin.enroll("H1", "userpin=1234&sopin=987654").await;

@@ -11,9 +11,9 @@ use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;
 
 use super::session::{
-    HASHES, assert_unauthenticated, renewing_always, rewritten, with_settings_and_administrators,
+    HASHES, always_renew, assert_unauthenticated, with_modified_claims, with_settings_and_administrators,
 };
-use crate::server::{Admin, PATIENCE, Server};
+use crate::server::{Admin, Server, TEST_TIMEOUT};
 
 /// Starts a server whose format level supports sign-out, with the administrator eve from a passwd file.
 async fn with_eve(settings: ApiSettings) -> Server {
@@ -22,7 +22,7 @@ async fn with_eve(settings: ApiSettings) -> Server {
     let level = || server.node.store().view().record(&Key::FormatLevel).map(|slot| slot.record);
     let begin = Instant::now();
     while !matches!(level(), Some(Record::FormatLevel(level)) if level >= GUARDS_LEVEL) {
-        assert!(begin.elapsed() < PATIENCE, "the format level is not raised");
+        assert!(begin.elapsed() < TEST_TIMEOUT, "the format level is not raised");
         tokio::task::yield_now().await;
     }
     server
@@ -33,16 +33,16 @@ async fn is_open(session: &Admin<'_>) -> bool {
 }
 
 /// Removes the claims that earlier versions did not write.
-fn as_released(claims: &mut Value) {
+fn to_legacy_claims(claims: &mut Value) {
     claims["sub"].as_object_mut().unwrap().remove("user_id");
     claims.as_object_mut().unwrap().remove("began_at").unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn ending_sessions_ends_cookies_of_both_versions_and_plug_in_tokens() {
+async fn endsessions_revokes_old_and_new_cookies_and_plugin_tokens() {
     let server = with_eve(ApiSettings { serves_privacyidea: true, ..ApiSettings::default() }).await;
     let (admin, eve) = (server.admin().await, server.login("eve", "geheim").await);
-    let old = eve.with(rewritten(&server, &eve.token, as_released), eve.csrf.clone());
+    let old = eve.with(with_modified_claims(&server, &eve.token, to_legacy_claims), eve.csrf.clone());
     let plugin = server.post("/privacyidea/auth", "username=eve&password=geheim").await.value();
     let list = || {
         let request = Request::get("/privacyidea/token/?user=eve&realm=linotp_admins");
@@ -62,7 +62,7 @@ async fn ending_sessions_ends_cookies_of_both_versions_and_plug_in_tokens() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn removing_the_own_token_ends_the_other_sessions() {
+async fn removing_own_token_ends_other_sessions() {
     let server = with_eve(ApiSettings::default()).await;
     let (own, other) = (server.admin().await, server.admin().await);
     own.enroll("A1", "user=admin&realm=linotp_admins").await;
@@ -74,15 +74,15 @@ async fn removing_the_own_token_ends_the_other_sessions() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_session_ends_twelve_hours_after_the_sign_in() {
-    let server = Server::with(renewing_always()).await;
+    let server = Server::with(always_renew()).await;
     let admin = server.admin().await;
     for is_released in [false, true] {
         for (hours, is_valid) in [(11, true), (12, false)] {
             let began = server.node.store().now().seconds() - hours * 3600;
-            let token = rewritten(&server, &admin.token, |claims| {
+            let token = with_modified_claims(&server, &admin.token, |claims| {
                 claims["began_at"] = json!(began * 1000);
                 if is_released {
-                    as_released(claims);
+                    to_legacy_claims(claims);
                     claims["iat"] = json!(began);
                 }
             });
@@ -90,7 +90,9 @@ async fn a_session_ends_twelve_hours_after_the_sign_in() {
             assert_eq!(answer.status == StatusCode::OK, is_valid, "{hours} {is_released}");
             if is_valid {
                 let renewed = answer.cookie("access_token_cookie").unwrap();
-                rewritten(&server, &renewed, |claims| assert_eq!(claims["began_at"], began * 1000));
+                with_modified_claims(&server, &renewed, |claims| {
+                    assert_eq!(claims["began_at"], began * 1000)
+                });
             }
         }
     }

@@ -10,7 +10,7 @@ fn members(detail: &Value) -> Vec<&str> {
     names
 }
 
-pub(crate) async fn detail_of_an_enrolment_depends_on_the_type(server: &Server) {
+pub(crate) async fn enrollment_detail_depends_on_the_type(server: &Server) {
     let admin = server.admin().await;
     server.realm(&admin).await;
     admin.enroll("H1", "").await;
@@ -36,7 +36,7 @@ pub(crate) async fn detail_of_an_enrolment_depends_on_the_type(server: &Server) 
     assert_eq!(pw["detail"]["otpkey"]["value"], "seed://geheim", "shown once");
 }
 
-pub(crate) async fn refusals_say_what_is_missing(server: &Server) {
+pub(crate) async fn errors_name_the_missing_parameter(server: &Server) {
     let admin = server.admin().await;
     for (form, code, text) in [
         ("type=pw", 905, "otpkey"),
@@ -54,7 +54,7 @@ pub(crate) async fn refusals_say_what_is_missing(server: &Server) {
     }
 }
 
-pub(crate) async fn values_of_each_type_log_in(server: &Server) {
+pub(crate) async fn each_token_type_can_log_in(server: &Server) {
     let admin = server.admin().await;
     server.realm(&admin).await;
     let own = "user=alice&pin=pin";

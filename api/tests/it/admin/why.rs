@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::server::{OTPS, Server};
 
-pub(crate) async fn a_user_learns_why(server: &Server) {
+pub(crate) async fn explains_why_a_user_cannot_log_in(server: &Server) {
     let admin = server.admin().await;
     server.realm(&admin).await;
     admin.enroll("H1", "user=alice&pin=p&description=phone").await;

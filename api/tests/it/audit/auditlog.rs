@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::set_policy;
 use crate::server::Server;
 
-pub(super) async fn records_have_all_their_members(server: &Server) {
+pub(super) async fn records_have_all_fields(server: &Server) {
     let admin = server.admin().await;
     server.realm(&admin).await;
     admin.enroll("V1", "user=alice").await;

@@ -24,12 +24,12 @@ const AUDITED: [&str; 13] = [
 
 /// Calls every documented endpoint, mostly without its required parameters. Audited calls must write exactly one row;
 /// other calls write one only if rejected.
-pub(super) async fn every_call_leaves_one_row(server: &Server) {
+pub(super) async fn every_call_writes_one_row(server: &Server) {
     let document = server.get("/openapi.json").await.json();
     let mut admin = server.admin().await;
     let head = async || {
         let head = server.node.store().barrier().await.unwrap().history().number;
-        server.node.store().settle_history().await.unwrap();
+        server.node.store().wait_for_history().await.unwrap();
         head
     };
     let mut called = 0;

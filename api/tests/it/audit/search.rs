@@ -30,9 +30,9 @@ const CELLS: [&str; 17] = [
 
 /// Extracts the named columns from each row of a reply.
 fn columns(reply: &Value, names: &[&str]) -> Vec<Vec<Value>> {
-    let place = |name: &&str| CELLS.iter().position(|known| known == name).unwrap();
+    let index = |name: &&str| CELLS.iter().position(|known| known == name).unwrap();
     let rows = reply["rows"].as_array().unwrap();
-    rows.iter().map(|row| names.iter().map(|name| row["cell"][place(name)].clone()).collect()).collect()
+    rows.iter().map(|row| names.iter().map(|name| row["cell"][index(name)].clone()).collect()).collect()
 }
 
 pub(super) async fn rows_are_found_by_their_columns(server: &Server) {
@@ -99,7 +99,7 @@ pub(super) async fn pages_have_rows_of_cells_and_no_envelope(server: &Server) {
     assert_eq!(total().await, Some(before + 1));
 }
 
-pub(super) async fn csv_begins_with_the_names_and_ends_with_an_empty_line(server: &Server) {
+pub(super) async fn csv_has_a_header_and_a_trailing_empty_line(server: &Server) {
     let admin = server.admin().await;
     admin.enroll("S3", "").await;
     let answer =
@@ -117,7 +117,7 @@ pub(super) async fn csv_begins_with_the_names_and_ends_with_an_empty_line(server
     assert!(lines[last - 2].ends_with(",\"127.0.0.1\",\"INFO\",0"), "{text}");
 }
 
-pub(super) async fn what_cannot_be_searched_is_an_error(server: &Server) {
+pub(super) async fn invalid_or_unauthorized_searches_fail(server: &Server) {
     assert_eq!(server.get("/audit/search").await.status, StatusCode::UNAUTHORIZED);
     let admin = server.admin().await;
     let (code, message, _) = admin.get("/audit/search?sortname=colour").await.error();

@@ -7,13 +7,13 @@ use serde_json::{Value, json};
 use tessera_core::audit::HistoryRow;
 use tessera_core::audit::seal::SealV1;
 use tessera_node::audit::seal::PublicKey;
-use tessera_node::audit::{ExportCheck, ExportFault};
+use tessera_node::audit::{ExportVerifier, ExportVerifyError};
 use tessera_node::store::HistoryHead;
 
 use crate::server::Server;
 use crate::tools::require;
 
-fn place(value: &Value) -> HistoryHead {
+fn chain_position(value: &Value) -> HistoryHead {
     let hex = value["hash"].as_str().unwrap();
     let bytes = (0..32).map(|at| u8::from_str_radix(&hex[2 * at..2 * at + 2], 16).unwrap());
     HistoryHead {
@@ -23,19 +23,19 @@ fn place(value: &Value) -> HistoryHead {
 }
 
 /// Checks the lines of an export; returns the last signed row.
-fn check(lines: &[Value], key: PublicKey) -> Result<u64, ExportFault> {
-    let mut check = ExportCheck::new(place(&lines[0]["before"]), key);
+fn check(lines: &[Value], key: PublicKey) -> Result<u64, ExportVerifyError> {
+    let mut check = ExportVerifier::new(chain_position(&lines[0]["before"]), key);
     for line in &lines[1..] {
         let row: HistoryRow = serde_json::from_value(line["row"].clone()).unwrap();
-        let place = place(line);
+        let place = chain_position(line);
         check.add(place.number, &row, &place.hash)?;
     }
     Ok(check.signed().1)
 }
 
 /// Verifies a signature with `openssl pkeyutl`.
-fn openssl(folder: &Path, pem: &str, seal: &SealV1) -> bool {
-    let path = |name: &str| folder.join(name).to_str().unwrap().to_owned();
+fn openssl(dir: &Path, pem: &str, seal: &SealV1) -> bool {
+    let path = |name: &str| dir.join(name).to_str().unwrap().to_owned();
     std::fs::write(path("key.pem"), pem).unwrap();
     std::fs::write(path("message"), SealV1::message(seal.at, seal.number, &seal.hash)).unwrap();
     std::fs::write(path("signature"), &seal.signature).unwrap();
@@ -56,8 +56,8 @@ async fn openssl_verifies_the_signature_of_an_export() {
     let lines = text.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
     let seal = lines.rev().find_map(|line| serde_json::from_value(line["row"]["Seal"].clone()).ok());
     let seal: SealV1 = seal.unwrap();
-    assert!(openssl(server.folder.path(), &pem, &seal), "openssl rejected the signature");
-    assert!(!openssl(server.folder.path(), &pem, &SealV1 { number: seal.number + 1, ..seal }));
+    assert!(openssl(server.dir.path(), &pem, &seal), "openssl rejected the signature");
+    assert!(!openssl(server.dir.path(), &pem, &SealV1 { number: seal.number + 1, ..seal }));
 }
 
 pub(super) async fn an_export_is_chained_and_signed(server: &Server) {
@@ -76,10 +76,10 @@ pub(super) async fn an_export_is_chained_and_signed(server: &Server) {
     let mut changed = lines.clone();
     changed[5]["row"]["Audit"]["user"] = json!("mallory");
     let number = changed[5]["number"].as_u64().unwrap();
-    assert_eq!(check(&changed, key), Err(ExportFault::Changed(number)));
+    assert_eq!(check(&changed, key), Err(ExportVerifyError::Changed(number)));
     let mut missing = lines.clone();
     missing.remove(5);
-    assert_eq!(check(&missing, key), Err(ExportFault::Missing(number)));
+    assert_eq!(check(&missing, key), Err(ExportVerifyError::Missing(number)));
     let later = admin.get(&format!("/audit/trail?from={sealed}")).await.text();
     let first: Value = serde_json::from_str(later.lines().next().unwrap()).unwrap();
     assert_eq!(first["before"]["number"], sealed - 1);

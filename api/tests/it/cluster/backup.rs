@@ -4,10 +4,10 @@ use std::time::{Duration, Instant};
 
 use http::{Method, StatusCode};
 
-use crate::server::{PATIENCE, Server, request};
+use crate::server::{Server, TEST_TIMEOUT, request};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_state_is_handed_out_to_administrators_only() {
+async fn backup_requires_an_administrator() {
     let server = Server::start().await;
     assert_eq!(server.post("/cluster/backup", "").await.status, StatusCode::UNAUTHORIZED);
     let admin = server.admin().await;
@@ -29,7 +29,7 @@ async fn a_backup_is_a_stream_and_is_audited() {
     assert_eq!(answer.headers["content-type"], "application/vnd.tessera.archive");
     // The envelope of an archive's header (raft/src/codec.rs): magic, version 1, kind 32, no flags.
     assert_eq!(answer.body[..4], [0x7e, 1, 32, 0]);
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TEST_TIMEOUT;
     let text = loop {
         // Rows are written a moment after they are committed.
         let audited = server.node.store().history().range(rows + 1, rows + 1, 1).unwrap();

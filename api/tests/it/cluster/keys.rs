@@ -4,10 +4,10 @@ use http::StatusCode;
 use serde_json::json;
 use tessera_node::keys::ClusterKeys;
 
-use crate::server::{OTPS, PATIENCE, Server};
+use crate::server::{OTPS, Server, TEST_TIMEOUT};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_keys_are_for_administrators() {
+async fn key_endpoints_require_an_administrator() {
     let server = Server::start().await;
     assert_eq!(server.get("/cluster/keys").await.status, StatusCode::UNAUTHORIZED);
     assert_eq!(server.post("/cluster/keys/rotate", "").await.status, StatusCode::UNAUTHORIZED);
@@ -17,13 +17,13 @@ async fn the_keys_are_for_administrators() {
     assert_eq!((&status["current"], &status["stale"]), (&json!(1), &json!(0)));
     assert_eq!(status["keys"][0]["needed"], true);
     let text = admin.get("/cluster/keys").await.text();
-    let file = std::fs::read_to_string(server.folder.path().join("cluster.key")).unwrap();
+    let file = std::fs::read_to_string(server.dir.path().join("cluster.key")).unwrap();
     let key = file.lines().find_map(|line| line.strip_prefix("key 1 ")).unwrap();
     assert!(!text.contains(key) && !text.contains(&key[..16]), "the key itself must never be shown");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_key_is_made_current_when_it_is_held() {
+async fn rotation_requires_nodes_to_hold_the_key() {
     let server = Server::start().await;
     let admin = server.admin().await;
     admin.enroll("H1", "pin=1234").await;
@@ -32,11 +32,11 @@ async fn a_key_is_made_current_when_it_is_held() {
     assert!(message.contains("does not hold key 2"), "{message}");
     assert_eq!(admin.post("/cluster/keys/rotate", "key=two").await.error().0, -311);
 
-    let path = server.folder.path().join("cluster.key");
+    let path = server.dir.path().join("cluster.key");
     let mut keys = ClusterKeys::load(&path).unwrap();
     keys.add().unwrap();
     keys.replace(&path).unwrap();
-    let deadline = std::time::Instant::now() + PATIENCE;
+    let deadline = std::time::Instant::now() + TEST_TIMEOUT;
     while admin.get("/cluster/keys").await.value()["nodes"][0]["keys"] != json!([1, 2]) {
         assert!(std::time::Instant::now() < deadline, "the new key was not noticed");
         tokio::time::sleep(std::time::Duration::from_millis(50)).await;

@@ -7,7 +7,7 @@ use crate::server::{Admin, OTPS, Server, request};
 
 const SET: &str = "name=otppin_vpn&scope=authentication&action=otppin%3D2&realm=MyRealm";
 
-async fn upload(admin: &Admin<'_>, server: &Server, file: &str) -> crate::server::Answer {
+async fn upload(admin: &Admin<'_>, server: &Server, file: &str) -> crate::server::TestResponse {
     let body = format!(
         "--xyz\r\nContent-Disposition: form-data; name=\"file\"; filename=\"policy.cfg\"\r\n\
          Content-Type: text/plain\r\n\r\n{file}\r\n--xyz--\r\n"
@@ -53,7 +53,7 @@ pub(crate) async fn policies_are_set_shown_checked_and_deleted(server: &Server) 
     assert_eq!(admin.get("/system/getPolicy").await.value(), json!({}));
 }
 
-pub(crate) async fn faulty_policies_are_refused_with_their_numbers(server: &Server) {
+pub(crate) async fn invalid_policies_return_linotp_codes(server: &Server) {
     let admin = server.admin().await;
     for (form, code) in [
         ("scope=authentication&action=autosms&realm=*", 905),
@@ -73,7 +73,7 @@ pub(crate) async fn faulty_policies_are_refused_with_their_numbers(server: &Serv
     assert_eq!(server.post("/system/setPolicy", SET).await.status, 401);
 }
 
-pub(crate) async fn administrators_without_the_right_get_410(server: &Server) {
+pub(crate) async fn missing_permission_returns_410(server: &Server) {
     let admin = server.admin().await;
     let form = "name=s&scope=system&action=*&realm=*&user=somebody_else";
     admin.post("/system/setPolicy", form).await.value();
@@ -83,7 +83,7 @@ pub(crate) async fn administrators_without_the_right_get_410(server: &Server) {
     assert_eq!(admin.post("/system/setPolicy", SET).await.error().0, 410);
 }
 
-pub(crate) async fn policies_go_through_a_file(server: &Server) {
+pub(crate) async fn policies_round_trip_through_a_file(server: &Server) {
     let admin = server.admin().await;
     admin.post("/system/setPolicy", &format!("{SET}&user=hans,eva&active=False")).await.value();
     assert_eq!(admin.get("/system/getPolicy?export=true").await.text(), "");
@@ -142,7 +142,7 @@ pub(crate) async fn logins_follow_policies(server: &Server) {
 }
 
 /// As in LinOTP, a challenge is not a success, and the client may learn why.
-pub(crate) async fn clients_are_told_that_a_challenge_was_created(server: &Server) {
+pub(crate) async fn detail_on_fail_reports_challenge_created(server: &Server) {
     let admin = server.admin().await;
     server.realm(&admin).await;
     admin.enroll("H1", "&user=alice&pin=1234").await;
@@ -151,12 +151,12 @@ pub(crate) async fn clients_are_told_that_a_challenge_was_created(server: &Serve
         let form = format!("name={scope}&scope={scope}&action={action}&realm=*&user=*&client=*&time=");
         admin.post("/system/setPolicy", &form).await.value();
     }
-    let asked = server.post("/validate/check", "user=alice&pass=1234").await.json();
+    let challenge = server.post("/validate/check", "user=alice&pass=1234").await.json();
     assert_eq!(
-        (&asked["result"]["value"], &asked["detail"]["error"]),
+        (&challenge["result"]["value"], &challenge["detail"]["error"]),
         (&json!(false), &json!("challenge created"))
     );
-    let transaction = asked["detail"]["transactionid"].as_str().unwrap();
+    let transaction = challenge["detail"]["transactionid"].as_str().unwrap();
     let answer = format!("user=alice&transactionid={transaction}&pass={}", OTPS[0]);
     assert_eq!(server.post("/validate/check", &answer).await.value(), true);
 }

@@ -72,7 +72,7 @@ async fn providers_are_set_shown_and_deleted() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_configuration_shows_providers_and_does_not_change_them() {
+async fn config_api_shows_providers_but_cannot_change_them() {
     let server = Server::start().await;
     let admin = server.admin().await;
     let config = "%7B%22PASSWORD%22%3A%22geheim%22%7D";
@@ -101,12 +101,12 @@ async fn the_configuration_shows_providers_and_does_not_change_them() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn smspin_sends_an_sms_to_whoever_knows_the_pin() {
+async fn smspin_sends_an_sms_if_the_pin_is_correct() {
     let server = Server::start().await;
     let admin = server.admin().await;
     server.realm(&admin).await;
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("sms");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("sms");
     let config = format!("%7B%22file%22%3A%22{}%22%7D", file.display());
     let provider = format!("type=sms&name=file&class=FileSMSProvider&timeout=60&config={config}");
     assert_eq!(admin.post("/system/setProvider", &provider).await.value(), true);
@@ -126,12 +126,12 @@ async fn smspin_sends_an_sms_to_whoever_knows_the_pin() {
 
 /// Defined as in LinOTP before 2.9.
 #[tokio::test(flavor = "multi_thread")]
-async fn the_single_provider_of_old_scripts_sends() {
+async fn legacy_provider_settings_still_work() {
     let server = Server::start().await;
     let admin = server.admin().await;
     server.realm(&admin).await;
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("sms");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("sms");
     let config = format!("key=SMSProviderConfig&value=%7B%22file%22%3A%22{}%22%7D", file.display());
     for (form, key) in
         [("key=SMSProvider&value=FileSMSProvider", "SMSProvider"), (&config, "SMSProviderConfig")]

@@ -47,8 +47,8 @@ pub(crate) async fn support(server: &Server) {
 pub(crate) async fn security_module(server: &Server) {
     let admin = server.admin().await;
     let state = json!({"activeSecurityModule": "default", "connected": true});
-    let asked = admin.post("/system/setupSecurityModule", "").await.value();
-    assert_eq!(asked, json!({ "setupSecurityModule": state }));
+    let status = admin.post("/system/setupSecurityModule", "").await.value();
+    assert_eq!(status, json!({ "setupSecurityModule": state }));
     let unlocked = admin.post("/system/setupSecurityModule", "hsm_id=default&password=x").await.value();
     assert_eq!(unlocked["setupSecurityModule"]["result"], true);
     assert_eq!(admin.post("/system/setupSecurityModule", "hsm_id=other").await.error().0, -311);

@@ -7,7 +7,7 @@ use http::Request;
 use http::header::{CONTENT_TYPE, COOKIE};
 use serde_json::{Value, json};
 
-use crate::server::{Admin, Answer, Server};
+use crate::server::{Admin, Server, TestResponse};
 
 /// `openssl passwd -5 -salt tessera demo`.
 const HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";
@@ -15,7 +15,7 @@ pub(super) const PASSWORD: &str = "demo";
 
 pub(super) struct Browser<'a> {
     nodes: Vec<&'a Server>,
-    turn: Cell<usize>,
+    next_node: Cell<usize>,
     /// Name and value.
     pub(super) cookie: RefCell<(&'static str, String)>,
     pub(super) admin: Admin<'a>,
@@ -25,18 +25,18 @@ impl<'a> Browser<'a> {
     /// Creates the users alice and bob. Requests rotate through `nodes`.
     pub(super) async fn open(nodes: Vec<&'a Server>) -> Self {
         let first = nodes[0];
-        let file = first.folder.path().join("passwd");
+        let file = first.dir.path().join("passwd");
         let users = std::fs::read_to_string(&file).unwrap().replace(":x:", &format!(":{HASH}:"));
         std::fs::write(file, users).unwrap();
         let admin = first.admin().await;
         first.realm(&admin).await;
         // Most cases only check replies, so allow changes with just a password, as LinOTP does.
         admin.post("/system/setConfig", "security.userservice_factor=False").await.value();
-        Self { nodes, turn: Cell::new(0), cookie: RefCell::new(("none", String::new())), admin }
+        Self { nodes, next_node: Cell::new(0), cookie: RefCell::new(("none", String::new())), admin }
     }
 
     pub(super) fn node(&self) -> &Server {
-        self.nodes[self.turn.replace(self.turn.get() + 1) % self.nodes.len()]
+        self.nodes[self.next_node.replace(self.next_node.get() + 1) % self.nodes.len()]
     }
 
     /// Sets a scope's only policy.
@@ -58,7 +58,7 @@ impl<'a> Browser<'a> {
         Request::builder().method(method).uri(format!("/userservice/{call}")).header(COOKIE, cookie)
     }
 
-    async fn send(&self, request: Request<Body>) -> Answer {
+    async fn send(&self, request: Request<Body>) -> TestResponse {
         let answer = self.node().send(request).await;
         for name in ["userauthcookie", "user_selfservice"] {
             if let Some(value) = answer.cookie(name) {
@@ -69,7 +69,7 @@ impl<'a> Browser<'a> {
     }
 
     /// Posts `body` with the cookie but without the `session` parameter.
-    pub(super) async fn bare(&self, call: &str, body: Value) -> Answer {
+    pub(super) async fn post_raw(&self, call: &str, body: Value) -> TestResponse {
         self.send(
             self.request("POST", call)
                 .header(CONTENT_TYPE, "application/json")
@@ -79,19 +79,19 @@ impl<'a> Browser<'a> {
         .await
     }
 
-    pub(super) async fn post(&self, call: &str, mut body: Value) -> Answer {
+    pub(super) async fn post(&self, call: &str, mut body: Value) -> TestResponse {
         body["session"] = self.session().into();
-        self.bare(call, body).await
+        self.post_raw(call, body).await
     }
 
-    pub(super) async fn get(&self, call: &str, query: &str) -> Answer {
+    pub(super) async fn get(&self, call: &str, query: &str) -> TestResponse {
         let call = format!("{call}?session={}&{query}", self.session());
         self.send(self.request("GET", &call).body(Body::empty()).unwrap()).await
     }
 
     /// Signs alice in with her password.
-    pub(super) async fn sign_in(&self) -> Answer {
-        self.bare("login", json!({ "username": "alice", "password": PASSWORD })).await
+    pub(super) async fn sign_in(&self) -> TestResponse {
+        self.post_raw("login", json!({ "username": "alice", "password": PASSWORD })).await
     }
 
     /// Returns a token as the administrator sees it; null if there is none.
@@ -105,16 +105,16 @@ impl<'a> Browser<'a> {
     }
 }
 
-impl Answer {
+impl TestResponse {
     /// The detail is null if absent.
     #[track_caller]
-    pub(super) fn told(&self) -> (Value, Value) {
+    pub(super) fn value_and_detail(&self) -> (Value, Value) {
         (self.value(), self.json()["detail"].clone())
     }
 
     /// Asserts that there is no detail and returns the result.
     #[track_caller]
-    pub(super) fn is_yes(&self) -> bool {
+    pub(super) fn is_accepted(&self) -> bool {
         assert_eq!(self.json().get("detail"), None);
         self.value().as_bool().unwrap()
     }

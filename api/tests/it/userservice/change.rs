@@ -17,7 +17,7 @@ pub(super) async fn a_change_needs_a_second_factor_unless_a_policy_waives_it(bro
     assert_eq!(delete().await.value(), json!({ "delete token": 1 }));
 }
 
-pub(super) async fn each_change_needs_its_right_and_a_token_of_ones_own(browser: &Browser<'_>) {
+pub(super) async fn each_change_needs_permission_and_ownership(browser: &Browser<'_>) {
     browser.admin.enroll("OWN", "user=alice").await;
     browser.admin.enroll("BOBS", "user=bob").await;
     browser
@@ -74,7 +74,7 @@ pub(super) async fn each_change_needs_its_right_and_a_token_of_ones_own(browser:
     assert_eq!(browser.token("BOBS").await, others);
 }
 
-pub(super) async fn tokens_are_taken_from_stock(browser: &Browser<'_>) {
+pub(super) async fn users_can_claim_unassigned_tokens(browser: &Browser<'_>) {
     browser
         .admin
         .post("/system/setRealm", "realm=lab&resolvers=useridresolver.PasswdIdResolver.IdResolver.pwres")
@@ -105,7 +105,7 @@ pub(super) async fn tokens_are_taken_from_stock(browser: &Browser<'_>) {
     assert!(browser.logs_in(&format!("4711{}", OTPS[0])).await, "the lookup must not consume an OTP");
 }
 
-pub(super) async fn tokens_are_listed_and_tried_and_leave_a_history(browser: &Browser<'_>) {
+pub(super) async fn tokens_are_listed_verified_and_audited(browser: &Browser<'_>) {
     for (serial, more) in
         [("OWN", "user=alice&pin=1234"), ("OFF", "user=alice&enable=0"), ("ONLYBOBS", "user=bob")]
     {
@@ -114,9 +114,9 @@ pub(super) async fn tokens_are_listed_and_tried_and_leave_a_history(browser: &Br
     browser.sign_in().await;
     let listed = browser.get("usertokenlist", "active=false").await.value();
     let [token] = listed.as_array().unwrap().as_slice() else { panic!("{listed}") };
-    let told = ["LinOtp.TokenSerialnumber", "LinOtp.RealmNames", "LinOtp.LastAuthSuccess", "Enrollment"]
+    let fields = ["LinOtp.TokenSerialnumber", "LinOtp.RealmNames", "LinOtp.LastAuthSuccess", "Enrollment"]
         .map(|name| &token[name]);
-    assert_eq!(json!(told), json!(["OFF", ["myrealm"], "", { "status": "completed" }]));
+    assert_eq!(json!(fields), json!(["OFF", ["myrealm"], "", { "status": "completed" }]));
     assert_eq!(
         (token.as_object().unwrap().len(), &token["LinOtp.CreationDate"].as_str().unwrap()[10..11]),
         (20, "T")
@@ -126,7 +126,10 @@ pub(super) async fn tokens_are_listed_and_tried_and_leave_a_history(browser: &Br
     browser.allow("verify, history").await;
     browser.policy("authentication", "challenge_response=*").await;
     let prompt = json!({ "message": "Please enter your otp", "replyMode": ["offline"] });
-    assert_eq!(browser.post("verify", json!({ "serial": "OWN" })).await.told(), (json!(false), prompt));
+    assert_eq!(
+        browser.post("verify", json!({ "serial": "OWN" })).await.value_and_detail(),
+        (json!(false), prompt)
+    );
     for refused in [
         json!({}),
         json!({ "serial": "O*" }),
@@ -135,9 +138,9 @@ pub(super) async fn tokens_are_listed_and_tried_and_leave_a_history(browser: &Br
     ] {
         browser.post("verify", refused).await.error();
     }
-    assert!(!verify("000000").await.is_yes());
+    assert!(!verify("000000").await.is_accepted());
     assert_eq!(browser.token("OWN").await["LinOtp.FailCount"], 1);
-    assert!(verify(OTPS[0]).await.is_yes() && verify(&format!("1234{}", OTPS[1])).await.is_yes());
+    assert!(verify(OTPS[0]).await.is_accepted() && verify(&format!("1234{}", OTPS[1])).await.is_accepted());
     let grid = browser
         .get("history", "page=1&rp=2&sortname=date&sortorder=desc&qtype=action&query=userservice/v%25")
         .await

@@ -24,32 +24,32 @@ async fn scan(browser: &Browser<'_>, transaction: &Value, code: &Value) -> Strin
     shown
 }
 
-pub(super) async fn a_phone_is_paired_and_signs_in_by_a_poll(browser: &Browser<'_>) {
+pub(super) async fn paired_phone_signs_in_by_polling(browser: &Browser<'_>) {
     browser.policy("authentication", "qrtoken_pairing_callback_url=https://a.example/, qrtoken_challenge_callback_url=https://a.example/, support_offline=qr").await;
     browser.allow("enrollQR").await;
     browser.sign_in().await;
-    let (_, made) = browser.post("enroll", json!({ "type": "qr" })).await.told();
-    let token = || json!({ "serial": made["serial"] });
+    let (_, enrolled) = browser.post("enroll", json!({ "type": "qr" })).await.value_and_detail();
+    let token = || json!({ "serial": enrolled["serial"] });
     assert_eq!(progress(browser).await, json!({ "status": "not completed", "detail": "pairing_url_sent" }));
-    assert_eq!(browser.get("context", "").await.told().1["tokenArray"], json!([]));
-    let response = PHONE.pair(made["lse_qr_url"]["value"].as_str().unwrap());
+    assert_eq!(browser.get("context", "").await.value_and_detail().1["tokenArray"], json!([]));
+    let response = PHONE.pair(enrolled["lse_qr_url"]["value"].as_str().unwrap());
     browser.node().post("/validate/pair", &format!("pairing_response={response}")).await.value();
     assert_eq!(progress(browser).await["detail"], "pairing_response_received");
-    assert!(!browser.post("activate_init", token()).await.is_yes());
+    assert!(!browser.post("activate_init", token()).await.is_accepted());
     browser.allow("activate_QRToken, verify, mfa_login").await;
-    let (value, asked) = browser.post("activate_init", token()).await.told();
+    let (value, challenge) = browser.post("activate_init", token()).await.value_and_detail();
     assert_eq!(json!([value, progress(browser).await["detail"]]), json!([true, "pairing_challenge_sent"]));
-    let id = &asked["transactionid"];
+    let id = &challenge["transactionid"];
     let status = async || {
         browser
             .post("activate_check_status", json!({ "transactionid": id, "use_offline": true }))
             .await
-            .told()
+            .value_and_detail()
             .1["transactions"][id.as_str().unwrap()]
         .clone()
     };
     assert_eq!(status().await["status"], "open");
-    scan(browser, id, &asked["message"]).await;
+    scan(browser, id, &challenge["message"]).await;
     let closed = status().await;
     assert_eq!(
         json!([closed["status"], closed["valid_tan"], closed["token"]["offline_info"]["user_token_id"]]),
@@ -62,68 +62,74 @@ pub(super) async fn a_phone_is_paired_and_signs_in_by_a_poll(browser: &Browser<'
         }
         let mut body = token();
         body["data"] = "a text that the phone must not show".into();
-        let (_, asked) = browser.post(call, body).await.told();
-        assert_eq!(asked["replyMode"], json!(["offline", "online"]));
+        let (_, challenge) = browser.post(call, body).await.value_and_detail();
+        assert_eq!(challenge["replyMode"], json!(["offline", "online"]));
         assert!(
-            asked["img_src"].as_str().unwrap().starts_with("data:image/png")
-                && !asked["message"].as_str().unwrap().contains("://")
+            challenge["img_src"].as_str().unwrap().starts_with("data:image/png")
+                && !challenge["message"].as_str().unwrap().contains("://")
         );
-        let poll = format!("transactionid={}", asked["transactionId"].as_str().unwrap());
+        let poll = format!("transactionid={}", challenge["transactionId"].as_str().unwrap());
         assert_eq!(browser.get(call, &poll).await.value(), false);
-        let shown = scan(browser, &asked["transactionId"], &asked["transactionData"]).await;
+        let shown = scan(browser, &challenge["transactionId"], &challenge["transactionData"]).await;
         assert!(shown.lines().count() == lines && shown.ends_with("alice"), "{shown}");
-        let (value, state) = browser.get(call, &poll).await.told();
+        let (value, state) = browser.get(call, &poll).await.value_and_detail();
         assert_eq!(json!([value, state["status"], state["valid_tan"]]), json!([true, "closed", true]));
         assert_eq!(browser.get("context", "").await.value(), true);
     }
 }
 
-pub(super) async fn a_passkey_is_made_and_used(browser: &Browser<'_>) {
+pub(super) async fn passkey_is_registered_and_used(browser: &Browser<'_>) {
     browser.policy("enrollment", "fido2_rp_id=example.org").await;
     browser.allow("enrollFIDO2, setOTPPIN, verify, mfa_login, mfa_passOnNoToken").await;
     browser.sign_in().await;
-    let (_, made) = browser.post("enroll", json!({ "type": "fido2", "pin": "1234" })).await.told();
-    let (serial, mut key) = (&made["serial"], Authenticator::new(1));
+    let (_, enrolled) =
+        browser.post("enroll", json!({ "type": "fido2", "pin": "1234" })).await.value_and_detail();
+    let (serial, mut key) = (&enrolled["serial"], Authenticator::new(1));
     assert_eq!(progress(browser).await, json!({ "status": "unpaired" }));
-    assert!(browser.sign_in().await.is_yes(), "the passkey is not active yet");
+    assert!(browser.sign_in().await.is_accepted(), "the passkey is not active yet");
     let listed = browser.get("usertokenlist", "").await;
     assert_eq!(listed.value()[0]["LinOtp.TokenInfo"]["rp_id"], "example.org");
-    assert!(!listed.text().contains(made["registerrequest"]["challenge"].as_str().unwrap()));
-    let (_, again) =
-        browser.post("fido2_activate_begin", json!({ "serial": serial, "type": "fido2" })).await.told();
-    for (wished, is_newest) in [(&made, false), (&again, true)] {
-        let answer: Value = serde_json::from_str(&key.create(&wished["registerrequest"])).unwrap();
+    assert!(!listed.text().contains(enrolled["registerrequest"]["challenge"].as_str().unwrap()));
+    let (_, again) = browser
+        .post("fido2_activate_begin", json!({ "serial": serial, "type": "fido2" }))
+        .await
+        .value_and_detail();
+    for (options, is_newest) in [(&enrolled, false), (&again, true)] {
+        let answer: Value = serde_json::from_str(&key.create(&options["registerrequest"])).unwrap();
         let finished = browser
             .post("fido2_activate_finish", json!({ "serial": serial, "attestationResponse": answer }))
             .await;
         assert_eq!(finished.json()["result"]["status"], is_newest);
     }
     assert_eq!(browser.post("fido2_activate_begin", json!({ "serial": serial })).await.error().0, 905);
-    let (_, asked) = browser.post("verify", json!({ "serial": serial })).await.told();
-    let otp = format!("1234{}", key.get(&asked["signrequest"]));
+    let (_, challenge) = browser.post("verify", json!({ "serial": serial })).await.value_and_detail();
+    let otp = format!("1234{}", key.get(&challenge["signrequest"]));
     assert!(
         browser
-            .post("verify", json!({ "serial": serial, "transactionid": asked["transactionId"], "otp": otp }))
+            .post(
+                "verify",
+                json!({ "serial": serial, "transactionid": challenge["transactionId"], "otp": otp })
+            )
             .await
-            .is_yes()
+            .is_accepted()
     );
     assert_eq!(browser.sign_in().await.value(), false);
-    let (_, asked) = browser.post("login", json!({})).await.told();
-    assert!(browser.post("login", json!({ "otp": key.get(&asked["signrequest"]) })).await.is_yes());
+    let (_, challenge) = browser.post("login", json!({})).await.value_and_detail();
+    assert!(browser.post("login", json!({ "otp": key.get(&challenge["signrequest"]) })).await.is_accepted());
 }
 
 pub(super) async fn an_ocra_app_is_rolled_out(browser: &Browser<'_>) {
     const SUITE: &str = "OCRA-1:HOTP-SHA256-8:QA64";
     browser.allow("enrollOCRA2").await;
     browser.sign_in().await;
-    let (_, made) = browser
+    let (_, enrolled) = browser
         .post("enroll", json!({ "type": "ocra2", "genkey": 1, "sharedsecret": 1, "ocrasuite": SUITE }))
         .await
-        .told();
+        .value_and_detail();
     assert_eq!(progress(browser).await, json!({ "status": "not completed", "rollout": "1" }));
     // The base32 form of "foobar" (RFC 4648 section 10), and the XOR of its bytes.
     let activate = || {
-        browser.post("activateocratoken", json!({ "type": "ocra2", "serial": made["serial"], "genkey": 1, "activationcode": "mzxw6ytboi17" }))
+        browser.post("activateocratoken", json!({ "type": "ocra2", "serial": enrolled["serial"], "genkey": 1, "activationcode": "mzxw6ytboi17" }))
     };
     assert_eq!(activate().await.error().0, 410);
     browser.allow("enrollOCRA2, activateQR2").await;
@@ -131,7 +137,7 @@ pub(super) async fn an_ocra_app_is_rolled_out(browser: &Browser<'_>) {
     let token = &value["ocratoken"];
     assert_eq!(
         json!([value["activate"], token["label"], token["serial"]]),
-        json!([true, "alice@myrealm", made["serial"]])
+        json!([true, "alice@myrealm", enrolled["serial"]])
     );
     let sent = |name: &str| {
         token["url"]
@@ -144,7 +150,7 @@ pub(super) async fn an_ocra_app_is_rolled_out(browser: &Browser<'_>) {
     };
     let (nonce, mut key) = (HEX.decode(sent("no=")).unwrap(), [0; 32]);
     let secret = [
-        &HEX.decode(made["sharedsecret"].as_str().unwrap().as_bytes()).unwrap(),
+        &HEX.decode(enrolled["sharedsecret"].as_str().unwrap().as_bytes()).unwrap(),
         &b"foobar"[..],
         &nonce[..56],
     ]

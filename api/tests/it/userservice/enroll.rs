@@ -5,7 +5,7 @@ use serde_json::json;
 use super::browser::Browser;
 use crate::server::{OTPS, SEED};
 
-pub(super) async fn each_type_has_its_reply(browser: &Browser<'_>) {
+pub(super) async fn reply_depends_on_the_token_type(browser: &Browser<'_>) {
     browser.admin.enroll("BOBS", "user=bob").await;
     browser.sign_in().await;
     let enroll = |body| browser.post("enroll", body);
@@ -24,7 +24,7 @@ pub(super) async fn each_type_has_its_reply(browser: &Browser<'_>) {
         (json!({ "type": "hmac" }), &["otpauth://hotp/", "digits=8", "SHA512"]),
         (json!({ "type": "hmac", "hashlib": "sha256" }), &["SHA256"]),
     ] {
-        let (_, detail) = enroll(body).await.told();
+        let (_, detail) = enroll(body).await.value_and_detail();
         let text = |name: &str, part: &str| detail[name][part].as_str().unwrap();
         assert!(
             parts.iter().all(|part| text("googleurl", "value").contains(part)),
@@ -46,7 +46,7 @@ pub(super) async fn each_type_has_its_reply(browser: &Browser<'_>) {
         (json!({ "type": "yubico", "yubico.tokenid": "vvincredible", "otplen": 44 }), true),
         (json!({ "type": "forward", "forward.serial": "WORD" }), true),
     ] {
-        let (_, detail) = enroll(body).await.told();
+        let (_, detail) = enroll(body).await.value_and_detail();
         assert!(!is_bare || detail.as_object().unwrap().len() == 1, "{detail}");
         let token = browser.token(detail["serial"].as_str().unwrap()).await;
         assert_eq!(json!([token["User.username"], token["LinOtp.Isactive"]]), json!(["alice", true]));
@@ -61,7 +61,7 @@ pub(super) async fn each_type_has_its_reply(browser: &Browser<'_>) {
     }
 }
 
-pub(super) async fn pins_and_limits_have_their_numbers(browser: &Browser<'_>) {
+pub(super) async fn pin_and_limit_errors_have_linotp_codes(browser: &Browser<'_>) {
     browser.sign_in().await;
     let enroll = |pin: &str| browser.post("enroll", json!({ "type": "hmac", "otpkey": SEED, "pin": pin }));
     browser.allow("enrollHMAC").await;

@@ -15,7 +15,7 @@ fn form(path: &str, cookie: &str, body: &str) -> Request<Body> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_a_form_of_the_session_changes_anything() {
+async fn changes_require_a_csrf_protected_form() {
     let server = Server::start().await;
     let site = Browser::open(vec![&server]).await;
     site.allow("disable").await;
@@ -48,7 +48,7 @@ async fn only_a_form_of_the_session_changes_anything() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn guesses_tell_no_logins_apart_and_hold_up_no_vpn() {
+async fn guessing_reveals_no_usernames_and_does_not_block_validate() {
     let server = Server::with(ApiSettings {
         limits: Limits { user_refusals: 1, ..Limits::default() },
         ..ApiSettings::default()
@@ -72,8 +72,8 @@ async fn guesses_tell_no_logins_apart_and_hold_up_no_vpn() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn linotps_application_is_served_from_a_folder() {
-    let folder = tempfile::tempdir().unwrap();
+async fn linotp_application_is_served_from_a_directory() {
+    let dir = tempfile::tempdir().unwrap();
     for name in [
         "outside.txt",
         "en/index.html",
@@ -82,13 +82,13 @@ async fn linotps_application_is_served_from_a_folder() {
         "custom-assets/a.css",
         "custom-assets/de/a.css",
     ] {
-        let path = folder.path().join(name);
+        let path = dir.path().join(name);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(path, name).unwrap();
     }
     let disabled_controllers = vec!["auth".to_owned()];
     let server = Server::with(ApiSettings {
-        selfservice_dir: Some(folder.path().into()),
+        selfservice_dir: Some(dir.path().into()),
         disabled_controllers,
         ..ApiSettings::default()
     })
@@ -105,7 +105,7 @@ async fn linotps_application_is_served_from_a_folder() {
     ] {
         assert_eq!(server.get(&format!("/selfservice/{path}")).await.text(), file);
     }
-    let absolute = format!("/selfservice/en/{}/outside.txt", folder.path().display());
+    let absolute = format!("/selfservice/en/{}/outside.txt", dir.path().display());
     for path in [
         "/selfservice/en/../outside.txt",
         "/selfservice/en/%2e%2e%2foutside.txt",

@@ -30,7 +30,7 @@ async fn an_otp_is_accepted_once_and_the_reply_is_exact() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn everything_else_is_a_plain_no() {
+async fn all_failures_return_false_without_detail() {
     let server = Server::start().await;
     let admin = server.admin().await;
     server.realm(&admin).await;
@@ -55,10 +55,10 @@ async fn everything_else_is_a_plain_no() {
 
 /// Old RADIUS modules send Latin-1, in which `ü` is the byte FC. Stored values must be UTF-8.
 #[tokio::test(flavor = "multi_thread")]
-async fn logins_in_latin1_are_read() {
+async fn latin1_logins_are_decoded() {
     let server = Server::start().await;
     let admin = server.admin().await;
-    let passwd = server.folder.path().join("passwd");
+    let passwd = server.dir.path().join("passwd");
     std::fs::write(&passwd, "m\u{fc}ller:x:7:7:\n").unwrap();
     server.realm(&admin).await;
     admin.enroll("H1", "user=m%C3%BCller&pin=h%C3%BCh%C3%BC").await;

@@ -15,12 +15,12 @@ async fn ocra(server: &Server) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn challenge_is_posed_answered_and_watched() {
+async fn challenge_is_issued_answered_and_polled() {
     let server = Server::start().await;
     ocra(&server).await;
-    let posed = server.post("/validate/check", "user=alice&pass=pin&data=11111111").await;
-    assert_eq!(posed.value(), false);
-    let detail = posed.json()["detail"].clone();
+    let issued = server.post("/validate/check", "user=alice&pass=pin&data=11111111").await;
+    assert_eq!(issued.value(), false);
+    let detail = issued.json()["detail"].clone();
     let transaction = detail["transactionid"].as_str().unwrap().to_owned();
     assert_eq!((&detail["challenge"], &detail["request"]), (&json!("11111111"), &json!("11111111")));
     assert_eq!((&detail["linotp_tokenserial"], &detail["linotp_tokentype"]), (&json!("O1"), &json!("ocra2")));
@@ -33,11 +33,11 @@ async fn challenge_is_posed_answered_and_watched() {
     let wrong = server.post("/validate/check_t", &format!("transactionid={transaction}&pass=000000")).await;
     assert_eq!(wrong.value(), json!({"value": false, "failcount": 1}));
     let status = |form: &str| format!("transactionid={transaction}&{form}");
-    let watched = server.post("/validate/check_status", &status("user=alice&pass=pin")).await;
-    assert_eq!(watched.value(), true);
+    let polled = server.post("/validate/check_status", &status("user=alice&pass=pin")).await;
+    assert_eq!(polled.value(), true);
     let open = json!({"received_count": 1, "received_tan": true, "valid_tan": false, "message": url,
         "status": "open", "token": {"serial": "O1", "type": "ocra2"}});
-    assert_eq!(watched.json()["detail"], json!({"transactions": {transaction.clone(): open}}));
+    assert_eq!(polled.json()["detail"], json!({"transactions": {transaction.clone(): open}}));
     assert_eq!(server.post("/validate/check_status", &status("pass=nip")).await.value(), false);
     assert_eq!(server.post("/validate/check_status", "pass=pin").await.value(), false);
 
@@ -45,9 +45,9 @@ async fn challenge_is_posed_answered_and_watched() {
     assert_eq!(detail["transaction_id"], *transaction);
     let wrong = format!("user=alice&transaction_id={transaction}&pass=000000");
     assert_eq!(server.post("/validate/check", &wrong).await.value(), false);
-    let watched = format!("transaction_id={transaction}&pass=pin");
-    let watched = server.post("/validate/check_status", &watched).await.json();
-    assert_eq!(watched["detail"]["transactions"][&transaction]["received_count"], 2);
+    let polled = format!("transaction_id={transaction}&pass=pin");
+    let polled = server.post("/validate/check_status", &polled).await.json();
+    assert_eq!(polled["detail"]["transactions"][&transaction]["received_count"], 2);
 
     let other = format!("transactionid={transaction}&pass=243178&token_type=hmac");
     let other = server.post("/validate/check_t", &other).await;
@@ -86,9 +86,9 @@ async fn unknown_transactions_and_missing_parameters() {
 async fn challenge_by_serial_without_pin() {
     let server = Server::start().await;
     ocra(&server).await;
-    let posed = server.post("/validate/check_s", "serial=O1&data=22222222").await;
-    assert_eq!((posed.value(), &posed.json()["detail"]["challenge"]), (json!(false), &json!("22222222")));
-    let transaction = posed.json()["detail"]["transactionid"].as_str().unwrap().to_owned();
+    let issued = server.post("/validate/check_s", "serial=O1&data=22222222").await;
+    assert_eq!((issued.value(), &issued.json()["detail"]["challenge"]), (json!(false), &json!("22222222")));
+    let transaction = issued.json()["detail"]["transactionid"].as_str().unwrap().to_owned();
     let answer = server.post("/validate/check", &format!("user=alice&pass=653583&state={transaction}")).await;
     assert_eq!(answer.value(), true);
     let picture = server.post("/validate/check_s", "serial=O1&data=22222222&qr=png").await;
@@ -100,13 +100,13 @@ async fn challenge_by_serial_without_pin() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn roll_out_shows_secret_then_nonce() {
+async fn rollout_returns_secret_then_nonce() {
     let server = Server::start().await;
     let admin = server.admin().await;
     server.realm(&admin).await;
-    let begun =
+    let started =
         admin.post("/admin/init", "type=ocra2&serial=R1&genkey=1&sharedsecret=1&user=alice").await.json();
-    let detail = &begun["detail"];
+    let detail = &started["detail"];
     let secret = detail["sharedsecret"].as_str().unwrap();
     let import = format!("lseqr://init?sh={secret}&os=OCRA-1%3AHOTP-SHA256-6%3AC-QA64&se=R1");
     assert_eq!((&detail["app_import"], &detail["ocraurl"]["value"]), (&json!(import), &json!(import)));
@@ -123,15 +123,15 @@ async fn roll_out_shows_secret_then_nonce() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_answer_has_to_come_from_the_station_that_asked() {
+async fn response_must_come_from_the_same_calling_station() {
     let server = Server::start().await;
     ocra(&server).await;
-    let posed = server
+    let issued = server
         .post("/validate/check", "user=alice&pass=pin&data=11111111&calling_station_id=laptop")
         .await
         .json();
     let answer =
-        format!("user=alice&pass=243178&state={}", posed["detail"]["transactionid"].as_str().unwrap());
+        format!("user=alice&pass=243178&state={}", issued["detail"]["transactionid"].as_str().unwrap());
     for (station, accepted) in [("", false), ("elsewhere", false), ("laptop", true)] {
         let reply = server.post("/validate/check", &format!("{answer}&calling_station_id={station}")).await;
         assert_eq!(reply.value(), accepted, "{station}");

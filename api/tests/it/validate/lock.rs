@@ -4,24 +4,24 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::everywhere::Trio;
-use crate::server::{Admin, OTPS, PATIENCE, Server};
+use crate::server::{Admin, OTPS, Server, TEST_TIMEOUT};
+use crate::test_cluster::TestCluster;
 
 async fn log_in(server: &Server, otp: &str) -> Value {
     server.post("/validate/check", &format!("user=alice&pass=mypin{otp}")).await.value()
 }
 
 /// Sends ten wrong OTPs, rotating through the nodes.
-async fn guess(trio: &Trio) {
-    for server in trio.servers.iter().cycle().take(10) {
+async fn guess(cluster: &TestCluster) {
+    for server in cluster.servers.iter().cycle().take(10) {
         assert_eq!(log_in(server, "000000").await, false);
     }
 }
 
 /// Returns each node's lock expiry and fail counter.
-async fn shown(trio: &Trio, admin: &Admin<'_>) -> Vec<(Value, Value)> {
+async fn lock_states(cluster: &TestCluster, admin: &Admin<'_>) -> Vec<(Value, Value)> {
     let mut shown = Vec::new();
-    for server in &trio.servers {
+    for server in &cluster.servers {
         let rows = admin.at(server).get("/admin/show?serial=H1").await.value();
         let row = &rows["data"][0];
         shown.push((row["LinOtp.LockedUntil"].clone(), row["LinOtp.FailCount"].clone()));
@@ -30,41 +30,45 @@ async fn shown(trio: &Trio, admin: &Admin<'_>) -> Vec<(Value, Value)> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn three_nodes_agree_when_a_lock_ends() {
-    let trio = Trio::start().await;
-    let [first, second, third] = trio.servers.as_slice() else { panic!("three nodes") };
+async fn three_nodes_agree_on_lock_expiry() {
+    let cluster = TestCluster::start().await;
+    let [first, second, third] = cluster.servers.as_slice() else { panic!("three nodes") };
     let admin = first.admin().await;
     first.realm(&admin).await;
     admin.enroll("H1", "user=alice&pin=mypin").await;
 
     // In a new cluster, locks expire after 15 minutes.
-    guess(&trio).await;
-    let seen = shown(&trio, &admin).await;
+    guess(&cluster).await;
+    let seen = lock_states(&cluster, &admin).await;
     assert!(seen[0].0.as_str().is_some_and(|end| end.ends_with(" GMT")), "{seen:?}");
     assert!(seen.iter().all(|one| *one == seen[0]) && seen[0].1 == 10, "{seen:?}");
-    for server in &trio.servers {
+    for server in &cluster.servers {
         assert_eq!(log_in(server, OTPS[0]).await, false);
     }
     let own = admin.at(second).get("/api/v2/tokens/H1").await.value();
     assert!(own["usageData"]["lockedUntil"].is_string(), "{own}");
 
     admin.at(second).post("/admin/reset", "serial=H1").await;
-    assert_eq!(shown(&trio, &admin).await, vec![(Value::Null, json!(0)); 3]);
+    assert_eq!(lock_states(&cluster, &admin).await, vec![(Value::Null, json!(0)); 3]);
     assert_eq!(log_in(third, OTPS[0]).await, true);
 
     let policy = "name=soon&scope=authentication&action=lock_ends%3D1s&realm=*&user=*";
     assert_eq!(admin.post("/system/setPolicy", policy).await.status, 200);
-    guess(&trio).await;
+    guess(&cluster).await;
     let begin = Instant::now();
-    let mut turns = trio.servers.iter().cycle();
+    let mut nodes = cluster.servers.iter().cycle();
     // While locked, the correct OTP is rejected but not consumed.
-    while log_in(turns.next().unwrap(), OTPS[1]).await != true {
-        assert!(begin.elapsed() < PATIENCE, "the lock did not expire: {:?}", shown(&trio, &admin).await);
+    while log_in(nodes.next().unwrap(), OTPS[1]).await != true {
+        assert!(
+            begin.elapsed() < TEST_TIMEOUT,
+            "the lock did not expire: {:?}",
+            lock_states(&cluster, &admin).await
+        );
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    for server in &trio.servers {
+    for server in &cluster.servers {
         assert_eq!(log_in(server, OTPS[1]).await, false, "the OTP is consumed on every node");
     }
     // Replaying the last accepted OTP does not count as a failure.
-    assert_eq!(shown(&trio, &admin).await, vec![(Value::Null, json!(0)); 3]);
+    assert_eq!(lock_states(&cluster, &admin).await, vec![(Value::Null, json!(0)); 3]);
 }

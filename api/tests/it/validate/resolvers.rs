@@ -42,7 +42,7 @@ async fn accept(store: &TcpListener) -> TcpStream {
 /// Two hundred logins wait on an LDAP server and a database that accept connections but never respond. Users from a
 /// passwd file are unaffected.
 #[tokio::test]
-async fn logins_of_other_stores_do_not_wait_for_a_dead_one() {
+async fn dead_resolver_does_not_block_other_logins() {
     let server = Arc::new(Server::start().await);
     let admin = server.admin().await;
     server.realm(&admin).await;
@@ -97,7 +97,7 @@ async fn logins_of_other_stores_do_not_wait_for_a_dead_one() {
 
 /// Querying them sequentially would exceed the request timeout. The passwd user must succeed on the first attempt.
 #[tokio::test]
-async fn stores_that_die_together_cost_no_login() {
+async fn login_succeeds_when_several_resolvers_fail() {
     let server = Server::start().await;
     let admin = server.admin().await;
     server.realm(&admin).await;
@@ -126,7 +126,7 @@ async fn stores_that_die_together_cost_no_login() {
 
 /// Uses the same requests as LinOTP's web interface.
 #[tokio::test(flavor = "multi_thread")]
-async fn imported_users_log_in_with_their_passwords_until_the_file_forgets_them() {
+async fn imported_users_can_log_in_until_removed() {
     let server = Server::start().await;
     let admin = server.admin().await;
     let import = async |file: &str, more: &str| {
@@ -144,8 +144,8 @@ async fn imported_users_log_in_with_their_passwords_until_the_file_forgets_them(
     assert_eq!(import("alice,1\nalice,2", "").await.error().0, -311);
     assert_eq!(admin.post("/tools/import_users", "resolver=imported").await.error().0, 905);
     // A dry run reports the same errors as a real import, in either format.
-    let crowd: Vec<String> = (1..30_000).map(|number| format!("u{number}:x:{number}")).collect();
-    let form = format!("resolver=crowd&format=passwd&dryrun=true&file={}", crowd.join("%0A"));
+    let many_users: Vec<String> = (1..30_000).map(|number| format!("u{number}:x:{number}")).collect();
+    let form = format!("resolver=crowd&format=passwd&dryrun=true&file={}", many_users.join("%0A"));
     assert!(admin.post("/tools/import_users", &form).await.error().1.contains("use a database"));
 
     let form = "realm=staff&resolvers=useridresolver.SQLIdResolver.IdResolver.imported";

@@ -5,7 +5,7 @@ use serde_json::json;
 use crate::server::{OTPS, Server};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_logs_in_is_told_when_the_configuration_allows_it() {
+async fn attributes_are_returned_only_if_enabled() {
     let server = Server::start().await;
     let admin = server.admin().await;
     server.realm(&admin).await;
@@ -18,8 +18,8 @@ async fn who_logs_in_is_told_when_the_configuration_allows_it() {
     let attributes = &answer.value()["attributes"];
     assert_eq!(attributes["username"], "alice");
     for name in ["surname", "mobile", "phone", "givenname", "email"] {
-        let told = attributes.get(name).unwrap_or_else(|| panic!("{name} is missing in {attributes}"));
-        assert!(told.is_string(), "{attributes}");
+        let value = attributes.get(name).unwrap_or_else(|| panic!("{name} is missing in {attributes}"));
+        assert!(value.is_string(), "{attributes}");
     }
     // A replayed OTP reveals no attributes.
     let answer = server.post("/validate/samlcheck", &login(OTPS[1])).await;

@@ -24,7 +24,7 @@ pub(crate) struct AdminContext {
     pub(crate) rights: AdminView,
     /// Cluster time.
     pub(crate) now: UnixMillis,
-    place: Section,
+    section: Section,
     administrator: String,
     health: Option<Health>,
     serious_findings: usize,
@@ -34,7 +34,7 @@ impl AdminContext {
     pub(crate) async fn open(call: &Call, place: Section) -> Result<Self, Failure> {
         // Local state is at least as recent as the state that validated the session. Using it lets pages with local
         // access work without a quorum.
-        let rights = call.shared.node.rights_of(&call.caller).await?.map_err(Failure::Unread)?;
+        let rights = call.shared.node.rights_of(&call.caller).await?.map_err(Failure::Unaudited)?;
         let health = match rights.has_anywhere("cluster/read") {
             true => Some(call.shared.extension::<HealthCache>().health(&call.shared.node).await),
             false => None,
@@ -48,7 +48,7 @@ impl AdminContext {
             csrf: call.session.as_ref().map(|session| session.claims.csrf.clone()).unwrap_or_default(),
             rights,
             now: call.shared.node.store().now(),
-            place,
+            section: place,
             administrator: call
                 .caller
                 .administrator
@@ -66,39 +66,39 @@ impl AdminContext {
     }
 
     /// Fails unless the administrator has `right` in some realm, so that a page can deny access up front.
-    pub(crate) fn need(&self, right: &str) -> Result<(), Refusal> {
+    pub(crate) fn require(&self, right: &str) -> Result<(), Refusal> {
         let refused = || Refusal::NotAllowed(format!("you do not have the permission '{right}'"));
         self.may(right).then_some(()).ok_or_else(refused)
     }
 
-    fn places(&self) -> Vec<Section> {
+    fn visible_sections(&self) -> Vec<Section> {
         let needed = |place: &Section| match place {
             Section::Tokens => "admin/show",
             Section::Users => "admin/userlist",
             Section::Audit => "audit/view",
-            Section::Policies | Section::Stores | Section::Messages | Section::Settings => "system/read",
+            Section::Policies | Section::Resolvers | Section::Messages | Section::Settings => "system/read",
             Section::Cluster => "cluster/read",
         };
-        let all = Section::DAILY.into_iter().chain(Section::SET_UP);
+        let all = Section::PRIMARY.into_iter().chain(Section::CONFIGURATION);
         all.filter(|place| self.may(needed(place))).collect()
     }
 
     pub(crate) fn page(&self, title: &str, content: &Markup, notice: Option<Notice<'_>>) -> Reply {
-        let frame = AdminLayout {
+        let layout = AdminLayout {
             language: self.language,
-            place: self.place,
-            places: &self.places(),
+            section: self.section,
+            visible_sections: &self.visible_sections(),
             administrator: &self.administrator,
             csrf: &self.csrf,
             health: self.health,
             serious_findings: self.serious_findings,
             notice,
         };
-        web_page(frame.page(title, content))
+        web_page(layout.page(title, content))
     }
 
     /// Renders the page with the flash message from the previous form, if any.
-    pub(crate) fn answer(&self, call: &Call, title: &str, content: &Markup) -> Reply {
+    pub(crate) fn page_with_flash(&self, call: &Call, title: &str, content: &Markup) -> Reply {
         let (did, about) = (call.params.text("did"), call.params.text("about"));
         match did.and_then(|what| {
             flash::message(
@@ -110,7 +110,7 @@ impl AdminContext {
             )
         }) {
             Some((text, undo)) => {
-                self.page(title, content, Some(Notice { tone: Tone::Good, text: &text, undo }))
+                self.page(title, content, Some(Notice { tone: Tone::Success, text: &text, undo }))
             }
             None => self.page(title, content, None),
         }
@@ -127,16 +127,16 @@ impl AdminContext {
         all.any(|right| right.starts_with("admin/init"))
     }
 
-    pub(crate) fn when(&self, call: &Call, at: UnixMillis) -> Timestamp {
-        local_time::when(&call.shared.node.configuration().zone, self.now, at)
+    pub(crate) fn timestamp(&self, call: &Call, at: UnixMillis) -> Timestamp {
+        local_time::localize(&call.shared.node.configuration().zone, self.now, at)
     }
 }
 
 /// `GET /manage/`: redirects to the first section that the administrator may view.
 pub(crate) async fn start(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
-    match ctx.places().first() {
-        Some(place) => Ok(see_other(place.address())),
+    match ctx.visible_sections().first() {
+        Some(place) => Ok(see_other(place.url())),
         None => Err(Refusal::NotAllowed("no policy grants you any permissions yet".to_owned()).into()),
     }
 }

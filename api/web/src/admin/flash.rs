@@ -7,28 +7,28 @@ use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_http::say;
 
 use crate::components::Form;
-use crate::components::form::encoded;
-use crate::components::token::token_address;
+use crate::components::form::url_encode;
+use crate::components::token::token_url;
 
 pub(crate) struct Flash<'a> {
-    pub(crate) what: &'a str,
+    pub(crate) action: &'a str,
     /// The serial or name of the affected object.
-    pub(crate) about: &'a str,
+    pub(crate) subject: &'a str,
     pub(crate) count: usize,
 }
 
 impl Flash<'_> {
     /// Redirects to `page` with this message in the query string.
-    pub(crate) fn back_to(&self, page: &str) -> Reply {
+    pub(crate) fn redirect_to(&self, page: &str) -> Reply {
         let (page, former) = page.split_once('?').unwrap_or((page, ""));
         let kept = former.split('&').filter(|pair| {
             !pair.is_empty()
                 && !["did=", "about=", "count=", "ask="].iter().any(|name| pair.starts_with(name))
         });
         let mut pairs: Vec<String> = kept.map(str::to_owned).collect();
-        pairs.push(format!("did={}", encoded(self.what)));
-        if !self.about.is_empty() {
-            pairs.push(format!("about={}", encoded(self.about)));
+        pairs.push(format!("did={}", url_encode(self.action)));
+        if !self.subject.is_empty() {
+            pairs.push(format!("about={}", url_encode(self.subject)));
         }
         if self.count != 1 {
             pairs.push(format!("count={}", self.count));
@@ -74,14 +74,14 @@ pub(crate) fn message(
         "switch" => ("is now active", "ist jetzt aktiv", ""),
         _ => return None,
     };
-    let deed = language.say(english, german);
+    let label = language.say(english, german);
     let count = count.and_then(|count| count.parse::<u64>().ok()).unwrap_or(1);
     let text = match count {
-        1 => format!("{about} {deed}"),
-        _ => say!(language, "{count} tokens {deed}", "{count} Token {deed}"),
+        1 => format!("{about} {label}"),
+        _ => say!(language, "{count} tokens {label}", "{count} Token {label}"),
     };
     let undo = (!opposite.is_empty() && !about.is_empty()).then(|| {
-        let action = token_address(about);
+        let action = token_url(about);
         Form { action: &action, csrf }.button("bare", "action", opposite, language.say("Undo", "Rückgängig"))
     });
     Some((text, undo))

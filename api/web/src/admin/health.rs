@@ -10,43 +10,43 @@ use tessera_node::Node;
 
 use crate::layout::Health;
 
-const AGE_MAX: Duration = Duration::from_secs(3);
+const MAX_AGE: Duration = Duration::from_secs(3);
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct HealthCache(Arc<Mutex<Last>>);
+pub(crate) struct HealthCache(Arc<Mutex<CacheEntry>>);
 
 #[derive(Debug, Default)]
-struct Last {
+struct CacheEntry {
     health: Option<Health>,
-    asked: Option<Instant>,
+    requested_at: Option<Instant>,
 }
 
 impl HealthCache {
     /// Returns the cached health. Waits only if nothing is cached yet.
     pub(crate) async fn health(&self, node: &Node) -> Health {
-        let (known, is_due) = self.look();
+        let (known, is_due) = self.check_cache();
         match known {
             Some(health) => {
                 if is_due {
                     let (pulse, node) = (self.clone(), node.clone());
-                    tokio::spawn(async move { pulse.ask(&node).await });
+                    tokio::spawn(async move { pulse.refresh(&node).await });
                 }
                 health
             }
-            None => self.ask(node).await,
+            None => self.refresh(node).await,
         }
     }
 
-    fn look(&self) -> (Option<Health>, bool) {
+    fn check_cache(&self) -> (Option<Health>, bool) {
         let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_due = last.asked.is_none_or(|asked| asked.elapsed() > AGE_MAX);
+        let is_due = last.requested_at.is_none_or(|asked| asked.elapsed() > MAX_AGE);
         if is_due {
-            last.asked = Some(Instant::now());
+            last.requested_at = Some(Instant::now());
         }
         (last.health, is_due)
     }
 
-    async fn ask(&self, node: &Node) -> Health {
+    async fn refresh(&self, node: &Node) -> Health {
         let members = node.members().await;
         let warns = |status| !tessera_node::warnings(status).is_empty();
         let health = Health {

@@ -9,8 +9,8 @@ use super::status::StatusStyle;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Event {
-    pub(crate) when: Timestamp,
-    pub(crate) what: EventKind,
+    pub(crate) timestamp: Timestamp,
+    pub(crate) kind: EventKind,
     pub(crate) client: String,
     pub(crate) serial: String,
     pub(crate) node: String,
@@ -19,7 +19,7 @@ pub(crate) struct Event {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum EventKind {
     LoggedIn,
-    Asked,
+    Challenged,
     WrongCode,
     WrongPin,
     /// Any other rejection, with the server's reason.
@@ -27,26 +27,26 @@ pub(crate) enum EventKind {
     /// An API call other than a login.
     Call {
         path: String,
-        by: String,
+        administrator: String,
         success: bool,
     },
 }
 
 impl EventKind {
-    pub(crate) const fn look(&self) -> StatusStyle {
+    pub(crate) const fn style(&self) -> StatusStyle {
         match self {
-            Self::LoggedIn => StatusStyle::Well,
-            Self::Asked | Self::Call { success: true, .. } => StatusStyle::Off,
+            Self::LoggedIn => StatusStyle::Healthy,
+            Self::Challenged | Self::Call { success: true, .. } => StatusStyle::Off,
             Self::WrongCode | Self::WrongPin | Self::Refused(_) | Self::Call { success: false, .. } => {
-                StatusStyle::Stop
+                StatusStyle::Error
             }
         }
     }
 
     /// Returns the label, followed by the administrator's name if there is one.
     pub(crate) fn text(&self, language: Language) -> String {
-        let words = self.words(language);
-        if let Self::Call { by, .. } = self
+        let words = self.label(language);
+        if let Self::Call { administrator: by, .. } = self
             && !by.is_empty()
         {
             return format!("{words} ({by})");
@@ -54,19 +54,19 @@ impl EventKind {
         words
     }
 
-    pub(crate) fn words(&self, language: Language) -> String {
+    pub(crate) fn label(&self, language: Language) -> String {
         let refused = |what: &str| format!("{}: {what}", language.say("Rejected", "Abgelehnt"));
         let (english, german) = match self {
             Self::LoggedIn => ("Logged in", "Angemeldet"),
-            Self::Asked => ("Code requested", "Code angefordert"),
+            Self::Challenged => ("Code requested", "Code angefordert"),
             Self::WrongCode => ("Wrong code", "Falscher Code"),
             Self::WrongPin => ("Wrong PIN or password", "Falsche PIN oder falsches Passwort"),
             Self::Refused(detail) => {
-                return labels::reason(language, detail).map_or_else(|| refused(detail), str::to_owned);
+                return labels::reason_label(language, detail).map_or_else(|| refused(detail), str::to_owned);
             }
             Self::Call { path, success, .. } => {
-                let deed = labels::text(language, path).map_or_else(|| path.clone(), str::to_owned);
-                return if *success { deed } else { refused(&deed) };
+                let label = labels::action_label(language, path).map_or_else(|| path.clone(), str::to_owned);
+                return if *success { label } else { refused(&label) };
             }
         };
         language.say(english, german).to_owned()
@@ -78,8 +78,8 @@ pub(crate) fn list(language: Language, events: &[Event]) -> Markup {
         ol.events {
             @for event in events {
                 li {
-                    (event.when.short(language))
-                    span { (event.what.text(language)) }
+                    (event.timestamp.short(language))
+                    span { (event.kind.text(language)) }
                     @if !event.client.is_empty() { span.soft { (event.client) } }
                 }
             }
@@ -102,8 +102,8 @@ pub(crate) fn table(language: Language, events: &[Event]) -> Markup {
             tbody {
                 @for event in events {
                     tr {
-                        td.soft { (event.when.long(language)) }
-                        td { (event.what.look().state(&event.what.text(language))) }
+                        td.soft { (event.timestamp.long(language)) }
+                        td { (event.kind.style().badge(&event.kind.text(language))) }
                         td { (event.client) }
                         td.soft { (event.serial) }
                         td.end.soft { (event.node) }

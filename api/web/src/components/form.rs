@@ -1,7 +1,7 @@
 //! Forms and form controls.
 
 use maud::{Markup, Render, html};
-pub(crate) use tessera_api_http::page::encoded;
+pub(crate) use tessera_api_http::page::url_encode;
 
 use super::Icon;
 
@@ -13,7 +13,7 @@ pub(crate) struct Form<'a> {
 }
 
 impl Form<'_> {
-    pub(crate) fn around(&self, class: &str, content: &Markup) -> Markup {
+    pub(crate) fn wrap(&self, class: &str, content: &Markup) -> Markup {
         html! {
             form.(class) method="post" action=(self.action) { (hidden("csrf_token", self.csrf)) (content) }
         }
@@ -21,7 +21,7 @@ impl Form<'_> {
 
     /// Renders a form that consists of a single button.
     pub(crate) fn button(&self, class: &str, name: &str, value: &str, text: &str) -> Markup {
-        self.around("", &html! { button.button.(class) name=(name) value=(value) { (text) } })
+        self.wrap("", &html! { button.button.(class) name=(name) value=(value) { (text) } })
     }
 }
 
@@ -58,7 +58,7 @@ pub(crate) fn text(name: &str, kind: &str, value: &str) -> Markup {
 }
 
 /// Renders a `<select>` from `(value, label)` pairs.
-pub(crate) fn choice(name: &str, options: &[(&str, &str)], chosen: &str) -> Markup {
+pub(crate) fn dropdown(name: &str, options: &[(&str, &str)], chosen: &str) -> Markup {
     html! {
         select.input name=(name) id=(name) {
             @for (value, text) in options { option value=(value) selected[*value == chosen] { (text) } }
@@ -66,7 +66,7 @@ pub(crate) fn choice(name: &str, options: &[(&str, &str)], chosen: &str) -> Mark
     }
 }
 
-pub(crate) fn tick(name: &str, value: &str, is_ticked: bool, text: &str) -> Markup {
+pub(crate) fn checkbox(name: &str, value: &str, is_ticked: bool, text: &str) -> Markup {
     html! {
         label.tick { input type="checkbox" name=(name) value=(value) checked[is_ticked]; span { (text) } }
     }

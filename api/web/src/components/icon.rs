@@ -10,7 +10,7 @@ pub(crate) enum Icon {
     Shield,
     ShieldChecked,
     Lines,
-    Store,
+    Database,
     Message,
     Sliders,
     Cluster,
@@ -48,7 +48,7 @@ impl Icon {
                 r#"<path d="m10 2.5 6 2v5c0 4-2.6 6.6-6 8-3.4-1.4-6-4-6-8v-5z"/><path d="m7.25 9.75 2 2 3.5-4"/>"#
             }
             Self::Lines => r#"<path d="M4 5.5h12M4 10h12M4 14.5h7"/>"#,
-            Self::Store => {
+            Self::Database => {
                 r#"<ellipse cx="10" cy="5" rx="6" ry="2.25"/><path d="M4 5v10c0 1.25 2.7 2.25 6 2.25s6-1 6-2.25V5M4 10c0 1.25 2.7 2.25 6 2.25s6-1 6-2.25"/>"#
             }
             Self::Message => r#"<path d="M3 4.75h14v9H9.5L6 16.5v-2.75H3z"/>"#,

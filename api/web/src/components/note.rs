@@ -7,29 +7,29 @@ use super::Icon;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Tone {
     #[default]
-    Plain,
-    Good,
+    Info,
+    Success,
     Warn,
-    Stop,
+    Error,
 }
 
 impl Tone {
     pub(crate) const fn class(self) -> &'static str {
         match self {
-            Self::Plain => "",
-            Self::Good => "good",
+            Self::Info => "",
+            Self::Success => "good",
             Self::Warn => "warn",
-            Self::Stop => "stop",
+            Self::Error => "stop",
         }
     }
 
     /// Returns an icon, so that the tone does not depend on colour alone.
     pub(crate) const fn icon(self) -> Icon {
         match self {
-            Self::Plain => Icon::Question,
-            Self::Good => Icon::ShieldChecked,
+            Self::Info => Icon::Question,
+            Self::Success => Icon::ShieldChecked,
             Self::Warn => Icon::Warning,
-            Self::Stop => Icon::Lock,
+            Self::Error => Icon::Lock,
         }
     }
 }
@@ -43,12 +43,12 @@ pub(crate) struct Note<'a> {
 }
 
 impl Note<'_> {
-    pub(crate) fn small(&self) -> Markup {
+    pub(crate) fn inline(&self) -> Markup {
         self.with_class("")
     }
 
     /// Renders the note as the prominent summary at the top of a page.
-    pub(crate) fn answer(&self) -> Markup {
+    pub(crate) fn banner(&self) -> Markup {
         self.with_class("answer")
     }
 

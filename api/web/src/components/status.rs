@@ -5,7 +5,7 @@ use maud::{Markup, Render, html};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StatusStyle {
     /// A dot.
-    Well,
+    Healthy,
     /// A ring, for disabled or neutral states.
     Off,
     /// A dashed ring, for pending states.
@@ -13,17 +13,17 @@ pub(crate) enum StatusStyle {
     /// A diamond.
     Warn,
     /// A square.
-    Stop,
+    Error,
 }
 
 impl StatusStyle {
-    pub(crate) fn state(self, text: &dyn Render) -> Markup {
+    pub(crate) fn badge(self, text: &dyn Render) -> Markup {
         let class = match self {
-            Self::Well => "",
+            Self::Healthy => "",
             Self::Off => "off",
             Self::New => "new",
             Self::Warn => "warn",
-            Self::Stop => "stop",
+            Self::Error => "stop",
         };
         html! { span.state.(class) { (text.render()) } }
     }

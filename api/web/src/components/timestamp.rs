@@ -9,15 +9,8 @@ use tessera_api_http::say;
 pub(crate) enum Day {
     Today,
     Yesterday,
-    ThisYear {
-        month: u8,
-        day: u8,
-    },
-    Other {
-        year: u16,
-        month: u8,
-        day: u8,
-    },
+    ThisYear { month: u8, day: u8 },
+    Other { year: u16, month: u8, day: u8 },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -87,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn days_are_told_as_people_do() {
+    fn formats_relative_dates() {
         let when = |day| Timestamp { exact: "2026-12-17T16:20:00Z".to_owned(), day, hour: 17, minute: 5 };
         for (day, short, long) in [
             (Day::Today, ">17:05<", ">17:05<"),

@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use super::Icon;
-use super::form::encoded;
+use super::form::url_encode;
 use super::status::StatusStyle;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,10 +23,10 @@ impl TokenTypeLabel {
     /// Apps and hardware tokens share the same types. A generated serial prefix indicates an app, and any other serial
     /// an imported hardware token.
     pub(crate) fn of(token_type: &str, serial: &str) -> Self {
-        let is_made_here = ["TOTP", "OATH", "HMAC", "LSTO"].iter().any(|prefix| serial.starts_with(prefix));
+        let is_generated = ["TOTP", "OATH", "HMAC", "LSTO"].iter().any(|prefix| serial.starts_with(prefix));
         let token_type = token_type.to_ascii_lowercase();
         let (icon, names) = match token_type.as_str() {
-            "hmac" | "totp" if is_made_here => (Icon::Phone, ["Authenticator app", "Authenticator-App"]),
+            "hmac" | "totp" if is_generated => (Icon::Phone, ["Authenticator app", "Authenticator-App"]),
             "hmac" | "totp" => (Icon::Token, ["Hardware token", "Hardware-Token"]),
             "motp" => (Icon::Phone, ["mOTP app", "mOTP-App"]),
             "sms" => (Icon::Message, ["SMS", "SMS"]),
@@ -54,7 +54,7 @@ impl TokenTypeLabel {
         language.say(english, german)
     }
 
-    pub(crate) fn show(self, language: Language) -> Markup {
+    pub(crate) fn render(self, language: Language) -> Markup {
         html! { span.kind { (self.icon) (self.name(language)) } }
     }
 }
@@ -66,14 +66,14 @@ pub(crate) enum State {
     Locked,
     Disabled,
     /// Past its validity period or usage limit.
-    Ended,
-    NotYet,
+    Expired,
+    NotYetValid,
     /// Expires in this many days.
-    EndsIn(u64),
+    ExpiresIn(u64),
     NeverUsed,
-    InStock,
-    Unconnected,
-    Damaged,
+    Unassigned,
+    Unpaired,
+    Corrupt,
     /// Not allowed by a policy or by the token's scope.
     Forbidden,
 }
@@ -81,32 +81,34 @@ pub(crate) enum State {
 impl State {
     pub(crate) fn text(self, language: Language) -> String {
         let (english, german) = match self {
-            Self::EndsIn(0) => ("Expires today", "Läuft heute ab"),
-            Self::EndsIn(1) => ("Expires tomorrow", "Läuft morgen ab"),
-            Self::EndsIn(days) => return say!(language, "Expires in {days} days", "Läuft in {days} Tagen ab"),
+            Self::ExpiresIn(0) => ("Expires today", "Läuft heute ab"),
+            Self::ExpiresIn(1) => ("Expires tomorrow", "Läuft morgen ab"),
+            Self::ExpiresIn(days) => {
+                return say!(language, "Expires in {days} days", "Läuft in {days} Tagen ab");
+            }
             Self::Ready => ("Ready", "Bereit"),
             Self::Locked => ("Locked", "Gesperrt"),
             Self::Disabled => ("Disabled", "Deaktiviert"),
-            Self::Ended => ("Expired", "Abgelaufen"),
-            Self::NotYet => ("Not valid yet", "Noch nicht gültig"),
-            Self::Unconnected => ("Setup incomplete", "Nicht eingerichtet"),
+            Self::Expired => ("Expired", "Abgelaufen"),
+            Self::NotYetValid => ("Not valid yet", "Noch nicht gültig"),
+            Self::Unpaired => ("Setup incomplete", "Nicht eingerichtet"),
             Self::NeverUsed => ("Never used", "Nie benutzt"),
-            Self::InStock => ("Unassigned", "Nicht zugewiesen"),
-            Self::Damaged => ("Corrupt", "Beschädigt"),
+            Self::Unassigned => ("Unassigned", "Nicht zugewiesen"),
+            Self::Corrupt => ("Corrupt", "Beschädigt"),
             Self::Forbidden => ("Not allowed", "Nicht erlaubt"),
         };
         language.say(english, german).to_owned()
     }
 
-    pub(crate) fn show(self, language: Language) -> Markup {
-        let look = match self {
-            Self::Ready => StatusStyle::Well,
-            Self::Locked | Self::Damaged | Self::Ended | Self::Forbidden => StatusStyle::Stop,
-            Self::Disabled | Self::InStock | Self::NotYet | Self::Unconnected => StatusStyle::Off,
-            Self::EndsIn(_) => StatusStyle::Warn,
+    pub(crate) fn render(self, language: Language) -> Markup {
+        let style = match self {
+            Self::Ready => StatusStyle::Healthy,
+            Self::Locked | Self::Corrupt | Self::Expired | Self::Forbidden => StatusStyle::Error,
+            Self::Disabled | Self::Unassigned | Self::NotYetValid | Self::Unpaired => StatusStyle::Off,
+            Self::ExpiresIn(_) => StatusStyle::Warn,
             Self::NeverUsed => StatusStyle::New,
         };
-        look.state(&self.text(language))
+        style.badge(&self.text(language))
     }
 }
 
@@ -120,12 +122,12 @@ pub(crate) fn code_list(codes: &[String]) -> Markup {
 }
 
 /// Extracts the secret from an `otpauth` URL and splits it into groups of four.
-pub(crate) fn grouped(url: &str) -> String {
+pub(crate) fn grouped_secret(url: &str) -> String {
     let key = url.split(['?', '&']).find_map(|pair| pair.strip_prefix("secret=")).unwrap_or_default();
     let groups: Vec<&str> = key.as_bytes().chunks(4).filter_map(|group| str::from_utf8(group).ok()).collect();
     groups.join(" ")
 }
 
-pub(crate) fn token_address(serial: &str) -> String {
-    format!("/manage/tokens/{}", encoded(serial))
+pub(crate) fn token_url(serial: &str) -> String {
+    format!("/manage/tokens/{}", url_encode(serial))
 }

@@ -1,7 +1,7 @@
 //! Converts failures into error pages.
 
 use http::StatusCode;
-use tessera_api_http::error::{self, UNNUMBERED};
+use tessera_api_http::error::{self, GENERIC_CODE};
 use tessera_api_http::page::{ErrorPages, PageRequest};
 use tessera_api_http::reply::{Reply, ReplyOutcome, web_page};
 use tessera_core::decision::Refusal;
@@ -9,15 +9,15 @@ use tessera_core::decision::Refusal;
 use super::view::{ErrorKind, ErrorPage};
 use crate::layout::MinimalLayout;
 
-pub const ERROR_PAGES: ErrorPages = ErrorPages { refused, failed: explained };
+pub const ERROR_PAGES: ErrorPages = ErrorPages { refused: refusal_page, failed: server_error_page };
 
-pub(crate) fn refused(page_request: &PageRequest, refusal: &Refusal) -> Reply {
+pub(crate) fn refusal_page(page_request: &PageRequest, refusal: &Refusal) -> Reply {
     let (kind, status) = match refusal {
-        Refusal::NoSession => return page_request.to_login().ending(ReplyOutcome::Refused),
-        Refusal::StaleFactor => return page_request.redirect_via("confirm").ending(ReplyOutcome::Refused),
+        Refusal::NoSession => return page_request.to_login().outcome(ReplyOutcome::Refused),
+        Refusal::StaleFactor => return page_request.redirect_via("confirm").outcome(ReplyOutcome::Refused),
         Refusal::NotAllowed(_) if page_request.is_in_portal => (ErrorKind::NotOffered, StatusCode::FORBIDDEN),
         Refusal::NotAllowed(_) => (ErrorKind::Forbidden, StatusCode::FORBIDDEN),
-        Refusal::UnknownSerial(_) | Refusal::UnknownUser(_) => (ErrorKind::Missing, StatusCode::NOT_FOUND),
+        Refusal::UnknownSerial(_) | Refusal::UnknownUser(_) => (ErrorKind::NotFound, StatusCode::NOT_FOUND),
         Refusal::MissingParameter(_)
         | Refusal::InvalidParameter { .. }
         | Refusal::Usage(_)
@@ -38,32 +38,33 @@ pub(crate) fn refused(page_request: &PageRequest, refusal: &Refusal) -> Reply {
         | Refusal::TooManyTokensOfType(_)
         | Refusal::RealmFull(_)
         | Refusal::SentTooOften(_)
-        | Refusal::UnfitPin(_)
+        | Refusal::InvalidPin(_)
         | Refusal::PolicyName(_) => (ErrorKind::Refused, StatusCode::BAD_REQUEST),
     };
-    let number = Some(error::code(refusal)).filter(|number| *number != UNNUMBERED).unwrap_or_default();
-    page(page_request, kind, &refusal.to_string(), number).status(status).ending(ReplyOutcome::Refused)
+    let number = Some(error::code(refusal)).filter(|number| *number != GENERIC_CODE).unwrap_or_default();
+    page(page_request, kind, &refusal.to_string(), number).status(status).outcome(ReplyOutcome::Refused)
 }
 
 /// Replaces a bare 500 or 503 response with an error page.
-pub(crate) fn explained(page_request: &PageRequest, reply: Reply) -> Reply {
+pub(crate) fn server_error_page(page_request: &PageRequest, reply: Reply) -> Reply {
     let kind = match reply.status {
-        StatusCode::SERVICE_UNAVAILABLE => ErrorKind::Unknown,
-        StatusCode::INTERNAL_SERVER_ERROR => ErrorKind::Defect,
+        StatusCode::SERVICE_UNAVAILABLE => ErrorKind::Timeout,
+        StatusCode::INTERNAL_SERVER_ERROR => ErrorKind::Internal,
         _ => return reply,
     };
-    page(page_request, kind, "", 0).status(reply.status).ending(reply.ending)
+    page(page_request, kind, "", 0).status(reply.status).outcome(reply.outcome)
 }
 
 fn page(page_request: &PageRequest, kind: ErrorKind, detail: &str, number: i32) -> Reply {
     // Linking back to a rejected GET request would only fail again.
-    let back = if page_request.posts || kind == ErrorKind::Unknown {
-        page_request.own_or_home(&page_request.address)
+    let back = if page_request.is_post || kind == ErrorKind::Timeout {
+        page_request.safe_redirect_target(&page_request.address)
     } else {
         page_request.home()
     };
-    let fault = ErrorPage { kind, detail, number, request: &page_request.request, back };
-    let frame = MinimalLayout { language: page_request.language, site: "Tessera", home: page_request.home() };
-    let (title, _) = fault.words(page_request.language);
-    web_page(frame.page(title, &fault.show(page_request.language)))
+    let error = ErrorPage { kind, detail, number, request: &page_request.request_id, return_url: back };
+    let layout =
+        MinimalLayout { language: page_request.language, site: "Tessera", home: page_request.home() };
+    let (title, _) = error.title_and_text(page_request.language);
+    web_page(layout.page(title, &error.render(page_request.language)))
 }

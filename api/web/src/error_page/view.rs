@@ -13,7 +13,7 @@ pub(crate) struct ErrorPage<'a> {
     pub(crate) number: i32,
     /// The request ID, for searching the logs.
     pub(crate) request: &'a str,
-    pub(crate) back: &'a str,
+    pub(crate) return_url: &'a str,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,25 +22,25 @@ pub(crate) enum ErrorKind {
     Forbidden,
     /// No policy allows this self-service action.
     NotOffered,
-    Missing,
+    NotFound,
     /// The cluster timed out. The change may or may not have been applied.
-    Unknown,
-    Defect,
+    Timeout,
+    Internal,
 }
 
 impl ErrorPage<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
-        let (title, text) = self.words(language);
+    pub(crate) fn render(&self, language: Language) -> Markup {
+        let (title, text) = self.title_and_text(language);
         let note = Note {
-            tone: if self.kind == ErrorKind::Unknown { Tone::Warn } else { Tone::Stop },
+            tone: if self.kind == ErrorKind::Timeout { Tone::Warn } else { Tone::Error },
             title,
             text,
-            buttons: Some(button("main", self.back, None, self.button(language))),
+            buttons: Some(button("main", self.return_url, None, self.button(language))),
         };
         html! {
             div.work.person {
                 h1.hidden { (title) }
-                (note.answer())
+                (note.banner())
                 @if !self.detail.is_empty() {
                     p { (self.detail) @if self.number != 0 { " " span.code.soft { "ERR" (self.number) } } }
                 }
@@ -50,14 +50,14 @@ impl ErrorPage<'_> {
     }
 
     fn button(&self, language: Language) -> &'static str {
-        if self.kind == ErrorKind::Unknown {
+        if self.kind == ErrorKind::Timeout {
             language.say("Check status", "Status prüfen")
         } else {
             language.say("Back", "Zurück")
         }
     }
 
-    pub(crate) const fn words(&self, language: Language) -> (&'static str, &'static str) {
+    pub(crate) const fn title_and_text(&self, language: Language) -> (&'static str, &'static str) {
         match self.kind {
             ErrorKind::Refused => (language.say("The action failed", "Aktion fehlgeschlagen"), ""),
             ErrorKind::Forbidden => (
@@ -68,8 +68,8 @@ impl ErrorPage<'_> {
                 ),
             ),
             ErrorKind::NotOffered => (language.say("This is not available in self-service", "Das können Sie nicht selbst tun"), language.say("Contact your helpdesk.", "Ihr Helpdesk hilft weiter.")),
-ErrorKind::Missing => (language.say("Not found", "Nicht gefunden"), ""),
-            ErrorKind::Unknown => (
+ErrorKind::NotFound => (language.say("Not found", "Nicht gefunden"), ""),
+            ErrorKind::Timeout => (
                 language.say("The cluster did not respond in time", "Der Cluster hat nicht rechtzeitig geantwortet"),
                 language.say(
                     "Your change may still have been applied. Check before you try again.",
@@ -77,7 +77,7 @@ ErrorKind::Missing => (language.say("Not found", "Nicht gefunden"), ""),
                      versuchen.",
                 ),
             ),
-            ErrorKind::Defect => (
+            ErrorKind::Internal => (
                 language.say("Internal error", "Interner Fehler"),
                 language.say("See the node’s log for details.", "Details finden Sie im Log des Knotens."),
             ),

@@ -5,122 +5,127 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
 use tessera_core::decide::selfservice::account::OwnToken;
-use tessera_core::decide::selfservice::prove::{Aim, Watch};
-use tessera_core::record::{Stage, TokenType};
+use tessera_core::decide::selfservice::verify::{PollChallenges, VerifyPurpose};
+use tessera_core::record::{SessionStage, TokenType};
 
-use super::context::{PortalContext, among, form_action, next};
+use super::context::{PortalContext, find_token, form_action, next_url};
 use super::layout::FormError;
 use super::login::view::SecondStep;
 use super::second_factor::handler::{OpenChallenge, Step};
-use super::second_factor::view::{FactorInput, Question};
+use super::second_factor::view::{FactorForm, FactorInput};
 use super::{enroll, recovery, second_factor};
-use crate::components::form::encoded;
+use crate::components::form::url_encode;
 
 /// `ANY /selfservice/confirm`. On success, redirects to `next` or starts enrolling a token of type `then`.
 pub(crate) async fn confirm(mut call: Call) -> Result<Reply, Failure> {
-    let portal = PortalContext::also_at(&call, Stage::Password).await?;
-    let chosen =
-        call.params.filled("serial").map(|serial| among(&portal.account.proofs, serial)).transpose()?;
-    let wanted = form_action(&call);
-    let issued = match second_factor::handler::step(&mut call, Aim::SignIn, &wanted, chosen).await? {
-        Step::Right(issued) => issued,
-        Step::Again(open, error) => {
-            let ending = if call.page_request.posts { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };
+    let portal = PortalContext::open_at_stage(&call, SessionStage::Password).await?;
+    let chosen = call
+        .params
+        .non_empty("serial")
+        .map(|serial| find_token(&portal.account.second_factors, serial))
+        .transpose()?;
+    let requested = form_action(&call);
+    let issued = match second_factor::handler::step(&mut call, VerifyPurpose::SignIn, &requested, chosen)
+        .await?
+    {
+        Step::Accepted(issued) => issued,
+        Step::Prompt(open, error) => {
+            let ending = if call.page_request.is_post { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };
             // Reload the account, because this attempt may have locked the token.
             let portal = if error.is_some() {
-                &PortalContext::also_at(&call, Stage::Password).await?
+                &PortalContext::open_at_stage(&call, SessionStage::Password).await?
             } else {
                 &portal
             };
-            return Ok(page(&call, portal, open, error).ending(ending));
+            return Ok(page(&call, portal, open, error).outcome(ending));
         }
     };
     match (issued, call.params.owned("then")) {
-        (Some(issued), _) => Ok(call.with_portal_cookie(see_other(next(&call)), Some(&issued))),
-        (None, Some(code)) if enroll::view::begins_at_once(&code) => {
+        (Some(issued), _) => Ok(call.with_portal_cookie(see_other(next_url(&call)), Some(&issued))),
+        (None, Some(code)) if enroll::view::needs_no_input(&code) => {
             enroll::handler::begin(&mut call, &code).await
         }
-        (None, _) => Ok(see_other(next(&call))),
+        (None, _) => Ok(see_other(next_url(&call))),
     }
 }
 
 fn page(call: &Call, portal: &PortalContext, open: Option<OpenChallenge>, error: Option<FormError>) -> Reply {
     let kept = ["next", "then", "replaces"]
         .into_iter()
-        .filter_map(|name| Some(format!("{name}={}", encoded(call.params.filled(name)?))));
+        .filter_map(|name| Some(format!("{name}={}", url_encode(call.params.non_empty(name)?))));
     let address = format!("/selfservice/confirm?{}", kept.collect::<Vec<_>>().join("&"));
-    let mut tokens = offered(portal);
-    let is_chosen = |token: &&OwnToken| Some(token.row.serial.as_str()) == call.params.filled("serial");
+    let mut tokens = usable_methods(portal);
+    let is_chosen = |token: &&OwnToken| Some(token.row.serial.as_str()) == call.params.non_empty("serial");
     let chosen =
         tokens.iter().copied().find(is_chosen).filter(|token| open.is_some() || !token.needs_challenge());
     let first = tokens.first().copied().filter(|token| chosen.is_none() && token.needs_challenge());
     // All apps and key fobs share one field.
     let mut typed: Vec<&OwnToken> =
-        tokens.iter().copied().filter(|token| recovery::handler::drifts(token)).collect();
+        tokens.iter().copied().filter(|token| recovery::handler::can_drift(token)).collect();
     if chosen.is_some() || typed.is_empty() {
         typed = chosen.or(tokens.first().copied().filter(|_| first.is_none())).into_iter().collect();
     }
-    let any = |wanted| Question {
+    let any = |requested| FactorForm {
         address: String::new(),
         serial: String::new(),
         transaction: String::new(),
         name: String::new(),
-        wanted,
+        input: requested,
         pin: None,
         error: None,
-        finishes: false,
+        completes_enrollment: false,
     };
     let question = match typed.as_slice() {
-        [] => portal.account.is_checked_elsewhere.then(|| any(FactorInput::Text)),
-        [only] => Some(portal.question(call, only, open, None)),
+        [] => portal.account.is_verified_upstream.then(|| any(FactorInput::Text)),
+        [only] => Some(portal.factor_form(call, only, open, None)),
         several => Some(any(FactorInput::Code(second_factor::handler::common_digits(several)))),
     };
     tokens.retain(|token| !typed.iter().chain(&first).any(|shown| shown.row.serial == token.row.serial));
     let page = SecondStep {
         name: portal.name(),
-        is_again: portal.account.stage == Stage::Complete,
+        is_step_up: portal.account.stage == SessionStage::Complete,
         address: &address,
-        first: first.map(|token| portal.way(call, token)),
-        question: question.map(|question| Question { address: address.clone(), ..question }),
-        others: tokens.iter().map(|token| portal.way(call, token)).collect(),
-        may_mend: portal.may_mend(),
+        preferred: first.map(|token| portal.token_card(call, token)),
+        factor_form: question.map(|question| FactorForm { address: address.clone(), ..question }),
+        others: tokens.iter().map(|token| portal.token_card(call, token)).collect(),
+        may_resync: portal.may_resync(),
         error,
     };
-    portal.page(call, &page.show(portal.reader()))
+    portal.page(call, &page.render(portal.viewer()))
 }
 
 /// Returns the usable methods, most recently used first and recovery codes last. Passkeys are listed once.
-fn offered(portal: &PortalContext) -> Vec<&OwnToken> {
+fn usable_methods(portal: &PortalContext) -> Vec<&OwnToken> {
     let mut has_passkey = false;
     let mut tokens: Vec<&OwnToken> = portal
         .account
-        .proofs
+        .second_factors
         .iter()
-        .filter(|token| token.works() && !portal.account.is_checked_elsewhere)
+        .filter(|token| token.is_usable() && !portal.account.is_verified_upstream)
         .collect();
     tokens.sort_by_key(|token| {
         (
             token.codes_left.is_some(),
             std::cmp::Reverse(token.row.last_success_at),
-            token.answers_as != TokenType::Fido2,
+            token.effective_type != TokenType::Fido2,
         )
     });
     // Browsers no longer support the U2F API.
     tokens.retain(|token| {
-        token.answers_as != TokenType::U2f
-            && (token.answers_as != TokenType::Fido2 || !std::mem::replace(&mut has_passkey, true))
+        token.effective_type != TokenType::U2f
+            && (token.effective_type != TokenType::Fido2 || !std::mem::replace(&mut has_passkey, true))
     });
     tokens
 }
 
 /// `GET /selfservice/waiting`: returns 204 while the session's challenge is open or the token `serial` is unpaired.
-pub(crate) async fn waiting(call: Call) -> Result<Reply, Failure> {
-    let waits = match call.params.filled("serial") {
+pub(crate) async fn poll(call: Call) -> Result<Reply, Failure> {
+    let waits = match call.params.non_empty("serial") {
         Some(serial) => second_factor::handler::is_unpaired(
-            PortalContext::also_at(&call, Stage::Invited).await?.token(serial)?,
+            PortalContext::open_at_stage(&call, SessionStage::Invited).await?.token(serial)?,
         ),
         None => call
-            .run_in_session("login", Watch { signs_in: true, ..Watch::default() })
+            .run_in_session("login", PollChallenges { is_sign_in: true, ..PollChallenges::default() })
             .await?
             .challenges
             .iter()

@@ -6,9 +6,9 @@ use tessera_api_http::language::Language;
 use tessera_api_http::reply::{Reply, see_other, web_page};
 use tessera_api_http::user_session::UserCookie;
 use tessera_core::decide::selfservice::account::{Account, OwnToken, ShowAccount};
-use tessera_core::decide::selfservice::entrance::{Entrance, ShowEntrance};
+use tessera_core::decide::selfservice::login_page::{GetLoginPageInfo, LoginPageInfo};
 use tessera_core::decision::Refusal;
-use tessera_core::record::Stage;
+use tessera_core::record::SessionStage;
 
 use super::layout::{FormError, HOME, PortalLayout, PortalPage, Viewer};
 
@@ -21,16 +21,16 @@ pub(crate) struct PortalContext {
 impl PortalContext {
     /// Loads the context, requiring a fully authenticated session.
     pub(super) async fn open(call: &Call) -> Result<Self, Failure> {
-        Self::also_at(call, Stage::Complete).await
+        Self::open_at_stage(call, SessionStage::Complete).await
     }
 
     /// Loads the context, also accepting a session at `stage`.
-    pub(super) async fn also_at(call: &Call, stage: Stage) -> Result<Self, Failure> {
+    pub(super) async fn open_at_stage(call: &Call, stage: SessionStage) -> Result<Self, Failure> {
         let account = call.run_in_session("context", ShowAccount).await?;
         match account.stage {
-            Stage::Password if stage != Stage::Password => Err(refused(Refusal::StaleFactor)),
-            Stage::Invited if stage != Stage::Invited => Err(refused(Refusal::NoSession)),
-            Stage::Password | Stage::Invited | Stage::Complete => {
+            SessionStage::Password if stage != SessionStage::Password => Err(refused(Refusal::StaleFactor)),
+            SessionStage::Invited if stage != SessionStage::Invited => Err(refused(Refusal::NoSession)),
+            SessionStage::Password | SessionStage::Invited | SessionStage::Complete => {
                 let csrf = call.user_cookie.as_ref().map(UserCookie::csrf).unwrap_or_default();
                 Ok(Self { account, language: call.page_request.language, csrf })
             }
@@ -38,11 +38,11 @@ impl PortalContext {
     }
 
     /// Requires a recent second factor up front, so that the user does not fill in a form in vain.
-    pub(super) fn need_fresh(&self) -> Result<(), Failure> {
-        if self.account.is_stale { Err(refused(Refusal::StaleFactor)) } else { Ok(()) }
+    pub(super) fn require_fresh_factor(&self) -> Result<(), Failure> {
+        if self.account.needs_step_up { Err(refused(Refusal::StaleFactor)) } else { Ok(()) }
     }
 
-    pub(super) fn reader(&self) -> Viewer<'_> {
+    pub(super) fn viewer(&self) -> Viewer<'_> {
         Viewer { language: self.language, csrf: &self.csrf }
     }
 
@@ -58,51 +58,51 @@ impl PortalContext {
     }
 
     pub(super) fn token(&self, serial: &str) -> Result<&OwnToken, Failure> {
-        among(&self.account.tokens, serial)
+        find_token(&self.account.tokens, serial)
     }
 
-    pub(super) fn page(&self, call: &Call, sheet: &PortalPage) -> Reply {
-        let frame = PortalLayout {
-            is_signed_in: self.account.stage == Stage::Complete,
-            ..portal_layout(call, &self.account.entrance)
+    pub(super) fn page(&self, call: &Call, content: &PortalPage) -> Reply {
+        let layout = PortalLayout {
+            is_signed_in: self.account.stage == SessionStage::Complete,
+            ..portal_layout(call, &self.account.login_page)
         };
-        web_page(frame.page(self.reader(), sheet))
+        web_page(layout.page(self.viewer(), content))
     }
 }
 
-pub(super) fn among<'t>(tokens: &'t [OwnToken], serial: &str) -> Result<&'t OwnToken, Failure> {
+pub(super) fn find_token<'t>(tokens: &'t [OwnToken], serial: &str) -> Result<&'t OwnToken, Failure> {
     let found = tokens.iter().find(|token| token.row.serial.as_str() == serial);
     found.ok_or_else(|| refused(Refusal::UnknownSerial(serial.to_owned())))
 }
 
-fn portal_layout<'a>(call: &'a Call, entrance: &'a Entrance) -> PortalLayout<'a> {
+fn portal_layout<'a>(call: &'a Call, entrance: &'a LoginPageInfo) -> PortalLayout<'a> {
     PortalLayout {
         site: entrance.site.as_deref().unwrap_or("Tessera"),
-        did: call.params.text("did").unwrap_or_default(),
+        flash: call.params.text("did").unwrap_or_default(),
         footer: entrance.footer.as_deref(),
-        imprint: entrance.imprint.as_deref(),
+        legal_notice: entrance.imprint.as_deref(),
         privacy: entrance.privacy.as_deref(),
         ..PortalLayout::default()
     }
 }
 
 /// Renders a page that needs no session.
-pub(super) async fn public(
+pub(super) async fn public_page(
     call: &Call,
-    sheet: &(dyn Fn(Viewer<'_>, &Entrance) -> PortalPage + Sync),
+    content: &(dyn Fn(Viewer<'_>, &LoginPageInfo) -> PortalPage + Sync),
 ) -> Result<Reply, Failure> {
     let (entrance, reader) =
-        (call.run(ShowEntrance).await?, Viewer { language: call.page_request.language, csrf: "" });
-    Ok(web_page(portal_layout(call, &entrance).page(reader, &sheet(reader, &entrance))))
+        (call.run(GetLoginPageInfo).await?, Viewer { language: call.page_request.language, csrf: "" });
+    Ok(web_page(portal_layout(call, &entrance).page(reader, &content(reader, &entrance))))
 }
 
 /// Returns the submitted action, or an empty string unless the request is a POST.
 pub(super) fn form_action(call: &Call) -> String {
-    call.params.owned("do").filter(|_| call.page_request.posts).unwrap_or_default()
+    call.params.owned("do").filter(|_| call.page_request.is_post).unwrap_or_default()
 }
 
 /// Redirects to the home page with a flash message.
-pub(super) fn done(what: &str) -> Reply {
+pub(super) fn redirect_home(what: &str) -> Reply {
     see_other(&format!("{HOME}?did={what}"))
 }
 
@@ -111,7 +111,7 @@ pub(super) const fn refused(refusal: Refusal) -> Failure {
     Failure::Refused { refusal, id: 1 }
 }
 
-pub(super) fn need(is_allowed: bool) -> Result<(), Failure> {
+pub(super) fn require(is_allowed: bool) -> Result<(), Failure> {
     if is_allowed { Ok(()) } else { Err(refused(Refusal::NotAllowed(String::new()))) }
 }
 
@@ -120,27 +120,28 @@ pub(super) fn form_error(failure: Failure) -> Result<FormError, Failure> {
     let Failure::Refused { refusal, .. } = &failure else { return Err(failure) };
     if matches!(refusal, Refusal::NoSession | Refusal::StaleFactor | Refusal::NotAllowed(_)) {
         Err(failure)
-    } else if matches!(refusal, Refusal::UnfitPin(_)) {
-        Ok(FormError::Pin)
+    } else if matches!(refusal, Refusal::InvalidPin(_)) {
+        Ok(FormError::InvalidPin)
     } else if matches!(refusal, Refusal::SentTooOften(_)) {
-        Ok(FormError::TooOften)
+        Ok(FormError::RateLimited)
     } else if matches!(
         refusal,
         Refusal::TooManyTokens(_) | Refusal::TooManyTokensOfType(_) | Refusal::RealmFull(_)
     ) {
-        Ok(FormError::TooMany)
+        Ok(FormError::TooManyTokens)
     } else {
         Ok(FormError::Other(refusal.to_string()))
     }
 }
 
-pub(super) fn next(call: &Call) -> &str {
+pub(super) fn next_url(call: &Call) -> &str {
     // The session may have expired on one of these steps. Do not return to them.
     let is_step = |address: &str| {
         ["/selfservice/login", "/selfservice/confirm", "/selfservice/try/"]
             .iter()
             .any(|step| address.starts_with(step))
     };
-    call.page_request
-        .own_or_home(call.params.text("next").filter(|address| !is_step(address)).unwrap_or_default())
+    call.page_request.safe_redirect_target(
+        call.params.text("next").filter(|address| !is_step(address)).unwrap_or_default(),
+    )
 }

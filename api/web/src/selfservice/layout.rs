@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 
 use crate::components::{Form, Icon, hidden};
-use crate::layout::{document, mark};
+use crate::layout::{document, logo};
 
 pub(crate) const HOME: &str = "/selfservice/";
 
@@ -21,26 +21,26 @@ impl Viewer<'_> {
     }
 
     pub(crate) fn form(self, address: &str, does: &str, class: &str, content: &Markup) -> Markup {
-        Form { action: address, csrf: self.csrf }.around(class, &html! { (hidden("do", does)) (content) })
+        Form { action: address, csrf: self.csrf }.wrap(class, &html! { (hidden("do", does)) (content) })
     }
 
-    pub(crate) fn button(self, address: &str, does: &str, class: &str, text: &str) -> Markup {
-        self.form(address, does, "", &html! { button.button.(class) { (text) } })
+    pub(crate) fn button(self, address: &str, action: &str, class: &str, text: &str) -> Markup {
+        self.form(address, action, "", &html! { button.button.(class) { (text) } })
     }
 
     /// Renders a menu item: a form if an action is given, and a link otherwise.
-    pub(crate) fn offer(
+    pub(crate) fn menu_item(
         self,
         address: &str,
-        does: Option<&str>,
+        action: Option<&str>,
         icon: Icon,
         (name, hint): (&str, &str),
     ) -> Markup {
         let content = html! { (icon) span { b { (name) } " " span.soft { (hint) } } (Icon::Right) };
         html! {
             li {
-                @match does {
-                    Some(does) => (self.form(address, does, "", &html! { button.plain.offer { (content) } })),
+                @match action {
+                    Some(action) => (self.form(address, action, "", &html! { button.plain.offer { (content) } })),
                     None => a.offer href=(address) { (content) },
                 }
             }
@@ -77,43 +77,43 @@ pub(crate) struct PortalLayout<'a> {
     pub(crate) site: &'a str,
     pub(crate) is_signed_in: bool,
     /// The flash message keyword, from a fixed list.
-    pub(crate) did: &'a str,
+    pub(crate) flash: &'a str,
     pub(crate) footer: Option<&'a str>,
-    pub(crate) imprint: Option<&'a str>,
+    pub(crate) legal_notice: Option<&'a str>,
     pub(crate) privacy: Option<&'a str>,
     /// Whether the page is shown outside the portal, without its navigation.
-    pub(crate) is_alone: bool,
+    pub(crate) is_standalone: bool,
 }
 
 impl PortalLayout<'_> {
-    pub(crate) fn page(&self, reader: Viewer<'_>, sheet: &PortalPage) -> String {
+    pub(crate) fn page(&self, viewer: Viewer<'_>, content: &PortalPage) -> String {
         let body = html! {
             header {
-                a.brand href=[(!self.is_alone).then_some(HOME)] { (mark()) (self.site) }
-                @if !self.is_alone { a.button.round href="/selfservice/help" aria-label=(reader.say("Help", "Hilfe")) { (Icon::Question) } }
-                @if !reader.csrf.is_empty() { (reader.button("/selfservice/logout", "leave", "", reader.say("Sign out", "Abmelden"))) }
+                a.brand href=[(!self.is_standalone).then_some(HOME)] { (logo()) (self.site) }
+                @if !self.is_standalone { a.button.round href="/selfservice/help" aria-label=(viewer.say("Help", "Hilfe")) { (Icon::Question) } }
+                @if !viewer.csrf.is_empty() { (viewer.button("/selfservice/logout", "leave", "", viewer.say("Sign out", "Abmelden"))) }
             }
             main #main tabindex="-1" {
-                div.narrow[sheet.layout == Layout::Narrow] {
-                    @if let Some(text) = done(reader, self.did) { p.note.good.done role="status" { (Icon::Check) span { (text) } } }
-                    @if self.is_signed_in && sheet.layout != Layout::Home {
-                        p.back { a href=(HOME) { (Icon::Left) (reader.say("Your sign-in methods", "Übersicht")) } }
+                div.narrow[content.layout == Layout::Narrow] {
+                    @if let Some(text) = flash_message(viewer, self.flash) { p.note.good.done role="status" { (Icon::Check) span { (text) } } }
+                    @if self.is_signed_in && content.layout != Layout::Home {
+                        p.back { a href=(HOME) { (Icon::Left) (viewer.say("Your sign-in methods", "Übersicht")) } }
                     }
-                    h1 { (sheet.title) }
-                    @if !sheet.lead.is_empty() { p.lead { (sheet.lead) } }
-                    (sheet.body)
+                    h1 { (content.title) }
+                    @if !content.lead.is_empty() { p.lead { (content.lead) } }
+                    (content.body)
                 }
             }
-            @if !self.is_alone { (self.foot(reader)) }
+            @if !self.is_standalone { (self.footer(viewer)) }
         };
-        document(reader.language, &sheet.title, self.site, "calm in-portal", &body)
+        document(viewer.language, &content.title, self.site, "calm in-portal", &body)
     }
 
-    fn foot(&self, reader: Viewer<'_>) -> Markup {
-        let other = if reader.language == Language::English { Language::German } else { Language::English };
+    fn footer(&self, viewer: Viewer<'_>) -> Markup {
+        let other = if viewer.language == Language::English { Language::German } else { Language::English };
         let links = [
-            (self.privacy, reader.say("Privacy", "Datenschutz")),
-            (self.imprint, reader.say("Legal notice", "Impressum")),
+            (self.privacy, viewer.say("Privacy", "Datenschutz")),
+            (self.legal_notice, viewer.say("Legal notice", "Impressum")),
         ];
         html! {
             footer {
@@ -127,27 +127,29 @@ impl PortalLayout<'_> {
     }
 }
 
-fn done(reader: Viewer<'_>, did: &str) -> Option<&'static str> {
+fn flash_message(viewer: Viewer<'_>, did: &str) -> Option<&'static str> {
     Some(match did {
-        "add" => reader.say(
+        "add" => viewer.say(
             "Setup complete. You can now sign in with this method.",
             "Eingerichtet. Sie können sich jetzt damit anmelden.",
         ),
-        "try" => reader.say("Test successful.", "Test erfolgreich."),
-        "block" => reader
-            .say("Disabled. No one can sign in with this method.", "Deaktiviert. Niemand kann sich damit anmelden."),
-        "disable" => reader.say("Sign-in method disabled.", "Methode deaktiviert."),
-        "enable" => reader.say("Sign-in method enabled.", "Methode aktiviert."),
-        "reset" => reader.say("Sign-in method unlocked.", "Methode entsperrt."),
-        "delete" => reader.say("Sign-in method deleted.", "Methode gelöscht."),
-        "unassign" => reader.say("Sign-in method unassigned.", "Zuweisung aufgehoben."),
-        "rename" => reader.say("Name saved.", "Name gespeichert."),
-        "pin" => reader.say("Your PIN has been changed.", "Ihre neue PIN gilt ab sofort."),
-        "mend" => reader.say(
+        "try" => viewer.say("Test successful.", "Test erfolgreich."),
+        "block" => viewer.say(
+            "Disabled. No one can sign in with this method.",
+            "Deaktiviert. Niemand kann sich damit anmelden.",
+        ),
+        "disable" => viewer.say("Sign-in method disabled.", "Methode deaktiviert."),
+        "enable" => viewer.say("Sign-in method enabled.", "Methode aktiviert."),
+        "reset" => viewer.say("Sign-in method unlocked.", "Methode entsperrt."),
+        "delete" => viewer.say("Sign-in method deleted.", "Methode gelöscht."),
+        "unassign" => viewer.say("Sign-in method unassigned.", "Zuweisung aufgehoben."),
+        "rename" => viewer.say("Name saved.", "Name gespeichert."),
+        "pin" => viewer.say("Your PIN has been changed.", "Ihre neue PIN gilt ab sofort."),
+        "mend" => viewer.say(
             "Your codes are back in sync. Use the next code to sign in.",
             "Ihre Codes sind wieder synchron. Verwenden Sie den nächsten Code.",
         ),
-        "leave" => reader.say("You are signed out.", "Sie sind abgemeldet."),
+        "leave" => viewer.say("You are signed out.", "Sie sind abgemeldet."),
         _ => return None,
     })
 }
@@ -156,33 +158,33 @@ fn done(reader: Viewer<'_>, did: &str) -> Option<&'static str> {
 pub(crate) enum FormError {
     /// The username, password or code is wrong. The page does not reveal which.
     Credentials,
-    Code,
-    Codes,
+    WrongCode,
+    ResyncFailed,
     Passkey,
-    NotYet,
+    Pending,
     /// The request was declined or has expired.
-    Over,
-    NotAsked,
-    Pin,
-    PinsDiffer,
-    TooMany,
-    TooOften,
-    NotInStock,
+    ChallengeClosed,
+    ChallengeFailed,
+    InvalidPin,
+    PinMismatch,
+    TooManyTokens,
+    RateLimited,
+    TokenUnavailable,
     Other(String),
 }
 
-pub(crate) fn error_note(reader: Viewer<'_>, error: Option<&FormError>) -> Markup {
+pub(crate) fn error_note(viewer: Viewer<'_>, error: Option<&FormError>) -> Markup {
     let Some(error) = error else { return html! {} };
     let (english, german) = match error {
         FormError::Credentials => (
             "Sign-in failed. Check your details and try again.",
             "Die Anmeldung ist fehlgeschlagen. Prüfen Sie Ihre Eingaben und versuchen Sie es erneut.",
         ),
-        FormError::Code => (
+        FormError::WrongCode => (
             "Incorrect code. Wait for the next one and try again.",
             "Der Code ist falsch. Warten Sie auf den nächsten und versuchen Sie es erneut.",
         ),
-        FormError::Codes => (
+        FormError::ResyncFailed => (
             "These codes do not match any of your devices. Enter two consecutive codes from the correct account in \
              your app.",
             "Diese Codes passen zu keinem Ihrer Geräte. Ist es das richtige Konto in der App, und folgten sie aufeinander?",
@@ -191,32 +193,32 @@ pub(crate) fn error_note(reader: Viewer<'_>, error: Option<&FormError>) -> Marku
             "That passkey was not accepted. Try again or use another method.",
             "Der Passkey wurde nicht angenommen. Versuchen Sie es erneut oder mit einer anderen Methode.",
         ),
-        FormError::NotYet => ("Your phone has not responded yet.", "Ihr Handy hat noch nicht geantwortet."),
-        FormError::Over => (
+        FormError::Pending => ("Your phone has not responded yet.", "Ihr Handy hat noch nicht geantwortet."),
+        FormError::ChallengeClosed => (
             "The request was declined or has expired. Try again.",
             "Die Anfrage wurde abgelehnt oder ist abgelaufen. Versuchen Sie es erneut.",
         ),
-        FormError::NotAsked => (
+        FormError::ChallengeFailed => (
             "We could not reach you. Try again or use another method.",
             "Wir konnten Sie nicht erreichen. Versuchen Sie es erneut oder mit einer anderen Methode.",
         ),
-        FormError::Pin => (
+        FormError::InvalidPin => (
             "That PIN does not meet the requirements. Choose another one.",
             "Diese PIN erfüllt die Anforderungen nicht. Wählen Sie eine andere.",
         ),
-        FormError::PinsDiffer => (
+        FormError::PinMismatch => (
             "The PINs do not match. Enter them again.",
             "Die PINs stimmen nicht überein. Geben Sie sie erneut ein.",
         ),
-        FormError::TooMany => (
+        FormError::TooManyTokens => (
             "You cannot add any more sign-in methods. Delete one or contact your helpdesk.",
             "Weitere Anmeldemethoden sind nicht erlaubt. Löschen Sie eine oder wenden Sie sich an Ihren Helpdesk.",
         ),
-        FormError::TooOften => (
+        FormError::RateLimited => (
             "Too many requests or codes were sent to you. Try again later, or ask your helpdesk.",
             "Es wurden zu viele Anfragen oder Codes gesendet. Versuchen Sie es später, oder fragen Sie Ihren Helpdesk.",
         ),
-        FormError::NotInStock => (
+        FormError::TokenUnavailable => (
             "No available token matches this number. Check it and try again.",
             "Kein freies Token hat diese Nummer. Prüfen Sie sie und versuchen Sie es noch einmal.",
         ),
@@ -224,7 +226,7 @@ pub(crate) fn error_note(reader: Viewer<'_>, error: Option<&FormError>) -> Marku
     };
     html! {
         p.problem role="alert" {
-            (reader.say(english, german))
+            (viewer.say(english, german))
             @if let FormError::Other(detail) = error { " " span.soft lang="en" { (detail) } }
         }
     }

@@ -22,7 +22,7 @@ pub(crate) async fn start(call: Call) -> Result<Reply, Failure> {
 pub(crate) async fn file(call: Call) -> Result<Reply, Failure> {
     let missing = || Ok(plain_page(StatusCode::NOT_FOUND, "The requested URL was not found."));
     let language = if call.caller.action.starts_with("selfservice/de/") { "de" } else { "en" };
-    let name = Some(call.at("file")).filter(|name| name.contains('.')).unwrap_or("index.html");
+    let name = Some(call.path_param("file")).filter(|name| name.contains('.')).unwrap_or("index.html");
     let is_inside = name.split(['/', '\\']).all(|part| !part.is_empty() && !part.starts_with('.'));
     let Some(folder) = call.shared.settings.selfservice_dir.as_ref().filter(|_| is_inside) else {
         return missing();

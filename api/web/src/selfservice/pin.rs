@@ -7,9 +7,9 @@ use tessera_core::decide::selfservice::pin_rule::PinRule;
 use super::layout::{FormError, Layout, PortalPage, Viewer, error_note};
 use crate::components::field;
 
-fn describe(rule: &PinRule, reader: Viewer<'_>) -> String {
-    let language = reader.language;
-    let length = match (rule.shortest, rule.longest) {
+fn describe(rule: &PinRule, viewer: Viewer<'_>) -> String {
+    let language = viewer.language;
+    let length = match (rule.min_length, rule.max_length) {
         (0 | 1, None) => String::new(),
         (0 | 1, Some(most)) => {
             say!(language, " At most {most} characters.", " Höchstens {most} Zeichen.")
@@ -21,46 +21,51 @@ fn describe(rule: &PinRule, reader: Viewer<'_>) -> String {
         }
     };
     let name = |group| match group {
-        'c' => reader.say("letters", "Buchstaben"),
-        'n' => reader.say("digits", "Ziffern"),
-        's' => reader.say("symbols such as ! ? #", "Zeichen wie ! ? #"),
-        _ => reader.say("characters such as ä or -", "Zeichen wie ä oder -"),
+        'c' => viewer.say("letters", "Buchstaben"),
+        'n' => viewer.say("digits", "Ziffern"),
+        's' => viewer.say("symbols such as ! ? #", "Zeichen wie ! ? #"),
+        _ => viewer.say("characters such as ä or -", "Zeichen wie ä oder -"),
     };
-    let joint = if rule.needs_each { reader.say(" and ", " und ") } else { reader.say(" or ", " oder ") };
+    let joint = if rule.requires_all { viewer.say(" and ", " und ") } else { viewer.say(" or ", " oder ") };
     let groups = rule.groups.chars().map(name).collect::<Vec<_>>().join(joint);
-    let contents = match rule.is_closed {
+    let contents = match rule.forbids_others {
         _ if groups.is_empty() => String::new(),
-        true => say!(language, " Must contain {groups}, and nothing else.", " Muss {groups} enthalten und nichts anderes."),
+        true => say!(
+            language,
+            " Must contain {groups}, and nothing else.",
+            " Muss {groups} enthalten und nichts anderes."
+        ),
         false => say!(language, " Must contain {groups}.", " Muss {groups} enthalten."),
     };
     format!(
         "{}{length}{contents}",
-        reader.say("You enter this PIN when you sign in.", "Sie geben sie beim Anmelden ein.")
+        viewer.say("You enter this PIN when you sign in.", "Sie geben sie beim Anmelden ein.")
     )
 }
 
-pub(crate) fn input(rule: &PinRule, reader: Viewer<'_>, label: &str, has_focus: bool) -> Markup {
+pub(crate) fn input(rule: &PinRule, viewer: Viewer<'_>, label: &str, has_focus: bool) -> Markup {
     // No `maxlength`, because it would silently truncate the PIN.
     let input = html! {
-        input.input #pin type="password" name="pin" autocomplete="new-password" minlength=(rule.shortest) aria-describedby="pin-help" required autofocus[has_focus];
+        input.input #pin type="password" name="pin" autocomplete="new-password" minlength=(rule.min_length) aria-describedby="pin-help" required autofocus[has_focus];
     };
-    field("pin", label, &describe(rule, reader), None, &input)
+    field("pin", label, &describe(rule, viewer), None, &input)
 }
 
-pub(crate) fn show(rule: &PinRule, reader: Viewer<'_>, problem: Option<&FormError>) -> PortalPage {
+pub(crate) fn render(rule: &PinRule, viewer: Viewer<'_>, problem: Option<&FormError>) -> PortalPage {
     let again =
         html! { input.input #again type="password" name="again" autocomplete="new-password" required; };
     let content = html! {
-        (error_note(reader, problem))
-        (input(rule, reader, reader.say("New PIN", "Neue PIN"), true))
-        (field("again", reader.say("Confirm PIN", "PIN wiederholen"), "", None, &again))
-        button.button.main.wide { (reader.say("Save", "Speichern")) }
+        (error_note(viewer, problem))
+        (input(rule, viewer, viewer.say("New PIN", "Neue PIN"), true))
+        (field("again", viewer.say("Confirm PIN", "PIN wiederholen"), "", None, &again))
+        button.button.main.wide { (viewer.say("Save", "Speichern")) }
     };
-    let lead = reader.say("The PIN applies to all your sign-in methods.", "Die PIN gilt für alle Ihre Anmeldemethoden.");
+    let lead = viewer
+        .say("The PIN applies to all your sign-in methods.", "Die PIN gilt für alle Ihre Anmeldemethoden.");
     PortalPage::new(
         Layout::Narrow,
-        reader.say("Change your PIN", "PIN ändern"),
+        viewer.say("Change your PIN", "PIN ändern"),
         lead,
-        reader.form("/selfservice/pin", "pin", "card door", &content),
+        viewer.form("/selfservice/pin", "pin", "card door", &content),
     )
 }

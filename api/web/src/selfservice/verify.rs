@@ -4,19 +4,19 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
 use tessera_core::decide::selfservice::account::OwnToken;
-use tessera_core::decide::selfservice::enroll::SetUp;
-use tessera_core::decide::selfservice::prove::Aim;
-use tessera_core::record::{Stage, TokenType};
+use tessera_core::decide::selfservice::enroll::EnrollmentStep;
+use tessera_core::decide::selfservice::verify::VerifyPurpose;
+use tessera_core::record::{SessionStage, TokenType};
 
-use super::context::{PortalContext, done, form_action, form_error};
+use super::context::{PortalContext, form_action, form_error, redirect_home};
 use super::layout::FormError;
 use super::second_factor::handler::Step;
 use super::{enroll, recovery, second_factor};
 
 /// `ANY /selfservice/try/{serial}`.
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
-    let portal = PortalContext::also_at(&call, Stage::Invited).await?;
-    let (token, wanted) = (portal.token(call.at("serial"))?, form_action(&call));
+    let portal = PortalContext::open_at_stage(&call, SessionStage::Invited).await?;
+    let (token, wanted) = (portal.token(call.path_param("serial"))?, form_action(&call));
     let serial = Some(token.row.serial.to_string());
     let lacks_passkey = token.token_type == TokenType::Fido2 && !token.is_finished();
     let problem = match wanted.as_str() {
@@ -25,7 +25,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
             match call
                 .run_in_session(
                     "fido2_activate_finish",
-                    SetUp::Register { serial: serial.clone(), made, pin },
+                    EnrollmentStep::Register { serial: serial.clone(), attestation: made, pin },
                 )
                 .await
             {
@@ -37,8 +37,8 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
         "ask" if lacks_passkey => None,
         _ => return continue_setup(&mut call, &portal, token, &wanted).await,
     };
-    let enrolled = call.run_in_session("enroll", SetUp::Renew(serial)).await?;
-    enroll::handler::show(&mut call, &enrolled, problem).await
+    let enrolled = call.run_in_session("enroll", EnrollmentStep::Renew(serial)).await?;
+    enroll::handler::setup_page(&mut call, &enrolled, problem).await
 }
 
 /// Runs one verification step and renders the result.
@@ -46,30 +46,34 @@ pub(crate) async fn continue_setup(
     call: &mut Call,
     portal: &PortalContext,
     token: &OwnToken,
-    wanted: &str,
+    requested: &str,
 ) -> Result<Reply, Failure> {
-    let step = match wanted {
-        "ask" if second_factor::handler::is_unpaired(token) => Step::Again(None, Some(FormError::NotYet)),
-        _ => second_factor::handler::step(call, Aim::Try, wanted, Some(token)).await?,
+    let step = match requested {
+        "ask" if second_factor::handler::is_unpaired(token) => Step::Prompt(None, Some(FormError::Pending)),
+        _ => second_factor::handler::step(call, VerifyPurpose::Test, requested, Some(token)).await?,
     };
-    let Step::Again(open, problem) = step else { return Ok(finished(call, portal, token)) };
-    let ending = if call.page_request.posts { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };
+    let Step::Prompt(open, problem) = step else { return Ok(finished(call, portal, token)) };
+    let ending = if call.page_request.is_post { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };
     // The step may have set the PIN.
-    let portal = if token.is_pending { &PortalContext::also_at(call, Stage::Invited).await? } else { portal };
+    let portal = if token.is_pending {
+        &PortalContext::open_at_stage(call, SessionStage::Invited).await?
+    } else {
+        portal
+    };
     let token = portal.token(token.row.serial.as_str())?;
-    let may_renew =
-        token.is_pending && (recovery::handler::drifts(token) || second_factor::handler::is_unpaired(token));
-    let sheet = portal.way(call, token).trial(
-        portal.reader(),
-        &portal.question(call, token, open, problem),
+    let may_renew = token.is_pending
+        && (recovery::handler::can_drift(token) || second_factor::handler::is_unpaired(token));
+    let content = portal.token_card(call, token).verify_page(
+        portal.viewer(),
+        &portal.factor_form(call, token, open, problem),
         may_renew,
     );
-    Ok(portal.page(call, &sheet).ending(ending))
+    Ok(portal.page(call, &content).outcome(ending))
 }
 
 fn finished(call: &Call, portal: &PortalContext, token: &OwnToken) -> Reply {
-    if portal.account.stage == Stage::Invited {
+    if portal.account.stage == SessionStage::Invited {
         return call.with_portal_cookie(see_other("/selfservice/ready"), None);
     }
-    done(if token.is_finished() { "try" } else { "add" })
+    redirect_home(if token.is_finished() { "try" } else { "add" })
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use tessera_client::{Client, RadiusClientChange, Secret};
 use tessera_core::algo::radius::dictionary::USER_NAME;
 use tessera_core::algo::radius::{
-    ACCESS_ACCEPT, ACCESS_REJECT, ACCESS_REQUEST, Draft, PACKET_MAX, Packet, Signature,
+    ACCESS_ACCEPT, ACCESS_REJECT, ACCESS_REQUEST, PACKET_MAX, Packet, PacketBuilder, Signature,
 };
 use tokio::net::UdpSocket;
 use tokio::time::timeout;
@@ -67,7 +67,7 @@ impl RadiusSocket {
     async fn exchange(&mut self, user: &str, otp: &str) -> anyhow::Result<Verdict> {
         let (authenticator, secret) = (random()?, self.secret.expose().as_bytes());
         self.identifier = self.identifier.wrapping_add(1);
-        let mut request = Draft::new(ACCESS_REQUEST, self.identifier, authenticator, secret);
+        let mut request = PacketBuilder::new(ACCESS_REQUEST, self.identifier, authenticator, secret);
         request.add(USER_NAME, user.as_bytes())?;
         request.add_password(otp.as_bytes())?;
         self.socket.send(&request.finish()).await?;
@@ -75,7 +75,7 @@ impl RadiusSocket {
             let length = self.socket.recv(&mut self.buffer).await?;
             let reply = self.buffer.get(..length).and_then(Packet::read);
             match reply
-                .filter(|reply| reply.signature(&authenticator, secret) == Signature::Right)
+                .filter(|reply| reply.signature(&authenticator, secret) == Signature::Valid)
                 .map(|reply| reply.code)
             {
                 Some(ACCESS_ACCEPT) => return Ok(Verdict::Accepted),

@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 use tessera_core::audit::HistoryRow;
-use tessera_node::audit::ExportCheck;
+use tessera_node::audit::ExportVerifier;
 use tessera_node::audit::seal::PublicKey;
 use tessera_node::store::HistoryHead;
 
@@ -71,7 +71,7 @@ pub(super) fn verify(path: &Path, key: &Path, format: Format) -> anyhow::Result<
     let first = lines.next().transpose()?.unwrap_or_default();
     let head: ExportHeader = serde_json::from_str(first.trim_start_matches('\u{feff}'))
         .with_context(|| format!("{} was not written by `tessera audit export`", path.display()))?;
-    let mut check = ExportCheck::new(head.before.read()?, key);
+    let mut check = ExportVerifier::new(head.before.read()?, key);
     let (mut fault, mut last_event) = (None, 0);
     for (number, line) in (2_u64..).zip(lines) {
         let line = line?;

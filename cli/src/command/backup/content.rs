@@ -3,13 +3,18 @@
 use std::path::Path;
 
 use serde_json::{Value, json};
-use tessera_node::backup::{Content, KeyReport};
+use tessera_node::backup::{BackupContents, KeyReport};
 
 use super::{display_time, rfc3339};
 use crate::output::{self, Format};
 
 /// Prints the summary. `checked` is true if decrypting the backup's secrets was attempted.
-pub(super) fn show(format: Format, path: &Path, content: &Content, checked: bool) -> anyhow::Result<()> {
+pub(super) fn show(
+    format: Format,
+    path: &Path,
+    content: &BackupContents,
+    checked: bool,
+) -> anyhow::Result<()> {
     match format {
         Format::Json => output::json(&as_json(path, content, checked)),
         Format::Text => {
@@ -21,7 +26,7 @@ pub(super) fn show(format: Format, path: &Path, content: &Content, checked: bool
     }
 }
 
-fn as_json(path: &Path, content: &Content, checked: bool) -> Value {
+fn as_json(path: &Path, content: &BackupContents, checked: bool) -> Value {
     let header = &content.header;
     let keys: Vec<Value> = content
         .keys
@@ -49,7 +54,7 @@ fn as_json(path: &Path, content: &Content, checked: bool) -> Value {
     })
 }
 
-fn as_text(path: &Path, content: &Content, checked: bool) -> Vec<String> {
+fn as_text(path: &Path, content: &BackupContents, checked: bool) -> Vec<String> {
     let header = &content.header;
     let mut lines = vec![
         format!("{}: complete and correct", path.display()),

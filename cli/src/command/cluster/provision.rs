@@ -13,7 +13,7 @@ use serde_json::json;
 use tessera_client::{ClientError, ClusterStatus, JoinToken};
 use tessera_node::backup::{BackupKey, BackupSecret, RestoreOptions};
 use tessera_node::start_request::{self, StartRequest};
-use tessera_node::{NodeConfig, Scout, backup, file, tls};
+use tessera_node::{Discovery, NodeConfig, backup, file, tls};
 use tokio::time::{Instant, sleep};
 
 use super::marker::{self, Marker};
@@ -131,7 +131,7 @@ impl Provision {
             // The machine has no data yet, so its position in the list serves as a temporary ID.
             config.node.id = u64::try_from(position)? + 1;
             machine.issue_certificate(machine.config.node.id)?;
-            discovery = Some(Scout::open(&machine.config, &machine.sibling_path("provision")).await?);
+            discovery = Some(Discovery::open(&machine.config, &machine.sibling_path("provision")).await?);
         }
         let founder = discovery.as_ref().filter(|_| position == Some(0));
         let found = self.poll_cluster(&machine.config, founder, mark, connection).await;
@@ -144,7 +144,7 @@ impl Provision {
     async fn poll_cluster(
         &self,
         config: &NodeConfig,
-        founder: Option<&Scout>,
+        founder: Option<&Discovery>,
         mut mark: Option<&mut Marker>,
         connection: &Connection,
     ) -> anyhow::Result<Membership> {
@@ -158,7 +158,7 @@ impl Provision {
                 Err(error) => exit::explain(&error),
             };
             if let Some(discovery) = founder {
-                let mut may_bootstrap = discovery.nobody_has_a_cluster().await;
+                let mut may_bootstrap = discovery.ensure_no_cluster().await;
                 if let (Ok(()), Some(mark)) = (&may_bootstrap, &mut mark) {
                     may_bootstrap = mark.claim().await;
                 }
@@ -186,7 +186,7 @@ impl Provision {
 struct Machine {
     config: NodeConfig,
     id_file: PathBuf,
-    ca: tls::Issued,
+    ca: tls::IssuedCertificate,
     hosts: Vec<String>,
 }
 

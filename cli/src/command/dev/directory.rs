@@ -121,7 +121,7 @@ impl Directory {
         if !ca_file.exists() {
             tls::new_ca(&self.state.cluster_id)?.create(&ca_file, &ca_key_file)?;
         }
-        let ca = tls::Issued {
+        let ca = tls::IssuedCertificate {
             certificate_pem: fs::read_to_string(&ca_file)?,
             private_key_pem: fs::read_to_string(&ca_key_file)?.into(),
         };

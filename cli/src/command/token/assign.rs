@@ -8,7 +8,7 @@ use serde_json::json;
 use tessera_client::{Client, UserRef};
 use tessera_core::import::assignments::{Assignment, parse};
 use tessera_core::secret::SecretText;
-use tessera_core::text_file::decoded;
+use tessera_core::text_file::decode_text;
 use zeroize::Zeroizing;
 
 use super::batch;
@@ -72,6 +72,6 @@ impl Assign {
 fn read(path: &Path, encoding: &str) -> anyhow::Result<Vec<Assignment>> {
     let content = std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
     let problem = || format!("cannot parse {}", path.display());
-    let text = Zeroizing::new(decoded(content, encoding).with_context(problem)?);
+    let text = Zeroizing::new(decode_text(content, encoding).with_context(problem)?);
     parse(&text).with_context(problem)
 }

@@ -41,7 +41,7 @@ pub(super) enum Change {
 
 impl Change {
     /// Returns the past participle used in messages and as the JSON key.
-    const fn done(self) -> &'static str {
+    const fn past_participle(self) -> &'static str {
         match self {
             Self::Enable => "enabled",
             Self::Disable => "disabled",
@@ -137,8 +137,8 @@ impl Selection {
         };
         let selection = TokenSelector { serial: self.serial, user: self.owner.user() };
         let changed = change.request(client, &selection).await?;
-        anyhow::ensure!(changed > 0, "no token {}{also}", change.done());
-        print_changed(format, change.done(), changed)
+        anyhow::ensure!(changed > 0, "no token {}{also}", change.past_participle());
+        print_changed(format, change.past_participle(), changed)
     }
 
     /// Returns the user who loses all tokens through this command. Their sessions must end even if they have
@@ -162,13 +162,13 @@ impl Selection {
             }
             end_sessions(client, user).await;
         }
-        anyhow::ensure!(!serials.is_empty(), "no tokens match, none {}", change.done());
+        anyhow::ensure!(!serials.is_empty(), "no tokens match, none {}", change.past_participle());
         if self.dry_run {
             return match format {
                 Format::Json => output::json(&json!({ "dry_run": true, "tokens": serials })),
                 Format::Text => {
                     serials.iter().for_each(|serial| output::line(serial));
-                    output::note(&format!("{} would be {}", tokens(serials.len()), change.done()));
+                    output::note(&format!("{} would be {}", tokens(serials.len()), change.past_participle()));
                     Ok(())
                 }
             };
@@ -181,7 +181,7 @@ impl Selection {
             Some(user) => {
                 let selection = TokenSelector { serial: None, user: Some(user.clone()) };
                 let changed = usize::try_from(change.request(client, &selection).await?)?;
-                return batch::report(format, change.done(), changed, &Vec::new());
+                return batch::report(format, change.past_participle(), changed, &Vec::new());
             }
             None => {}
         }
@@ -191,7 +191,7 @@ impl Selection {
             async move { change.with_retries(&client, &serial).await }
         };
         let failed = batch::each(serials.into_iter().collect(), String::clone, changed).await;
-        batch::report(format, change.done(), total, &failed)
+        batch::report(format, change.past_participle(), total, &failed)
     }
 
     /// Returns the serials of the matching tokens.
@@ -249,8 +249,10 @@ async fn end_sessions(client: &Client, user: &UserRef) {
 fn confirmed(serials: &BTreeSet<String>, change: Change) -> anyhow::Result<bool> {
     let number = tokens(serials.len());
     if !std::io::stdin().is_terminal() {
-        let text =
-            format!("{number} would be {}; confirm with --yes, or list them with --dry-run", change.done());
+        let text = format!(
+            "{number} would be {}; confirm with --yes, or list them with --dry-run",
+            change.past_participle()
+        );
         return Err(UsageError(text).into());
     }
     let mut named: Vec<&str> = serials.iter().take(LISTED_MAX).map(String::as_str).collect();
@@ -258,7 +260,7 @@ fn confirmed(serials: &BTreeSet<String>, change: Change) -> anyhow::Result<bool>
         named.push("…");
     }
     output::note(&format!("{number}: {}", named.join(" ")));
-    prompt::ask_yes_no(&format!("{number} will be {}. Continue?", change.done()))
+    prompt::ask_yes_no(&format!("{number} will be {}. Continue?", change.past_participle()))
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use anyhow::Context as _;
 use clap::Args;
 use tessera_client::{Client, ShowRequest, TokenRow};
-use tessera_core::spreadsheet::harmless;
+use tessera_core::spreadsheet::escape_formulas;
 
 use crate::command::realm;
 use crate::output::{self, Format};
@@ -151,7 +151,7 @@ fn compact(text: &str) -> String {
 
 /// Formats a CSV line, quoting cells where necessary and escaping spreadsheet formulas.
 pub(super) fn line(cells: &[String]) -> String {
-    let quoted = cells.iter().map(|cell| harmless(cell)).map(|cell| {
+    let quoted = cells.iter().map(|cell| escape_formulas(cell)).map(|cell| {
         if cell.contains(['"', ',', '\n', '\r']) {
             format!("\"{}\"", cell.replace('"', "\"\""))
         } else {

@@ -117,7 +117,7 @@ struct Progress {
 }
 
 impl Progress {
-    fn take(&mut self, line: ImportLine) {
+    fn record(&mut self, line: ImportLine) {
         match line {
             ImportLine::Read { total, skipped, failed } => {
                 self.total = total;
@@ -157,8 +157,8 @@ impl Progress {
 /// Returns true if an aborted import may succeed later or on another node. The streamed report carries only
 /// the error text; as a complete response, these errors would be a 503.
 fn is_transient(reason: &str) -> bool {
-    let passing = [RunError::Unavailable, RunError::OutcomeUnknown, RunError::Busy];
-    passing.iter().any(|problem| problem.to_string() == reason)
+    let transient = [RunError::Unavailable, RunError::OutcomeUnknown, RunError::Busy];
+    transient.iter().any(|problem| problem.to_string() == reason)
 }
 
 /// Reads the file, failing early if it exceeds the server's size limit.
@@ -286,7 +286,7 @@ async fn send(
     loop {
         let mut progress = Progress::default();
         let mut take = |line| {
-            progress.take(line);
+            progress.record(line);
             if show_progress {
                 output::progress(&output::bar(progress.done, progress.total));
             }
@@ -375,8 +375,8 @@ mod tests {
     #[test]
     fn progress_counts_processed_rows() {
         let mut progress = Progress::default();
-        progress.take(ImportLine::Read { total: 4, skipped: vec![row(1, "")], failed: vec![row(2, "")] });
-        progress.take(ImportLine::Rows(vec![row(3, "created"), row(4, "failed")]));
+        progress.record(ImportLine::Read { total: 4, skipped: vec![row(1, "")], failed: vec![row(2, "")] });
+        progress.record(ImportLine::Rows(vec![row(3, "created"), row(4, "failed")]));
         assert_eq!((progress.done, progress.total), (2, 4));
         let counts = ["created", "failed", "skipped", "unchanged"].map(|outcome| progress.count(outcome));
         assert_eq!(counts, [1, 2, 1, 0]);

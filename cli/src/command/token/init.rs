@@ -142,11 +142,11 @@ impl Init {
     /// Returns true if the type accepts any seed, but neither a seed nor an app's activation code was given.
     fn lacks_seed(&self) -> bool {
         const ANY_SEED: [&str; 3] = ["hmac", "totp", "ocra2"];
-        const INSTEAD: [&str; 3] = ["otpkey", "genkey", "activationcode"];
+        const SEED_PARAMETERS: [&str; 3] = ["otpkey", "genkey", "activationcode"];
         let is_given = self.otpkey.is_some()
             || self.genkey
             || self.type_options.activation_code.is_some()
-            || self.param.iter().any(|(name, _)| INSTEAD.contains(&name.as_str()));
+            || self.param.iter().any(|(name, _)| SEED_PARAMETERS.contains(&name.as_str()));
         !is_given && ANY_SEED.iter().any(|name| self.token_type.eq_ignore_ascii_case(name))
     }
 

@@ -2,6 +2,6 @@
 
 #[test]
 #[ignore = "soak: imports 100,000 tokens"]
-fn ten_lists_of_all_tokens_take_little_memory_and_hold_up_no_login() {
+fn large_lists_use_bounded_memory_and_do_not_block_logins() {
     crate::lists::list_ten_times_during_logins(100_000);
 }

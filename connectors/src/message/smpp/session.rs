@@ -13,9 +13,9 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, interval, sleep, timeout, timeout_at};
 use zeroize::Zeroizing;
 
-use super::super::Problem;
+use super::super::ProviderError;
 use super::super::settings::Settings;
-use super::{put, refused};
+use super::{put_c_string, refused};
 
 /// Command IDs. A response has the request's ID with the highest bit set.
 const BIND_TRANSMITTER: u32 = 0x02;
@@ -24,14 +24,14 @@ pub(super) const SUBMIT_SM: u32 = 0x04;
 const DELIVER_SM: u32 = 0x05;
 const UNBIND: u32 = 0x06;
 pub(super) const ENQUIRE_LINK: u32 = 0x15;
-const ANSWER: u32 = 0x8000_0000;
+const RESPONSE: u32 = 0x8000_0000;
 /// The response to an invalid PDU.
 const GENERIC_NACK: u32 = 0x8000_0000;
 
 /// SMPP 3.4.
 const VERSION: u8 = 0x34;
 /// Length, command ID, status and sequence number.
-const HEAD: usize = 16;
+const HEADER_LEN: usize = 16;
 /// Maximum size of an incoming PDU.
 const PDU_MAX: u32 = 16 * 1024;
 
@@ -40,43 +40,43 @@ const BUSY: [u32; 4] = [0x05, BIND_FAILED, 0x14, 0x58];
 /// Some SMSCs also return this if the account may not use the requested bind type.
 const BIND_FAILED: u32 = 0x0d;
 /// Delay before retrying a busy SMSC.
-const PAUSE: Duration = Duration::from_millis(500);
+const RETRY_DELAY: Duration = Duration::from_millis(500);
 /// Minimum time before the deadline for another attempt.
-const ATTEMPT: Duration = Duration::from_secs(1);
+const ATTEMPT_TIME_MIN: Duration = Duration::from_secs(1);
 
 /// Maximum number of messages in flight. SMSCs allow ten or more.
 const WINDOW: usize = 10;
 /// Shorter than the time that other nodes wait for a session.
-const IDLE: Duration = Duration::from_secs(2);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Lifetime of a busy session. The node then stays unbound for `COOLDOWN`, which exceeds the other nodes' retry delay.
-const AGE: Duration = Duration::from_secs(3);
-const REST: Duration = Duration::from_secs(1);
+const SESSION_AGE_MAX: Duration = Duration::from_secs(3);
+const COOLDOWN: Duration = Duration::from_secs(1);
 /// Interval between idle checks.
 const TICK: Duration = Duration::from_millis(500);
 /// Timeout for reading or writing one PDU. A session also ends if a request times out after this much silence.
-const SILENCE: Duration = Duration::from_secs(3);
+const IO_TIMEOUT: Duration = Duration::from_secs(3);
 /// Limit on tracked accounts. Above it, accounts without a session are evicted.
 const ACCOUNTS_MAX: usize = 100;
 
 /// The sessions of a node, one for each account.
 #[derive(Default)]
-pub(crate) struct Sessions(Mutex<Vec<(Arc<Account>, Place)>>);
+pub(crate) struct Sessions(Mutex<Vec<(Arc<Account>, SharedSlot)>>);
 
-type Place = Arc<tokio::sync::Mutex<Line>>;
+type SharedSlot = Arc<tokio::sync::Mutex<SessionSlot>>;
 
-struct Line {
+struct SessionSlot {
     session: Option<Session>,
     /// The bind type that this account used last.
     bind: u32,
 }
 
-impl Default for Line {
+impl Default for SessionSlot {
     fn default() -> Self {
         Self { session: None, bind: BIND_TRANSMITTER }
     }
 }
 
-impl Line {
+impl SessionSlot {
     /// Returns the session if it is still open.
     fn open(&self) -> Option<&Session> {
         self.session.as_ref().filter(|session| !session.0.is_closed())
@@ -98,11 +98,11 @@ struct Account {
 }
 
 impl Account {
-    fn of(settings: &Settings) -> Result<Self, Problem> {
+    fn of(settings: &Settings) -> Result<Self, ProviderError> {
         let mut login = Zeroizing::new(Vec::new());
-        put(&mut login, settings.required("system_id")?)?;
-        put(&mut login, settings.text("password").unwrap_or_default())?;
-        put(&mut login, settings.text("system_type").unwrap_or_default())?;
+        put_c_string(&mut login, settings.required("system_id")?)?;
+        put_c_string(&mut login, settings.text("password").unwrap_or_default())?;
+        put_c_string(&mut login, settings.text("system_type").unwrap_or_default())?;
         // Unspecified TON and NPI, and no address range.
         login.extend([VERSION, 0, 0, 0]);
         let host = settings.required("server")?.to_owned();
@@ -112,78 +112,84 @@ impl Account {
 
 impl Sessions {
     /// Sends a request and waits for a successful response.
-    pub(super) async fn ask(
+    pub(super) async fn request(
         &self,
         settings: &Settings,
-        name: u32,
+        command: u32,
         body: &Zeroizing<Vec<u8>>,
-    ) -> Result<(), Problem> {
-        let (account, place) = self.place(Account::of(settings)?);
+    ) -> Result<(), ProviderError> {
+        let (account, slot) = self.slot_for(Account::of(settings)?);
         loop {
-            let (session, is_new) = session_of(settings, &account, &place).await?;
-            match session.ask(name, body).await {
-                Fate::Answered(0) => return Ok(()),
-                Fate::Answered(status) if BUSY.contains(&status) => {
-                    let problem = || format!("the SMSC is not accepting messages at the moment (status {status:#x})");
-                    pause(settings, || Problem::Busy(problem())).await?;
+            let (session, is_new) = get_or_bind(settings, &account, &slot).await?;
+            match session.request(command, body).await {
+                RequestOutcome::Answered(0) => return Ok(()),
+                RequestOutcome::Answered(status) if BUSY.contains(&status) => {
+                    let problem =
+                        || format!("the SMSC is not accepting messages at the moment (status {status:#x})");
+                    wait_for_retry(settings, || ProviderError::Busy(problem())).await?;
                 }
-                Fate::Answered(status) => {
+                RequestOutcome::Answered(status) => {
                     return Err(refused(format!("the SMSC rejected the message (status {status:#x})")));
                 }
-                Fate::Lost if is_new => return Err(refused("connection lost")),
-                Fate::Unsent if is_new => {
-                    pause(settings, || Problem::Unavailable("the SMSC closes every session immediately".to_owned()))
-                        .await?;
+                RequestOutcome::Lost if is_new => return Err(refused("connection lost")),
+                RequestOutcome::Unsent if is_new => {
+                    wait_for_retry(settings, || {
+                        ProviderError::Unavailable("the SMSC closes every session immediately".to_owned())
+                    })
+                    .await?;
                 }
                 // The reused session may have been stale. Retrying may deliver the message twice, which is better
                 // than losing it.
-                Fate::Lost | Fate::Unsent => {}
+                RequestOutcome::Lost | RequestOutcome::Unsent => {}
             }
         }
     }
 
-    fn place(&self, account: Account) -> (Arc<Account>, Place) {
+    fn slot_for(&self, account: Account) -> (Arc<Account>, SharedSlot) {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((account, place)) = known.iter().find(|(known, _)| **known == account) {
-            return (Arc::clone(account), Arc::clone(place));
+        if let Some((account, slot)) = known.iter().find(|(known, _)| **known == account) {
+            return (Arc::clone(account), Arc::clone(slot));
         }
         if known.len() >= ACCOUNTS_MAX {
-            known.retain(|(_, place)| place.try_lock().map_or(true, |line| line.open().is_some()));
+            known.retain(|(_, slot)| slot.try_lock().map_or(true, |line| line.open().is_some()));
         }
-        let new = (Arc::new(account), Place::default());
+        let new = (Arc::new(account), SharedSlot::default());
         known.push((Arc::clone(&new.0), Arc::clone(&new.1)));
         new
     }
 }
 
 /// Waits before retrying a busy SMSC, or fails if the deadline is too close.
-async fn pause(settings: &Settings, problem: impl FnOnce() -> Problem) -> Result<(), Problem> {
-    if Instant::now() + PAUSE + ATTEMPT > settings.end {
+async fn wait_for_retry(
+    settings: &Settings,
+    problem: impl FnOnce() -> ProviderError,
+) -> Result<(), ProviderError> {
+    if Instant::now() + RETRY_DELAY + ATTEMPT_TIME_MIN > settings.deadline {
         return Err(problem());
     }
-    sleep(PAUSE).await;
+    sleep(RETRY_DELAY).await;
     Ok(())
 }
 
 /// Returns the account's session, and whether it was newly opened.
-async fn session_of(
+async fn get_or_bind(
     settings: &Settings,
     account: &Account,
-    place: &Place,
-) -> Result<(Session, bool), Problem> {
+    shared: &SharedSlot,
+) -> Result<(Session, bool), ProviderError> {
     // The first caller binds on behalf of all others.
-    let Ok(mut line) = timeout_at(settings.end - ATTEMPT, place.lock()).await else {
-        return Err(Problem::Busy("timed out waiting for a session".to_owned()));
+    let Ok(mut slot) = timeout_at(settings.deadline - ATTEMPT_TIME_MIN, shared.lock()).await else {
+        return Err(ProviderError::Busy("timed out waiting for a session".to_owned()));
     };
-    if let Some(session) = line.open() {
+    if let Some(session) = slot.open() {
         return Ok((session.clone(), false));
     }
-    let session = Session::begin(settings, account, &mut line.bind).await?;
-    line.session = Some(session.clone());
+    let session = Session::connect(settings, account, &mut slot.bind).await?;
+    slot.session = Some(session.clone());
     Ok((session, true))
 }
 
-enum Fate {
+enum RequestOutcome {
     /// The status returned by the SMSC.
     Answered(u32),
     /// The session ended, and the SMSC may or may not have received the request.
@@ -194,9 +200,9 @@ enum Fate {
 
 /// A queued request. Its response channel is dropped if the request is never sent.
 struct Request {
-    name: u32,
+    command: u32,
     body: Zeroizing<Vec<u8>>,
-    answer: oneshot::Sender<Fate>,
+    answer: oneshot::Sender<RequestOutcome>,
 }
 
 /// A session handle. A dedicated task owns the connection, so a cancelled caller cannot leave a partial PDU on it.
@@ -206,18 +212,18 @@ struct Session(mpsc::Sender<Request>);
 impl Session {
     /// Connects and binds. Retries if the SMSC has too many sessions, and falls back to a transceiver bind if a
     /// transmitter bind is rejected.
-    async fn begin(settings: &Settings, account: &Account, bind: &mut u32) -> Result<Self, Problem> {
+    async fn connect(settings: &Settings, account: &Account, bind: &mut u32) -> Result<Self, ProviderError> {
         let mut refusal = None;
         loop {
             let connecting = TcpStream::connect((account.host.as_str(), account.port));
-            let mut stream = timeout(settings.connect, connecting)
+            let mut stream = timeout(settings.connect_timeout, connecting)
                 .await
-                .map_err(|_| Problem::Unavailable("connection timed out".to_owned()))?
-                .map_err(|error| Problem::Unavailable(error.to_string()))?;
+                .map_err(|_| ProviderError::Unavailable("connection timed out".to_owned()))?
+                .map_err(|error| ProviderError::Unavailable(error.to_string()))?;
             // Nothing has been sent yet, so another provider can safely be tried.
             let status = log_in(&mut stream, *bind, &account.login)
                 .await
-                .map_err(|error| Problem::Unavailable(format!("connection lost: {error}")))?;
+                .map_err(|error| ProviderError::Unavailable(format!("connection lost: {error}")))?;
             if status == 0 {
                 let (session, requests) = mpsc::channel(WINDOW);
                 tokio::spawn(serve(stream, requests));
@@ -225,8 +231,9 @@ impl Session {
             }
             let is_busy = BUSY.contains(&status);
             if is_busy {
-                let problem = || format!("the SMSC is not accepting binds at the moment (status {status:#x})");
-                pause(settings, || Problem::Busy(problem())).await?;
+                let problem =
+                    || format!("the SMSC is not accepting binds at the moment (status {status:#x})");
+                wait_for_retry(settings, || ProviderError::Busy(problem())).await?;
             } else if let Some(first) = refusal.replace(status) {
                 return Err(refused(format!("the SMSC rejected the credentials (status {first:#x})")));
             }
@@ -236,23 +243,23 @@ impl Session {
         }
     }
 
-    async fn ask(&self, name: u32, body: &Zeroizing<Vec<u8>>) -> Fate {
+    async fn request(&self, command: u32, body: &Zeroizing<Vec<u8>>) -> RequestOutcome {
         let (answer, answered) = oneshot::channel();
-        if self.0.send(Request { name, body: body.clone(), answer }).await.is_err() {
-            return Fate::Unsent;
+        if self.0.send(Request { command, body: body.clone(), answer }).await.is_err() {
+            return RequestOutcome::Unsent;
         }
-        answered.await.unwrap_or(Fate::Unsent)
+        answered.await.unwrap_or(RequestOutcome::Unsent)
     }
 }
 
 /// Command ID, status and sequence number.
-type Heard = (u32, u32, u32);
+type PduHeader = (u32, u32, u32);
 
 async fn log_in(stream: &mut TcpStream, bind: u32, login: &[u8]) -> std::io::Result<u32> {
     stream.write_all(&pdu(bind, 1, login)).await?;
     loop {
-        let heard = read(stream).await?;
-        if let Some((1, status)) = answer_of(heard) {
+        let header = read(stream).await?;
+        if let Some((1, status)) = as_response(header) {
             return Ok(status);
         }
     }
@@ -261,44 +268,45 @@ async fn log_in(stream: &mut TcpStream, bind: u32, login: &[u8]) -> std::io::Res
 /// Runs a session until it expires or fails. Requests that are still queued move to the next session.
 async fn serve(mut stream: TcpStream, mut requests: mpsc::Receiver<Request>) {
     let mut waiting = BTreeMap::new();
-    let rest = talk(&mut stream, &mut requests, &mut waiting).await;
+    let rest = run_session(&mut stream, &mut requests, &mut waiting).await;
     for answer in waiting.into_values() {
-        let _ = answer.send(Fate::Lost);
+        let _ = answer.send(RequestOutcome::Lost);
     }
     drop(stream);
     sleep(rest).await;
 }
 
 /// Relays requests and responses. Returns how long to stay unbound so that other nodes can use the account.
-async fn talk(
+async fn run_session(
     stream: &mut TcpStream,
     requests: &mut mpsc::Receiver<Request>,
-    waiting: &mut BTreeMap<u32, oneshot::Sender<Fate>>,
+    waiting: &mut BTreeMap<u32, oneshot::Sender<RequestOutcome>>,
 ) -> Duration {
     let mut tick = interval(TICK);
-    let (begun, mut number, mut used, mut heard) = (Instant::now(), 1, Instant::now(), Instant::now());
+    let (started, mut number, mut last_used, mut last_received) =
+        (Instant::now(), 1, Instant::now(), Instant::now());
     let rest = loop {
-        let is_old = begun.elapsed() >= AGE;
+        let is_old = started.elapsed() >= SESSION_AGE_MAX;
         if is_old && waiting.is_empty() {
-            break REST;
+            break COOLDOWN;
         }
         let mut next = [0];
         tokio::select! {
             request = requests.recv(), if !is_old && waiting.len() < WINDOW => {
-                let Some(Request { name, body, answer }) = request else { break Duration::ZERO };
+                let Some(Request { command: name, body, answer }) = request else { break Duration::ZERO };
                 number += 1;
-                used = Instant::now();
+                last_used = Instant::now();
                 waiting.insert(number, answer);
                 if !write(stream, &pdu(name, number, &body)).await {
                     return Duration::ZERO;
                 }
             }
             _ = stream.peek(&mut next) => {
-                let Ok(Ok(message)) = timeout(SILENCE, read(stream)).await else { return Duration::ZERO };
-                heard = Instant::now();
-                if let Some((number, status)) = answer_of(message) {
+                let Ok(Ok(message)) = timeout(IO_TIMEOUT, read(stream)).await else { return Duration::ZERO };
+                last_received = Instant::now();
+                if let Some((number, status)) = as_response(message) {
                     if let Some(answer) = waiting.remove(&number) {
-                        let _ = answer.send(Fate::Answered(status));
+                        let _ = answer.send(RequestOutcome::Answered(status));
                     }
                 } else if !reply(stream, message).await {
                     return Duration::ZERO;
@@ -307,10 +315,10 @@ async fn talk(
             _ = tick.tick() => {
                 let all = waiting.len();
                 waiting.retain(|_, answer| !answer.is_closed());
-                if waiting.len() < all && heard.elapsed() >= SILENCE {
+                if waiting.len() < all && last_received.elapsed() >= IO_TIMEOUT {
                     return Duration::ZERO;
                 }
-                if waiting.is_empty() && used.elapsed() >= IDLE {
+                if waiting.is_empty() && last_used.elapsed() >= IDLE_TIMEOUT {
                     break Duration::ZERO;
                 }
             }
@@ -322,14 +330,14 @@ async fn talk(
 }
 
 /// Responds to a request from the SMSC. Returns false if the session has ended.
-async fn reply(stream: &mut TcpStream, (name, _, number): Heard) -> bool {
-    match name {
-        ENQUIRE_LINK => write(stream, &pdu(ENQUIRE_LINK | ANSWER, number, &[])).await,
+async fn reply(stream: &mut TcpStream, (command, _, number): PduHeader) -> bool {
+    match command {
+        ENQUIRE_LINK => write(stream, &pdu(ENQUIRE_LINK | RESPONSE, number, &[])).await,
         // A delivery receipt or an inbound SMS. Acknowledge it with an empty message ID, or the SMSC keeps resending
         // it.
-        DELIVER_SM => write(stream, &pdu(DELIVER_SM | ANSWER, number, &[0])).await,
+        DELIVER_SM => write(stream, &pdu(DELIVER_SM | RESPONSE, number, &[0])).await,
         UNBIND => {
-            write(stream, &pdu(UNBIND | ANSWER, number, &[])).await;
+            write(stream, &pdu(UNBIND | RESPONSE, number, &[])).await;
             false
         }
         _ => true,
@@ -337,19 +345,19 @@ async fn reply(stream: &mut TcpStream, (name, _, number): Heard) -> bool {
 }
 
 /// Returns the sequence number and status if the PDU is a response.
-fn answer_of((name, status, number): Heard) -> Option<(u32, u32)> {
-    let is_odd = name == GENERIC_NACK && status == 0;
-    (name & ANSWER != 0).then_some((number, if is_odd { u32::MAX } else { status }))
+fn as_response((command, status, number): PduHeader) -> Option<(u32, u32)> {
+    let is_odd = command == GENERIC_NACK && status == 0;
+    (command & RESPONSE != 0).then_some((number, if is_odd { u32::MAX } else { status }))
 }
 
 async fn write(stream: &mut TcpStream, bytes: &[u8]) -> bool {
-    matches!(timeout(SILENCE, stream.write_all(bytes)).await, Ok(Ok(())))
+    matches!(timeout(IO_TIMEOUT, stream.write_all(bytes)).await, Ok(Ok(())))
 }
 
-async fn read(stream: &mut TcpStream) -> std::io::Result<Heard> {
+async fn read(stream: &mut TcpStream) -> std::io::Result<PduHeader> {
     let length = stream.read_u32().await?;
     let head = (stream.read_u32().await?, stream.read_u32().await?, stream.read_u32().await?);
-    let rest = usize::try_from(length.min(PDU_MAX)).unwrap_or(HEAD).checked_sub(HEAD);
+    let rest = usize::try_from(length.min(PDU_MAX)).unwrap_or(HEADER_LEN).checked_sub(HEADER_LEN);
     let (Some(rest), true) = (rest, length <= PDU_MAX) else {
         return Err(std::io::Error::other("the server does not speak SMPP"));
     };
@@ -357,8 +365,8 @@ async fn read(stream: &mut TcpStream) -> std::io::Result<Heard> {
     Ok(head)
 }
 
-fn pdu(name: u32, number: u32, body: &[u8]) -> Zeroizing<Vec<u8>> {
-    let length = u32::try_from(HEAD + body.len()).unwrap_or(u32::MAX);
-    let head: Vec<u8> = [length, name, 0, number].into_iter().flat_map(u32::to_be_bytes).collect();
+fn pdu(command: u32, number: u32, body: &[u8]) -> Zeroizing<Vec<u8>> {
+    let length = u32::try_from(HEADER_LEN + body.len()).unwrap_or(u32::MAX);
+    let head: Vec<u8> = [length, command, 0, number].into_iter().flat_map(u32::to_be_bytes).collect();
     [&head, body].concat().into()
 }

@@ -51,7 +51,7 @@ mod tests {
 
     /// 116444736000000000 is 1970 as a `FILETIME`.
     #[test]
-    fn the_end_of_an_account_counts_from_1601() {
+    fn expiry_counts_from_1601() {
         for (expires, expected) in [
             (None, None),
             (Some("0"), None),

@@ -16,23 +16,23 @@ use tessera_core::resolver_failure::ResolverFailure;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use super::silence::Waiting;
+use super::unresponsive::PendingAttempts;
 use crate::resolver::cause::io_failure;
 
 /// Delay before the next address is also tried. With many addresses, it shrinks down to the minimum.
-const PATIENCE: Duration = Duration::from_millis(250);
-const PATIENCE_MIN: Duration = Duration::from_millis(10);
+const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
+const ATTEMPT_DELAY_MIN: Duration = Duration::from_millis(10);
 
-type Connecting = BoxFuture<'static, (String, io::Result<TcpStream>)>;
+type ConnectFuture = BoxFuture<'static, (String, io::Result<TcpStream>)>;
 
 /// The addresses of one host name and the connection attempts in progress.
 pub(super) struct Addresses<'a> {
-    left: VecDeque<(String, SocketAddr)>,
-    under_way: FuturesUnordered<Connecting>,
-    patience: Duration,
-    waiting: &'a Waiting<'a>,
+    remaining: VecDeque<(String, SocketAddr)>,
+    in_flight: FuturesUnordered<ConnectFuture>,
+    attempt_delay: Duration,
+    waiting: &'a PendingAttempts<'a>,
     /// The error of the first address that failed.
-    problem: Option<io::Error>,
+    first_error: Option<io::Error>,
 }
 
 impl<'a> Addresses<'a> {
@@ -40,39 +40,39 @@ impl<'a> Addresses<'a> {
     pub(super) fn new(
         addresses: Vec<(String, SocketAddr)>,
         time: Duration,
-        waiting: &'a Waiting<'a>,
+        waiting: &'a PendingAttempts<'a>,
     ) -> Self {
         let share = time / 2 / u32::try_from(addresses.len().max(1)).unwrap_or(u32::MAX);
         Self {
-            left: addresses.into(),
-            under_way: FuturesUnordered::new(),
-            patience: share.clamp(PATIENCE_MIN, PATIENCE),
+            remaining: addresses.into(),
+            in_flight: FuturesUnordered::new(),
+            attempt_delay: share.clamp(ATTEMPT_DELAY_MIN, ATTEMPT_DELAY),
             waiting,
-            problem: None,
+            first_error: None,
         }
     }
 
     /// Returns the next established connection, if any. The caller reports the outcome to `PendingAttempts::end`.
     pub(super) async fn next(&mut self) -> Option<(String, TcpStream)> {
         loop {
-            let patience = if self.left.is_empty() { Duration::MAX } else { self.patience };
-            match timeout(patience, self.under_way.next()).await {
+            let max_wait = if self.remaining.is_empty() { Duration::MAX } else { self.attempt_delay };
+            match timeout(max_wait, self.in_flight.next()).await {
                 Ok(Some((name, Ok(stream)))) => return Some((name, stream)),
                 Ok(Some((name, Err(error)))) => {
                     self.waiting.end(&name, true);
-                    self.problem.get_or_insert(error);
+                    self.first_error.get_or_insert(error);
                 }
-                Ok(None) if self.left.is_empty() => return None,
+                Ok(None) if self.remaining.is_empty() => return None,
                 Ok(None) | Err(_) => {}
             }
-            if let Some((name, address)) = self.left.pop_front() {
-                self.waiting.begin(&name, self.patience);
-                self.under_way.push(Box::pin(async move { (name, TcpStream::connect(address).await) }));
+            if let Some((name, address)) = self.remaining.pop_front() {
+                self.waiting.begin(&name, self.attempt_delay);
+                self.in_flight.push(Box::pin(async move { (name, TcpStream::connect(address).await) }));
             }
         }
     }
 
-    pub(super) fn into_problem(self) -> Option<ResolverFailure> {
-        self.problem.as_ref().map(io_failure)
+    pub(super) fn into_error(self) -> Option<ResolverFailure> {
+        self.first_error.as_ref().map(io_failure)
     }
 }

@@ -9,7 +9,7 @@ use tessera_core::url::masked;
 
 use super::super::definition::{Definition, DefinitionError};
 use super::account;
-use super::filter::{Filters, LOGIN_PLACEHOLDER, without_blanks};
+use super::filter::{Filters, LOGIN_PLACEHOLDER, strip_whitespace};
 
 /// Replaces an unlimited timeout, so that a dead directory cannot block a request forever.
 const TIMEOUT_MAX: Duration = Duration::from_secs(30);
@@ -47,7 +47,7 @@ pub(super) struct LdapConfig {
     /// LinOTP's field names and the attributes they are taken from.
     pub(super) attributes: BTreeMap<String, String>,
     /// Attributes that policies refer to by their LDAP names.
-    pub(super) looked_at: Vec<String>,
+    pub(super) policy_attributes: Vec<String>,
     /// The names by which policies refer to users' groups.
     pub(super) groups: Vec<String>,
     pub(super) uid: UidType,
@@ -57,7 +57,7 @@ pub(super) struct LdapConfig {
     pub(super) proxy: bool,
     /// Whether connections to `ldap://` servers are upgraded to TLS.
     pub(super) start_tls: bool,
-    pub(super) verifies: bool,
+    pub(super) verify_certificates: bool,
     /// The trusted CAs in PEM format. If empty, the system trust store is used.
     pub(super) ca: String,
     pub(super) connect_timeout: Duration,
@@ -71,7 +71,7 @@ impl LdapConfig {
         let login_attribute = definition.required("LOGINNAMEATTRIBUTE")?.to_owned();
         let (connect_timeout, response_timeout) = timeouts(definition.text("TIMEOUT"))?;
         let fields = attributes(definition.required("USERINFO")?)?;
-        let (looked_at, groups) = looked_at(definition.attributes(), &fields);
+        let (looked_at, groups) = policy_attributes(definition.attributes(), &fields);
         let config = Self {
             name: definition.name().to_owned(),
             uris: uris(definition.required("LDAPURI")?)?,
@@ -80,7 +80,7 @@ impl LdapConfig {
             bind_password: definition.secret("BINDPW")?,
             filters: filters(definition, &login_attribute)?,
             attributes: fields,
-            looked_at,
+            policy_attributes: looked_at,
             groups,
             login_attribute,
             uid: match definition.text("UIDTYPE") {
@@ -90,9 +90,9 @@ impl LdapConfig {
                 text => UidType::Attribute(text.to_owned()),
             },
             has_account_status: definition.has_account_status(),
-            proxy: definition.switch("PROXY"),
-            start_tls: definition.switch("EnforceTLS"),
-            verifies: definition.switch("only_trusted_certs"),
+            proxy: definition.flag("PROXY"),
+            start_tls: definition.flag("EnforceTLS"),
+            verify_certificates: definition.flag("only_trusted_certs"),
             ca: definition.text("CACERTIFICATE").to_owned(),
             connect_timeout,
             response_timeout,
@@ -117,27 +117,27 @@ impl LdapConfig {
     }
 
     /// Returns the attributes requested when a user is looked up for a decision.
-    pub(super) fn wanted(&self) -> Vec<String> {
-        let mut wanted = self.shown();
-        wanted.extend(self.looked_at.iter().cloned());
-        wanted
+    pub(super) fn lookup_attributes(&self) -> Vec<String> {
+        let mut requested = self.base_attributes();
+        requested.extend(self.policy_attributes.iter().cloned());
+        requested
     }
 
     /// Returns the attributes requested in every search.
-    pub(super) fn shown(&self) -> Vec<String> {
-        let mut wanted: Vec<String> = self.attributes.values().cloned().collect();
-        wanted.push(self.login_attribute.clone());
+    pub(super) fn base_attributes(&self) -> Vec<String> {
+        let mut requested: Vec<String> = self.attributes.values().cloned().collect();
+        requested.push(self.login_attribute.clone());
         if self.has_account_status {
-            wanted.extend([account::FLAGS, account::EXPIRES].map(str::to_owned));
+            requested.extend([account::FLAGS, account::EXPIRES].map(str::to_owned));
         }
         match &self.uid {
             UidType::Dn => {}
-            UidType::ObjectGuid => wanted.push("objectGUID".to_owned()),
-            UidType::Attribute(name) => wanted.push(name.clone()),
+            UidType::ObjectGuid => requested.push("objectGUID".to_owned()),
+            UidType::Attribute(name) => requested.push(name.clone()),
         }
-        wanted.sort_unstable();
-        wanted.dedup();
-        wanted
+        requested.sort_unstable();
+        requested.dedup();
+        requested
     }
 }
 
@@ -148,9 +148,9 @@ fn uris(text: &str) -> Result<Vec<String>, DefinitionError> {
         let host = uri.strip_prefix("ldap://").or_else(|| uri.strip_prefix("ldaps://"));
         let host = host.map(|rest| rest.split(['/', ':']).next().unwrap_or_default());
         if host.is_none_or(str::is_empty) || uri.contains(['@', '?', ' ']) {
-            let shown = masked(uri).unwrap_or_else(|| uri.clone());
+            let visible = masked(uri).unwrap_or_else(|| uri.clone());
             let problem =
-                format!("'{shown}' is not an LDAP URI; expected ldap://host:port or ldaps://host:port");
+                format!("'{visible}' is not an LDAP URI; expected ldap://host:port or ldaps://host:port");
             return Err(DefinitionError::invalid("LDAPURI", problem));
         }
     }
@@ -158,8 +158,8 @@ fn uris(text: &str) -> Result<Vec<String>, DefinitionError> {
 }
 
 fn filters(definition: &Definition<'_>, login_attribute: &str) -> Result<Filters, DefinitionError> {
-    let user = without_blanks(definition.required("LDAPFILTER")?);
-    let list = without_blanks(definition.required("LDAPSEARCHFILTER")?);
+    let user = strip_whitespace(definition.required("LDAPFILTER")?);
+    let list = strip_whitespace(definition.required("LDAPSEARCHFILTER")?);
     if !user.contains(LOGIN_PLACEHOLDER) {
         // Every login would find the same user.
         let problem = format!("the login placeholder {LOGIN_PLACEHOLDER} is missing");
@@ -168,7 +168,7 @@ fn filters(definition: &Definition<'_>, login_attribute: &str) -> Result<Filters
     let active_directory = [login_attribute, &user, &list].iter().any(|text| text.contains("sAMAccountName"));
     let filters = Filters { user, list, active_directory };
     for (parameter, filled) in
-        [("LDAPFILTER", filters.of_login("login")), ("LDAPSEARCHFILTER", filters.of_list(""))]
+        [("LDAPFILTER", filters.for_login("login")), ("LDAPSEARCHFILTER", filters.for_list(""))]
     {
         parse_filter(&filled)
             .map_err(|()| DefinitionError::invalid(parameter, format!("{filled} is not an LDAP filter")))?;
@@ -189,7 +189,7 @@ fn attributes(text: &str) -> Result<BTreeMap<String, String>, DefinitionError> {
 
 /// Returns the extra attributes that policies use, and the names they use for groups. A policy condition may refer to
 /// a field or an LDAP attribute, but never to a password.
-fn looked_at(names: &[Box<str>], fields: &BTreeMap<String, String>) -> (Vec<String>, Vec<String>) {
+fn policy_attributes(names: &[Box<str>], fields: &BTreeMap<String, String>) -> (Vec<String>, Vec<String>) {
     let is_readable =
         |name: &str| is_attribute(name) && !SECRETS.iter().any(|secret| name.eq_ignore_ascii_case(secret));
     let own = names.iter().filter(|name| !fields.contains_key(&***name) && is_readable(name));
@@ -223,7 +223,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn timeouts_are_read_and_limited() {
+    fn timeouts_are_parsed_and_capped() {
         let seconds = Duration::from_secs;
         for (text, expected) in [
             ("5", Some((seconds(5), seconds(30)))),

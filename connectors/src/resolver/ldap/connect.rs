@@ -18,10 +18,10 @@ use tokio::time::timeout;
 
 use super::addresses::Addresses;
 use super::config::LdapConfig;
-use super::error::{explain, reason};
-use super::silence::{Silence, Waiting};
+use super::error::{reason, to_failure};
+use super::unresponsive::{PendingAttempts, UnresponsiveServers};
 use crate::resolver::cause::io_failure;
-use crate::resolver::in_turn::in_turn;
+use crate::resolver::hedge::hedged;
 use crate::tls::{self, Trust, TrustError};
 
 /// Minimum timeout for a user's bind. If the caller gives up earlier, that does not count against the server.
@@ -29,7 +29,7 @@ const BIND_TIME_MIN: Duration = Duration::from_secs(1);
 /// Limit on the addresses tried per host name.
 const ADDRESSES_MAX: usize = 32;
 /// Replaces IPv6 addresses in URLs, because the library treats the brackets as part of the server name.
-const NO_NAME: &str = "address.invalid";
+const PLACEHOLDER_HOST: &str = "address.invalid";
 
 /// Result codes of a bind that concern the account and not the server (RFC 4511, appendix A).
 ///
@@ -38,7 +38,7 @@ const NO_NAME: &str = "address.invalid";
 const ACCOUNT_CODES: [u32; 9] = [8, 13, 19, 32, 34, 48, 49, 50, 53];
 
 /// A connection and the result of its bind.
-pub(super) struct Bound {
+pub(super) struct BoundConnection {
     pub(super) ldap: Ldap,
     pub(super) result: LdapResult,
     pub(super) endpoint: Endpoint,
@@ -53,7 +53,7 @@ pub(super) struct Endpoint {
 }
 
 #[derive(Debug)]
-pub(super) enum Unbound {
+pub(super) enum UserBindError {
     /// The connection failed, so the password was never sent.
     Unreachable(ResolverFailure),
     /// The password was sent.
@@ -66,7 +66,7 @@ pub(super) enum Unbound {
 
 /// The account to bind as.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Login<'a> {
+pub(super) struct BindCredentials<'a> {
     pub(super) dn: &'a str,
     pub(super) password: &'a SecretText,
 }
@@ -74,11 +74,11 @@ pub(super) struct Login<'a> {
 #[derive(Debug)]
 pub(super) struct Connector {
     start_tls: bool,
-    verifies: bool,
+    verify_certificates: bool,
     tls: Option<Arc<ClientConfig>>,
     /// TLS configurations for servers that are specified by IPv6 address.
     tls_by_address: BTreeMap<Ipv6Addr, Arc<ClientConfig>>,
-    silence: Silence,
+    unresponsive: UnresponsiveServers,
 }
 
 /// A parsed server URI.
@@ -91,7 +91,7 @@ struct Server {
 }
 
 impl Server {
-    fn of(uri: &str) -> Result<Self, ResolverFailure> {
+    fn parse(uri: &str) -> Result<Self, ResolverFailure> {
         let url = Url::parse(uri).map_err(|error| ResolverFailure::other(error.to_string()))?;
         let port = url.port().unwrap_or(if url.scheme() == "ldaps" { 636 } else { 389 });
         let host = url
@@ -100,7 +100,7 @@ impl Server {
             .trim_matches(['[', ']'])
             .to_owned();
         let address = host.parse().ok();
-        let name = if address.is_some() { NO_NAME } else { &host };
+        let name = if address.is_some() { PLACEHOLDER_HOST } else { &host };
         Ok(Self { url: format!("{}://{name}:{port}", url.scheme()), port, address, host })
     }
 }
@@ -108,33 +108,39 @@ impl Server {
 impl Connector {
     /// Prepares TLS without connecting.
     pub(super) fn new(config: &LdapConfig) -> Result<Self, TrustError> {
-        let trust = match (config.verifies, config.ca.as_str()) {
-            (false, _) => Trust::Anybody,
+        let trust = match (config.verify_certificates, config.ca.as_str()) {
+            (false, _) => Trust::Any,
             (true, "") => Trust::System,
             (true, pem) => Trust::Only(pem),
         };
         let (mut tls, mut tls_by_address) = (None, BTreeMap::new());
         if config.uses_tls() {
             tls = Some(Arc::new(tls::client_config(trust)?));
-            for address in config.uris.iter().filter_map(|uri| Server::of(uri).ok()?.address) {
+            for address in config.uris.iter().filter_map(|uri| Server::parse(uri).ok()?.address) {
                 tls_by_address.insert(address, Arc::new(tls::client_config_for(trust, address.into())?));
             }
         }
-        let (start_tls, verifies) = (config.start_tls, config.verifies);
-        Ok(Self { start_tls, verifies, tls, tls_by_address, silence: Silence::default() })
+        let (start_tls, verifies) = (config.start_tls, config.verify_certificates);
+        Ok(Self {
+            start_tls,
+            verify_certificates: verifies,
+            tls,
+            tls_by_address,
+            unresponsive: UnresponsiveServers::default(),
+        })
     }
 
     /// Binds as the service account, also trying other addresses if one is slow. A rejected bind is returned as `Ok`.
     pub(super) async fn bind(
         &self,
         uri: &str,
-        login: Login<'_>,
+        login: BindCredentials<'_>,
         limit: Duration,
-    ) -> Result<Bound, ResolverFailure> {
-        let server = Server::of(uri)?;
-        let binding = self.first(&server, limit, |stream| self.bind_over(stream, &server, login));
+    ) -> Result<BoundConnection, ResolverFailure> {
+        let server = Server::parse(uri)?;
+        let binding = self.try_server(&server, limit, |stream| self.bind_over(stream, &server, login));
         let ((ldap, result), endpoint) = binding.await?;
-        Ok(Bound { ldap, result, endpoint })
+        Ok(BoundConnection { ldap, result, endpoint })
     }
 
     /// Binds as a user. The password is sent to only one server, so that one typo does not count as two failed logins.
@@ -143,45 +149,45 @@ impl Connector {
     pub(super) async fn bind_once(
         &self,
         uri: &str,
-        login: Login<'_>,
+        login: BindCredentials<'_>,
         limit: Duration,
-        end: Instant,
-    ) -> Result<LdapResult, Unbound> {
-        let server = Server::of(uri).map_err(Unbound::Unreachable)?;
-        let securing = self.first(&server, limit, |stream| self.secured(stream, &server));
-        let (mut ldap, endpoint) = securing.await.map_err(Unbound::Unreachable)?;
-        let asked = Instant::now();
-        let left = end.saturating_duration_since(asked).max(BIND_TIME_MIN);
+        deadline: Instant,
+    ) -> Result<LdapResult, UserBindError> {
+        let server = Server::parse(uri).map_err(UserBindError::Unreachable)?;
+        let handshake = self.try_server(&server, limit, |stream| self.handshake(stream, &server));
+        let (mut ldap, endpoint) = handshake.await.map_err(UserBindError::Unreachable)?;
+        let sent_at = Instant::now();
+        let left = deadline.saturating_duration_since(sent_at).max(BIND_TIME_MIN);
         let problem = match timeout(left, ldap.simple_bind(login.dn, login.password.expose())).await {
-            Ok(Ok(result)) if is_answer(&result) => return Ok(result),
+            Ok(Ok(result)) if is_account_result(&result) => return Ok(result),
             Ok(Ok(result)) => ResolverFailure::other(reason(&result)),
-            Ok(Err(error)) => explain(&error),
+            Ok(Err(error)) => to_failure(&error),
             Err(_) => {
                 ResolverFailure::no_response(format!("no answer to a bind within {} ms", left.as_millis()))
             }
         };
-        Err(Unbound::Unanswered { problem, has_others: self.was_late(uri, &endpoint, asked) })
+        Err(UserBindError::Unanswered { problem, has_others: self.record_timeout(uri, &endpoint, sent_at) })
     }
 
     /// Sorts servers so that those with recent timeouts come last.
-    pub(super) fn in_order<'u>(&self, uris: Vec<&'u str>) -> Vec<&'u str> {
+    pub(super) fn sort_by_health<'u>(&self, uris: Vec<&'u str>) -> Vec<&'u str> {
         let named = uris.into_iter().map(|uri| (uri.to_owned(), uri)).collect();
-        self.silence.in_order(named, Instant::now()).into_iter().map(|(_, uri)| uri).collect()
+        self.unresponsive.sort_by_health(named, Instant::now()).into_iter().map(|(_, uri)| uri).collect()
     }
 
     /// Records a timeout at one address. Returns true if the server has other addresses worth trying.
-    pub(super) fn was_late(&self, uri: &str, endpoint: &Endpoint, asked: Instant) -> bool {
+    pub(super) fn record_timeout(&self, uri: &str, endpoint: &Endpoint, sent_at: Instant) -> bool {
         let now = Instant::now();
-        self.silence.silent(&endpoint.address, asked, now);
-        let has_others = endpoint.all.iter().any(|address| !self.silence.is_silent(address, now));
+        self.unresponsive.record_timeout(&endpoint.address, sent_at, now);
+        let has_others = endpoint.all.iter().any(|address| !self.unresponsive.is_unresponsive(address, now));
         if !has_others {
-            self.silence.silent(uri, asked, now);
+            self.unresponsive.record_timeout(uri, sent_at, now);
         }
         has_others
     }
 
     /// Resolves the server's name and returns the first successful attempt on its addresses.
-    async fn first<T, F>(
+    async fn try_server<T, F>(
         &self,
         server: &Server,
         limit: Duration,
@@ -190,22 +196,24 @@ impl Connector {
     where
         F: Future<Output = Result<T, ResolverFailure>>,
     {
-        let begun = Instant::now();
-        let late = || ResolverFailure::no_response(format!("no answer within {} ms", limit.as_millis()));
-        let looking_up = timeout(limit, lookup_host((server.host.as_str(), server.port)));
-        let found = looking_up.await.map_err(|_| late())?;
+        let started = Instant::now();
+        let timed_out = || ResolverFailure::no_response(format!("no answer within {} ms", limit.as_millis()));
+        let lookup = timeout(limit, lookup_host((server.host.as_str(), server.port)));
+        let found = lookup.await.map_err(|_| timed_out())?;
         let found =
             found.map_err(|error| ResolverFailure::new(FailureCause::UnknownHost, error.to_string()))?;
         let addresses = found.take(ADDRESSES_MAX).collect();
-        let left = limit.saturating_sub(begun.elapsed());
-        self.first_of(addresses, left, attempt).await.map_err(|problem| problem.unwrap_or_else(late))
+        let left = limit.saturating_sub(started.elapsed());
+        self.try_addresses(addresses, left, attempt)
+            .await
+            .map_err(|problem| problem.unwrap_or_else(timed_out))
     }
 
     /// Returns the first successful attempt. If an address connects but then stalls, the next one is also tried.
     ///
     /// That happens after half the time. If all fail, returns the most informative error: the first one from an
     /// address that responded, otherwise a connection error.
-    async fn first_of<T, F>(
+    async fn try_addresses<T, F>(
         &self,
         addresses: Vec<SocketAddr>,
         limit: Duration,
@@ -215,58 +223,62 @@ impl Connector {
         F: Future<Output = Result<T, ResolverFailure>>,
     {
         let named = addresses.into_iter().map(|address| (address.to_string(), address)).collect();
-        let ordered = self.silence.in_order(named, Instant::now());
+        let ordered = self.unresponsive.sort_by_health(named, Instant::now());
         let all: Vec<String> = ordered.iter().map(|(name, _)| name.clone()).collect();
-        let waiting = Waiting::new(&self.silence);
+        let waiting = PendingAttempts::new(&self.unresponsive);
         let addresses = Mutex::new(Addresses::new(ordered, limit, &waiting));
-        let told = std::sync::Mutex::new(None);
+        let first_error = std::sync::Mutex::new(None);
         let one = async || {
             let Some((name, stream)) = addresses.lock().await.next().await else { return Err(()) };
             let result = attempt(stream).await;
             waiting.end(&name, result.is_err());
             result.map(|done| (done, name)).map_err(|problem| {
-                told.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert(problem);
+                first_error.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert(problem);
             })
         };
-        let mut patience = limit;
+        let mut max_wait = limit;
         let mut attempts = Vec::with_capacity(all.len());
         for _ in &all {
-            patience /= 2;
-            attempts.push((patience, one()));
+            max_wait /= 2;
+            attempts.push((max_wait, one()));
         }
-        let finished = timeout(limit, in_turn(attempts)).await;
+        let finished = timeout(limit, hedged(attempts)).await;
         if let Ok(Ok((done, address))) = finished {
             return Ok((done, Endpoint { address, all }));
         }
-        let told = told.into_inner().unwrap_or_else(PoisonError::into_inner);
-        Err(told.or_else(|| addresses.into_inner().into_problem()))
+        let first_error = first_error.into_inner().unwrap_or_else(PoisonError::into_inner);
+        Err(first_error.or_else(|| addresses.into_inner().into_error()))
     }
 
     async fn bind_over(
         &self,
         stream: TcpStream,
         server: &Server,
-        login: Login<'_>,
+        login: BindCredentials<'_>,
     ) -> Result<(Ldap, LdapResult), ResolverFailure> {
-        let mut ldap = self.secured(stream, server).await?;
+        let mut ldap = self.handshake(stream, server).await?;
         let binding = ldap.simple_bind(login.dn, login.password.expose());
-        let result = binding.await.map_err(|error| explain(&error))?;
-        if is_answer(&result) { Ok((ldap, result)) } else { Err(ResolverFailure::other(reason(&result))) }
+        let result = binding.await.map_err(|error| to_failure(&error))?;
+        if is_account_result(&result) {
+            Ok((ldap, result))
+        } else {
+            Err(ResolverFailure::other(reason(&result)))
+        }
     }
 
     /// Sets up an LDAP connection, with TLS if configured.
-    async fn secured(&self, stream: TcpStream, server: &Server) -> Result<Ldap, ResolverFailure> {
+    async fn handshake(&self, stream: TcpStream, server: &Server) -> Result<Ldap, ResolverFailure> {
         let stream = stream.into_std().map_err(|error| io_failure(&error))?;
         let mut settings = LdapConnSettings::new()
             .set_starttls(self.start_tls)
-            .set_no_tls_verify(!self.verifies)
+            .set_no_tls_verify(!self.verify_certificates)
             .set_std_stream(StdStream::Tcp(stream));
         let by_address = server.address.and_then(|address| self.tls_by_address.get(&address));
         if let Some(tls) = by_address.or(self.tls.as_ref()) {
             settings = settings.set_config(Arc::clone(tls));
         }
-        let securing = LdapConnAsync::with_settings(settings, &server.url);
-        let (connection, ldap) = securing.await.map_err(|error| explain(&error))?;
+        let handshake = LdapConnAsync::with_settings(settings, &server.url);
+        let (connection, ldap) = handshake.await.map_err(|error| to_failure(&error))?;
         tokio::spawn(async move {
             if let Err(error) = connection.drive().await {
                 tracing::debug!(error = %error, "directory server connection closed");
@@ -277,7 +289,7 @@ impl Connector {
 }
 
 /// Returns true if the result is about the account rather than a server failure.
-fn is_answer(result: &LdapResult) -> bool {
+fn is_account_result(result: &LdapResult) -> bool {
     result.rc == 0 || ACCOUNT_CODES.contains(&result.rc)
 }
 

@@ -72,7 +72,7 @@ impl Entry {
     }
 
     /// Returns true if the server sent only some of the attribute's values.
-    pub(super) fn is_cut(&self, attribute: &str) -> bool {
+    pub(super) fn is_truncated(&self, attribute: &str) -> bool {
         self.attributes.iter().any(|(name, _)| {
             name.split_once(RANGE)
                 .is_some_and(|(name, range)| name.eq_ignore_ascii_case(attribute) && !range.ends_with('*'))
@@ -80,16 +80,16 @@ impl Entry {
     }
 
     /// Returns the attribute's first value. Binary values, and always `objectGUID`, are hex-encoded.
-    pub(super) fn text(&self, attribute: &str) -> Option<String> {
-        self.values(attribute).first().map(|value| text_of(attribute, value))
+    pub(super) fn first_value(&self, attribute: &str) -> Option<String> {
+        self.values(attribute).first().map(|value| value_to_string(attribute, value))
     }
 
     /// Returns all values in a stable order, which servers do not guarantee: RDN values first, then alphabetically.
-    pub(super) fn texts(&self, attribute: &str) -> Vec<String> {
+    pub(super) fn sorted_values(&self, attribute: &str) -> Vec<String> {
         let mut texts: Vec<String> =
-            self.values(attribute).iter().map(|value| text_of(attribute, value)).collect();
+            self.values(attribute).iter().map(|value| value_to_string(attribute, value)).collect();
         if texts.len() > 1 {
-            let named = own_name(&self.dn);
+            let named = rdn_values(&self.dn);
             texts.sort_by_cached_key(|text| {
                 let folded = text.to_lowercase();
                 (!named.contains(&folded), folded, text.clone())
@@ -99,29 +99,29 @@ impl Entry {
     }
 }
 
-fn text_of(attribute: &str, value: &[u8]) -> String {
+fn value_to_string(attribute: &str, value: &[u8]) -> String {
     let binary = attribute.eq_ignore_ascii_case("objectGUID");
     let text = std::str::from_utf8(value).ok().filter(|_| !binary);
     text.map_or_else(|| HEXLOWER.encode(value), str::to_owned)
 }
 
 /// Returns the lowercased values of the first RDN (RFC 4514), e.g. `bob` for `uid=bob,dc=example`.
-fn own_name(dn: &str) -> Vec<String> {
+fn rdn_values(dn: &str) -> Vec<String> {
     let mut values = Vec::new();
     let mut value: Option<Vec<u8>> = None;
     let mut rest = dn.as_bytes();
-    while let [first, behind @ ..] = rest {
-        rest = behind;
+    while let [first, tail @ ..] = rest {
+        rest = tail;
         match (first, &mut value) {
             (b',' | b';', _) => break,
             (b'+', _) => values.extend(value.take()),
             (b'=', None) => value = Some(Vec::new()),
             (_, None) => {}
             (b'\\', Some(value)) => {
-                let hex = behind.get(..2).and_then(|digits| HEXLOWER_PERMISSIVE.decode(digits).ok());
+                let hex = tail.get(..2).and_then(|digits| HEXLOWER_PERMISSIVE.decode(digits).ok());
                 let length = if hex.is_some() { 2 } else { 1 };
-                value.extend(hex.as_deref().or(behind.get(..1)).unwrap_or_default());
-                rest = behind.get(length..).unwrap_or_default();
+                value.extend(hex.as_deref().or(tail.get(..1)).unwrap_or_default());
+                rest = tail.get(length..).unwrap_or_default();
             }
             (byte, Some(value)) => value.push(*byte),
         }
@@ -152,33 +152,33 @@ mod tests {
     }
 
     #[test]
-    fn attributes_are_found_in_any_case() {
+    fn attribute_names_are_case_insensitive() {
         let entry = Entry::parse(tag(ENTRY).unwrap()).unwrap();
         assert_eq!(entry.dn, "cn=a");
-        assert_eq!(entry.text("UID").as_deref(), Some("x"));
-        assert_eq!(entry.texts("Uid"), ["x", "y"]);
-        assert!(entry.texts("no").is_empty());
-        assert_eq!(entry.text("guid").as_deref(), Some("00ff"));
-        assert_eq!(entry.text("no"), None);
-        assert_eq!(entry.text("other"), None);
+        assert_eq!(entry.first_value("UID").as_deref(), Some("x"));
+        assert_eq!(entry.sorted_values("Uid"), ["x", "y"]);
+        assert!(entry.sorted_values("no").is_empty());
+        assert_eq!(entry.first_value("guid").as_deref(), Some("00ff"));
+        assert_eq!(entry.first_value("no"), None);
+        assert_eq!(entry.first_value("other"), None);
     }
 
     /// RFC 4519 section 2.39: `uid` and `userid` are the same.
     #[test]
-    fn attributes_are_found_by_their_other_names() {
+    fn attributes_are_found_by_alias() {
         let entry = Entry::parse(tag(ENTRY).unwrap()).unwrap();
-        assert_eq!(entry.texts("userID"), ["x", "y"]);
+        assert_eq!(entry.sorted_values("userID"), ["x", "y"]);
         let both = [("street", "A"), ("streetAddress", "B")];
         let attributes = both.map(|(name, value)| (name.to_owned(), vec![value.as_bytes().to_vec()]));
         let entry = Entry { dn: "cn=a".to_owned(), attributes: attributes.into() };
         assert_eq!(
-            (entry.texts("street"), entry.texts("streetaddress")),
+            (entry.sorted_values("street"), entry.sorted_values("streetaddress")),
             (vec!["A".into()], vec!["B".into()])
         );
     }
 
     #[test]
-    fn values_have_an_order_of_their_own() {
+    fn value_order_is_independent_of_server_order() {
         for (dn, values, expected) in [
             ("uid=bob,dc=example", ["rbrown", "bob", "Admin"], ["bob", "Admin", "rbrown"]),
             ("uid=BOB,dc=example", ["rbrown", "bob", "Admin"], ["bob", "Admin", "rbrown"]),
@@ -187,37 +187,40 @@ mod tests {
             (r"uid=b\2C\c3\b6\+,dc=x", ["a", "c", "b,ö+"], ["b,ö+", "a", "c"]),
             ("uid=\\", ["c", "b", "a"], ["a", "b", "c"]),
         ] {
-            for turned in [false, true] {
+            for reversed in [false, true] {
                 let mut values: Vec<Vec<u8>> = values.iter().map(|value| value.as_bytes().to_vec()).collect();
-                if turned {
+                if reversed {
                     values.reverse();
                 }
                 let entry = Entry { dn: dn.to_owned(), attributes: vec![("uid".to_owned(), values)] };
-                assert_eq!(entry.texts("uid"), expected, "{dn}");
+                assert_eq!(entry.sorted_values("uid"), expected, "{dn}");
             }
         }
     }
 
     /// Active Directory sends long lists in parts.
     #[test]
-    fn a_part_of_the_values_is_known_as_one() {
+    fn detects_truncated_attributes() {
         for (name, is_cut) in [("member;range=0-1499", true), ("member;range=0-*", false), ("member", false)]
         {
             let attributes = vec![(name.to_owned(), vec![b"x".to_vec()])];
             let entry = Entry { dn: "cn=a".to_owned(), attributes };
-            assert_eq!((entry.texts("Member"), entry.is_cut("MEMBER")), (vec!["x".to_owned()], is_cut));
+            assert_eq!(
+                (entry.sorted_values("Member"), entry.is_truncated("MEMBER")),
+                (vec!["x".to_owned()], is_cut)
+            );
         }
     }
 
     /// Changes or truncates the entry at every byte.
     #[test]
-    fn damaged_entries_do_no_harm() {
+    fn corrupt_entries_do_not_panic() {
         for position in 0..ENTRY.len() {
             for value in [0, 4, 0x30, 0x31, 0x80, 0xff] {
-                let mut damaged = ENTRY.to_vec();
-                damaged[position] = value;
-                let _ = tag(&damaged).and_then(Entry::parse);
-                let _ = page_cookie(&damaged);
+                let mut corrupt = ENTRY.to_vec();
+                corrupt[position] = value;
+                let _ = tag(&corrupt).and_then(Entry::parse);
+                let _ = page_cookie(&corrupt);
             }
             let _ = tag(&ENTRY[..position]).and_then(Entry::parse);
         }

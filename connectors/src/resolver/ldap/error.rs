@@ -28,34 +28,34 @@ pub(super) enum DirectoryError {
     },
     /// The connection failed or timed out.
     #[error("{failure}")]
-    Lost {
-        silent: bool,
-        failure: ResolverFailure,
-    },
+    ConnectionLost { timed_out: bool, failure: ResolverFailure },
     /// The response is malformed or too large.
     #[error("the directory sent {0}")]
-    Nonsense(&'static str),
+    InvalidResponse(&'static str),
 }
 
 impl DirectoryError {
-    pub(super) fn of(error: LdapError) -> Self {
+    pub(super) fn from_ldap(error: LdapError) -> Self {
         if let LdapError::LdapResult { result } = error {
             return Self::Result { code: result.rc, text: reason(&result) };
         }
-        Self::Lost { silent: matches!(error, LdapError::Timeout { .. }), failure: explain(&error) }
+        Self::ConnectionLost {
+            timed_out: matches!(error, LdapError::Timeout { .. }),
+            failure: to_failure(&error),
+        }
     }
 
-    pub(super) fn silence() -> Self {
-        Self::Lost { silent: true, failure: ResolverFailure::no_response("request timed out") }
+    pub(super) fn timeout() -> Self {
+        Self::ConnectionLost { timed_out: true, failure: ResolverFailure::no_response("request timed out") }
     }
 
     pub(super) fn failure_cause(&self) -> FailureCause {
         match self {
-            Self::NoServer(failure) | Self::Refused(failure) | Self::Lost { failure, .. } => {
+            Self::NoServer(failure) | Self::Refused(failure) | Self::ConnectionLost { failure, .. } => {
                 failure.cause.clone()
             }
             Self::Result { code: NO_SUCH_OBJECT | INVALID_DN, .. } => FailureCause::BaseDnNotFound,
-            Self::Result { .. } | Self::Nonsense(_) => FailureCause::Other,
+            Self::Result { .. } | Self::InvalidResponse(_) => FailureCause::Other,
         }
     }
 }
@@ -68,13 +68,13 @@ pub(super) fn reason(result: &LdapResult) -> String {
 }
 
 /// Describes a rejected bind: the account problem, if known, followed by [`reason`].
-pub(super) fn refusal(result: &LdapResult) -> String {
+pub(super) fn bind_failure_reason(result: &LdapResult) -> String {
     let reason = reason(result);
     account_problem(&result.text).map_or_else(|| reason.clone(), |problem| format!("{problem} ({reason})"))
 }
 
 /// Describes and classifies a connection error.
-pub(super) fn explain(error: &LdapError) -> ResolverFailure {
+pub(super) fn to_failure(error: &LdapError) -> ResolverFailure {
     if let LdapError::Io { source } = error {
         return io_failure(source);
     }
@@ -118,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn active_directory_says_more_than_its_code() {
+    fn decodes_active_directory_error_codes() {
         let text = |data| {
             format!(
                 "80090308: LdapErr: DSID-0C09042A, comment: AcceptSecurityContext error, data {data}, v4563"

@@ -30,17 +30,17 @@ pub(super) struct Filters {
 
 impl Filters {
     /// Builds the filter for the user with this login.
-    pub(super) fn of_login(&self, login: &str) -> String {
+    pub(super) fn for_login(&self, login: &str) -> String {
         // Substitute the time first, so that its placeholder is not replaced inside a login.
-        self.timed(&self.user).replace(LOGIN_PLACEHOLDER, &ldap_escape(login))
+        self.with_current_time(&self.user).replace(LOGIN_PLACEHOLDER, &ldap_escape(login))
     }
 
     /// Builds the listing filter with additional conditions.
-    pub(super) fn of_list(&self, conditions: &str) -> String {
-        format!("(&{}{conditions})", self.timed(&self.list))
+    pub(super) fn for_list(&self, conditions: &str) -> String {
+        format!("(&{}{conditions})", self.with_current_time(&self.list))
     }
 
-    fn timed(&self, filter: &str) -> String {
+    fn with_current_time(&self, filter: &str) -> String {
         if !filter.contains(NOW_PLACEHOLDER) {
             return filter.to_owned();
         }
@@ -61,7 +61,7 @@ pub(super) fn equals(attribute: &str, value: &str) -> String {
 }
 
 /// Builds an equality filter for a user ID. Long hex strings also match the binary value that they encode.
-pub(super) fn of_id(attribute: &str, id: &str) -> String {
+pub(super) fn for_id(attribute: &str, id: &str) -> String {
     match HEXLOWER.decode(id.as_bytes()) {
         Ok(bytes) if bytes.len() >= BINARY_ID_MIN && std::str::from_utf8(&bytes).is_err() => {
             format!("(|{}{})", equals(attribute, id), equals_bytes(attribute, &bytes))
@@ -71,26 +71,26 @@ pub(super) fn of_id(attribute: &str, id: &str) -> String {
 }
 
 /// Removes whitespace between a filter's conditions, which other LDAP clients tolerate.
-pub(super) fn without_blanks(filter: &str) -> String {
+pub(super) fn strip_whitespace(filter: &str) -> String {
     let mut compact = String::with_capacity(filter.len());
     let mut rest = filter.trim();
-    while let Some(letter) = rest.chars().next() {
-        let behind = rest.trim_start();
+    while let Some(ch) = rest.chars().next() {
+        let tail = rest.trim_start();
         let is_between =
-            compact.ends_with(')') || ["(&", "(|", "(!"].iter().any(|begin| compact.ends_with(begin));
-        if behind.len() < rest.len() && is_between && behind.starts_with(['(', ')']) {
-            rest = behind;
+            compact.ends_with(')') || ["(&", "(|", "(!"].iter().any(|start| compact.ends_with(start));
+        if tail.len() < rest.len() && is_between && tail.starts_with(['(', ')']) {
+            rest = tail;
             continue;
         }
-        compact.push(letter);
-        rest = rest.get(letter.len_utf8()..).unwrap_or_default();
+        compact.push(ch);
+        rest = rest.get(ch.len_utf8()..).unwrap_or_default();
     }
     compact
 }
 
 /// Builds a filter that matches `dn` directly or through nested groups, using `LDAP_MATCHING_RULE_IN_CHAIN`
 /// ([MS-ADTS] 3.1.1.3.4.4.3).
-pub(super) fn leads_to(attribute: &str, dn: &str) -> String {
+pub(super) fn in_chain(attribute: &str, dn: &str) -> String {
     format!("({attribute}:1.2.840.113556.1.4.1941:={})", ldap_escape(dn))
 }
 
@@ -148,21 +148,21 @@ mod tests {
 
     /// The escapes are those of RFC 4515, section 3.
     #[test]
-    fn a_login_is_a_value_whatever_it_contains() {
+    fn login_is_always_escaped() {
         let expected = "(uid=a\\2ab\\29\\28uid=\\2a)(mail=a\\2ab\\29\\28uid=\\2a)";
-        assert!(filters().of_login("a*b)(uid=*").contains(expected));
+        assert!(filters().for_login("a*b)(uid=*").contains(expected));
         for login in ["*", ")(uid=*", "\\", "a\0b", "%(now)s", "%s", "ärger", "", "\u{7f}\u{1}", "a)(|(x=*"]
         {
-            let filter = filters().of_login(login);
+            let filter = filters().for_login(login);
             assert!(parse_filter(&filter).is_ok(), "{filter}");
             let brackets = |text: &str| text.matches('(').count();
             // The time placeholder contains a parenthesis, which is escaped too.
-            assert_eq!(brackets(&filter), brackets(&filters().of_login("x")), "{filter}");
+            assert_eq!(brackets(&filter), brackets(&filters().for_login("x")), "{filter}");
         }
     }
 
     #[test]
-    fn a_search_pattern_is_literal_but_for_its_stars() {
+    fn search_pattern_is_escaped_except_for_wildcards() {
         let attributes = BTreeMap::from([("username", "uid"), ("email", "mail"), ("login", "uid")])
             .into_iter()
             .map(|(field, attribute)| (field.to_owned(), attribute.to_owned()))
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn only_long_ids_may_stand_for_bytes() {
+    fn only_long_ids_are_treated_as_binary() {
         for (id, filter) in [
             ("1098", "(nr=1098)"),
             ("00ff", "(nr=00ff)"),
@@ -191,13 +191,13 @@ mod tests {
                  (nr=\\00\\ff\\10\\20\\30\\40\\50\\60\\70\\80\\90\\a0\\b0\\c0\\d0\\e0))",
             ),
         ] {
-            assert_eq!(of_id("nr", id), filter);
+            assert_eq!(for_id("nr", id), filter);
         }
     }
 
     /// libldap accepts this whitespace, although RFC 4515 does not.
     #[test]
-    fn blanks_between_conditions_do_not_matter() {
+    fn whitespace_between_conditions_is_ignored() {
         for (filter, compact) in [
             ("(&(uid=%s) (objectClass=x))", "(&(uid=%s)(objectClass=x))"),
             (" (& (cn=A & B\\29 ) \n (! (uid=%s) ) ) ", "(&(cn=A & B\\29 )(!(uid=%s)))"),
@@ -205,15 +205,15 @@ mod tests {
             ("(cn= a b )", "(cn= a b )"),
             ("(uid=*) (objectClass=person)", "(uid=*)(objectClass=person)"),
         ] {
-            assert_eq!(without_blanks(filter), compact);
+            assert_eq!(strip_whitespace(filter), compact);
         }
     }
 
     #[test]
-    fn the_time_is_written_in_the_units_of_the_directory() {
+    fn time_uses_the_directory_format() {
         let now = |active_directory| -> u64 {
             let list = "(x>=%(now)s)".to_owned();
-            let text = Filters { active_directory, list, ..filters() }.of_list("");
+            let text = Filters { active_directory, list, ..filters() }.for_list("");
             text.trim_matches(|c: char| !c.is_ascii_digit()).parse().unwrap()
         };
         // 2020-01-01 in seconds since 1970, and as `w32tm` shows it in 100 ns since 1601.

@@ -9,11 +9,11 @@ use super::entry::{Entry, page_cookie};
 use super::error::DirectoryError;
 
 /// Limit on entries in a single-user lookup, in case the server ignores the size limit.
-const FEW_MAX: usize = 16;
+const LOOKUP_ENTRIES_MAX: usize = 16;
 /// Limit on referrals per response. Active Directory sends one for each domain and partition below the base.
 const REFERENCES_MAX: usize = 10_000;
 /// Limit on entries in a listing. This many users take tens of megabytes.
-pub(super) const MANY_MAX: usize = 200_000;
+pub(super) const LIST_ENTRIES_MAX: usize = 200_000;
 /// OID of the paged results control (RFC 2696).
 const PAGED: &str = "1.2.840.113556.1.4.319";
 
@@ -28,32 +28,32 @@ pub(super) struct Query<'a> {
     pub(super) filter: String,
     pub(super) attributes: Vec<String>,
     /// Applies to each message of the response.
-    pub(super) patience: Duration,
+    pub(super) timeout: Duration,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct FoundEntries {
     pub(super) entries: Vec<Entry>,
     /// Whether the size limit was exceeded.
-    pub(super) cut: bool,
+    pub(super) truncated: bool,
 }
 
 /// Returns the first matching entry, and whether there are more. Referrals are ignored: following them would send the
 /// account's password to an arbitrary server.
 pub(super) async fn first(ldap: &mut Ldap, query: &Query<'_>) -> Result<FoundEntries, DirectoryError> {
     ldap.with_search_options(SearchOptions::new().sizelimit(2));
-    let (found, _) = run(ldap, query, FEW_MAX).await?;
+    let (found, _) = run(ldap, query, LOOKUP_ENTRIES_MAX).await?;
     Ok(found)
 }
 
 /// Returns up to `limit` matching entries without paging. With 0, only `LIST_ENTRIES_MAX` applies.
-pub(super) async fn some(
+pub(super) async fn limited(
     ldap: &mut Ldap,
     query: &Query<'_>,
     limit: i32,
 ) -> Result<FoundEntries, DirectoryError> {
     ldap.with_search_options(SearchOptions::new().sizelimit(limit));
-    let (found, _) = run(ldap, query, MANY_MAX).await?;
+    let (found, _) = run(ldap, query, LIST_ENTRIES_MAX).await?;
     Ok(found)
 }
 
@@ -67,14 +67,14 @@ pub(super) async fn all(
     let mut cookie = Vec::new();
     loop {
         ldap.with_controls(PagedResults { size: page, cookie });
-        let left = MANY_MAX.saturating_sub(all.entries.len());
+        let left = LIST_ENTRIES_MAX.saturating_sub(all.entries.len());
         let (mut found, result) = run(ldap, query, left).await?;
         all.entries.append(&mut found.entries);
-        all.cut = found.cut;
+        all.truncated = found.truncated;
         let control = result.ctrls.iter().find(|control| control.1.ctype == PAGED);
         let Some(value) = control.and_then(|control| control.1.val.as_deref()) else { return Ok(all) };
-        cookie = page_cookie(value).ok_or(DirectoryError::Nonsense("a malformed paging control"))?;
-        if cookie.is_empty() || all.cut {
+        cookie = page_cookie(value).ok_or(DirectoryError::InvalidResponse("a malformed paging control"))?;
+        if cookie.is_empty() || all.truncated {
             return Ok(all);
         }
     }
@@ -86,15 +86,15 @@ async fn run(
     query: &Query<'_>,
     limit: usize,
 ) -> Result<(FoundEntries, LdapResult), DirectoryError> {
-    ldap.with_timeout(query.patience);
+    ldap.with_timeout(query.timeout);
     let search = ldap.streaming_search(query.base, query.scope, &query.filter, query.attributes.clone());
-    let mut stream = search.await.map_err(DirectoryError::of)?;
+    let mut stream = search.await.map_err(DirectoryError::from_ldap)?;
     let (mut entries, mut others) = (Vec::new(), 0_usize);
-    while let Some(item) = stream.next().await.map_err(DirectoryError::of)? {
+    while let Some(item) = stream.next().await.map_err(DirectoryError::from_ldap)? {
         if item.is_ref() || item.is_intermediate() {
             others += 1;
         } else {
-            match Entry::parse(item.0).ok_or(DirectoryError::Nonsense("a malformed entry"))? {
+            match Entry::parse(item.0).ok_or(DirectoryError::InvalidResponse("a malformed entry"))? {
                 // Active Directory sends referrals as entries without a name, too.
                 entry if entry.dn.is_empty() => others += 1,
                 entry => entries.push(entry),
@@ -105,13 +105,13 @@ async fn run(
             stream.finish().await;
             // The rest of the response is ignored, whether or not the server stops sending.
             let _ = ldap.abandon(id).await;
-            return Err(DirectoryError::Nonsense("too many entries; narrow the search"));
+            return Err(DirectoryError::InvalidResponse("too many entries; narrow the search"));
         }
     }
     let result = stream.finish().await;
     match result.rc {
-        SUCCESS | REFERRAL => Ok((FoundEntries { entries, cut: false }, result)),
-        SIZE_LIMIT_EXCEEDED => Ok((FoundEntries { entries, cut: true }, result)),
-        _ => Err(DirectoryError::of(result.into())),
+        SUCCESS | REFERRAL => Ok((FoundEntries { entries, truncated: false }, result)),
+        SIZE_LIMIT_EXCEEDED => Ok((FoundEntries { entries, truncated: true }, result)),
+        _ => Err(DirectoryError::from_ldap(result.into())),
     }
 }

@@ -15,29 +15,29 @@ use tokio::sync::{Mutex, OwnedMutexGuard};
 use tokio::time::timeout;
 
 use super::config::LdapConfig;
-use super::connect::{Bound, Connector, Endpoint, Login, Unbound};
-use super::error::{DirectoryError, account_problem, refusal};
+use super::connect::{BindCredentials, BoundConnection, Connector, Endpoint, UserBindError};
+use super::error::{DirectoryError, account_problem, bind_failure_reason};
 use crate::backoff::Backoff;
 use crate::tls::TrustError;
 
 /// Connect timeout across all servers. Leaves time for the search within the node's request timeout.
-const CONNECT_TIME: Duration = Duration::from_millis(2400);
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(2400);
 /// Timeout when retrying a server that failed earlier.
-const PROBE_PATIENCE: Duration = Duration::from_millis(300);
+const PROBE_TIMEOUT: Duration = Duration::from_millis(300);
 /// Consecutive search timeouts after which the server is considered hung.
-const SILENT_SEARCHES_MAX: u32 = 3;
+const SEARCH_TIMEOUTS_MAX: u32 = 3;
 /// Connections idle for this long are not reused, because a firewall may have dropped them.
 const IDLE_MAX: Duration = Duration::from_secs(60);
 /// A connection idle for this long may be stale.
-const SURE_FOR: Duration = Duration::from_secs(2);
+const STALE_AFTER: Duration = Duration::from_secs(2);
 /// Delay before retrying a rejected service account, so that the directory does not lock it.
-const REFUSED_PAUSE: Duration = Duration::from_secs(10);
+const AUTH_RETRY_DELAY: Duration = Duration::from_secs(10);
 
 /// The component that a timeout is attributed to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Blame {
     /// The connection broke, or too little time was left.
-    Nobody,
+    Neither,
     /// The connection, or its address: the next connection uses another address, if there is one.
     Connection,
     /// The server timed out on a new connection despite having enough time.
@@ -46,7 +46,7 @@ pub(super) enum Blame {
 
 /// The result of a user's bind.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Bind {
+pub(super) enum BindOutcome {
     Accepted,
     Refused,
 }
@@ -60,14 +60,14 @@ pub(super) struct Servers {
     pub(super) config: LdapConfig,
     connector: Connector,
     backoff: Arc<Backoff>,
-    service: Arc<Mutex<Service>>,
-    silent: AtomicU32,
-    made: AtomicU64,
+    service: Arc<Mutex<ServiceConnection>>,
+    consecutive_timeouts: AtomicU32,
+    next_connection_id: AtomicU64,
 }
 
 /// The shared connection, or why there is none.
 #[derive(Default)]
-enum Service {
+enum ServiceConnection {
     #[default]
     None,
     Open(Connection),
@@ -85,21 +85,21 @@ pub(super) struct Connection {
     uri: String,
     endpoint: Arc<Endpoint>,
     /// Distinguishes this connection from earlier ones.
-    number: u64,
-    heard: Arc<std::sync::Mutex<Instant>>,
+    id: u64,
+    last_response: Arc<std::sync::Mutex<Instant>>,
 }
 
 impl Connection {
-    fn silent_for(&self) -> Duration {
-        self.heard.lock().unwrap_or_else(PoisonError::into_inner).elapsed()
+    fn idle_time(&self) -> Duration {
+        self.last_response.lock().unwrap_or_else(PoisonError::into_inner).elapsed()
     }
 
-    pub(super) fn is_doubtful(&self) -> bool {
-        self.silent_for() >= SURE_FOR
+    pub(super) fn may_be_stale(&self) -> bool {
+        self.idle_time() >= STALE_AFTER
     }
 }
 
-impl std::fmt::Debug for Service {
+impl std::fmt::Debug for ServiceConnection {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
             Self::None => "None",
@@ -121,21 +121,24 @@ impl Servers {
             connector,
             backoff,
             service: Arc::default(),
-            silent: AtomicU32::new(0),
-            made: AtomicU64::new(0),
+            consecutive_timeouts: AtomicU32::new(0),
+            next_connection_id: AtomicU64::new(0),
         })
     }
 
     /// Returns the shared connection, opening it if necessary.
-    pub(super) async fn service(self: &Arc<Self>, end: Instant) -> Result<Connection, DirectoryError> {
+    pub(super) async fn service_connection(
+        self: &Arc<Self>,
+        deadline: Instant,
+    ) -> Result<Connection, DirectoryError> {
         let usable = self.usable()?;
-        let patience = if usable.iter().all(|uri| self.backoff.has_failed(uri)) {
-            PROBE_PATIENCE
+        let max_wait = if usable.iter().all(|uri| self.backoff.has_failed(uri)) {
+            PROBE_TIMEOUT
         } else {
-            CONNECT_TIME + PROBE_PATIENCE
+            CONNECT_TIMEOUT + PROBE_TIMEOUT
         };
-        let patience = patience.min(end.saturating_duration_since(Instant::now()));
-        match timeout(patience, self.open_service()).await {
+        let max_wait = max_wait.min(deadline.saturating_duration_since(Instant::now()));
+        match timeout(max_wait, self.open_service()).await {
             Ok(opened) => opened,
             Err(_) => {
                 let message = format!("{} has not answered yet", self.config.uris.join(", "));
@@ -145,29 +148,34 @@ impl Servers {
     }
 
     async fn open_service(self: &Arc<Self>) -> Result<Connection, DirectoryError> {
-        let mut place = self.service.clone().lock_owned().await;
-        match &mut *place {
-            Service::Open(connection) => {
-                if !connection.ldap.is_closed() && connection.silent_for() < IDLE_MAX {
+        let mut slot = self.service.clone().lock_owned().await;
+        match &mut *slot {
+            ServiceConnection::Open(connection) => {
+                if !connection.ldap.is_closed() && connection.idle_time() < IDLE_MAX {
                     return Ok(connection.clone());
                 }
             }
-            Service::Refused { at, error } if at.elapsed() < REFUSED_PAUSE => return Err(error.clone()),
-            Service::Refused { .. } | Service::None => {}
+            ServiceConnection::Refused { at, error } if at.elapsed() < AUTH_RETRY_DELAY => {
+                return Err(error.clone());
+            }
+            ServiceConnection::Refused { .. } | ServiceConnection::None => {}
         }
         let servers = self.clone();
-        let connecting = tokio::spawn(async move { servers.fill(place).await });
-        connecting.await.unwrap_or(Err(DirectoryError::Nonsense("something that is not LDAP")))
+        let connecting = tokio::spawn(async move { servers.reconnect(slot).await });
+        connecting.await.unwrap_or(Err(DirectoryError::InvalidResponse("something that is not LDAP")))
     }
 
-    async fn fill(&self, mut place: OwnedMutexGuard<Service>) -> Result<Connection, DirectoryError> {
+    async fn reconnect(
+        &self,
+        mut slot: OwnedMutexGuard<ServiceConnection>,
+    ) -> Result<Connection, DirectoryError> {
         let connected = self.connect().await;
-        *place = match &connected {
-            Ok(connection) => Service::Open(connection.clone()),
+        *slot = match &connected {
+            Ok(connection) => ServiceConnection::Open(connection.clone()),
             Err(error @ DirectoryError::Refused(_)) => {
-                Service::Refused { at: Instant::now(), error: error.clone() }
+                ServiceConnection::Refused { at: Instant::now(), error: error.clone() }
             }
-            Err(_) => Service::None,
+            Err(_) => ServiceConnection::None,
         };
         connected
     }
@@ -187,7 +195,7 @@ impl Servers {
         if usable.is_empty() {
             Err(DirectoryError::NoServer(ResolverFailure::other(blocked.join("; "))))
         } else {
-            Ok(self.connector.in_order(usable))
+            Ok(self.connector.sort_by_health(usable))
         }
     }
 
@@ -198,28 +206,28 @@ impl Servers {
     }
 
     /// Like [`Self::connect`], including blocked servers.
-    pub(super) async fn connect_now(&self) -> Result<Connection, DirectoryError> {
+    pub(super) async fn connect_ignoring_backoff(&self) -> Result<Connection, DirectoryError> {
         let uris: Vec<&str> = self.config.uris.iter().map(String::as_str).collect();
         self.connect_one_of(&uris).await
     }
 
     async fn connect_one_of(&self, uris: &[&str]) -> Result<Connection, DirectoryError> {
-        let limit = self.share(uris.len());
+        let limit = self.timeout_per_server(uris.len());
         let (dn, password) = (&self.config.bind_dn, &self.config.bind_password);
-        let login = Login { dn, password };
+        let login = BindCredentials { dn, password };
         let mut problems = Vec::new();
         let mut refused = false;
         for uri in uris {
             match self.connector.bind(uri, login, limit).await {
-                Ok(Bound { ldap, result, endpoint }) if result.rc == 0 => {
-                    self.backoff.succeeded(uri);
-                    let number = self.made.fetch_add(1, Ordering::Relaxed);
-                    let heard = Arc::new(std::sync::Mutex::new(Instant::now()));
+                Ok(BoundConnection { ldap, result, endpoint }) if result.rc == 0 => {
+                    self.backoff.record_success(uri);
+                    let number = self.next_connection_id.fetch_add(1, Ordering::Relaxed);
+                    let last_response = Arc::new(std::sync::Mutex::new(Instant::now()));
                     let (uri, endpoint) = ((*uri).to_owned(), Arc::new(endpoint));
-                    return Ok(Connection { ldap, uri, endpoint, number, heard });
+                    return Ok(Connection { ldap, uri, endpoint, id: number, last_response });
                 }
-                Ok(Bound { result, .. }) => {
-                    self.backoff.succeeded(uri);
+                Ok(BoundConnection { result, .. }) => {
+                    self.backoff.record_success(uri);
                     let (cause, who) = if dn.is_empty() {
                         (FailureCause::AnonymousBindRefused, "the anonymous bind")
                     } else {
@@ -227,12 +235,12 @@ impl Servers {
                     };
                     problems.push(ResolverFailure::new(
                         cause,
-                        format!("{uri} refuses {who}: {}", refusal(&result)),
+                        format!("{uri} refuses {who}: {}", bind_failure_reason(&result)),
                     ));
                     refused = true;
                 }
                 Err(problem) => {
-                    self.failed(uri, &problem.message);
+                    self.record_failure(uri, &problem.message);
                     problems.push(problem.at(uri));
                 }
             }
@@ -242,14 +250,14 @@ impl Servers {
         Err(if refused { DirectoryError::Refused(failure) } else { DirectoryError::NoServer(failure) })
     }
 
-    fn share(&self, servers: usize) -> Duration {
-        let share = CONNECT_TIME / u32::try_from(servers.max(1)).unwrap_or(u32::MAX);
+    fn timeout_per_server(&self, servers: usize) -> Duration {
+        let share = CONNECT_TIMEOUT / u32::try_from(servers.max(1)).unwrap_or(u32::MAX);
         share.min(self.config.connect_timeout)
     }
 
     /// Records that a server failed, which blocks it.
-    fn failed(&self, uri: &str, problem: &str) {
-        let pause = self.backoff.failed(uri, Instant::now());
+    fn record_failure(&self, uri: &str, problem: &str) {
+        let pause = self.backoff.record_failure(uri, Instant::now());
         tracing::warn!(
             resolver.name = %self.config.name,
             server = uri,
@@ -266,71 +274,79 @@ impl Servers {
         &self,
         dn: &str,
         password: &SecretText,
-        end: Instant,
-    ) -> Result<Bind, DirectoryError> {
+        deadline: Instant,
+    ) -> Result<BindOutcome, DirectoryError> {
         let uris = self.usable()?;
-        let limit = self.share(uris.len());
+        let limit = self.timeout_per_server(uris.len());
         let mut problems = Vec::new();
         for uri in uris {
-            let problem = match self.connector.bind_once(uri, Login { dn, password }, limit, end).await {
+            let problem = match self
+                .connector
+                .bind_once(uri, BindCredentials { dn, password }, limit, deadline)
+                .await
+            {
                 Ok(result) => {
-                    self.backoff.succeeded(uri);
-                    return Ok(self.judged(uri, dn, &result));
+                    self.backoff.record_success(uri);
+                    return Ok(self.bind_outcome(uri, dn, &result));
                 }
-                Err(Unbound::Unreachable(problem)) => problem,
-                Err(Unbound::Unanswered { problem, has_others }) => {
+                Err(UserBindError::Unreachable(problem)) => problem,
+                Err(UserBindError::Unanswered { problem, has_others }) => {
                     if !has_others {
-                        self.failed(uri, &problem.message);
+                        self.record_failure(uri, &problem.message);
                     }
                     return Err(DirectoryError::NoServer(problem.at(uri)));
                 }
             };
-            self.failed(uri, &problem.message);
+            self.record_failure(uri, &problem.message);
             problems.push(problem.at(uri));
         }
         Err(DirectoryError::NoServer(ResolverFailure::combine(&problems)))
     }
 
     /// Interprets the result of a user's bind. Wrong passwords are not logged.
-    fn judged(&self, uri: &str, dn: &str, result: &LdapResult) -> Bind {
+    fn bind_outcome(&self, uri: &str, dn: &str, result: &LdapResult) -> BindOutcome {
         if result.rc == 0 {
-            return Bind::Accepted;
+            return BindOutcome::Accepted;
         }
         if result.rc != INVALID_CREDENTIALS || account_problem(&result.text).is_some() {
             tracing::info!(
                 resolver.name = %self.config.name,
                 server = uri,
                 user.dn = dn,
-                reason = %refusal(result),
+                reason = %bind_failure_reason(result),
                 "directory rejected a user's bind"
             );
         }
-        Bind::Refused
+        BindOutcome::Refused
     }
 
     /// Records that a search on the shared connection was answered.
-    pub(super) fn heard(&self, connection: &Connection) {
-        *connection.heard.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
-        self.silent.store(0, Ordering::Relaxed);
+    pub(super) fn record_response(&self, connection: &Connection) {
+        *connection.last_response.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
+        self.consecutive_timeouts.store(0, Ordering::Relaxed);
     }
 
     /// Discards the shared connection after it broke or a search timed out.
     ///
     /// Concurrent searches on one connection count as one timeout. After several, a server that accepts connections
     /// but does not respond to searches on any address is blocked.
-    pub(super) async fn give_up(&self, connection: &Connection, blame: Blame, asked: Instant) {
-        let mut place = self.service.lock().await;
-        if !matches!(&*place, Service::Open(current) if current.number == connection.number) {
+    pub(super) async fn discard(&self, connection: &Connection, blame: Blame, sent_at: Instant) {
+        let mut slot = self.service.lock().await;
+        if !matches!(&*slot, ServiceConnection::Open(current) if current.id == connection.id) {
             return;
         }
-        *place = Service::None;
-        drop(place);
-        if blame == Blame::Nobody || self.connector.was_late(&connection.uri, &connection.endpoint, asked) {
+        *slot = ServiceConnection::None;
+        drop(slot);
+        if blame == Blame::Neither
+            || self.connector.record_timeout(&connection.uri, &connection.endpoint, sent_at)
+        {
             return;
         }
-        if blame == Blame::Server && self.silent.fetch_add(1, Ordering::Relaxed) + 1 >= SILENT_SEARCHES_MAX {
-            self.silent.store(0, Ordering::Relaxed);
-            self.failed(&connection.uri, "searches keep timing out");
+        if blame == Blame::Server
+            && self.consecutive_timeouts.fetch_add(1, Ordering::Relaxed) + 1 >= SEARCH_TIMEOUTS_MAX
+        {
+            self.consecutive_timeouts.store(0, Ordering::Relaxed);
+            self.record_failure(&connection.uri, "searches keep timing out");
         }
     }
 }
@@ -348,23 +364,24 @@ mod tests {
     /// A firewall may have dropped the connection, which would delay the first logins of the day.
     #[tokio::test]
     #[ignore = "servers: needs slapd"]
-    async fn a_connection_that_was_unused_for_a_minute_is_replaced() {
+    async fn idle_connection_is_replaced() {
         let _clock = Clock::stop();
         let slapd = Slapd::start(0, 1, false);
         let parameters = parameters(&format!("ldap://127.0.0.1:{}", slapd.port), &[]);
         let resolver = resolver(ResolverKind::Ldap, &parameters);
         let config = LdapConfig::read(&Definition::new("test", &resolver, &keyring())).unwrap();
         let servers = Arc::new(Servers::new(config, Arc::default()).unwrap());
-        let connection = async || servers.service(Instant::now() + Duration::from_secs(60)).await.unwrap();
+        let connection =
+            async || servers.service_connection(Instant::now() + Duration::from_secs(60)).await.unwrap();
         let unused_for = |connection: &Connection, seconds| {
-            let heard = Instant::now().checked_sub(Duration::from_secs(seconds)).unwrap();
-            *connection.heard.lock().unwrap() = heard;
+            let last_response = Instant::now().checked_sub(Duration::from_secs(seconds)).unwrap();
+            *connection.last_response.lock().unwrap() = last_response;
         };
         let first = connection().await;
         unused_for(&first, 50);
         let second = connection().await;
-        assert_eq!(second.number, first.number);
+        assert_eq!(second.id, first.id);
         unused_for(&second, 60);
-        assert_ne!(connection().await.number, first.number);
+        assert_ne!(connection().await.id, first.id);
     }
 }

@@ -34,18 +34,12 @@ pub enum LoadError {
     },
     /// The path is a directory, a device or similar.
     #[error("password file {path} is not a regular file")]
-    NotAFile {
-        path: PathBuf,
-    },
+    NotAFile { path: PathBuf },
     /// The file exceeds [`FILE_BYTES_MAX`].
     #[error("password file {path} is larger than {FILE_BYTES_MAX} bytes")]
-    TooLarge {
-        path: PathBuf,
-    },
+    TooLarge { path: PathBuf },
     #[error("password file {path} has no usable line")]
-    NoUsableLine {
-        path: PathBuf,
-    },
+    NoUsableLine { path: PathBuf },
 }
 
 /// A load error that snapshots can share.
@@ -54,7 +48,7 @@ pub enum LoadError {
 pub(super) struct SharedLoadError(Arc<LoadError>);
 
 impl SharedLoadError {
-    pub(super) fn in_resolver(&self, resolver: &str) -> ResolverError {
+    pub(super) fn to_resolver_error(&self, resolver: &str) -> ResolverError {
         let resolver = resolver.to_owned();
         let source: Arc<dyn Error + Send + Sync> = Arc::<LoadError>::clone(&self.0);
         let cause = match &*self.0 {
@@ -74,7 +68,7 @@ impl SharedLoadError {
 
 /// Metadata that reveals whether a file has changed without reading it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Stamp {
+struct FileStamp {
     device: u64,
     inode: u64,
     size: u64,
@@ -82,7 +76,7 @@ struct Stamp {
     changed_ns: i128,
 }
 
-impl Stamp {
+impl FileStamp {
     fn of(metadata: &Metadata) -> Self {
         Self {
             device: metadata.dev(),
@@ -108,20 +102,20 @@ fn nanoseconds(seconds: i64, fraction: i64) -> i128 {
 #[derive(Debug)]
 pub(super) struct Snapshot {
     /// The file's metadata when it was opened. `None` forces a reload.
-    stamp: Option<Stamp>,
+    stamp: Option<FileStamp>,
     pub(super) content: Result<Arc<Table>, SharedLoadError>,
 }
 
 impl Snapshot {
     /// Parses content that does not come from a file.
-    pub(super) fn of(bytes: &[u8], place: &Path, name: &str) -> Self {
-        Self { stamp: None, content: users(bytes, place, name) }
+    pub(super) fn from_bytes(bytes: &[u8], path: &Path, name: &str) -> Self {
+        Self { stamp: None, content: parse_users(bytes, path, name) }
     }
 
     /// Returns true if the file is unchanged. Costs one system call.
     pub(super) fn is_current(&self, path: &Path) -> bool {
         match (&self.stamp, fs::metadata(path)) {
-            (Some(stamp), Ok(metadata)) => *stamp == Stamp::of(&metadata),
+            (Some(stamp), Ok(metadata)) => *stamp == FileStamp::of(&metadata),
             _ => false,
         }
     }
@@ -131,15 +125,15 @@ impl Snapshot {
 pub(super) fn load(path: &Path, name: &str) -> Snapshot {
     match read(path) {
         Ok((metadata, bytes)) => {
-            let stamp = Stamp::of(&metadata);
-            let content = users(&bytes, path, name);
-            Snapshot { stamp: Some(stamp).filter(Stamp::is_settled), content }
+            let stamp = FileStamp::of(&metadata);
+            let content = parse_users(&bytes, path, name);
+            Snapshot { stamp: Some(stamp).filter(FileStamp::is_settled), content }
         }
         Err(error) => Snapshot { stamp: None, content: Err(SharedLoadError(Arc::new(error))) },
     }
 }
 
-fn users(bytes: &[u8], place: &Path, name: &str) -> Result<Arc<Table>, SharedLoadError> {
+fn parse_users(bytes: &[u8], place: &Path, name: &str) -> Result<Arc<Table>, SharedLoadError> {
     let table = Table::parse(bytes, name);
     if table.user_count() > 0 {
         return Ok(Arc::new(table));

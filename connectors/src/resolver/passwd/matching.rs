@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_patterns_follow_the_table() {
+    fn matches_text_patterns() {
         for (pattern, value, expected) in [
             ("alice", "alice", true),
             ("ALICE", "alice", true),
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn number_patterns_follow_the_table() {
+    fn matches_number_patterns() {
         for (pattern, value, expected) in [
             (">=1000", "1000", true),
             (">=1000", "999", false),
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_condition_on_a_number_is_refused() {
+    fn rejects_invalid_number_patterns() {
         for pattern in [
             "",
             "alice",

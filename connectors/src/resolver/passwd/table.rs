@@ -7,9 +7,9 @@ use std::sync::{Arc, OnceLock};
 
 use sha2::{Digest, Sha256};
 use tessera_core::facts::SearchTerm;
-use tessera_core::text_file::decoded;
-use tessera_core::typed::composed;
+use tessera_core::text_file::decode_text;
 use tessera_core::user::{UserEntry, UserId};
+use tessera_core::user_input::composed;
 use zeroize::Zeroizing;
 
 use super::super::ANY_FIELD;
@@ -159,11 +159,11 @@ pub(super) struct Table {
     shared: HashMap<Box<str>, Vec<usize>>,
     by_uid: HashMap<Box<str>, usize>,
     content_hash: [u8; 32],
-    skipped: Skipped,
+    skipped: SkippedLines,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Skipped {
+pub(super) struct SkippedLines {
     pub(super) count: usize,
     /// Line number and error of the first skipped line.
     pub(super) first: Option<(usize, LineError)>,
@@ -184,9 +184,9 @@ impl Table {
             shared: HashMap::new(),
             by_uid: HashMap::new(),
             content_hash: Sha256::digest(bytes).into(),
-            skipped: Skipped::default(),
+            skipped: SkippedLines::default(),
         };
-        let text = plain(bytes);
+        let text = to_utf8(bytes);
         // Old Macs end lines with `\r` alone.
         let end = if text.contains(&b'\n') { b'\n' } else { b'\r' };
         let mut shared = 0_usize;
@@ -249,7 +249,7 @@ impl Table {
         !self.shared.contains_key(&*login)
     }
 
-    pub(super) const fn skipped(&self) -> Skipped {
+    pub(super) const fn skipped(&self) -> SkippedLines {
         self.skipped
     }
 
@@ -297,11 +297,11 @@ impl Table {
 }
 
 /// Converts a file to UTF-8 without a byte order mark: editors on Windows write other encodings.
-fn plain(bytes: &[u8]) -> Cow<'_, [u8]> {
+fn to_utf8(bytes: &[u8]) -> Cow<'_, [u8]> {
     match bytes {
         [0xef, 0xbb, 0xbf, text @ ..] => Cow::Borrowed(text),
         [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [0, _, ..] | [_, 0, ..] => {
-            decoded(bytes.to_vec(), "").map_or(Cow::Borrowed(bytes), |text| Cow::Owned(text.into_bytes()))
+            decode_text(bytes.to_vec(), "").map_or(Cow::Borrowed(bytes), |text| Cow::Owned(text.into_bytes()))
         }
         _ => Cow::Borrowed(bytes),
     }
@@ -317,22 +317,22 @@ enum Criterion {
     Part(for<'a> fn(&Gecos<'a>) -> &'a str, TextPattern),
     Uid(NumberPattern),
     /// A user id pattern that is not a number.
-    Nobody,
+    Never,
     /// An unknown field. It does not restrict the search: browsers add parameters of their own.
-    Everybody,
+    Always,
 }
 
 impl Criterion {
     fn parse(field: &str, pattern: &str) -> Self {
         match field.to_lowercase().as_str() {
             "username" => Self::Login(TextPattern::parse(pattern)),
-            "userid" => NumberPattern::parse(pattern).map_or(Self::Nobody, Self::Uid),
+            "userid" => NumberPattern::parse(pattern).map_or(Self::Never, Self::Uid),
             "description" | "email" => Self::Gecos(TextPattern::parse(pattern)),
             "givenname" => Self::Part(|gecos| gecos.givenname, TextPattern::parse(pattern)),
             "surname" => Self::Part(|gecos| gecos.surname, TextPattern::parse(pattern)),
             "mobile" => Self::Part(|gecos| gecos.mobile, TextPattern::parse(pattern)),
             "phone" => Self::Part(|gecos| gecos.phone, TextPattern::parse(pattern)),
-            _ => Self::Everybody,
+            _ => Self::Always,
         }
     }
 
@@ -353,8 +353,8 @@ impl Criterion {
             Self::Gecos(pattern) => pattern.matches(&user.gecos),
             Self::Uid(pattern) => pattern.matches(&user.uid),
             Self::Part(part, pattern) => pattern.matches(part(&Gecos::parse(&user.gecos))),
-            Self::Nobody => false,
-            Self::Everybody => true,
+            Self::Never => false,
+            Self::Always => true,
         }
     }
 }
@@ -384,7 +384,7 @@ mod tests {
 
     /// Covers files saved on Windows and classic Mac OS. Latin-1 lines are reported as invalid.
     #[test]
-    fn a_file_is_the_same_however_it_was_saved() {
+    fn handles_encodings_and_line_endings() {
         let text = "alice:x:1:1:Alice:/:/\nj\u{f6}rg:x:2:2:J\u{f6}rg:/:/\n";
         let utf16: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
         for file in [
@@ -395,11 +395,11 @@ mod tests {
             utf16,
         ] {
             let table = Table::parse(&file, "staff");
-            assert_eq!((table.user_count(), table.skipped()), (2, Skipped::default()));
+            assert_eq!((table.user_count(), table.skipped()), (2, SkippedLines::default()));
             assert_eq!(table.find_by_login("alice").len() + table.find_by_login("j\u{f6}rg").len(), 2);
         }
         let latin1: Vec<u8> = text.chars().map(|c| u8::try_from(u32::from(c)).unwrap()).collect();
-        let skipped = Skipped { count: 1, first: Some((2, LineError::NotUtf8)) };
+        let skipped = SkippedLines { count: 1, first: Some((2, LineError::NotUtf8)) };
         assert_eq!(Table::parse(&latin1, "staff").skipped(), skipped);
     }
 
@@ -437,7 +437,7 @@ mod tests {
     }
 
     #[test]
-    fn a_login_of_two_users_is_known_as_theirs() {
+    fn duplicate_login_returns_both_users() {
         let file = "alice:x:1:1:\nbob:x:2:1:\nalice:x:3:1:\nbob:y:2:1:\nalice:x:1:1:";
         let table = Table::parse(file.as_bytes(), "files");
         let ids = |login| -> Vec<String> {
@@ -445,13 +445,17 @@ mod tests {
         };
         assert_eq!((ids("alice"), ids("carol")), (vec!["1".to_owned(), "3".to_owned()], vec![]));
         assert_eq!(table.shared_logins(), 1);
-        assert_eq!(table.find_by_uid("3").unwrap().login, "alice", "the user's tokens should still have an owner");
+        assert_eq!(
+            table.find_by_uid("3").unwrap().login,
+            "alice",
+            "the user's tokens should still have an owner"
+        );
         assert_eq!(ids("bob"), ["2"], "one user in two lines");
     }
 
     /// `ü` is U+00FC, or U+0075 and U+0308; macOS writes the latter.
     #[test]
-    fn decomposed_letters_are_the_same_letters() {
+    fn logins_are_unicode_normalized() {
         let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");
         for stored in [one, two] {
             let table = Table::parse(format!("{stored}:x:{two}:1:{stored}").as_bytes(), "files");

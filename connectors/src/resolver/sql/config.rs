@@ -27,14 +27,14 @@ pub(super) enum Encryption {
     /// Require TLS, without verifying the certificate.
     Required,
     /// Require a certificate from a trusted CA.
-    Authority,
+    VerifyCa,
     /// Require a certificate from a trusted CA that matches the host name.
-    Name,
+    VerifyFull,
 }
 
 /// CAs that are trusted in addition to the system trust store.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Authorities {
+pub(super) enum CaCertificates {
     None,
     /// Inline PEM.
     Text(String),
@@ -54,7 +54,7 @@ pub(super) struct Server {
     pub(super) user: String,
     pub(super) password: SecretText,
     pub(super) encryption: Encryption,
-    pub(super) authorities: Authorities,
+    pub(super) ca_certificates: CaCertificates,
 }
 
 /// A parsed and validated SQL resolver definition. `Debug` omits the password.
@@ -88,8 +88,8 @@ impl SqlConfig {
 impl Server {
     fn read(definition: &Definition<'_>, root_dir: &Path) -> Result<Self, DefinitionError> {
         let url = match definition.text("Connect") {
-            "" => Parts::default(),
-            text => Parts::of_url(text)?,
+            "" => UrlParts::default(),
+            text => UrlParts::parse(text)?,
         };
         let given = |from_url: &str, parameter| match from_url {
             "" => decoded(definition.text(parameter)),
@@ -103,7 +103,7 @@ impl Server {
         let (host, own_port) = split_port(&host);
         let port = given(&url.port, "Port");
         let port = match if port.is_empty() { own_port } else { &port } {
-            "" => dialect.port(),
+            "" => dialect.default_port(),
             text => text.parse().map_err(|_| {
                 DefinitionError::invalid(
                     "Port",
@@ -126,9 +126,9 @@ impl Server {
             user: given(&url.user, "User"),
             password: SecretText::new(decoded(definition.secret("Password")?.expose())),
             encryption: Encryption::Preferred,
-            authorities: match definition.text("CACERTIFICATE") {
-                "" => Authorities::None,
-                text => Authorities::Text(text.to_owned()),
+            ca_certificates: match definition.text("CACERTIFICATE") {
+                "" => CaCertificates::None,
+                text => CaCertificates::Text(text.to_owned()),
             },
         };
         let options = format!("{}&{}", url.options, definition.text("conParams").trim_start_matches('?'));
@@ -141,17 +141,19 @@ impl Server {
         for (name, value) in options.split('&').filter_map(|option| option.split_once('=')) {
             let value = decoded(value);
             match name.trim().to_ascii_lowercase().replace('_', "-").as_str() {
-                "sslmode" | "ssl-mode" => encryption = Some(encryption_of(&value)?),
-                "sslrootcert" | "ssl-ca" => self.authorities = Authorities::File(file_path(root_dir, &value)),
+                "sslmode" | "ssl-mode" => encryption = Some(parse_ssl_mode(&value)?),
+                "sslrootcert" | "ssl-ca" => {
+                    self.ca_certificates = CaCertificates::File(file_path(root_dir, &value))
+                }
                 "unix-socket" => self.host = value,
                 other => {
                     tracing::debug!(option = other, "ignoring database connection option");
                 }
             }
         }
-        self.encryption = encryption.unwrap_or(match self.authorities {
-            Authorities::None => Encryption::Preferred,
-            Authorities::Text(_) | Authorities::File(_) => Encryption::Name,
+        self.encryption = encryption.unwrap_or(match self.ca_certificates {
+            CaCertificates::None => Encryption::Preferred,
+            CaCertificates::Text(_) | CaCertificates::File(_) => Encryption::VerifyFull,
         });
         Ok(self)
     }
@@ -171,7 +173,7 @@ impl Server {
 
 /// The parts of the `Connect` URL. Missing parts come from the other parameters.
 #[derive(Debug, Default)]
-struct Parts {
+struct UrlParts {
     driver: String,
     host: String,
     port: String,
@@ -180,8 +182,8 @@ struct Parts {
     options: String,
 }
 
-impl Parts {
-    fn of_url(text: &str) -> Result<Self, DefinitionError> {
+impl UrlParts {
+    fn parse(text: &str) -> Result<Self, DefinitionError> {
         let url = Url::parse(text).map_err(|_| {
             let problem = "expected a URL such as postgresql://user@db.example/staff";
             DefinitionError::invalid("Connect", problem)
@@ -230,13 +232,13 @@ fn driver(text: &str) -> Result<Dialect, DefinitionError> {
 }
 
 /// Parses a PostgreSQL or MySQL SSL mode.
-fn encryption_of(text: &str) -> Result<Encryption, DefinitionError> {
+fn parse_ssl_mode(text: &str) -> Result<Encryption, DefinitionError> {
     Ok(match text.to_ascii_lowercase().replace('_', "-").as_str() {
         "disable" | "disabled" => Encryption::Off,
         "allow" | "prefer" | "preferred" => Encryption::Preferred,
         "require" | "required" => Encryption::Required,
-        "verify-ca" => Encryption::Authority,
-        "verify-full" | "verify-identity" => Encryption::Name,
+        "verify-ca" => Encryption::VerifyCa,
+        "verify-full" | "verify-identity" => Encryption::VerifyFull,
         _ => {
             let problem =
                 format!("sslmode={text}: expected disable, prefer, require, verify-ca or verify-full");

@@ -12,20 +12,20 @@ use sqlx::{
     Statement as _, Type, TypeInfo as _,
 };
 
-use super::config::{Authorities, Encryption, Server};
+use super::config::{CaCertificates, Encryption, Server};
 use super::dialect::Dialect;
-use super::error::explain;
+use super::error::to_failure;
 use super::table::{Row, Statement};
 
 /// How long to wait for a locked database file.
-const LOCK_PATIENCE: Duration = Duration::from_secs(2);
+const BUSY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Connection options. Does not implement `Debug`, because the drivers' implementations print the password.
 pub(super) struct Options {
     driver: Driver,
     /// Options without TLS, if TLS is only preferred.
-    open: Option<Driver>,
-    has_told: AtomicBool,
+    plaintext_fallback: Option<Driver>,
+    warned_about_fallback: AtomicBool,
 }
 
 enum Driver {
@@ -45,7 +45,11 @@ impl Options {
     pub(super) fn new(server: &Server) -> Self {
         let is_preferred = server.encryption == Encryption::Preferred && server.dialect != Dialect::Sqlite;
         let open = is_preferred.then(|| Driver::new(server, Encryption::Off));
-        Self { driver: Driver::new(server, server.encryption), open, has_told: AtomicBool::new(false) }
+        Self {
+            driver: Driver::new(server, server.encryption),
+            plaintext_fallback: open,
+            warned_about_fallback: AtomicBool::new(false),
+        }
     }
 
     /// Connects. If encryption is only preferred and the TLS handshake fails, connects without, as `PostgreSQL`'s tools
@@ -54,22 +58,22 @@ impl Options {
     /// Old servers support only obsolete cipher suites. If the fallback also fails, the handshake error is returned,
     /// because the server may simply refuse unencrypted connections.
     pub(super) async fn connect(&self, resolver: &str) -> Result<Connection, sqlx::Error> {
-        let problem = match (self.driver.connect().await, &self.open) {
-            (Err(problem), Some(_)) if is_about_tls(&problem) => problem,
+        let problem = match (self.driver.connect().await, &self.plaintext_fallback) {
+            (Err(problem), Some(_)) if is_tls_error(&problem) => problem,
             (connected, _) => return connected,
         };
-        let Some(open) = &self.open else { return Err(problem) };
+        let Some(open) = &self.plaintext_fallback else { return Err(problem) };
         let connection = match open.connect().await {
             Ok(connection) => connection,
             Err(other) => {
-                let text = format!("{}; without encryption: {}", explain(&problem), explain(&other));
+                let text = format!("{}; without encryption: {}", to_failure(&problem), to_failure(&other));
                 return Err(sqlx::Error::Tls(text.into()));
             }
         };
-        if !self.has_told.swap(true, Ordering::Relaxed) {
+        if !self.warned_about_fallback.swap(true, Ordering::Relaxed) {
             tracing::warn!(
                 resolver.name = resolver,
-                error = %explain(&problem),
+                error = %to_failure(&problem),
                 "TLS failed, connecting to the database without encryption; set sslmode=require to prevent this"
             );
         }
@@ -79,7 +83,7 @@ impl Options {
 
 /// Returns true if TLS itself failed, rather than the connection, which an attacker could cut. The drivers report
 /// handshake errors as I/O errors.
-fn is_about_tls(error: &sqlx::Error) -> bool {
+fn is_tls_error(error: &sqlx::Error) -> bool {
     if let sqlx::Error::Io(error) = error {
         return error.get_ref().is_some_and(|inner| inner.is::<rustls::Error>());
     }
@@ -93,7 +97,7 @@ impl Driver {
             Dialect::MySql => Self::MySql(Box::new(mysql(server, encryption))),
             Dialect::Sqlite => {
                 let options = SqliteConnectOptions::new().filename(&server.database).read_only(true);
-                Self::Sqlite(Box::new(options.busy_timeout(LOCK_PATIENCE).disable_statement_logging()))
+                Self::Sqlite(Box::new(options.busy_timeout(BUSY_TIMEOUT).disable_statement_logging()))
             }
         }
     }
@@ -122,16 +126,16 @@ fn postgres(server: &Server, encryption: Encryption) -> PgConnectOptions {
             Encryption::Off => PgSslMode::Disable,
             Encryption::Preferred => PgSslMode::Prefer,
             Encryption::Required => PgSslMode::Require,
-            Encryption::Authority => PgSslMode::VerifyCa,
-            Encryption::Name => PgSslMode::VerifyFull,
+            Encryption::VerifyCa => PgSslMode::VerifyCa,
+            Encryption::VerifyFull => PgSslMode::VerifyFull,
         });
     if !server.database.is_empty() {
         options = options.database(&server.database);
     }
-    match &server.authorities {
-        Authorities::None => {}
-        Authorities::Text(pem) => options = options.ssl_root_cert_from_pem(pem.clone().into_bytes()),
-        Authorities::File(path) => options = options.ssl_root_cert(path),
+    match &server.ca_certificates {
+        CaCertificates::None => {}
+        CaCertificates::Text(pem) => options = options.ssl_root_cert_from_pem(pem.clone().into_bytes()),
+        CaCertificates::File(path) => options = options.ssl_root_cert(path),
     }
     options.disable_statement_logging()
 }
@@ -148,8 +152,8 @@ fn mysql(server: &Server, encryption: Encryption) -> MySqlConnectOptions {
             Encryption::Off => MySqlSslMode::Disabled,
             Encryption::Preferred => MySqlSslMode::Preferred,
             Encryption::Required => MySqlSslMode::Required,
-            Encryption::Authority => MySqlSslMode::VerifyCa,
-            Encryption::Name => MySqlSslMode::VerifyIdentity,
+            Encryption::VerifyCa => MySqlSslMode::VerifyCa,
+            Encryption::VerifyFull => MySqlSslMode::VerifyIdentity,
         });
     options =
         if server.host.starts_with('/') { options.socket(&server.host) } else { options.host(&server.host) };
@@ -159,10 +163,10 @@ fn mysql(server: &Server, encryption: Encryption) -> MySqlConnectOptions {
     if !server.database.is_empty() {
         options = options.database(&server.database);
     }
-    match &server.authorities {
-        Authorities::None => {}
-        Authorities::Text(pem) => options = options.ssl_ca_from_pem(pem.clone().into_bytes()),
-        Authorities::File(path) => options = options.ssl_ca(path),
+    match &server.ca_certificates {
+        CaCertificates::None => {}
+        CaCertificates::Text(pem) => options = options.ssl_ca_from_pem(pem.clone().into_bytes()),
+        CaCertificates::File(path) => options = options.ssl_ca(path),
     }
     options.disable_statement_logging()
 }

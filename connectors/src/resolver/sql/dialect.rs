@@ -17,7 +17,7 @@ pub(super) struct Column {
 }
 
 impl Dialect {
-    pub(super) const fn port(self) -> u16 {
+    pub(super) const fn default_port(self) -> u16 {
         match self {
             Self::Postgres => 5432,
             Self::MySql => 3306,
@@ -92,8 +92,8 @@ impl Dialect {
             "citext" => format!("CAST({text} AS citext)"),
             _ => text,
         };
-        let (small, capital) = (own(format!("LOWER({name})")), own(format!("UPPER({name})")));
-        Some(format!("CASE WHEN {name} = {small} AND {name} = {capital} THEN '1' ELSE '0' END"))
+        let (lower, upper) = (own(format!("LOWER({name})")), own(format!("UPPER({name})")));
+        Some(format!("CASE WHEN {name} = {lower} AND {name} = {upper} THEN '1' ELSE '0' END"))
     }
 
     /// Builds a `LIKE` condition for a [`pattern`]. Case sensitivity depends on the database.
@@ -107,7 +107,7 @@ impl Dialect {
     }
 
     /// Builds a comparison: numeric for numeric columns, otherwise textual.
-    pub(super) fn compares(self, column: &Column, operator: &str, value: &str) -> String {
+    pub(super) fn comparison(self, column: &Column, operator: &str, value: &str) -> String {
         if !column.is_number() {
             return format!("{} {operator} {value}", self.text(&column.name));
         }
@@ -165,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_cannot_end_their_quotes() {
+    fn quotes_in_identifiers_are_escaped() {
         for (dialect, expected) in [
             (Dialect::Postgres, r#""a""; DROP `b`""#),
             (Dialect::Sqlite, r#""a""; DROP `b`""#),

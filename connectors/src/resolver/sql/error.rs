@@ -24,7 +24,7 @@ impl DatabaseError {
 }
 
 /// Describes and classifies a driver's error.
-pub(super) fn explain(error: &sqlx::Error) -> ResolverFailure {
+pub(super) fn to_failure(error: &sqlx::Error) -> ResolverFailure {
     if let sqlx::Error::Io(source) = error {
         return io_failure(source);
     }
@@ -45,8 +45,8 @@ pub(super) fn explain(error: &sqlx::Error) -> ResolverFailure {
 
 /// Like `to_failure`, for the statement that only lists the table's columns. `SQLite` has no code of its own for a
 /// missing table, but its generic code can mean nothing else there.
-pub(super) fn explain_describe(error: &sqlx::Error) -> ResolverFailure {
-    let failure = explain(error);
+pub(super) fn schema_failure(error: &sqlx::Error) -> ResolverFailure {
+    let failure = to_failure(error);
     let is_generic = error.as_database_error().is_some_and(|error| {
         error.try_downcast_ref::<SqliteError>().is_some() && error.code().as_deref() == Some("1")
     });

@@ -11,9 +11,9 @@ use super::config::{PASSWORD, SECRET_FIELDS, SqlConfig, USER_ID, USERNAME};
 use super::dialect::{Column, Dialect, pattern};
 
 /// Limit on rows in a single-user lookup. A view may return the same user several times.
-const FEW_MAX: usize = 16;
+const LOOKUP_ROWS_MAX: usize = 16;
 /// Limit on rows in a listing. This many users take tens of megabytes.
-pub(super) const MANY_MAX: usize = 200_000;
+pub(super) const LIST_ROWS_MAX: usize = 200_000;
 /// Comparisons in searches, the longer ones first so that `<=` is not taken for `<`.
 const OPERATORS: [&str; 4] = [">=", "<=", ">", "<"];
 
@@ -50,7 +50,7 @@ fn quoted(config: &SqlConfig) -> String {
 
 /// Statements that return no rows, only the table's columns. The second is for accounts that may read only some of
 /// them.
-pub(super) fn descriptions(config: &SqlConfig) -> [String; 2] {
+pub(super) fn schema_queries(config: &SqlConfig) -> [String; 2] {
     let table = quoted(config);
     let columns: Vec<String> =
         config.map.values().map(|column| config.server.dialect.quoted(column)).collect();
@@ -67,9 +67,9 @@ impl Table {
     /// Returns a message for administrators if the ID or login column is missing.
     pub(super) fn new(config: &SqlConfig, columns: &[(String, String)]) -> Result<Self, String> {
         let dialect = config.server.dialect;
-        let find = |wanted: &str| {
-            let same = columns.iter().find(|(name, _)| name == wanted);
-            let alike = || columns.iter().find(|(name, _)| name.eq_ignore_ascii_case(wanted));
+        let find = |requested: &str| {
+            let same = columns.iter().find(|(name, _)| name == requested);
+            let alike = || columns.iter().find(|(name, _)| name.eq_ignore_ascii_case(requested));
             same.or_else(alike).map(|(name, kind)| dialect.column(name, kind))
         };
         let (mut fields, mut missing) = (Vec::new(), Vec::new());
@@ -112,19 +112,19 @@ impl Table {
 
     /// Finds the user with this login.
     pub(super) fn by_login(&self, login: &str) -> Statement {
-        self.one(&self.shown(), &self.username, login)
+        self.select_by(&self.select_list(), &self.username, login)
     }
 
     /// Finds the user with this id.
     pub(super) fn by_id(&self, id: &UserId) -> Statement {
-        self.one(&self.shown(), &self.user_id, id.as_str())
+        self.select_by(&self.select_list(), &self.user_id, id.as_str())
     }
 
     /// Finds a user's id and the hash of the password; `None` if the table has no passwords.
     pub(super) fn password_of(&self, id: &UserId) -> Option<Statement> {
         let password = self.password.as_ref()?;
         let columns = [&self.user_id, password].map(|column| self.dialect.text(&column.name));
-        Some(self.one(&columns.join(", "), &self.user_id, id.as_str()))
+        Some(self.select_by(&columns.join(", "), &self.user_id, id.as_str()))
     }
 
     /// Counts the users.
@@ -138,8 +138,8 @@ impl Table {
         let mut values = Vec::new();
         let mut conditions = String::new();
         for term in terms {
-            let wanted = term.pattern.trim();
-            if wanted.is_empty() {
+            let requested = term.pattern.trim();
+            if requested.is_empty() {
                 continue;
             }
             let columns = self
@@ -147,7 +147,7 @@ impl Table {
                 .iter()
                 .filter(|(field, _)| term.field == ANY_FIELD || field.eq_ignore_ascii_case(&term.field));
             let any: Vec<String> =
-                columns.map(|(_, column)| self.condition(column, wanted, &mut values)).collect();
+                columns.map(|(_, column)| self.condition(column, requested, &mut values)).collect();
             if any.is_empty() {
                 tracing::debug!(field = %term.field, "SQL resolver is ignoring an unknown search field");
                 continue;
@@ -156,7 +156,7 @@ impl Table {
         }
         let sql = format!(
             "SELECT {} FROM {}{conditions} ORDER BY {} LIMIT {}",
-            self.shown(),
+            self.select_list(),
             self.source,
             self.username.name,
             limit.saturating_add(1)
@@ -164,25 +164,25 @@ impl Table {
         Statement { sql, values }
     }
 
-    fn condition(&self, column: &Column, wanted: &str, values: &mut Vec<String>) -> String {
-        let place = self.dialect.placeholder(values.len() + 1);
+    fn condition(&self, column: &Column, requested: &str, values: &mut Vec<String>) -> String {
+        let placeholder = self.dialect.placeholder(values.len() + 1);
         let compared =
-            OPERATORS.iter().find_map(|operator| Some((operator, wanted.strip_prefix(operator)?.trim())));
+            OPERATORS.iter().find_map(|operator| Some((operator, requested.strip_prefix(operator)?.trim())));
         match compared {
             Some((_, value)) if column.is_number() && !is_number(value) => "1 = 0".to_owned(),
             Some((operator, value)) => {
                 values.push(value.to_owned());
-                self.dialect.compares(column, operator, &place)
+                self.dialect.comparison(column, operator, &placeholder)
             }
             None => {
-                values.push(pattern(wanted));
-                self.dialect.like(column, &place)
+                values.push(pattern(requested));
+                self.dialect.like(column, &placeholder)
             }
         }
     }
 
     /// Returns the select list: the fields, followed by whether the login is case-insensitive.
-    fn shown(&self) -> String {
+    fn select_list(&self) -> String {
         let fields = self.fields.iter().map(|(_, column)| column.name.clone());
         let columns: Vec<String> = fields
             .chain(self.dialect.ignores_case(&self.username))
@@ -191,15 +191,16 @@ impl Table {
         columns.join(", ")
     }
 
-    fn one(&self, columns: &str, column: &Column, value: &str) -> Statement {
+    fn select_by(&self, columns: &str, column: &Column, value: &str) -> Statement {
         let condition = self.dialect.equals(column, &self.dialect.placeholder(1));
-        let sql = format!("SELECT {columns} FROM {} AND {condition} LIMIT {FEW_MAX}", self.source);
+        let sql = format!("SELECT {columns} FROM {} AND {condition} LIMIT {LOOKUP_ROWS_MAX}", self.source);
         Statement { sql, values: vec![value.to_owned()] }
     }
 
     /// Converts a row to a user. Returns `None` if the ID or login is missing.
     pub(super) fn user(&self, row: Row) -> Option<UserEntry> {
-        let same_in_capitals = row.get(self.fields.len()).is_some_and(|value| value.as_deref() == Some("1"));
+        let is_case_insensitive =
+            row.get(self.fields.len()).is_some_and(|value| value.as_deref() == Some("1"));
         let attributes: BTreeMap<String, String> = self
             .fields
             .iter()
@@ -213,12 +214,12 @@ impl Table {
             Dialect::Sqlite => login.bytes().any(|byte| byte.is_ascii_alphabetic()),
             Dialect::Postgres | Dialect::MySql => login.to_lowercase() != login.to_uppercase(),
         };
-        let ignores_case = same_in_capitals && has_letters;
+        let ignores_case = is_case_insensitive && has_letters;
         Some(UserEntry { ignores_case, ..UserEntry::new(user_id, login, attributes) })
     }
 
     /// Returns true if the user really has this login. For a numeric column, MySQL converts any word to 0.
-    pub(super) fn is_meant(&self, user: &UserEntry, login: &str) -> bool {
+    pub(super) fn matches_login(&self, user: &UserEntry, login: &str) -> bool {
         !self.username.is_number() || user.login == login
     }
 }

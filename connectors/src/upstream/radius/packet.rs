@@ -2,7 +2,8 @@
 
 use tessera_core::algo::radius::dictionary::{NAS_IDENTIFIER, REPLY_MESSAGE, STATE, USER_NAME};
 use tessera_core::algo::radius::{
-    ACCESS_ACCEPT, ACCESS_CHALLENGE, ACCESS_REJECT, ACCESS_REQUEST, Draft, Packet, Signature, VALUE_MAX,
+    ACCESS_ACCEPT, ACCESS_CHALLENGE, ACCESS_REJECT, ACCESS_REQUEST, Packet, PacketBuilder, Signature,
+    VALUE_MAX,
 };
 use tessera_core::facts::RemoteReply;
 use tessera_core::secret::SecretText;
@@ -13,7 +14,7 @@ pub(crate) enum RadiusError {
     #[error("failed to get random bytes")]
     Entropy,
     #[error("the {0} is longer than RADIUS allows")]
-    Long(&'static str),
+    TooLong(&'static str),
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -25,7 +26,7 @@ pub(crate) struct Request<'a> {
     pub(crate) nas_identifier: &'a str,
 }
 
-pub(super) struct Asked<'a> {
+pub(super) struct PendingRequest<'a> {
     pub(super) identifier: u8,
     pub(super) authenticator: &'a [u8; 16],
     pub(super) secret: &'a [u8],
@@ -37,8 +38,8 @@ pub(super) fn encode(
     secret: &[u8],
     request: &Request<'_>,
 ) -> Result<Vec<u8>, RadiusError> {
-    let long = |what| move |_| RadiusError::Long(what);
-    let mut packet = Draft::new(ACCESS_REQUEST, identifier, *authenticator, secret);
+    let long = |what| move |_| RadiusError::TooLong(what);
+    let mut packet = PacketBuilder::new(ACCESS_REQUEST, identifier, *authenticator, secret);
     packet.add(USER_NAME, request.user.as_bytes()).map_err(long("login"))?;
     packet.add_password(request.password.expose().as_bytes()).map_err(long("password"))?;
     packet.add(NAS_IDENTIFIER, request.nas_identifier.as_bytes()).map_err(long("NAS identifier"))?;
@@ -50,12 +51,12 @@ pub(super) fn encode(
 
 /// Decodes a reply and reports whether it has a Message-Authenticator. Returns `None` if it does not match the request
 /// or the shared secret.
-pub(super) fn decode(packet: &[u8], asked: &Asked<'_>) -> Option<(RemoteReply, bool)> {
+pub(super) fn decode(packet: &[u8], pending: &PendingRequest<'_>) -> Option<(RemoteReply, bool)> {
     let packet = Packet::read(packet)?;
-    let signature = packet.signature(asked.authenticator, asked.secret);
+    let signature = packet.signature(pending.authenticator, pending.secret);
     let is_its_reply =
-        packet.identifier == asked.identifier && packet.answers(asked.authenticator, asked.secret);
-    if !is_its_reply || signature == Signature::Wrong {
+        packet.identifier == pending.identifier && packet.is_reply_to(pending.authenticator, pending.secret);
+    if !is_its_reply || signature == Signature::Invalid {
         return None;
     }
     let reply = match packet.code {
@@ -68,7 +69,7 @@ pub(super) fn decode(packet: &[u8], asked: &Asked<'_>) -> Option<(RemoteReply, b
         }
         _ => return None,
     };
-    Some((reply, signature == Signature::Right))
+    Some((reply, signature == Signature::Valid))
 }
 
 /// Joins attribute values. A value of maximum length continues in the next attribute, without a separator.
@@ -125,38 +126,38 @@ mod tests {
 
     /// The Access-Accept of RFC 2865 section 7.1.
     #[test]
-    fn replies_are_read_if_they_are_genuine() {
+    fn decodes_only_authentic_replies() {
         let request = authenticator("0f403f9473978057bd83d5cb98f4227a");
-        let asked = Asked { identifier: 0, authenticator: &request, secret: SECRET };
+        let pending = PendingRequest { identifier: 0, authenticator: &request, secret: SECRET };
         let packet =
             hex("02000026 86fe220e7624ba2a1005f6bf9b55e0b2 0606 00000001 0f06 00000000 0e06 c0a80103");
-        assert_eq!(decode(&packet, &asked), Some((RemoteReply::Accepted, false)));
+        assert_eq!(decode(&packet, &pending), Some((RemoteReply::Accepted, false)));
         for wrong in [
-            Asked { identifier: 1, ..asked },
-            Asked { secret: b"other", ..asked },
-            Asked { authenticator: &[0; 16], ..asked },
+            PendingRequest { identifier: 1, ..pending },
+            PendingRequest { secret: b"other", ..pending },
+            PendingRequest { authenticator: &[0; 16], ..pending },
         ] {
             assert_eq!(decode(&packet, &wrong), None);
         }
         for length in 0..packet.len() {
-            assert_eq!(decode(&packet[..length], &asked), None, "{length}");
+            assert_eq!(decode(&packet[..length], &pending), None, "{length}");
         }
         for at in 0..packet.len() {
             let mut changed = packet.clone();
             changed[at] ^= 1;
-            assert_eq!(decode(&changed, &asked), None, "{at}");
+            assert_eq!(decode(&changed, &pending), None, "{at}");
         }
     }
 
     /// The Access-Challenge of RFC 2865 section 7.3.
     #[test]
-    fn challenges_tell_state_and_message() {
+    fn decodes_challenge_state_and_message() {
         let request = authenticator("f3a47a1f6a6d76710b947ab93041a039");
-        let asked = Asked { identifier: 2, authenticator: &request, secret: SECRET };
+        let pending = PendingRequest { identifier: 2, authenticator: &request, secret: SECRET };
         let packet =
             hex("0b02004e 36f3c8764ae8c71157403c0c71ff9c45 1230 4368616c6c656e67652033323736393433302e2020 \
                           456e74657220726573706f6e73652061742070726f6d70742e 180a 3332373639343330");
-        let Some((RemoteReply::Challenged { state, message }, false)) = decode(&packet, &asked) else {
+        let Some((RemoteReply::Challenged { state, message }, false)) = decode(&packet, &pending) else {
             panic!("not a challenge")
         };
         assert_eq!(
@@ -166,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_are_lines_and_long_ones_go_on() {
+    fn joins_reply_messages() {
         let long = "x".repeat(VALUE_MAX);
         for (messages, expected) in [
             (&["Choose:", "1 push", "2 SMS"][..], "Choose:\n1 push\n2 SMS"),
@@ -179,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn states_survive_as_text() {
+    fn state_round_trips_through_text() {
         for (bytes, text) in [
             (&b"abc"[..], "abc"),
             (&[0, 255], "0x00ff"),

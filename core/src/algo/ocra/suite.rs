@@ -4,7 +4,7 @@ use crate::algo::HashAlgorithm;
 
 /// The alphabet of a challenge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Format {
+pub enum ChallengeFormat {
     /// `A`: text.
     Alphanumeric,
     /// `N`: decimal digits.
@@ -13,7 +13,7 @@ pub enum Format {
     Hexadecimal,
 }
 
-impl Format {
+impl ChallengeFormat {
     #[must_use]
     pub fn allows(self, c: char) -> bool {
         match self {
@@ -36,7 +36,7 @@ impl Format {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("invalid OCRA suite: {0}")]
-pub struct BadSuite(pub &'static str);
+pub struct InvalidSuite(pub &'static str);
 
 /// A parsed OCRA suite, which defines the hash function and its inputs.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,7 +47,7 @@ pub struct Suite {
     pub digits: u32,
     /// `C`: whether the input includes a counter.
     pub counter: bool,
-    pub format: Format,
+    pub format: ChallengeFormat,
     /// Maximum challenge length in characters.
     pub question_max: usize,
     /// `P`: the hash applied to the PIN, if the input includes one.
@@ -59,15 +59,15 @@ pub struct Suite {
 }
 
 impl Suite {
-    pub fn parse(text: &str) -> Result<Self, BadSuite> {
+    pub fn parse(text: &str) -> Result<Self, InvalidSuite> {
         let mut parts = text.split(':');
         let (Some(version), Some(function), Some(inputs), None) =
             (parts.next(), parts.next(), parts.next(), parts.next())
         else {
-            return Err(BadSuite("expected three parts separated by ':'"));
+            return Err(InvalidSuite("expected three parts separated by ':'"));
         };
         if !version.eq_ignore_ascii_case("OCRA-1") {
-            return Err(BadSuite("only version OCRA-1 is supported"));
+            return Err(InvalidSuite("only version OCRA-1 is supported"));
         }
         let (hash, digits) = parse_function(function)?;
         let mut suite = Self {
@@ -75,7 +75,7 @@ impl Suite {
             hash,
             digits,
             counter: false,
-            format: Format::Numeric,
+            format: ChallengeFormat::Numeric,
             question_max: 0,
             pin: None,
             session: None,
@@ -85,7 +85,7 @@ impl Suite {
             suite.add(input)?;
         }
         if suite.question_max == 0 {
-            return Err(BadSuite("a challenge (Q) is required"));
+            return Err(InvalidSuite("a challenge (Q) is required"));
         }
         Ok(suite)
     }
@@ -98,97 +98,98 @@ impl Suite {
 
     /// Checks the length and alphabet of a challenge.
     #[must_use]
-    pub fn fits(&self, question: &str) -> bool {
+    pub fn accepts_challenge(&self, question: &str) -> bool {
         (1..=self.question_max).contains(&question.chars().count())
             && question.chars().all(|c| self.format.allows(c))
     }
 
     /// Adds a data input, rejecting duplicates.
-    fn add(&mut self, input: &str) -> Result<(), BadSuite> {
-        const TWICE: BadSuite = BadSuite("duplicate input");
+    fn add(&mut self, input: &str) -> Result<(), InvalidSuite> {
+        const DUPLICATE: InvalidSuite = InvalidSuite("duplicate input");
         let mut rest = input.chars();
         let kind = rest.next().map(|c| c.to_ascii_uppercase());
         let rest = rest.as_str();
         match kind {
-            Some('C') if rest.is_empty() => set(&mut self.counter, true),
+            Some('C') if rest.is_empty() => set_once(&mut self.counter, true),
             Some('Q') => {
                 let (format, length) = parse_question(rest)?;
                 self.format = format;
-                set(&mut self.question_max, length)
+                set_once(&mut self.question_max, length)
             }
-            Some('P') if rest.is_empty() => set(&mut self.pin, Some(HashAlgorithm::Sha1)),
-            Some('P') => set(&mut self.pin, Some(parse_hash(rest)?)),
-            Some('S') => set(&mut self.session, Some(parse_session(rest)?)),
-            Some('T') => set(&mut self.step_seconds, Some(parse_step(rest)?)),
-            _ => return Err(BadSuite("an input must be C, Q, P, S or T")),
+            Some('P') if rest.is_empty() => set_once(&mut self.pin, Some(HashAlgorithm::Sha1)),
+            Some('P') => set_once(&mut self.pin, Some(parse_hash(rest)?)),
+            Some('S') => set_once(&mut self.session, Some(parse_session(rest)?)),
+            Some('T') => set_once(&mut self.step_seconds, Some(parse_step(rest)?)),
+            _ => return Err(InvalidSuite("an input must be C, Q, P, S or T")),
         }
-        .ok_or(TWICE)
+        .ok_or(DUPLICATE)
     }
 }
 
 /// Sets `slot`, or returns `None` if it is already set.
-fn set<T: Default + PartialEq>(place: &mut T, value: T) -> Option<()> {
-    (*place == T::default()).then(|| *place = value)
+fn set_once<T: Default + PartialEq>(slot: &mut T, value: T) -> Option<()> {
+    (*slot == T::default()).then(|| *slot = value)
 }
 
 /// Parses a crypto function such as `HOTP-SHA256-8`.
-fn parse_function(text: &str) -> Result<(HashAlgorithm, u32), BadSuite> {
+fn parse_function(text: &str) -> Result<(HashAlgorithm, u32), InvalidSuite> {
     let mut parts = text.split('-');
     let (Some(kind), Some(hash), Some(digits), None) =
         (parts.next(), parts.next(), parts.next(), parts.next())
     else {
-        return Err(BadSuite("expected HOTP-<hash>-<digits> in the middle"));
+        return Err(InvalidSuite("expected HOTP-<hash>-<digits> in the middle"));
     };
     if !kind.eq_ignore_ascii_case("HOTP") {
-        return Err(BadSuite("only HOTP functions are supported"));
+        return Err(InvalidSuite("only HOTP functions are supported"));
     }
     let digits = match digits.parse() {
         Ok(digits @ (0 | 4..=10)) if text.is_ascii() => digits,
-        _ => return Err(BadSuite("the number of digits must be 0 or between 4 and 10")),
+        _ => return Err(InvalidSuite("the number of digits must be 0 or between 4 and 10")),
     };
     Ok((parse_hash(hash)?, digits))
 }
 
-fn parse_hash(text: &str) -> Result<HashAlgorithm, BadSuite> {
+fn parse_hash(text: &str) -> Result<HashAlgorithm, InvalidSuite> {
     match text.to_ascii_uppercase().as_str() {
         "SHA1" => Ok(HashAlgorithm::Sha1),
         "SHA256" => Ok(HashAlgorithm::Sha256),
         "SHA512" => Ok(HashAlgorithm::Sha512),
-        _ => Err(BadSuite("the hash must be SHA1, SHA256 or SHA512")),
+        _ => Err(InvalidSuite("the hash must be SHA1, SHA256 or SHA512")),
     }
 }
 
 /// Parses the part after `Q`, such as `N08`.
-fn parse_question(text: &str) -> Result<(Format, usize), BadSuite> {
+fn parse_question(text: &str) -> Result<(ChallengeFormat, usize), InvalidSuite> {
     let mut rest = text.chars();
     let format = match rest.next().map(|c| c.to_ascii_uppercase()) {
-        Some('A') => Format::Alphanumeric,
-        Some('N') => Format::Numeric,
-        Some('H') => Format::Hexadecimal,
-        _ => return Err(BadSuite("the challenge format must be QA, QN or QH")),
+        Some('A') => ChallengeFormat::Alphanumeric,
+        Some('N') => ChallengeFormat::Numeric,
+        Some('H') => ChallengeFormat::Hexadecimal,
+        _ => return Err(InvalidSuite("the challenge format must be QA, QN or QH")),
     };
     match number(rest.as_str()) {
         Some(length @ 4..=64) if rest.as_str().len() == 2 => {
             Ok((format, usize::try_from(length).unwrap_or_default()))
         }
-        _ => Err(BadSuite("the challenge length must be between 04 and 64")),
+        _ => Err(InvalidSuite("the challenge length must be between 04 and 64")),
     }
 }
 
 /// Parses the part after `S`, such as `064`.
-fn parse_session(text: &str) -> Result<usize, BadSuite> {
+fn parse_session(text: &str) -> Result<usize, InvalidSuite> {
     match text {
         "064" => Ok(64),
         "128" => Ok(128),
         "256" => Ok(256),
         "512" => Ok(512),
-        _ => Err(BadSuite("session information must be S064, S128, S256 or S512")),
+        _ => Err(InvalidSuite("session information must be S064, S128, S256 or S512")),
     }
 }
 
 /// Parses the part after `T`, such as `20S` or `1H30M`. The default is one minute.
-fn parse_step(text: &str) -> Result<u64, BadSuite> {
-    const BAD: BadSuite = BadSuite("the time step must be a number followed by H, M or S, for example T30S");
+fn parse_step(text: &str) -> Result<u64, InvalidSuite> {
+    const BAD: InvalidSuite =
+        InvalidSuite("the time step must be a number followed by H, M or S, for example T30S");
     if text.is_empty() {
         return Ok(60);
     }

@@ -19,8 +19,8 @@ fn check(text: &str, input: Input<'_>, expected: &str) {
     };
     let code = code(&suite, &KEY64[..length], &input).unwrap();
     assert_eq!(code.as_str(), expected, "{text} {input:?}");
-    assert!(is_code(&suite, &KEY64[..length], &input, expected));
-    assert!(!is_code(&suite, &KEY64[..length], &input, &expected[1..]));
+    assert!(verify_code(&suite, &KEY64[..length], &input, expected));
+    assert!(!verify_code(&suite, &KEY64[..length], &input, &expected[1..]));
 }
 
 fn repeated(digit: usize, length: usize) -> String {
@@ -92,7 +92,7 @@ fn plain_signatures_of_rfc_6287() {
 /// The expected values were computed with Python's `hmac`, following RFC 6287 section 5.1. The session is zero-padded,
 /// hex digits are decoded, and a length of 0 yields the full number.
 #[test]
-fn inputs_without_a_table_in_the_rfc() {
+fn inputs_not_covered_by_rfc_vectors() {
     let session = Input { question: "12345678", session: "session-1", ..Input::default() };
     check("OCRA-1:HOTP-SHA256-8:QN08-S064", session, SESSION_064);
     check("OCRA-1:HOTP-SHA512-8:QN08-S512", session, SESSION_512);
@@ -108,33 +108,33 @@ fn inputs_without_a_table_in_the_rfc() {
 }
 
 #[test]
-fn inputs_that_do_not_fit_have_no_value() {
+fn rejects_invalid_inputs() {
     let problem = |text: &str, question: &str| {
         code(&suite(text), b"key", &Input { question, ..Input::default() }).err()
     };
-    assert_eq!(problem("OCRA-1:HOTP-SHA1-6:QN08", "1234567x"), Some(BadInput::QuestionFormat));
-    assert_eq!(problem("OCRA-1:HOTP-SHA1-6:QH08", "1234567g"), Some(BadInput::QuestionFormat));
-    assert_eq!(problem("OCRA-1:HOTP-SHA1-6:QA08", "a\nb"), Some(BadInput::QuestionFormat));
+    assert_eq!(problem("OCRA-1:HOTP-SHA1-6:QN08", "1234567x"), Some(InputError::QuestionFormat));
+    assert_eq!(problem("OCRA-1:HOTP-SHA1-6:QH08", "1234567g"), Some(InputError::QuestionFormat));
+    assert_eq!(problem("OCRA-1:HOTP-SHA1-6:QA08", "a\nb"), Some(InputError::QuestionFormat));
     for text in ["QN64", "QH64", "QA64"] {
         let text = format!("OCRA-1:HOTP-SHA1-6:{text}");
-        assert_eq!(problem(&text, ""), Some(BadInput::QuestionLength));
-        assert_eq!(problem(&text, &"1".repeat(257)), Some(BadInput::QuestionLength));
+        assert_eq!(problem(&text, ""), Some(InputError::QuestionLength));
+        assert_eq!(problem(&text, &"1".repeat(257)), Some(InputError::QuestionLength));
     }
     let input = Input { question: "1234", session: &"s".repeat(65), ..Input::default() };
     assert_eq!(
         code(&suite("OCRA-1:HOTP-SHA1-6:QN08-S064"), b"key", &input).err(),
-        Some(BadInput::SessionLength)
+        Some(InputError::SessionLength)
     );
-    let fits = |text: &str, question: &str| suite(text).fits(question);
+    let fits = |text: &str, question: &str| suite(text).accepts_challenge(question);
     assert!(fits("OCRA-1:HOTP-SHA1-6:QN08", "12345678") && !fits("OCRA-1:HOTP-SHA1-6:QN08", "123456789"));
     assert!(!fits("OCRA-1:HOTP-SHA1-6:QN08", "") && !fits("OCRA-1:HOTP-SHA1-6:QN08", "1234567a"));
 }
 
 #[test]
-fn suites_are_read_whatever_their_case_and_order() {
+fn suite_parsing_ignores_case_and_order() {
     let full = suite("ocra-1:hotp-sha512-10:T1H30M-S128-psha256-QH40-C");
     assert_eq!((full.hash, full.digits, full.counter), (HashAlgorithm::Sha512, 10, true));
-    assert_eq!((full.format, full.question_max), (Format::Hexadecimal, 40));
+    assert_eq!((full.format, full.question_max), (ChallengeFormat::Hexadecimal, 40));
     assert_eq!((full.pin, full.session), (Some(HashAlgorithm::Sha256), Some(128)));
     assert_eq!(full.step_seconds, Some(5400));
     let short = suite("OCRA-1:HOTP-SHA1-6:QN08-P-T");
@@ -173,10 +173,10 @@ fn suites_are_read_whatever_their_case_and_order() {
 }
 
 #[test]
-fn numbers_change_their_base() {
-    assert_eq!(convert("00000000", 10, 16), [0]);
-    assert_eq!(convert("255", 10, 16), [15, 15]);
-    assert_eq!(convert("4096", 10, 16), [1, 0, 0, 0]);
+fn converts_between_bases() {
+    assert_eq!(convert_base("00000000", 10, 16), [0]);
+    assert_eq!(convert_base("255", 10, 16), [15, 15]);
+    assert_eq!(convert_base("4096", 10, 16), [1, 0, 0, 0]);
     assert_eq!(hex_to_decimal("ff"), "255");
     assert_eq!(hex_to_decimal("ffffffffffffffffffffffffffffffff"), u128::MAX.to_string());
 }

@@ -6,7 +6,7 @@ use ring::signature::{ED25519, Ed25519KeyPair, UnparsedPublicKey};
 use sha2::{Digest as _, Sha512};
 use zeroize::Zeroizing;
 
-use super::Unfit;
+use super::PhoneError;
 
 /// The key pair of a partition. Every phone remembers the public key, so it must never change.
 pub struct ServerKey {
@@ -23,12 +23,12 @@ impl std::fmt::Debug for ServerKey {
 }
 
 impl ServerKey {
-    pub fn new(seed: &[u8; 32]) -> Result<Self, Unfit> {
-        let pair = Ed25519KeyPair::from_seed_unchecked(seed).map_err(|_| Unfit::Key)?;
+    pub fn new(seed: &[u8; 32]) -> Result<Self, PhoneError> {
+        let pair = Ed25519KeyPair::from_seed_unchecked(seed).map_err(|_| PhoneError::Key)?;
         let public =
-            ring::signature::KeyPair::public_key(&pair).as_ref().try_into().map_err(|_| Unfit::Key)?;
+            ring::signature::KeyPair::public_key(&pair).as_ref().try_into().map_err(|_| PhoneError::Key)?;
         let hash = Zeroizing::new(<[u8; 64]>::from(Sha512::digest(seed)));
-        let half = hash.first_chunk::<32>().copied().ok_or(Unfit::Key)?;
+        let half = hash.first_chunk::<32>().copied().ok_or(PhoneError::Key)?;
         Ok(Self { pair, public, agreement: Zeroizing::new(half) })
     }
 
@@ -44,29 +44,29 @@ impl ServerKey {
     }
 
     /// Computes the shared secret for an X25519 public key.
-    pub(super) fn shared_with(&self, public: &[u8; 32]) -> Result<Zeroizing<[u8; 32]>, Unfit> {
-        agree(*self.agreement, public)
+    pub(super) fn shared_secret(&self, public: &[u8; 32]) -> Result<Zeroizing<[u8; 32]>, PhoneError> {
+        x25519(*self.agreement, public)
     }
 }
 
 /// Performs X25519 (RFC 7748). Rejects low-order public keys, which yield a predictable secret.
-pub(super) fn agree(secret: [u8; 32], public: &[u8; 32]) -> Result<Zeroizing<[u8; 32]>, Unfit> {
+pub(super) fn x25519(secret: [u8; 32], public: &[u8; 32]) -> Result<Zeroizing<[u8; 32]>, PhoneError> {
     let shared = Zeroizing::new(MontgomeryPoint(*public).mul_clamped(secret).to_bytes());
-    if shared.iter().all(|byte| *byte == 0) { Err(Unfit::Key) } else { Ok(shared) }
+    if shared.iter().all(|byte| *byte == 0) { Err(PhoneError::Key) } else { Ok(shared) }
 }
 
 /// Derives the X25519 public key from a private key.
-pub(super) fn public_of(secret: [u8; 32]) -> [u8; 32] {
+pub(super) fn derive_public_key(secret: [u8; 32]) -> [u8; 32] {
     MontgomeryPoint::mul_base_clamped(secret).to_bytes()
 }
 
 /// Converts an Ed25519 public key to X25519.
-pub(super) fn for_agreement(public: &[u8; 32]) -> Result<[u8; 32], Unfit> {
-    let point = CompressedEdwardsY(*public).decompress().ok_or(Unfit::Key)?;
+pub(super) fn to_x25519(public: &[u8; 32]) -> Result<[u8; 32], PhoneError> {
+    let point = CompressedEdwardsY(*public).decompress().ok_or(PhoneError::Key)?;
     Ok(point.to_montgomery().to_bytes())
 }
 
 /// Verifies an Ed25519 signature.
-pub(super) fn has_signed(public: &[u8; 32], message: &[u8], signature: &[u8]) -> bool {
+pub(super) fn verify_signature(public: &[u8; 32], message: &[u8], signature: &[u8]) -> bool {
     UnparsedPublicKey::new(&ED25519, public).verify(message, signature).is_ok()
 }

@@ -5,8 +5,8 @@ use eax::aead::{Aead as _, KeyInit as _, Payload};
 use eax::{Eax, Nonce};
 use sha2::{Digest as _, Sha256};
 
-use super::keys::{ServerKey, has_signed};
-use super::{Kind, SERIAL_MAX, SMS_MAX, URL_MAX, Unfit, check, put_text};
+use super::keys::{ServerKey, verify_signature};
+use super::{PhoneError, PhoneTokenType, SERIAL_MAX, SMS_MAX, URL_MAX, check_length, put_c_string};
 use crate::base64url;
 
 const VERSION: u8 = 2;
@@ -19,7 +19,7 @@ const HAS_LENGTH: u32 = 0x10;
 /// The contents of a pairing URL.
 #[derive(Clone, Copy, Debug)]
 pub struct Pairing<'a> {
-    pub kind: Kind,
+    pub kind: PhoneTokenType,
     /// The number of the server's key pair.
     pub partition: u32,
     pub serial: &'a str,
@@ -34,10 +34,10 @@ pub struct Pairing<'a> {
 impl Pairing<'_> {
     /// Builds the pairing URL. With `is_signed`, the URL carries a signature instead of the server's public key, for
     /// phones that already know the key.
-    pub fn url(&self, scheme: &str, key: &ServerKey, is_signed: bool) -> Result<String, Unfit> {
-        check(self.serial, SERIAL_MAX, "the serial number")?;
-        check(self.callback_url.unwrap_or_default(), URL_MAX, "the callback URL")?;
-        check(self.callback_sms.unwrap_or_default(), SMS_MAX, "the callback number")?;
+    pub fn url(&self, scheme: &str, key: &ServerKey, is_signed: bool) -> Result<String, PhoneError> {
+        check_length(self.serial, SERIAL_MAX, "the serial number")?;
+        check_length(self.callback_url.unwrap_or_default(), URL_MAX, "the callback URL")?;
+        check_length(self.callback_sms.unwrap_or_default(), SMS_MAX, "the callback number")?;
         let mut flags = HAS_SERIAL;
         let mut set = |flag: u32, is_set: bool| flags |= if is_set { flag } else { 0 };
         set(HAS_KEY, !is_signed);
@@ -50,9 +50,9 @@ impl Pairing<'_> {
         if !is_signed {
             data.extend(key.public());
         }
-        put_text(&mut data, self.serial);
+        put_c_string(&mut data, self.serial);
         for text in [self.callback_url, self.callback_sms].into_iter().flatten() {
-            put_text(&mut data, text);
+            put_c_string(&mut data, text);
         }
         data.extend(self.digits);
         if is_signed {
@@ -63,15 +63,15 @@ impl Pairing<'_> {
 }
 
 /// Length of the unencrypted header: version, partition and the phone's ephemeral key.
-const OUTER: usize = 5 + 32;
-const ANSWER_VERSION: u8 = 1;
+const HEADER_LEN: usize = 5 + 32;
+const RESPONSE_VERSION: u8 = 1;
 /// Maximum response size in bytes; enough for two names, a push address and keys.
-const ANSWER_MAX: usize = 4096;
+const RESPONSE_MAX: usize = 4096;
 const LOGIN_MAX: usize = 255;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Paired {
-    pub kind: Kind,
+pub struct PairingResponse {
+    pub kind: PhoneTokenType,
     /// The token's number on the phone.
     pub token_id: u32,
     /// The phone's key: X25519 for `qr`, Ed25519 for `push`.
@@ -84,46 +84,47 @@ pub struct Paired {
 }
 
 /// Returns the number of the server key pair that a response was encrypted for.
-pub fn partition_of(answer: &str) -> Result<u32, Unfit> {
+pub fn partition_of(answer: &str) -> Result<u32, PhoneError> {
     let bytes = read(answer)?;
-    let number = bytes.get(1..5).and_then(|bytes| bytes.first_chunk::<4>()).ok_or(Unfit::Layout)?;
+    let number = bytes.get(1..5).and_then(|bytes| bytes.first_chunk::<4>()).ok_or(PhoneError::Malformed)?;
     Ok(u32::from_le_bytes(*number))
 }
 
-fn read(answer: &str) -> Result<Vec<u8>, Unfit> {
-    let bytes = if answer.len() <= ANSWER_MAX * 2 { base64url::decode(answer) } else { None };
-    let bytes = bytes.filter(|bytes| (OUTER + 16..=ANSWER_MAX).contains(&bytes.len()));
-    bytes.filter(|bytes| bytes.first() == Some(&ANSWER_VERSION)).ok_or(Unfit::Layout)
+fn read(answer: &str) -> Result<Vec<u8>, PhoneError> {
+    let bytes = if answer.len() <= RESPONSE_MAX * 2 { base64url::decode(answer) } else { None };
+    let bytes = bytes.filter(|bytes| (HEADER_LEN + 16..=RESPONSE_MAX).contains(&bytes.len()));
+    bytes.filter(|bytes| bytes.first() == Some(&RESPONSE_VERSION)).ok_or(PhoneError::Malformed)
 }
 
-impl Paired {
+impl PairingResponse {
     /// Decrypts and parses a pairing response.
-    pub fn open(answer: &str, key: &ServerKey) -> Result<Self, Unfit> {
+    pub fn open(answer: &str, key: &ServerKey) -> Result<Self, PhoneError> {
         let bytes = read(answer)?;
-        let (head, rest) = bytes.split_first_chunk::<5>().ok_or(Unfit::Layout)?;
-        let (point, sealed) = rest.split_first_chunk::<32>().ok_or(Unfit::Layout)?;
-        let derived: [u8; 32] = Sha256::digest(*key.shared_with(point)?).into();
-        let (secret, nonce) = derived.split_first_chunk::<16>().ok_or(Unfit::Key)?;
-        let nonce = nonce.first_chunk::<16>().ok_or(Unfit::Key)?;
+        let (head, rest) = bytes.split_first_chunk::<5>().ok_or(PhoneError::Malformed)?;
+        let (point, sealed) = rest.split_first_chunk::<32>().ok_or(PhoneError::Malformed)?;
+        let derived: [u8; 32] = Sha256::digest(*key.shared_secret(point)?).into();
+        let (secret, nonce) = derived.split_first_chunk::<16>().ok_or(PhoneError::Key)?;
+        let nonce = nonce.first_chunk::<16>().ok_or(PhoneError::Key)?;
         let cipher = Eax::<Aes128>::new(&(*secret).into());
         let opened = cipher.decrypt(&Nonce::from(*nonce), Payload { msg: sealed, aad: head });
-        Self::parse(&opened.map_err(|_| Unfit::Sealed)?)
+        Self::parse(&opened.map_err(|_| PhoneError::Decryption)?)
     }
 
     /// Parses a decrypted pairing response.
-    pub fn parse(inner: &[u8]) -> Result<Self, Unfit> {
-        let (kind, rest) = inner.split_first().ok_or(Unfit::Layout)?;
-        let kind = [Kind::Qr, Kind::Push].into_iter().find(|known| known.number() == *kind);
-        let kind = kind.ok_or(Unfit::Layout)?;
-        let (token_id, rest) = rest.split_first_chunk::<4>().ok_or(Unfit::Layout)?;
-        let (public_key, rest) = rest.split_first_chunk::<32>().ok_or(Unfit::Layout)?;
+    pub fn parse(inner: &[u8]) -> Result<Self, PhoneError> {
+        let (kind, rest) = inner.split_first().ok_or(PhoneError::Malformed)?;
+        let kind =
+            [PhoneTokenType::Qr, PhoneTokenType::Push].into_iter().find(|known| known.number() == *kind);
+        let kind = kind.ok_or(PhoneError::Malformed)?;
+        let (token_id, rest) = rest.split_first_chunk::<4>().ok_or(PhoneError::Malformed)?;
+        let (public_key, rest) = rest.split_first_chunk::<32>().ok_or(PhoneError::Malformed)?;
         let texts = match kind {
-            Kind::Qr => rest,
-            Kind::Push => {
-                let (texts, signature) = rest.split_last_chunk::<64>().ok_or(Unfit::Layout)?;
-                let signed = inner.get(..inner.len() - signature.len()).ok_or(Unfit::Layout)?;
-                if !has_signed(public_key, signed, signature) {
-                    return Err(Unfit::Signature);
+            PhoneTokenType::Qr => rest,
+            PhoneTokenType::Push => {
+                let (texts, signature) = rest.split_last_chunk::<64>().ok_or(PhoneError::Malformed)?;
+                let signed = inner.get(..inner.len() - signature.len()).ok_or(PhoneError::Malformed)?;
+                if !verify_signature(public_key, signed, signature) {
+                    return Err(PhoneError::Signature);
                 }
                 texts
             }
@@ -131,13 +132,13 @@ impl Paired {
         let mut texts = texts.split(|byte| *byte == 0).map(|text| str::from_utf8(text).ok());
         let mut next = || texts.next().flatten().unwrap_or_default().to_owned();
         let (serial, login) = (next(), next());
-        let address = if kind == Kind::Push { next() } else { String::new() };
+        let address = if kind == PhoneTokenType::Push { next() } else { String::new() };
         if serial.is_empty() || serial.len() > SERIAL_MAX || login.len() > LOGIN_MAX {
-            return Err(Unfit::Layout);
+            return Err(PhoneError::Malformed);
         }
         // For push tokens, no data may follow the last string's terminator.
-        if kind == Kind::Push && texts.collect::<Vec<_>>() != [Some("")] {
-            return Err(Unfit::Layout);
+        if kind == PhoneTokenType::Push && texts.collect::<Vec<_>>() != [Some("")] {
+            return Err(PhoneError::Malformed);
         }
         let token_id = u32::from_le_bytes(*token_id);
         Ok(Self { kind, token_id, public_key: *public_key, serial, login, address })

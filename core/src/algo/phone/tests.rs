@@ -3,7 +3,7 @@
 //! The expected strings were computed with libsodium and an independent EAX implementation. `bytes(0x20)` returns 32
 //! consecutive byte values starting at 0x20.
 
-use super::question::{Content, Phone};
+use super::qr::{PairedPhone, QrContent};
 use super::*;
 use crate::base64url;
 
@@ -40,7 +40,7 @@ fn server() -> ServerKey {
 
 fn qr_pairing() -> Pairing<'static> {
     Pairing {
-        kind: Kind::Qr,
+        kind: PhoneTokenType::Qr,
         partition: 0,
         serial: "LSQR0001ABCD",
         callback_url: Some(PAIR_URL),
@@ -53,47 +53,51 @@ fn qr_pairing() -> Pairing<'static> {
 fn a_qr_token_is_paired() {
     assert_eq!(qr_pairing().url("lseqr", &server(), false).unwrap(), QR_PAIRING);
     assert_eq!(partition_of(QR_ANSWER), Ok(0));
-    let paired = Paired::open(QR_ANSWER, &server()).unwrap();
-    let public_key = keys::public_of(bytes(0x20));
+    let paired = PairingResponse::open(QR_ANSWER, &server()).unwrap();
+    let public_key = keys::derive_public_key(bytes(0x20));
     let (serial, login, address) = ("LSQR0001ABCD".to_owned(), String::new(), String::new());
-    assert_eq!(paired, Paired { kind: Kind::Qr, token_id: 7, public_key, serial, login, address });
+    assert_eq!(
+        paired,
+        PairingResponse { kind: PhoneTokenType::Qr, token_id: 7, public_key, serial, login, address }
+    );
 }
 
 #[test]
-fn a_qr_token_is_asked() {
-    let public_key = keys::public_of(bytes(0x20));
-    let phone = Phone { token_id: 7, public_key: &public_key };
-    let mut question = Question {
-        content: Content::Pairing("LSQR0001ABCD"),
+fn qr_challenges_match_vectors() {
+    let public_key = keys::derive_public_key(bytes(0x20));
+    let phone = PairedPhone { token_id: 7, public_key: &public_key };
+    let mut question = QrChallenge {
+        content: QrContent::Pairing("LSQR0001ABCD"),
         transaction: transaction_number("12345678901234567").unwrap(),
         callback_url: Some(CHECK_URL),
         callback_sms: None,
     };
-    let first = question.ask("lseqr", &server(), phone, bytes(0x60)).unwrap();
+    let first = question.encrypt("lseqr", &server(), phone, bytes(0x60)).unwrap();
     assert_eq!((first.url.as_str(), base64url::encode(&first.answer).as_str()), (QR_FIRST, QR_FIRST_ANSWER));
     assert_eq!((tan(&first.answer, 8).as_str(), tan(&first.answer, 6).as_str()), ("55758307", "758307"));
-    question.content = Content::Free("Transfer 10 EUR");
+    question.content = QrContent::FreeText("Transfer 10 EUR");
     question.transaction = transaction_number("12345678901234.02").unwrap();
-    let free = question.ask("lseqr", &server(), phone, bytes(0x80)).unwrap();
+    let free = question.encrypt("lseqr", &server(), phone, bytes(0x80)).unwrap();
     assert_eq!((free.url.as_str(), base64url::encode(&free.answer).as_str()), (QR_FREE, QR_FREE_ANSWER));
     assert_eq!(tan(&free.answer, 8), "59634138");
 }
 
 #[test]
-fn a_push_token_is_paired_and_asked() {
-    let pairing = Pairing { kind: Kind::Push, serial: "KIPT0001ABCD", digits: None, ..qr_pairing() };
+fn push_pairing_and_challenges_match_vectors() {
+    let pairing =
+        Pairing { kind: PhoneTokenType::Push, serial: "KIPT0001ABCD", digits: None, ..qr_pairing() };
     assert_eq!(pairing.url("lseqr", &server(), false).unwrap(), PUSH_PAIRING);
-    let paired = Paired::open(PUSH_ANSWER, &server()).unwrap();
+    let paired = PairingResponse::open(PUSH_ANSWER, &server()).unwrap();
     let phone = ServerKey::new(&bytes(0x20)).unwrap();
     assert_eq!((paired.token_id, paired.public_key), (9, *phone.public()));
     assert_eq!((paired.serial.as_str(), paired.address.as_str()), ("KIPT0001ABCD", "DEADBEEF"));
-    let mut ask = Ask {
-        request: Request::Pairing("KIPT0001ABCD"),
+    let mut ask = PushChallenge {
+        request: PushContent::Pairing("KIPT0001ABCD"),
         transaction: transaction_number("12345678901234567").unwrap(),
         now: 1_700_000_000,
         callback_url: ACCEPT_URL,
     };
-    let login = Request::Login { login: "alice", host: "vpn.example.com" };
+    let login = PushContent::Login { login: "alice", host: "vpn.example.com" };
     let cases = [
         (ask.request, "12345678901234567", 0xa0, PUSH_FIRST, FIRST_ACCEPT, FIRST_DENY),
         (login, "12345678901234568", 0xc0, PUSH_LOGIN, LOGIN_ACCEPT, LOGIN_DENY),
@@ -106,34 +110,34 @@ fn a_push_token_is_paired_and_asked() {
         for (signature, decision) in signatures {
             let signature = base64url::decode(signature).unwrap();
             let other = if decision == Decision::Accept { Decision::Deny } else { Decision::Accept };
-            assert!(has_decided(phone.public(), &signed, decision, &signature));
-            assert!(!has_decided(phone.public(), &signed, other, &signature));
-            assert!(!has_decided(&bytes(1), &signed, decision, &signature));
+            assert!(verify_decision(phone.public(), &signed, decision, &signature));
+            assert!(!verify_decision(phone.public(), &signed, other, &signature));
+            assert!(!verify_decision(&bytes(1), &signed, decision, &signature));
         }
     }
 }
 
 #[test]
-fn answers_for_others_are_refused() {
+fn rejects_invalid_pairing_responses() {
     let other = ServerKey::new(&bytes(1)).unwrap();
-    assert_eq!(Paired::open(QR_ANSWER, &other), Err(Unfit::Sealed));
+    assert_eq!(PairingResponse::open(QR_ANSWER, &other), Err(PhoneError::Decryption));
     let mut changed = base64url::decode(PUSH_ANSWER).unwrap();
     changed[60] ^= 1;
-    assert_eq!(Paired::open(&base64url::encode(&changed), &server()), Err(Unfit::Sealed));
+    assert_eq!(PairingResponse::open(&base64url::encode(&changed), &server()), Err(PhoneError::Decryption));
     // A low-order key yields a predictable secret.
     let mut weak = base64url::decode(QR_ANSWER).unwrap();
     weak[5..37].fill(0);
-    assert_eq!(Paired::open(&base64url::encode(&weak), &server()), Err(Unfit::Key));
+    assert_eq!(PairingResponse::open(&base64url::encode(&weak), &server()), Err(PhoneError::Key));
     for bad in ["", "AQ", &"A".repeat(100_000), "ü", &QR_ANSWER[..60]] {
-        assert!(Paired::open(bad, &server()).is_err(), "{}", bad.len());
+        assert!(PairingResponse::open(bad, &server()).is_err(), "{}", bad.len());
     }
 }
 
 #[test]
-fn texts_that_phones_cannot_take_are_refused() {
+fn rejects_values_the_app_cannot_handle() {
     let long = "x".repeat(512);
     let pairing = Pairing { callback_url: Some(&long), ..qr_pairing() };
-    assert_eq!(pairing.url("lseqr", &server(), false), Err(Unfit::Long("the callback URL")));
+    assert_eq!(pairing.url("lseqr", &server(), false), Err(PhoneError::TooLong("the callback URL")));
     assert_eq!(transaction_number("x"), None);
     assert_eq!(transaction_number("1.2"), None);
 }
@@ -147,12 +151,12 @@ mod property {
     use sha2::{Digest as _, Sha256};
 
     use super::*;
-    use crate::algo::phone::keys::public_of;
+    use crate::algo::phone::keys::derive_public_key;
 
     /// Encrypts a pairing response as a phone would, following the format description.
     fn sealed(inner: &[u8]) -> String {
-        let point = public_of(bytes(0x40));
-        let derived = Sha256::digest(*server().shared_with(&point).unwrap());
+        let point = derive_public_key(bytes(0x40));
+        let derived = Sha256::digest(*server().shared_secret(&point).unwrap());
         let cipher = Eax::<Aes128>::new(&<[u8; 16]>::try_from(&derived[..16]).unwrap().into());
         let nonce = Nonce::from(<[u8; 16]>::try_from(&derived[16..]).unwrap());
         let head = [1, 0, 0, 0, 0];
@@ -162,12 +166,12 @@ mod property {
 
     proptest! {
         #[test]
-        fn any_bytes_are_read_or_refused(inner in proptest::collection::vec(any::<u8>(), 0..300), kind in 0..5_u8) {
+        fn arbitrary_payloads_do_not_panic(inner in proptest::collection::vec(any::<u8>(), 0..300), kind in 0..5_u8) {
             let mut inner = inner;
             if let Some(first) = inner.first_mut() {
                 *first = kind;
             }
-            if let Ok(paired) = Paired::open(&sealed(&inner), &server()) {
+            if let Ok(paired) = PairingResponse::open(&sealed(&inner), &server()) {
                 prop_assert!(!paired.serial.is_empty() && paired.serial.len() <= 63);
             }
             let _ = partition_of(&base64url::encode(&inner));

@@ -20,42 +20,42 @@ pub const EAP_MESSAGE: u8 = 79;
 pub const MESSAGE_AUTHENTICATOR: u8 = 80;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Form {
+enum ValueType {
     /// Text that may occur more than once in a reply.
-    Texts,
+    RepeatedText,
     Text,
     Number,
     Address,
 }
 
 /// Name, vendor, attribute number and value type, as in the FreeRADIUS dictionaries.
-const KNOWN: [(&str, u32, u8, Form); 26] = [
-    ("User-Name", 0, USER_NAME, Form::Text),
-    ("Service-Type", 0, 6, Form::Number),
-    ("Framed-Protocol", 0, 7, Form::Number),
-    ("Framed-IP-Address", 0, 8, Form::Address),
-    ("Framed-IP-Netmask", 0, 9, Form::Address),
-    ("Filter-Id", 0, 11, Form::Texts),
-    ("Framed-MTU", 0, 12, Form::Number),
-    ("Reply-Message", 0, REPLY_MESSAGE, Form::Texts),
-    ("Framed-Route", 0, 22, Form::Texts),
-    ("Class", 0, 25, Form::Texts),
-    ("Session-Timeout", 0, 27, Form::Number),
-    ("Idle-Timeout", 0, 28, Form::Number),
-    ("Tunnel-Type", 0, 64, Form::Number),
-    ("Tunnel-Medium-Type", 0, 65, Form::Number),
-    ("Tunnel-Private-Group-Id", 0, 81, Form::Text),
-    ("Acct-Interim-Interval", 0, 85, Form::Number),
-    ("Framed-Pool", 0, 88, Form::Text),
-    ("Cisco-AVPair", 9, 1, Form::Texts),
-    ("Juniper-Local-User-Name", 2636, 1, Form::Text),
-    ("ASA-Group-Policy", 3076, 25, Form::Text),
-    ("SonicWall-User-Group", 8741, 3, Form::Texts),
-    ("Fortinet-Group-Name", 12356, 1, Form::Texts),
-    ("Aruba-User-Role", 14823, 1, Form::Text),
-    ("Mikrotik-Group", 14988, 3, Form::Text),
-    ("PaloAlto-Admin-Role", 25461, 1, Form::Text),
-    ("PaloAlto-User-Group", 25461, 5, Form::Texts),
+const ATTRIBUTES: [(&str, u32, u8, ValueType); 26] = [
+    ("User-Name", 0, USER_NAME, ValueType::Text),
+    ("Service-Type", 0, 6, ValueType::Number),
+    ("Framed-Protocol", 0, 7, ValueType::Number),
+    ("Framed-IP-Address", 0, 8, ValueType::Address),
+    ("Framed-IP-Netmask", 0, 9, ValueType::Address),
+    ("Filter-Id", 0, 11, ValueType::RepeatedText),
+    ("Framed-MTU", 0, 12, ValueType::Number),
+    ("Reply-Message", 0, REPLY_MESSAGE, ValueType::RepeatedText),
+    ("Framed-Route", 0, 22, ValueType::RepeatedText),
+    ("Class", 0, 25, ValueType::RepeatedText),
+    ("Session-Timeout", 0, 27, ValueType::Number),
+    ("Idle-Timeout", 0, 28, ValueType::Number),
+    ("Tunnel-Type", 0, 64, ValueType::Number),
+    ("Tunnel-Medium-Type", 0, 65, ValueType::Number),
+    ("Tunnel-Private-Group-Id", 0, 81, ValueType::Text),
+    ("Acct-Interim-Interval", 0, 85, ValueType::Number),
+    ("Framed-Pool", 0, 88, ValueType::Text),
+    ("Cisco-AVPair", 9, 1, ValueType::RepeatedText),
+    ("Juniper-Local-User-Name", 2636, 1, ValueType::Text),
+    ("ASA-Group-Policy", 3076, 25, ValueType::Text),
+    ("SonicWall-User-Group", 8741, 3, ValueType::RepeatedText),
+    ("Fortinet-Group-Name", 12356, 1, ValueType::RepeatedText),
+    ("Aruba-User-Role", 14823, 1, ValueType::Text),
+    ("Mikrotik-Group", 14988, 3, ValueType::Text),
+    ("PaloAlto-Admin-Role", 25461, 1, ValueType::Text),
+    ("PaloAlto-User-Group", 25461, 5, ValueType::RepeatedText),
 ];
 
 /// An attribute that can be added to an Access-Accept.
@@ -64,7 +64,7 @@ pub struct ReplyAttribute {
     /// 0 for standard attributes.
     vendor: u32,
     kind: u8,
-    form: Form,
+    value_type: ValueType,
 }
 
 impl ReplyAttribute {
@@ -73,42 +73,42 @@ impl ReplyAttribute {
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
         if let Some(&(_, vendor, kind, form)) =
-            KNOWN.iter().find(|(known, ..)| known.eq_ignore_ascii_case(name))
+            ATTRIBUTES.iter().find(|(known, ..)| known.eq_ignore_ascii_case(name))
         {
-            return Some(Self { vendor, kind, form });
+            return Some(Self { vendor, kind, value_type: form });
         }
         let (numbers, form) = match name.split_once(':') {
-            None => (name, Form::Texts),
-            Some((numbers, "integer")) => (numbers, Form::Number),
-            Some((numbers, "ipaddr")) => (numbers, Form::Address),
+            None => (name, ValueType::RepeatedText),
+            Some((numbers, "integer")) => (numbers, ValueType::Number),
+            Some((numbers, "ipaddr")) => (numbers, ValueType::Address),
             Some(_) => return None,
         };
         let (vendor, kind) = numbers.strip_prefix("26.")?.split_once('.')?;
         Some(Self {
             vendor: vendor.parse().ok().filter(|vendor| *vendor > 0)?,
             kind: kind.parse().ok()?,
-            form,
+            value_type: form,
         })
     }
 
     pub fn names() -> impl Iterator<Item = &'static str> {
-        KNOWN.iter().map(|(name, ..)| *name)
+        ATTRIBUTES.iter().map(|(name, ..)| *name)
     }
 
     /// Returns true if the attribute may occur more than once in a reply.
     #[must_use]
-    pub fn repeats(self) -> bool {
-        self.form == Form::Texts
+    pub fn is_repeatable(self) -> bool {
+        self.value_type == ValueType::RepeatedText
     }
 
     /// Returns the attribute number and encoded value. The error describes the expected input.
     pub fn encode(self, text: &str) -> Result<(u8, Vec<u8>), &'static str> {
         const SHORTER: &str = "a shorter string";
-        let value = match self.form {
-            Form::Texts | Form::Text if text.is_empty() => return Err("a non-empty string"),
-            Form::Texts | Form::Text => text.as_bytes().to_vec(),
-            Form::Number => text.parse::<u32>().map_err(|_| "a number")?.to_be_bytes().into(),
-            Form::Address => text.parse::<Ipv4Addr>().map_err(|_| "an IPv4 address")?.octets().into(),
+        let value = match self.value_type {
+            ValueType::RepeatedText | ValueType::Text if text.is_empty() => return Err("a non-empty string"),
+            ValueType::RepeatedText | ValueType::Text => text.as_bytes().to_vec(),
+            ValueType::Number => text.parse::<u32>().map_err(|_| "a number")?.to_be_bytes().into(),
+            ValueType::Address => text.parse::<Ipv4Addr>().map_err(|_| "an IPv4 address")?.octets().into(),
         };
         let length = u8::try_from(value.len() + 2).map_err(|_| SHORTER)?;
         if self.vendor == 0 {

@@ -23,7 +23,7 @@ fn hash(signature: &str) -> String {
 }
 
 #[test]
-fn challenges_are_signed_as_by_privacyidea() {
+fn challenge_signatures_match_privacyidea() {
     let server = key(SERVER);
     let public = Sha256::digest(BASE64.decode(server.public().as_bytes()).unwrap());
     let expected = "2aea43dd2b3345e0cdf8d84e50b76e2e147869dcfe5f5c3df4b6c1be9a37c24e";
@@ -42,15 +42,13 @@ fn challenges_are_signed_as_by_privacyidea() {
 }
 
 #[test]
-fn what_a_phone_has_signed_is_verified() {
-    let phone = PhoneKey::stored(PHONE);
+fn verifies_phone_signatures() {
+    let phone = PhoneKey::new(PHONE);
     assert!(phone.is_usable());
-    assert!(phone.has_signed("PIPU0001ABCD|2026-01-02T03:04:05.678901Z", POLL));
+    assert!(phone.verify("PIPU0001ABCD|2026-01-02T03:04:05.678901Z", POLL));
     let accept = format!("{NONCE}|PIPU0001ABCD");
-    assert!(phone.has_signed(&accept, ACCEPT));
-    assert!(
-        !phone.has_signed(&accept, POLL) && !phone.has_signed(&accept, "") && !phone.has_signed("", ACCEPT)
-    );
+    assert!(phone.verify(&accept, ACCEPT));
+    assert!(!phone.verify(&accept, POLL) && !phone.verify(&accept, "") && !phone.verify("", ACCEPT));
     // For these signatures, only the hashes are known.
     let secret = key(PHONE_SECRET);
     for (text, expected) in [
@@ -69,14 +67,14 @@ fn what_a_phone_has_signed_is_verified() {
     ] {
         let signature = secret.sign(text).unwrap();
         assert_eq!(hash(&signature), expected, "{text}");
-        assert!(phone.has_signed(text, &signature));
+        assert!(phone.verify(text, &signature));
     }
 }
 
 #[test]
-fn only_keys_of_phones_are_usable() {
-    assert!(PhoneKey::stored(&format!("{PHONE}\n")).is_usable());
+fn rejects_invalid_phone_keys() {
+    assert!(PhoneKey::new(&format!("{PHONE}\n")).is_usable());
     for bad in ["", "AA", "MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAE", &PHONE[..100], &format!("{PHONE}AAAA")] {
-        assert!(!PhoneKey::stored(bad).is_usable(), "{bad}");
+        assert!(!PhoneKey::new(bad).is_usable(), "{bad}");
     }
 }

@@ -26,62 +26,66 @@ fn a_key_is_registered() {
     let (message, app_id, client) = (hex(REGISTER), "http://example.com", REGISTER_CLIENT.as_bytes());
     let registered = register(&message, app_id, client).unwrap();
     assert_eq!((registered.public_key.len(), registered.handle.len()), (65, 64));
-    assert_eq!(register(&message, "http://example.org", client), Err(Fault::Signature));
-    assert_eq!(register(&message, app_id, b"{}"), Err(Fault::Signature));
+    assert_eq!(register(&message, "http://example.org", client), Err(U2fError::Signature));
+    assert_eq!(register(&message, app_id, b"{}"), Err(U2fError::Signature));
     for cut in 0..message.len() {
         assert!(register(&message[..cut], app_id, client).is_err(), "{cut}");
     }
 }
 
 #[test]
-fn a_key_logs_in() {
+fn verifies_assertion() {
     let (key, message, client) = (hex(LOGIN_KEY), hex(LOGIN), LOGIN_CLIENT.as_bytes());
     let app_id = "https://gstatic.com/securitykey/a/example.com";
-    assert_eq!(log_in(&key, app_id, client, &message), Ok(1));
-    assert_eq!(log_in(&key, "http://example.com", client, &message), Err(Fault::Signature));
+    assert_eq!(verify_assertion(&key, app_id, client, &message), Ok(1));
+    assert_eq!(verify_assertion(&key, "http://example.com", client, &message), Err(U2fError::Signature));
     let mut untouched = message.clone();
     untouched[0] = 0;
-    assert_eq!(log_in(&key, app_id, client, &untouched), Err(Fault::Absent));
-    assert_eq!(log_in(&key, app_id, client, &message[..4]), Err(Fault::Layout));
+    assert_eq!(verify_assertion(&key, app_id, client, &untouched), Err(U2fError::UserNotPresent));
+    assert_eq!(verify_assertion(&key, app_id, client, &message[..4]), Err(U2fError::Malformed));
 }
 
 #[test]
-fn a_browser_speaks_for_it() {
+fn verifies_webauthn_assertion() {
     let (client, message) = (base64url::decode(BROWSER_CLIENT).unwrap(), base64url::decode(BROWSER).unwrap());
     let (key, app_id) = (base64url::decode(BROWSER_KEY).unwrap(), "https://portal.example.org");
-    assert_eq!(log_in(&key, app_id, &client, &message), Ok(42));
+    assert_eq!(verify_assertion(&key, app_id, &client, &message), Ok(42));
     let data = [&Sha256::digest(app_id)[..], &message[..5]].concat();
-    assert_eq!(of_browser(app_id, &data, &message[5..]), Some(message.clone()));
-    assert_eq!(of_browser("https://example.org", &data, &message[5..]), None);
-    let asked = Client { challenge: BROWSER_CHALLENGE, facets: &[], app_id };
-    assert_eq!(asked.check(&client, &["webauthn.get"]), Ok(()));
-    assert_eq!(asked.check(&client, &["webauthn.create"]), Err(Fault::Purpose));
-    assert_eq!(Client { challenge: "AA", ..asked }.check(&client, &["webauthn.get"]), Err(Fault::Challenge));
+    assert_eq!(from_webauthn(app_id, &data, &message[5..]), Some(message.clone()));
+    assert_eq!(from_webauthn("https://example.org", &data, &message[5..]), None);
+    let expected = ExpectedClientData { challenge: BROWSER_CHALLENGE, facets: &[], app_id };
+    assert_eq!(expected.check(&client, &["webauthn.get"]), Ok(()));
+    assert_eq!(expected.check(&client, &["webauthn.create"]), Err(U2fError::Purpose));
+    assert_eq!(
+        ExpectedClientData { challenge: "AA", ..expected }.check(&client, &["webauthn.get"]),
+        Err(U2fError::Challenge)
+    );
 }
 
 #[test]
-fn origins_are_the_application_or_those_of_a_policy() {
+fn origin_must_match_app_id_or_facets() {
     let client = LOGIN_CLIENT.as_bytes();
     let challenge = "opsXqUifDriAAmWclinfbS0e-USY0CgyJHe_Otd7z8o=";
     let from = |app_id: &str, facets: &[&str]| {
         let facets: Vec<String> = facets.iter().map(|facet| (*facet).to_owned()).collect();
-        Client { challenge, facets: &facets, app_id }.check(client, &["navigator.id.getAssertion"])
+        ExpectedClientData { challenge, facets: &facets, app_id }
+            .check(client, &["navigator.id.getAssertion"])
     };
     assert_eq!(from("http://example.com", &[]), Ok(()));
     assert_eq!(from("http://example.com/app", &[]), Ok(()), "an application may have a path");
-    assert_eq!(from("http://example.community", &[]), Err(Fault::Origin));
-    assert_eq!(from("https://gstatic.com/securitykey/a/example.com", &[]), Err(Fault::Origin));
+    assert_eq!(from("http://example.community", &[]), Err(U2fError::Origin));
+    assert_eq!(from("https://gstatic.com/securitykey/a/example.com", &[]), Err(U2fError::Origin));
     assert_eq!(from("https://gstatic.com/securitykey/a/example.com", &["http://example.com"]), Ok(()));
-    assert_eq!(from("http://example.com", &["http://example.org"]), Err(Fault::Origin));
+    assert_eq!(from("http://example.com", &["http://example.org"]), Err(U2fError::Origin));
 }
 
 proptest! {
     /// Corrupted input must not cause a panic or be accepted.
     #[test]
-    fn changed_bytes_never_pass(place in 0_usize..2000, bits in 1_u8.., noise in proptest::collection::vec(any::<u8>(), 0..200)) {
+    fn rejects_corrupted_input(index in 0_usize..2000, bits in 1_u8.., noise in proptest::collection::vec(any::<u8>(), 0..200)) {
         let (mut message, client) = (hex(REGISTER), REGISTER_CLIENT.as_bytes());
         let length = message.len();
-        message[place % length] ^= bits;
+        message[index % length] ^= bits;
         // The certificate is not validated, so only its key and the signed data matter.
         if let Ok(registered) = register(&message, "http://example.com", client) {
             let whole = hex(REGISTER);
@@ -90,10 +94,10 @@ proptest! {
         prop_assert!(register(&noise, "http://example.com", client).is_err());
         let (key, mut answer) = (hex(LOGIN_KEY), hex(LOGIN));
         let length = answer.len();
-        answer[place % length] ^= bits;
+        answer[index % length] ^= bits;
         let app_id = "https://gstatic.com/securitykey/a/example.com";
-        prop_assert!(log_in(&key, app_id, LOGIN_CLIENT.as_bytes(), &answer).is_err());
-        let asked = Client { challenge: "AA", facets: &[], app_id };
-        prop_assert!(asked.check(&noise, &["navigator.id.getAssertion"]).is_err());
+        prop_assert!(verify_assertion(&key, app_id, LOGIN_CLIENT.as_bytes(), &answer).is_err());
+        let expected = ExpectedClientData { challenge: "AA", facets: &[], app_id };
+        prop_assert!(expected.check(&noise, &["navigator.id.getAssertion"]).is_err());
     }
 }

@@ -112,7 +112,7 @@ mod tests {
 
     /// The examples of RFC 8949, appendix A.
     #[test]
-    fn values_of_the_standard_are_read() {
+    fn parses_rfc_examples() {
         for (text, expected) in [
             ("00", Item::Integer(0)),
             ("17", Item::Integer(23)),
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_authenticator_writes_is_refused() {
+    fn rejects_unsupported_cbor() {
         // Too large, indefinite length, tagged, truncated, more elements than bytes, empty.
         for text in
             ["1bffffffffffffffff", "9f018202039f0405ffff", "c074323031", "4401", "9bffffffffffffffff01", ""]

@@ -4,7 +4,7 @@ use ring::signature::{
     ECDSA_P256_SHA256_ASN1, ED25519, RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents, UnparsedPublicKey,
 };
 
-use super::Fault;
+use super::WebauthnError;
 use super::cbor::{Item, Malformed, Reader};
 
 /// A credential's signature algorithm.
@@ -41,7 +41,7 @@ pub(super) struct Key<'a> {
 }
 
 #[derive(Default)]
-struct Members<'a> {
+struct CoseFields<'a> {
     kind: Option<i64>,
     algorithm: Option<i64>,
     curve: Option<i64>,
@@ -50,7 +50,7 @@ struct Members<'a> {
     second: Option<&'a [u8]>,
 }
 
-impl<'a> Members<'a> {
+impl<'a> CoseFields<'a> {
     fn read(reader: &mut Reader<'a>) -> Result<Self, Malformed> {
         let mut members = Self::default();
         for _ in 0..reader.map()? {
@@ -73,15 +73,15 @@ impl<'a> Members<'a> {
 }
 
 impl<'a> Key<'a> {
-    pub(super) fn read(reader: &mut Reader<'a>) -> Result<Self, Fault> {
-        let Members { kind, algorithm, curve, modulus, first, second } = Members::read(reader)?;
+    pub(super) fn read(reader: &mut Reader<'a>) -> Result<Self, WebauthnError> {
+        let CoseFields { kind, algorithm, curve, modulus, first, second } = CoseFields::read(reader)?;
         let (algorithm, parts) = match (kind, algorithm, curve) {
             (Some(2), Some(-7), Some(1)) => (Algorithm::Es256, [first, second]),
             (Some(1), Some(-8), Some(6)) => (Algorithm::EdDsa, [first, Some(&[][..])]),
             (Some(3), Some(-257), None) => (Algorithm::Rs256, [modulus, first]),
-            _ => return Err(Fault::Algorithm),
+            _ => return Err(WebauthnError::Algorithm),
         };
-        let [Some(one), Some(other)] = parts else { return Err(Fault::Algorithm) };
+        let [Some(one), Some(other)] = parts else { return Err(WebauthnError::Algorithm) };
         Ok(Self { algorithm, parts: [one, other] })
     }
 
@@ -91,7 +91,7 @@ impl<'a> Key<'a> {
     }
 
     #[must_use]
-    pub(super) fn has_signed(&self, message: &[u8], signature: &[u8]) -> bool {
+    pub(super) fn verify(&self, message: &[u8], signature: &[u8]) -> bool {
         let [one, other] = self.parts;
         let verified = match self.algorithm {
             Algorithm::Es256 => {

@@ -6,13 +6,13 @@ const COMPUTER_NAME_MAX: usize = 255;
 /// Returns true if `origin` belongs to `domain` or a subdomain. TLS is required except for `localhost`.
 #[must_use]
 pub fn is_within(origin: &str, domain: &str) -> bool {
-    !domain.is_empty() && secure_host(origin).is_some_and(|host| is_below(host, domain))
+    !domain.is_empty() && secure_host(origin).is_some_and(|host| is_in_domain(host, domain))
 }
 
 /// Returns a URL's origin as browsers serialize it: lowercase, without path or default port. Returns `None` if browsers
 /// do not offer passkeys on that origin.
 #[must_use]
-pub fn of_url(url: &str) -> Option<String> {
+pub fn from_url(url: &str) -> Option<String> {
     let (scheme, rest) = url.trim().split_once("://")?;
     let origin = format!("{scheme}://{}", rest.split(['/', '?', '#']).next()?).to_lowercase();
     let default_port = if origin.starts_with("https:") { ":443" } else { ":80" };
@@ -35,9 +35,9 @@ fn secure_host(origin: &str) -> Option<&str> {
     let (scheme, authority) = origin.split_once("://")?;
     let (host, port) = authority.split_once(':').unwrap_or((authority, "0"));
     let is_plain = port.parse::<u16>().is_ok() && is_computer_name(host);
-    (is_plain && (scheme == "https" || (scheme == "http" && is_below(host, "localhost")))).then_some(host)
+    (is_plain && (scheme == "https" || (scheme == "http" && is_in_domain(host, "localhost")))).then_some(host)
 }
 
-fn is_below(host: &str, domain: &str) -> bool {
+fn is_in_domain(host: &str, domain: &str) -> bool {
     host.strip_suffix(domain).is_some_and(|before| before.is_empty() || before.ends_with('.'))
 }

@@ -74,79 +74,95 @@ fn bytes(text: &str) -> Vec<u8> {
     BASE64URL_NOPAD.decode(text.as_bytes()).unwrap()
 }
 
-const fn asked(challenge: &[u8]) -> Expected<'_> {
-    Expected { rp_id: RP_ID, origins: &[], allows_subdomains: true, challenge, is_verification_needed: true }
+const fn requirements(challenge: &[u8]) -> Requirements<'_> {
+    Requirements {
+        rp_id: RP_ID,
+        origins: &[],
+        allows_subdomains: true,
+        challenge,
+        requires_user_verification: true,
+    }
 }
 
 /// Registers the credential and returns its public key and status.
-fn registered(ceremony: &Ceremony) -> (Vec<u8>, Report) {
+fn registered(ceremony: &Ceremony) -> (Vec<u8>, AuthenticatorStatus) {
     let object = bytes(ceremony.object);
     let challenge = [ceremony.challenge; 32];
-    let credential = asked(&challenge).registration(ceremony.create.as_bytes(), &object).unwrap();
+    let credential =
+        requirements(&challenge).verify_registration(ceremony.create.as_bytes(), &object).unwrap();
     assert_eq!(BASE64URL_NOPAD.encode(credential.id), ceremony.id);
     assert_eq!((credential.algorithm, credential.format), (ceremony.algorithm, "none"));
     assert_eq!(credential.model, [1, 2, 3, 4, 5, 6, 7, 8, 1, 2, 3, 4, 5, 6, 7, 8]);
-    (credential.public_key.to_vec(), credential.report)
+    (credential.public_key.to_vec(), credential.status)
 }
 
 #[test]
-fn what_a_browser_makes_is_accepted() {
+fn accepts_browser_responses() {
     for ceremony in &CEREMONIES {
         let (key, report) = registered(ceremony);
-        let expected = Report { counter: 1, is_verified: true, may_be_backed_up: true, is_backed_up: true };
+        let expected =
+            AuthenticatorStatus { counter: 1, is_verified: true, may_be_backed_up: true, is_backed_up: true };
         assert_eq!(report, expected);
         let (data, signature) = (bytes(ceremony.data), bytes(ceremony.signature));
         let challenge = [ceremony.challenge; 32];
-        let login = asked(&challenge).login(&key, ceremony.get.as_bytes(), &data, &signature);
-        assert_eq!(login, Ok(Report { counter: 2, ..expected }));
+        let login =
+            requirements(&challenge).verify_assertion(&key, ceremony.get.as_bytes(), &data, &signature);
+        assert_eq!(login, Ok(AuthenticatorStatus { counter: 2, ..expected }));
     }
 }
 
 /// Covers each field that an attacker or a phishing site would have to change.
 #[test]
-fn anything_else_is_refused() {
+fn rejects_tampered_responses() {
     for ceremony in &CEREMONIES {
         let (key, _) = registered(ceremony);
         let (data, signature) = (bytes(ceremony.data), bytes(ceremony.signature));
         let challenge = [ceremony.challenge; 32];
-        let expected = asked(&challenge);
-        let login = |expected: Expected<'_>, client: &str, data: &[u8]| {
-            expected.login(&key, client.as_bytes(), data, &signature).unwrap_err()
+        let expected = requirements(&challenge);
+        let login = |expected: Requirements<'_>, client: &str, data: &[u8]| {
+            expected.verify_assertion(&key, client.as_bytes(), data, &signature).unwrap_err()
         };
-        let changed = |place: usize, bits: u8| {
+        let changed = |index: usize, bits: u8| {
             let mut data = data.clone();
-            data[place] ^= bits;
+            data[index] ^= bits;
             data
         };
         let client = ceremony.get;
-        assert_eq!(login(expected, client, &changed(36, 1)), Fault::Signature);
-        assert_eq!(login(Expected { rp_id: "ample.org", ..expected }, client, &data), Fault::Origin);
+        assert_eq!(login(expected, client, &changed(36, 1)), WebauthnError::Signature);
         assert_eq!(
-            login(Expected { rp_id: "login.example.org", ..expected }, client, &data),
-            Fault::RelyingParty
+            login(Requirements { rp_id: "ample.org", ..expected }, client, &data),
+            WebauthnError::Origin
         );
-        assert_eq!(login(Expected { challenge: &[9; 32], ..expected }, client, &data), Fault::Challenge);
-        assert_eq!(login(expected, ceremony.create, &data), Fault::Purpose);
-        assert_eq!(login(expected, &client.replace("false", "true"), &data), Fault::Origin);
-        assert_eq!(login(expected, &client.replace("https", "http"), &data), Fault::Origin);
-        assert_eq!(login(expected, "{}", &data), Fault::ClientData);
-        assert_eq!(login(expected, client, &changed(32, PRESENT)), Fault::Absent);
-        assert_eq!(login(expected, client, &changed(32, VERIFIED)), Fault::Unverified);
-        assert_eq!(login(expected, client, &changed(32, EXTENSIONS)), Fault::Layout);
-        assert_eq!(login(expected, client, &[&data[..], &[0]].concat()), Fault::Layout);
-        let others = Expected { rp_id: "example.org", origins: &["https://portal.example.net"], ..expected };
+        assert_eq!(
+            login(Requirements { rp_id: "login.example.org", ..expected }, client, &data),
+            WebauthnError::RelyingParty
+        );
+        assert_eq!(
+            login(Requirements { challenge: &[9; 32], ..expected }, client, &data),
+            WebauthnError::Challenge
+        );
+        assert_eq!(login(expected, ceremony.create, &data), WebauthnError::Purpose);
+        assert_eq!(login(expected, &client.replace("false", "true"), &data), WebauthnError::Origin);
+        assert_eq!(login(expected, &client.replace("https", "http"), &data), WebauthnError::Origin);
+        assert_eq!(login(expected, "{}", &data), WebauthnError::ClientData);
+        assert_eq!(login(expected, client, &changed(32, USER_PRESENT)), WebauthnError::UserNotPresent);
+        assert_eq!(login(expected, client, &changed(32, USER_VERIFIED)), WebauthnError::Unverified);
+        assert_eq!(login(expected, client, &changed(32, HAS_EXTENSIONS)), WebauthnError::MalformedData);
+        assert_eq!(login(expected, client, &[&data[..], &[0]].concat()), WebauthnError::MalformedData);
+        let others =
+            Requirements { rp_id: "example.org", origins: &["https://portal.example.net"], ..expected };
         let elsewhere = client.replace("login.example.org", "portal.example.net");
-        assert_eq!(login(expected, &elsewhere, &data), Fault::Origin);
+        assert_eq!(login(expected, &elsewhere, &data), WebauthnError::Origin);
         assert_eq!(
             login(others, &elsewhere, &data),
-            Fault::Signature,
+            WebauthnError::Signature,
             "the origin is allowed, but the signature covers it"
         );
     }
 }
 
 #[test]
-fn only_the_domain_and_those_below_it_are_covered() {
+fn origin_must_be_domain_or_subdomain() {
     for (origin, rp_id, expected) in [
         ("https://example.org", "example.org", true),
         ("https://vpn.example.org:8443", "example.org", true),
@@ -165,19 +181,19 @@ fn only_the_domain_and_those_below_it_are_covered() {
 proptest! {
     /// Corrupted input must not cause a panic or be accepted.
     #[test]
-    fn changed_bytes_never_pass(place in 0_usize..2000, bits in 1_u8.., which in 0_usize..3, cut in 0_usize..2000) {
+    fn rejects_corrupted_input(index in 0_usize..2000, bits in 1_u8.., which in 0_usize..3, cut in 0_usize..2000) {
         let ceremony = &CEREMONIES[which];
         let challenge = [ceremony.challenge; 32];
         let (key, _) = registered(ceremony);
         let mut object = bytes(ceremony.object);
         let length = object.len();
-        object[place % length] ^= bits;
-        let _ = asked(&challenge).registration(ceremony.create.as_bytes(), &object);
-        let whole = asked(&challenge).registration(ceremony.create.as_bytes(), &bytes(ceremony.object)[..cut % length]).is_err();
+        object[index % length] ^= bits;
+        let _ = requirements(&challenge).verify_registration(ceremony.create.as_bytes(), &object);
+        let whole = requirements(&challenge).verify_registration(ceremony.create.as_bytes(), &bytes(ceremony.object)[..cut % length]).is_err();
         prop_assert!(whole);
         let (mut data, signature) = (bytes(ceremony.data), bytes(ceremony.signature));
         let length = data.len();
-        data[place % length] ^= bits;
-        prop_assert!(asked(&challenge).login(&key, ceremony.get.as_bytes(), &data, &signature).is_err());
+        data[index % length] ^= bits;
+        prop_assert!(requirements(&challenge).verify_assertion(&key, ceremony.get.as_bytes(), &data, &signature).is_err());
     }
 }

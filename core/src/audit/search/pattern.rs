@@ -106,7 +106,7 @@ impl Pattern {
         let text = text.as_bytes();
         let (mut token, mut at) = (0, 0);
         // Backtracking point: if the rest does not match, the last `Many` consumes one more character.
-        let mut again = None;
+        let mut backtrack = None;
         loop {
             let byte = text.get(at);
             match (self.tokens.get(token), byte) {
@@ -116,7 +116,7 @@ impl Pattern {
                     if token == self.tokens.len() {
                         return true;
                     }
-                    again = Some((token, at));
+                    backtrack = Some((token, at));
                     continue;
                 }
                 (Some(Token::One), Some(_)) => {
@@ -124,17 +124,17 @@ impl Pattern {
                     at = next_character(text, at);
                     continue;
                 }
-                (Some(Token::Byte(wanted)), Some(byte)) if *wanted == byte.to_ascii_lowercase() => {
+                (Some(Token::Byte(expected)), Some(byte)) if *expected == byte.to_ascii_lowercase() => {
                     token += 1;
                     at += 1;
                     continue;
                 }
                 (Some(Token::One | Token::Byte(_)) | None, _) => {}
             }
-            match again {
-                Some((behind, start)) if start < text.len() => {
-                    (token, at) = (behind, next_character(text, start));
-                    again = Some((token, at));
+            match backtrack {
+                Some((resume_token, start)) if start < text.len() => {
+                    (token, at) = (resume_token, next_character(text, start));
+                    backtrack = Some((token, at));
                 }
                 _ => return false,
             }
@@ -182,7 +182,7 @@ mod tests {
 
     /// Expected values from `SELECT text LIKE pattern` in sqlite3 3.40.
     #[test]
-    fn patterns_are_those_of_sql() {
+    fn like_matches_sqlite() {
         for (pattern, text, expected) in [
             ("alice", "alice", true),
             ("alice", "ALICE", true),
@@ -215,7 +215,7 @@ mod tests {
     proptest! {
         /// A small alphabet makes matches frequent, including across string boundaries.
         #[test]
-        fn many_texts_are_selected_as_one_by_one(
+        fn bulk_select_agrees_with_single_matches(
             texts in proptest::collection::vec("[aAb\u{e4}]{0,6}", 0..20),
             patterns in proptest::collection::vec("[ab\u{e4}%_]{0,5}", 0..3),
         ) {

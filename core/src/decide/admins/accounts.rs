@@ -42,16 +42,16 @@ pub struct RemoveAdmin {
 }
 
 /// Formats an administrator for the audit log.
-pub(crate) fn described(administrator: &Administrator) -> String {
+pub(crate) fn audit_name(administrator: &Administrator) -> String {
     let Administrator { login, realm, resolver, .. } = administrator;
     format!("{login}@{realm} ({})", resolver.resolver())
 }
 
 /// Validates an administrator or API key name, which must be usable in policies and HTTP headers.
-pub(crate) fn login_rule<'a>(parameter: &'static str, given: Option<&'a str>) -> Result<&'a str, Refusal> {
+pub(crate) fn validate_name<'a>(parameter: &'static str, given: Option<&'a str>) -> Result<&'a str, Refusal> {
     let login = given.ok_or(Refusal::MissingParameter(parameter))?;
-    let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
-    if login.is_empty() || login.len() > LOGIN_LENGTH_MAX || !login.chars().all(legal) {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
+    if login.is_empty() || login.len() > LOGIN_LENGTH_MAX || !login.chars().all(is_allowed) {
         let problem = format!("must be 1 to {LOGIN_LENGTH_MAX} letters, digits, '_', '-' or '.'");
         return Err(Refusal::InvalidParameter { name: parameter.to_owned(), problem });
     }
@@ -59,20 +59,20 @@ pub(crate) fn login_rule<'a>(parameter: &'static str, given: Option<&'a str>) ->
 }
 
 /// Validates an administrator login. It may look like an email address and is never split into user and realm.
-fn admin_rule(given: Option<&str>) -> Result<&str, Refusal> {
+fn validate_admin_login(given: Option<&str>) -> Result<&str, Refusal> {
     let login = given.ok_or(Refusal::MissingParameter("username"))?.trim();
     if login.len() <= LOGIN_LENGTH_MAX
         && let Some((name, domain)) = login.split_once('@')
     {
-        login_rule("username", Some(name))?;
-        login_rule("username", Some(domain))?;
+        validate_name("username", Some(name))?;
+        validate_name("username", Some(domain))?;
         return Ok(login);
     }
-    login_rule("username", Some(login))
+    validate_name("username", Some(login))
 }
 
 /// Checks that a password is present and long enough.
-pub fn password_rule<'a>(
+pub fn validate_password<'a>(
     parameter: &'static str,
     given: Option<&'a SecretText>,
 ) -> Result<&'a SecretText, Refusal> {
@@ -84,13 +84,13 @@ pub fn password_rule<'a>(
     Ok(password)
 }
 
-fn about(cx: &mut Context<'_>, login: &str) {
+fn set_audit_user(cx: &mut Context<'_>, login: &str) {
     cx.audit.user = login.into();
     cx.audit.realm = ADMIN_REALM.into();
 }
 
 /// Returns the record key of an administrator, or fails if the account does not exist.
-fn existing(cx: &mut Context<'_>, login: &str) -> Result<Key, Stop> {
+fn existing_admin_key(cx: &mut Context<'_>, login: &str) -> Result<Key, Stop> {
     let key = Key::Admin(AdminLogin::from(login));
     match cx.view.get(&key) {
         Some(_) => Ok(key),
@@ -100,7 +100,7 @@ fn existing(cx: &mut Context<'_>, login: &str) -> Result<Key, Stop> {
 
 impl Request for ListAdmins {
     type Reply = Vec<AdminLogin>;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<AdminLogin>, Stop> {
@@ -115,9 +115,9 @@ impl Request for AddAdmin {
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let login = admin_rule(self.login.as_deref())?;
-        about(cx, login);
-        let password = password_rule("password", self.password.as_ref())?;
+        let login = validate_admin_login(self.login.as_deref())?;
+        set_audit_user(cx, login);
+        let password = validate_password("password", self.password.as_ref())?;
         let name = AdminLogin::from(login);
         if cx.view.get(&Key::Admin(name.clone())).is_some() {
             return Err(Refusal::Other(format!("local administrator '{login}' already exists")).into());
@@ -137,9 +137,9 @@ impl Request for SetAdminPassword {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let login = self.login.as_deref().map(str::trim).ok_or(Refusal::MissingParameter("username"))?;
-        about(cx, login);
-        let password = password_rule("password", self.password.as_ref())?;
-        existing(cx, login)?;
+        set_audit_user(cx, login);
+        let password = validate_password("password", self.password.as_ref())?;
+        existing_admin_key(cx, login)?;
         put_admin(cx, login, password)?;
         cx.audit.success = true;
         Ok(())
@@ -152,8 +152,8 @@ impl Request for RemoveAdmin {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let login = self.login.as_deref().map(str::trim).ok_or(Refusal::MissingParameter("username"))?;
-        about(cx, login);
-        let key = existing(cx, login)?;
+        set_audit_user(cx, login);
+        let key = existing_admin_key(cx, login)?;
         if cx.view.index(&IndexKey::Admins).len() < 2 {
             let problem = format!("'{login}' is the last local administrator; add another one first");
             return Err(Refusal::Other(problem).into());
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn administrators_come_change_and_go() {
+    fn adds_updates_and_removes_administrators() {
         let mut state = state();
         state.run(&add("eve", "first password")).unwrap();
         assert!(logs_in(&mut state, "eve", "first password"));
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn login_may_be_an_address() {
+    fn login_may_be_an_email_address() {
         let mut state = state();
         state.run(&add("root@adomain", "first password")).unwrap();
         assert!(logs_in(&mut state, "root@adomain", "first password"));
@@ -229,7 +229,7 @@ mod tests {
 
     /// A policy for `root@adomain` matches the administrator with that login, not just `root` in realm `adomain`.
     #[test]
-    fn policies_reach_a_login_that_is_an_address() {
+    fn policies_match_email_style_logins() {
         let may_add = |users: &str, login: &str| {
             let mut state = state();
             add_policy_for(&mut state, "S", "system", "*", users);
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_one_stays() {
+    fn last_administrator_cannot_be_removed() {
         let mut state = state();
         assert!(state.run(&remove("root")).is_err());
         state.run(&add("eve", "first password")).unwrap();

@@ -10,13 +10,13 @@ use std::sync::Arc;
 use data_encoding::BASE32_NOPAD;
 use sha2::{Digest as _, Sha256};
 
-use super::accounts::{described, login_rule};
+use super::accounts::{audit_name, validate_name};
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
 use crate::facts::Administrator;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{ApiKeyV1, IndexKey, Key, Record};
-use crate::secret::{SecretText, equal};
+use crate::secret::{SecretText, constant_time_eq};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::user::{AdminLogin, ResolverSpec};
@@ -71,12 +71,13 @@ impl Request for CreateApiKey {
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<NewApiKey, Stop> {
-        let name = login_rule("name", self.name.as_deref())?;
+        let name = validate_name("name", self.name.as_deref())?;
         cx.audit.user = name.into();
         cx.audit.realm = REALM.into();
-        let scopes = scopes(&self.scopes)?;
+        let scopes = parse_scopes(&self.scopes)?;
         if self.lifetime.is_some_and(|lifetime| lifetime == 0 || lifetime > LIFETIME_SECONDS_MAX) {
-            let problem = format!("must be between 1 and {LIFETIME_SECONDS_MAX} seconds; omit it for no expiry");
+            let problem =
+                format!("must be between 1 and {LIFETIME_SECONDS_MAX} seconds; omit it for no expiry");
             return Err(Refusal::InvalidParameter { name: "lifetime".to_owned(), problem }.into());
         }
         let login = AdminLogin::from(name);
@@ -93,7 +94,7 @@ impl Request for CreateApiKey {
             secret_hash: hash(&secret),
             scopes: scopes.iter().map(|scope| scope.as_str().into()).collect(),
             created_at: now,
-            created_by: cx.facts.caller.administrator.as_ref().map(described).unwrap_or_default().into(),
+            created_by: cx.facts.caller.administrator.as_ref().map(audit_name).unwrap_or_default().into(),
             expires_at,
         };
         cx.view.put(Key::ApiKey(login), Record::ApiKey(Arc::new(record)));
@@ -104,7 +105,7 @@ impl Request for CreateApiKey {
 }
 
 /// Parses, sorts and deduplicates scopes.
-fn scopes(given: &[String]) -> Result<Vec<String>, Refusal> {
+fn parse_scopes(given: &[String]) -> Result<Vec<String>, Refusal> {
     let words = given.iter().flat_map(|text| text.split(',')).map(str::trim).filter(|word| !word.is_empty());
     let mut scopes: Vec<String> = words.map(str::to_lowercase).collect();
     scopes.sort();
@@ -120,7 +121,7 @@ fn scopes(given: &[String]) -> Result<Vec<String>, Refusal> {
 
 impl Request for ListApiKeys {
     type Reply = Vec<(AdminLogin, Arc<ApiKeyV1>)>;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
@@ -156,16 +157,16 @@ impl Request for RevokeApiKey {
 
 /// An API key that has been presented and verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Holder {
+pub struct VerifiedApiKey {
     /// The administrator that the key acts as.
     pub administrator: Administrator,
     record: Arc<ApiKeyV1>,
 }
 
-impl Holder {
+impl VerifiedApiKey {
     /// Verifies a presented key. Returns `None` if it is unknown, revoked or expired.
     #[must_use]
-    pub fn of(state: &dyn StateRead, presented: &str, now: UnixMillis) -> Option<Self> {
+    pub fn verify(state: &dyn StateRead, presented: &str, now: UnixMillis) -> Option<Self> {
         let (prefix, rest) = presented.split_once('.')?;
         let (name, secret) = rest.rsplit_once('.')?;
         if prefix != PREFIX {
@@ -174,11 +175,11 @@ impl Holder {
         let Record::ApiKey(record) = state.record(&Key::ApiKey(AdminLogin::from(name)))?.record else {
             return None;
         };
-        let valid =
-            equal(&hash(secret), &record.secret_hash) && record.expires_at.is_none_or(|end| now < end);
+        let valid = constant_time_eq(&hash(secret), &record.secret_hash)
+            && record.expires_at.is_none_or(|end| now < end);
         let administrator = Administrator {
             login: name.to_owned(),
-            folded: None,
+            lowercase_login: None,
             realm: REALM.to_owned(),
             resolver: ResolverSpec::from(API_KEYS),
         };
@@ -187,10 +188,10 @@ impl Holder {
 
     /// Returns true if the key's scopes allow a read or write in the given API area.
     #[must_use]
-    pub fn may(&self, part: &str, changes: bool) -> bool {
+    pub fn allows(&self, area: &str, is_write: bool) -> bool {
         self.record.scopes.iter().any(|scope| match scope.strip_suffix(READ) {
-            Some(readable) => readable == part && !changes,
-            None => **scope == *part,
+            Some(readable) => readable == area && !is_write,
+            None => **scope == *area,
         })
     }
 }
@@ -217,15 +218,15 @@ mod tests {
     }
 
     #[test]
-    fn a_key_opens_what_its_scopes_say() {
+    fn key_is_limited_to_its_scopes() {
         let mut state = state();
         let new = state.run(&create("deploy", "system:read, admin", None)).unwrap();
-        let holder = Holder::of(&state, new.key.expose(), state.now).unwrap();
+        let api_key = VerifiedApiKey::verify(&state, new.key.expose(), state.now).unwrap();
         assert_eq!(
-            (holder.administrator.login.as_str(), holder.administrator.realm.as_str()),
+            (api_key.administrator.login.as_str(), api_key.administrator.realm.as_str()),
             ("deploy", REALM)
         );
-        for (part, changes, expected) in [
+        for (area, is_write, expected) in [
             ("admin", true, true),
             ("admin", false, true),
             ("system", false, true),
@@ -234,12 +235,12 @@ mod tests {
             ("admin:read", false, false),
             ("", false, false),
         ] {
-            assert_eq!(holder.may(part, changes), expected, "{part} {changes}");
+            assert_eq!(api_key.allows(area, is_write), expected, "{area} {is_write}");
         }
     }
 
     #[test]
-    fn the_record_does_not_hold_the_key() {
+    fn secret_is_not_stored() {
         let mut state = state();
         let new = state.run(&create("deploy", "audit", None)).unwrap();
         let secret = new.key.expose().rsplit_once('.').unwrap().1;
@@ -253,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn other_keys_are_refused() {
+    fn rejects_invalid_expired_and_revoked_keys() {
         let mut state = state();
         let new = state.run(&create("deploy", "audit", Some(60))).unwrap();
         let key = new.key.expose().to_owned();
@@ -267,17 +268,17 @@ mod tests {
             &key[..key.len() - 1],
             &format!("{key}a"),
         ] {
-            assert!(Holder::of(&state, wrong, state.now).is_none(), "{wrong}");
+            assert!(VerifiedApiKey::verify(&state, wrong, state.now).is_none(), "{wrong}");
         }
-        assert!(Holder::of(&state, &key, state.now.plus_seconds(59)).is_some());
-        assert!(Holder::of(&state, &key, state.now.plus_seconds(60)).is_none());
+        assert!(VerifiedApiKey::verify(&state, &key, state.now.plus_seconds(59)).is_some());
+        assert!(VerifiedApiKey::verify(&state, &key, state.now.plus_seconds(60)).is_none());
         assert_eq!(state.run(&RevokeApiKey { name: Some("deploy".to_owned()) }), Ok(true));
-        assert!(Holder::of(&state, &key, state.now).is_none());
+        assert!(VerifiedApiKey::verify(&state, &key, state.now).is_none());
         assert_eq!(state.run(&RevokeApiKey { name: Some("deploy".to_owned()) }), Ok(false));
     }
 
     #[test]
-    fn names_scopes_and_life_times_are_checked() {
+    fn validates_names_scopes_and_lifetimes() {
         let mut state = state();
         state.run(&create("deploy", "audit", None)).unwrap();
         for request in [

@@ -14,7 +14,7 @@ pub struct ViewAudit {
 
 impl Request for ViewAudit {
     type Reply = ();
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         require(cx, &VIEW)?;

@@ -1,7 +1,7 @@
 //! `tools/setPassword`: lets administrators change their own password. It requires the old password but no permission.
 
-use super::accounts::password_rule;
 use super::accounts::put_admin;
+use super::accounts::validate_password;
 use super::session::AdminLogin;
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
@@ -28,7 +28,7 @@ impl Request for ChangeOwnPassword {
             caller.ok_or_else(|| refuse("only local administrators can change their password here"))?;
         let missing = || refuse("'old_password' and 'new_password' are required");
         let old = self.old.clone().ok_or_else(missing)?;
-        let new = password_rule("new_password", Some(self.new.as_ref().ok_or_else(missing)?))?;
+        let new = validate_password("new_password", Some(self.new.as_ref().ok_or_else(missing)?))?;
         let login = AdminLogin { login: caller.login.clone(), password: old };
         cx.audit.user = caller.login.as_str().into();
         cx.audit.realm = caller.realm.as_str().into();
@@ -48,7 +48,7 @@ mod tests {
     use crate::test_state::TestState;
 
     #[test]
-    fn the_old_password_has_to_be_known() {
+    fn requires_the_old_password() {
         let mut state = TestState::with_users();
         add_admins(&mut state);
         let change =

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserLookup, user_by_login};
-use crate::decide::policies::Who;
-use crate::decide::rights::commands_cluster;
+use crate::decide::policies::PolicyTarget;
+use crate::decide::rights::has_cluster_right;
 use crate::decision::Stop;
 use crate::policy::catalogue::definitions;
 use crate::policy::query::{Lookup, Precedence};
@@ -15,9 +15,10 @@ use crate::resolver_name::name_of;
 use crate::user::RealmName;
 
 /// Scopes whose permissions are granted per realm.
-const IN_REALMS: [Scope; 2] = [Scope::Admin, Scope::ReportingAccess];
+const REALM_SCOPES: [Scope; 2] = [Scope::Admin, Scope::ReportingAccess];
 /// Scopes whose permissions are global.
-const GLOBAL: [Scope; 5] = [Scope::Audit, Scope::Cluster, Scope::Monitoring, Scope::System, Scope::Tools];
+const GLOBAL_SCOPES: [Scope; 5] =
+    [Scope::Audit, Scope::Cluster, Scope::Monitoring, Scope::System, Scope::Tools];
 
 /// Returns the calling administrator's attributes and permissions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -43,7 +44,7 @@ pub struct AdminView {
 }
 
 /// The realms in which an action is allowed.
-enum Reach {
+enum AllowedRealms {
     Everywhere,
     In(BTreeSet<Box<str>>),
 }
@@ -51,7 +52,7 @@ enum Reach {
 impl Request for AdminContext {
     type Reply = AdminView;
     const AUDITED: bool = false;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<AdminView, Stop> {
         let facts = cx.facts;
@@ -68,7 +69,7 @@ impl Request for AdminContext {
 impl Request for OwnRights {
     type Reply = AdminView;
     const AUDITED: bool = false;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<AdminView, Stop> {
         let facts = cx.facts;
@@ -80,9 +81,9 @@ impl Request for OwnRights {
         };
         let configuration = cx.view.configuration();
         view.in_realm = configuration.realms.keys().map(|realm| (realm.clone(), BTreeSet::new())).collect();
-        for scope in IN_REALMS.into_iter().chain(GLOBAL) {
+        for scope in REALM_SCOPES.into_iter().chain(GLOBAL_SCOPES) {
             for action in definitions(scope) {
-                if let Some(reach) = reach(cx, scope, action.name)? {
+                if let Some(reach) = allowed_realms(cx, scope, action.name)? {
                     view.allow(scope, action.name, &reach);
                 }
             }
@@ -109,9 +110,9 @@ impl AdminView {
         self.any_realm.contains(right) || realms.iter().any(has)
     }
 
-    fn allow(&mut self, scope: Scope, action: &str, reach: &Reach) {
+    fn allow(&mut self, scope: Scope, action: &str, allowed: &AllowedRealms) {
         let name = format!("{}/{action}", scope.name());
-        if GLOBAL.contains(&scope) {
+        if GLOBAL_SCOPES.contains(&scope) {
             self.global.insert(name);
             return;
         }
@@ -119,39 +120,44 @@ impl AdminView {
         let implied = (scope == Scope::Admin).then(|| "admin/show".to_owned());
         let names: Vec<String> = [name].into_iter().chain(implied).collect();
         for (realm, rights) in &mut self.in_realm {
-            if matches!(reach, Reach::Everywhere)
-                || matches!(reach, Reach::In(realms) if realms.contains(realm.as_str()))
+            if matches!(allowed, AllowedRealms::Everywhere)
+                || matches!(allowed, AllowedRealms::In(realms) if realms.contains(realm.as_str()))
             {
                 rights.extend(names.iter().cloned());
             }
         }
-        if matches!(reach, Reach::Everywhere) {
+        if matches!(allowed, AllowedRealms::Everywhere) {
             self.any_realm.extend(names);
         }
     }
 }
 
 /// Returns the realms in which the caller may perform an action, or `None` if there are none.
-fn reach(cx: &mut Context<'_>, scope: Scope, action: &str) -> Result<Option<Reach>, Stop> {
+fn allowed_realms(cx: &mut Context<'_>, scope: Scope, action: &str) -> Result<Option<AllowedRealms>, Stop> {
     if scope == Scope::Cluster {
-        return Ok(commands_cluster(cx, action)?.then_some(Reach::Everywhere));
+        return Ok(has_cluster_right(cx, action)?.then_some(AllowedRealms::Everywhere));
     }
     let configuration = cx.view.configuration();
     if !configuration.policies.has_active(scope) {
-        return Ok(Some(Reach::Everywhere));
+        return Ok(Some(AllowedRealms::Everywhere));
     }
     let facts = cx.facts;
-    let who = facts.caller.administrator.as_ref().map(Who::administrator).and_then(|who| who.user);
-    let subject = Subject { user: who, ..Subject::default() };
+    let identity = facts
+        .caller
+        .administrator
+        .as_ref()
+        .map(PolicyTarget::administrator)
+        .and_then(|identity| identity.user);
+    let subject = Subject { user: identity, ..Subject::default() };
     let lookup =
         Lookup { scope, action: Some(action), set_only: true, selection: Precedence::Lazy, complete: false };
     let found = configuration.policies.select(&lookup, &subject, cx)?;
     let realms: BTreeSet<Box<str>> =
-        found.iter().flat_map(|found| found.policy.realm().written()).map(Box::from).collect();
+        found.iter().flat_map(|found| found.policy.realm().raw_entries()).map(Box::from).collect();
     Ok(match found.as_slice() {
         [] => None,
-        [..] if realms.contains("*") => Some(Reach::Everywhere),
-        [..] => Some(Reach::In(realms)),
+        [..] if realms.contains("*") => Some(AllowedRealms::Everywhere),
+        [..] => Some(AllowedRealms::In(realms)),
     })
 }
 
@@ -162,7 +168,7 @@ mod tests {
     use crate::test_state::TestState;
 
     #[test]
-    fn rights_are_told_where_they_hold() {
+    fn reports_permissions_per_realm() {
         let mut state = TestState::with_users();
         add_admins(&mut state);
         state.caller.administrator = Some(root());

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use data_encoding::HEXLOWER;
 use zeroize::Zeroizing;
 
-use super::accounts::described;
+use super::accounts::audit_name;
 use super::sign_out::next_time;
 use crate::context::{Context, Request};
-use crate::decide::directory::account::Barred;
-use crate::decide::directory::ask_for_login;
+use crate::decide::directory::account::BlockReason;
+use crate::decide::directory::prefetch_login;
 use crate::decide::directory::user::{UserLookup, resolver_ref, user_by_login};
 use crate::decide::pin::is_unreadable;
 use crate::decision::{Defect, LoginSubject, Refusal, Stop};
@@ -26,7 +26,7 @@ pub const SIGNING_KEY: &str = "jwt";
 
 /// The hash checked when a local administrator does not exist, so that the reply takes the same time. It has the same
 /// parameters as real ones (argon2id, 19 MiB, 2 passes); no known password matches it.
-const NOBODYS_HASH: &str =
+const DUMMY_HASH: &str =
     "$argon2id$v=19$m=19456,t=2,p=1$bm9ib2R5cyBzYWx0IDE2$bm9ib2R5IGtub3dzIHRoZSBwYXNzd29yZCBvZiB0aGk";
 
 /// `admin/login`: tries the resolvers of the admin realm in order, until one accepts the password. The login is not
@@ -41,7 +41,7 @@ pub struct AdminLogin {
 
 /// `admin/logout`: revokes all tokens of a session.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Revoke {
+pub struct RevokeSession {
     /// The session's id, the `jti` of all its tokens.
     pub jti: String,
     /// When the session's last token expires.
@@ -49,7 +49,7 @@ pub struct Revoke {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Admitted {
+pub struct AuthenticatedAdmin {
     pub administrator: Administrator,
     /// Binds the session to the resolver entry. It changes when the password changes or the login is reassigned.
     ///
@@ -63,20 +63,20 @@ pub struct Admitted {
 
 impl Request for AdminLogin {
     /// `None` if the login is refused, whatever the reason.
-    type Reply = Option<Admitted>;
+    type Reply = Option<AuthenticatedAdmin>;
 
-    fn lane(&self) -> Option<String> {
+    fn queue_key(&self) -> Option<String> {
         Some(format!("admin {}", self.login))
     }
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Option<Admitted>, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Option<AuthenticatedAdmin>, Stop> {
         let (login, password) = (self.login.trim().to_owned(), self.password.clone());
-        Self { login, password }.let_in(cx)
+        Self { login, password }.authenticate(cx)
     }
 }
 
 impl AdminLogin {
-    fn let_in(&self, cx: &mut Context<'_>) -> Result<Option<Admitted>, Stop> {
+    fn authenticate(&self, cx: &mut Context<'_>) -> Result<Option<AuthenticatedAdmin>, Stop> {
         let realm = RealmName::from(crate::resolver_name::ADMIN_REALM);
         cx.audit.user = self.login.as_str().into();
         cx.audit.realm = realm.as_str().into();
@@ -91,37 +91,41 @@ impl AdminLogin {
         let resolvers = resolvers.unwrap_or_default();
         for (position, spec) in resolvers.iter().enumerate() {
             // Query the remaining resolvers concurrently, in case this one is down or does not know the login.
-            if ask_for_login(cx, &[spec], &self.login).is_err() {
+            if prefetch_login(cx, &[spec], &self.login).is_err() {
                 let all: Vec<&ResolverSpec> = resolvers.iter().skip(position).collect();
-                ask_for_login(cx, &all, &self.login)?;
+                prefetch_login(cx, &all, &self.login)?;
             }
-            let Some(admitted) = self.admitted(cx, spec)? else { continue };
-            let administrator = &admitted.administrator;
+            let Some(authenticated) = self.authenticate_with(cx, spec)? else { continue };
+            let administrator = &authenticated.administrator;
             if administrator.login != self.login {
                 cx.note(&format!("login typed as '{}'", self.login));
                 cx.audit.user = administrator.login.as_str().into();
             }
-            cx.audit.administrator = described(administrator).into();
+            cx.audit.administrator = audit_name(administrator).into();
             cx.audit.success = true;
-            return Ok(Some(admitted));
+            return Ok(Some(authenticated));
         }
         Ok(None)
     }
 
     /// Checks the password against one resolver.
-    fn admitted(&self, cx: &mut Context<'_>, spec: &ResolverSpec) -> Result<Option<Admitted>, Stop> {
+    fn authenticate_with(
+        &self,
+        cx: &mut Context<'_>,
+        spec: &ResolverSpec,
+    ) -> Result<Option<AuthenticatedAdmin>, Stop> {
         if is_local_admins(spec) {
             let user_id = UserId::from(self.login.as_str());
             let owner = Owner { resolver: spec.clone(), user_id: user_id.clone() };
             let at = next_time(cx, &owner);
-            cx.about.insert(LoginSubject::User(owner));
+            cx.subjects.insert(LoginSubject::User(owner));
             let administrator = Administrator {
                 login: self.login.clone(),
-                folded: None,
+                lowercase_login: None,
                 realm: crate::resolver_name::ADMIN_REALM.to_owned(),
                 resolver: spec.clone(),
             };
-            return Ok(self.local_password_matches(cx)?.then_some(Admitted {
+            return Ok(self.local_password_matches(cx)?.then_some(AuthenticatedAdmin {
                 administrator,
                 credential: None,
                 user_id,
@@ -130,9 +134,9 @@ impl AdminLogin {
         }
         let UserLookup::Entry(entry) = user_by_login(cx, spec, &self.login)? else { return Ok(None) };
         let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
-        cx.about.insert(LoginSubject::User(owner.clone()));
-        if let Some(barred) = Barred::of_entry(cx, &entry) {
-            barred.note(cx);
+        cx.subjects.insert(LoginSubject::User(owner.clone()));
+        if let Some(barred) = BlockReason::of_entry(cx, &entry) {
+            barred.record(cx);
             return Ok(None);
         }
         let at = next_time(cx, &owner);
@@ -141,9 +145,9 @@ impl AdminLogin {
         let credential = credential(cx, &owner)?;
         let Some(resolver) = resolver_ref(cx, spec) else { return Ok(None) };
         let (user_id, password) = (owner.user_id.clone(), self.password.clone());
-        let is_right = cx.ask_verdict(Question::CheckPassword { resolver, user_id, password })?;
-        Ok(is_right.then(|| Admitted {
-            administrator: stored(&entry, &self.login, spec),
+        let is_correct = cx.ask_bool(Question::CheckPassword { resolver, user_id, password })?;
+        Ok(is_correct.then(|| AuthenticatedAdmin {
+            administrator: administrator_from_entry(&entry, &self.login, spec),
             credential,
             user_id: owner.user_id,
             at,
@@ -154,38 +158,38 @@ impl AdminLogin {
     pub(crate) fn local_password_matches(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let key = Key::Admin(Login::from(self.login.as_str()));
         let Some(Record::Admin(admin)) = cx.view.get(&key) else {
-            let hash = SecretText::from(NOBODYS_HASH);
-            cx.ask_verdict(Question::VerifyPasswordHash { hash, password: self.password.clone() })?;
+            let hash = SecretText::from(DUMMY_HASH);
+            cx.ask_bool(Question::VerifyPasswordHash { hash, password: self.password.clone() })?;
             return Ok(false);
         };
         let hash = cx.facts.keyring.open(Purpose::Administrator, &self.login, &admin.password)?;
         let hash = match std::str::from_utf8(&hash) {
             Ok(text) => SecretText::from(text),
-            Err(_) => return Err(Stop::Defect(Defect::Seal(SealError::Damaged(admin.password.key)))),
+            Err(_) => return Err(Stop::Defect(Defect::Seal(SealError::Corrupt(admin.password.key)))),
         };
-        let is_right =
-            cx.ask_verdict(Question::VerifyPasswordHash { hash, password: self.password.clone() })?;
-        if is_right {
+        let is_correct =
+            cx.ask_bool(Question::VerifyPasswordHash { hash, password: self.password.clone() })?;
+        if is_correct {
             let resolver = spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER);
             cx.verified = Some(LoginSubject::User(Owner { resolver, user_id: self.login.as_str().into() }));
         }
-        Ok(is_right)
+        Ok(is_correct)
     }
 }
 
 /// Builds an administrator from a resolver entry. A resolver may accept several spellings of a login, so permissions
 /// are based on the stored one.
-fn stored(entry: &UserEntry, typed: &str, resolver: &ResolverSpec) -> Administrator {
+fn administrator_from_entry(entry: &UserEntry, typed: &str, resolver: &ResolverSpec) -> Administrator {
     let login = if entry.login.is_empty() { typed } else { &entry.login }.to_owned();
     Administrator {
-        folded: entry.ignores_case.then(|| login.to_lowercase()),
+        lowercase_login: entry.ignores_case.then(|| login.to_lowercase()),
         login,
         realm: crate::resolver_name::ADMIN_REALM.to_owned(),
         resolver: resolver.clone(),
     }
 }
 
-impl Request for Revoke {
+impl Request for RevokeSession {
     type Reply = ();
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
@@ -206,7 +210,7 @@ pub fn is_revoked(state: &dyn StateRead, jti: &str) -> bool {
 ///
 /// Returns `None` if the administrator was removed or their resolver is no longer in the admin realm.
 #[must_use]
-pub fn standing(
+pub fn session_fingerprint(
     state: &dyn StateRead,
     keyring: &Keyring,
     key: &[u8],
@@ -223,50 +227,50 @@ pub fn standing(
     let login = administrator.login.as_str();
     let Record::Admin(admin) = state.record(&Key::Admin(Login::from(login)))?.record else { return None };
     let hash = keyring.open(Purpose::Administrator, login, &admin.password).ok()?;
-    let print = hmac_sha256(key, &[b"standing", &hash]);
-    Some(HEXLOWER.encode(print.first_chunk::<8>()?))
+    let fingerprint = hmac_sha256(key, &[b"standing", &hash]);
+    Some(HEXLOWER.encode(fingerprint.first_chunk::<8>()?))
 }
 
 /// Checks with the resolver that a logged-in administrator's account is still valid.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StillThere(pub Administrator);
+pub struct RevalidateAdmin(pub Administrator);
 
 /// The current status of a logged-in administrator's account.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Membership {
+pub enum AdminStatus {
     /// The account was deleted, is disabled or has expired.
     Gone,
     /// The resolver is unavailable.
     Unknown,
     /// The account is valid. Contains what a fresh login would return; the session may have started with fewer
     /// permissions or a different spelling of the login.
-    Member(Admitted),
+    Active(AuthenticatedAdmin),
 }
 
-impl Request for StillThere {
-    type Reply = Membership;
+impl Request for RevalidateAdmin {
+    type Reply = AdminStatus;
     const AUDITED: bool = false;
     // It writes nothing, so nothing has to be committed.
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Membership, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<AdminStatus, Stop> {
         let Administrator { login, resolver, .. } = &self.0;
         let entry = match user_by_login(cx, resolver, login) {
             // If the login has become ambiguous, neither user could log in.
             Ok(UserLookup::Absent) | Err(Stop::Refuse(Refusal::AmbiguousUser(_))) => {
-                return Ok(Membership::Gone);
+                return Ok(AdminStatus::Gone);
             }
-            Ok(UserLookup::Unavailable) => return Ok(Membership::Unknown),
-            Ok(UserLookup::Entry(entry)) if Barred::of_entry(cx, &entry).is_some() => {
-                return Ok(Membership::Gone);
+            Ok(UserLookup::Unavailable) => return Ok(AdminStatus::Unknown),
+            Ok(UserLookup::Entry(entry)) if BlockReason::of_entry(cx, &entry).is_some() => {
+                return Ok(AdminStatus::Gone);
             }
             Ok(UserLookup::Entry(entry)) => entry,
             Err(stop) => return Err(stop),
         };
         let owner = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
         let credential = credential(cx, &owner)?;
-        Ok(Membership::Member(Admitted {
-            administrator: stored(&entry, login, resolver),
+        Ok(AdminStatus::Active(AuthenticatedAdmin {
+            administrator: administrator_from_entry(&entry, login, resolver),
             credential,
             user_id: owner.user_id,
             at: cx.facts.now,
@@ -277,7 +281,7 @@ impl Request for StillThere {
 /// Returns a value that changes with the user ID and, if the resolver can detect it, with the password.
 fn credential(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<SecretText>, Stop> {
     let Some(resolver) = resolver_ref(cx, &owner.resolver) else { return Ok(None) };
-    let mark = cx.ask(Question::PasswordMark { resolver, user_id: owner.user_id.clone() })?.hash()?;
+    let mark = cx.ask(Question::PasswordFingerprint { resolver, user_id: owner.user_id.clone() })?.hash()?;
     Ok(mark.ok().map(|mark| SecretText::new(format!("{}\n{}", mark.expose(), owner.user_id))))
 }
 
@@ -341,7 +345,8 @@ mod tests {
         ];
         for (name, password, resolver) in table {
             let mut state = state();
-            let admin = state.run(&login(name, password)).unwrap().map(|admitted| admitted.administrator);
+            let admin =
+                state.run(&login(name, password)).unwrap().map(|authenticated| authenticated.administrator);
             assert_eq!(admin.as_ref().map(|admin| &admin.resolver), resolver.as_ref(), "{name} {password}");
             assert!(admin.is_none_or(|admin| admin.login == name && admin.realm == "linotp_admins"));
             let row = state.last_audit();
@@ -352,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_password_in_the_first_resolver_does_not_stop_the_walk() {
+    fn wrong_password_falls_through_to_next_resolver() {
         let mut state = state();
         state.add_user("staff", "root", "u7");
         let admin = state.run(&login("root", "root-password")).unwrap().unwrap();
@@ -362,17 +367,17 @@ mod tests {
 
     /// Unresponsive resolvers cost one timeout in total, not one each.
     #[test]
-    fn the_user_stores_of_administrators_are_asked_at_once() {
+    fn admin_resolvers_are_queried_concurrently() {
         let mut state = state();
         let realm = Key::Realm(RealmName::from(crate::resolver_name::ADMIN_REALM));
         let resolvers = vec![TestState::spec("staff"), root().resolver, TestState::spec("guests")];
         state.put(realm, Record::Realm(Arc::new(RealmV1 { resolvers })));
         state.run(&login("alice", "alice-password")).unwrap().unwrap();
-        assert_eq!(state.asked_at_once, 2, "{:?}", state.asked);
+        assert_eq!(state.max_concurrent_questions, 2, "{:?}", state.asked);
     }
 
     #[test]
-    fn an_unavailable_resolver_is_noted() {
+    fn unavailable_resolver_is_audited() {
         let mut state = state();
         state.unavailable.insert(TestState::spec("staff"));
         assert_eq!(state.run(&login("alice", "alice-password")), Ok(None));
@@ -384,7 +389,7 @@ mod tests {
     fn unknown_local_administrators_cost_a_password_check_too() {
         let mut state = state();
         state.run(&login("nobody", "x")).unwrap();
-        let hash = SecretText::from(NOBODYS_HASH);
+        let hash = SecretText::from(DUMMY_HASH);
         let question = Question::VerifyPasswordHash { hash, password: SecretText::from("x") };
         assert_eq!(state.asked.first(), Some(&question));
         // The login fails even if the dummy hash matches.
@@ -397,7 +402,7 @@ mod tests {
         let mut state = state();
         assert!(!is_revoked(&state, "a"));
         let expires_at = state.now.plus_seconds(1800);
-        state.run(&Revoke { jti: "a".into(), expires_at }).unwrap();
+        state.run(&RevokeSession { jti: "a".into(), expires_at }).unwrap();
         assert!(is_revoked(&state, "a") && !is_revoked(&state, "b"));
         let removal =
             crate::decide::cluster::janitor::RemoveExpired { keys: vec![Key::Revocation("a".into())] };
@@ -408,53 +413,57 @@ mod tests {
     }
 
     #[test]
-    fn a_session_stands_as_long_as_its_administrator() {
+    fn fingerprint_tracks_password_and_account() {
         let mut state = state();
-        let of = |state: &TestState, administrator: &Administrator| {
-            standing(state, &state.keyring, b"key", administrator)
+        let fingerprint = |state: &TestState, administrator: &Administrator| {
+            session_fingerprint(state, &state.keyring, b"key", administrator)
         };
         let alice = Administrator { resolver: TestState::spec("staff"), ..root() };
-        assert_eq!(of(&state, &alice), Some(String::new()));
-        let before = of(&state, &root()).unwrap();
+        assert_eq!(fingerprint(&state, &alice), Some(String::new()));
+        let before = fingerprint(&state, &root()).unwrap();
         assert_eq!(before.len(), 16);
         let login = Some("root".to_owned());
         let change = super::super::accounts::SetAdminPassword { login, password: Some("another one".into()) };
         state.run(&change).unwrap();
-        assert!(of(&state, &root()).is_some_and(|after| after != before));
-        assert_eq!(of(&state, &Administrator { login: "eve".to_owned(), ..root() }), None);
-        assert_eq!(of(&state, &Administrator { resolver: TestState::spec("other"), ..root() }), None);
+        assert!(fingerprint(&state, &root()).is_some_and(|after| after != before));
+        assert_eq!(fingerprint(&state, &Administrator { login: "eve".to_owned(), ..root() }), None);
+        assert_eq!(
+            fingerprint(&state, &Administrator { resolver: TestState::spec("other"), ..root() }),
+            None
+        );
     }
 
     #[test]
-    fn who_left_the_directory_or_has_another_password_is_noticed() {
+    fn detects_deleted_account_and_changed_password() {
         let mut state = state();
-        let begun = state.run(&login("alice", "alice-password")).unwrap().unwrap();
-        let alice = StillThere(begun.administrator.clone());
-        let member = Membership::Member(begun);
+        let session = state.run(&login("alice", "alice-password")).unwrap().unwrap();
+        let alice = RevalidateAdmin(session.administrator.clone());
+        let member = AdminStatus::Active(session);
         assert_eq!(state.run(&alice), Ok(member.clone()));
-        let place = state.directory.iter().position(|user| user.entry.login == "alice").unwrap();
-        state.directory[place].password = "another".to_owned();
+        let index = state.directory.iter().position(|user| user.entry.login == "alice").unwrap();
+        state.directory[index].password = "another".to_owned();
         let changed = state.run(&alice).unwrap();
-        assert!(matches!(&changed, Membership::Member(_)) && changed != member);
-        state.directory.remove(place);
-        assert_eq!(state.run(&alice), Ok(Membership::Gone));
+        assert!(matches!(&changed, AdminStatus::Active(_)) && changed != member);
+        state.directory.remove(index);
+        assert_eq!(state.run(&alice), Ok(AdminStatus::Gone));
         // The login is reassigned to another user with the same password.
         state.add_user("staff", "alice", "u99");
-        assert!(state.run(&alice).is_ok_and(|other| other != member && other != Membership::Gone));
+        assert!(state.run(&alice).is_ok_and(|other| other != member && other != AdminStatus::Gone));
         state.unavailable.insert(TestState::spec("staff"));
-        assert_eq!(state.run(&alice), Ok(Membership::Unknown));
+        assert_eq!(state.run(&alice), Ok(AdminStatus::Unknown));
     }
 
     /// Version 0.1.0 started sessions under the login as typed, even if the resolver ignores case.
     #[test]
-    fn the_user_store_says_whose_session_it_is() {
+    fn revalidation_returns_the_canonical_login() {
         let mut state = state();
         state.add_user("staff", "eve", "u8");
         Arc::make_mut(&mut state.directory.last_mut().unwrap().entry).ignores_case = true;
-        let begun = state.run(&login("eve", "eve-password")).unwrap().unwrap();
-        assert_eq!(begun.administrator.folded.as_deref(), Some("eve"));
-        let typed = Administrator { login: "EVE".to_owned(), folded: None, ..begun.administrator.clone() };
-        assert_eq!(state.run(&StillThere(typed)), Ok(Membership::Member(begun)));
+        let session = state.run(&login("eve", "eve-password")).unwrap().unwrap();
+        assert_eq!(session.administrator.lowercase_login.as_deref(), Some("eve"));
+        let typed =
+            Administrator { login: "EVE".to_owned(), lowercase_login: None, ..session.administrator.clone() };
+        assert_eq!(state.run(&RevalidateAdmin(typed)), Ok(AdminStatus::Active(session)));
     }
 
     #[test]
@@ -464,6 +473,6 @@ mod tests {
         state.run(&Bootstrap::default()).unwrap();
         assert_eq!(signing_key(&state, &state.keyring).unwrap().unwrap().len(), 32);
         let other = Keyring::new(state.keyring.active(), &[8; 32]);
-        assert_eq!(signing_key(&state, &other), Err(SealError::Damaged(other.active())));
+        assert_eq!(signing_key(&state, &other), Err(SealError::Corrupt(other.active())));
     }
 }

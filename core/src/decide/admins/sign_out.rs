@@ -20,7 +20,7 @@ pub const SESSION_SECONDS_MAX: u64 = 365 * 86_400;
 
 /// Maximum number of individual sign-outs per transaction. Above this, whole resolvers are signed out so that the
 /// transaction fits in a log entry.
-const ONE_BY_ONE_MAX: usize = 1000;
+const INDIVIDUAL_SIGN_OUTS_MAX: usize = 1000;
 
 /// Reads a record, from a decision's view or from the state itself.
 type Read<'a> = &'a mut dyn FnMut(&Key) -> Option<Record>;
@@ -39,18 +39,18 @@ fn survivor_key(session: &AdminSession) -> Key {
     Key::SignedOut(format!("session {}", session.id).into())
 }
 
-fn time_under(read: Read<'_>, key: &Key) -> Option<UnixMillis> {
+fn sign_out_time(read: Read<'_>, key: &Key) -> Option<UnixMillis> {
     let Some(Record::SignedOut(signed_out)) = read(key) else { return None };
     Some(signed_out.at)
 }
 
 fn last_sign_out(read: Read<'_>, owner: &Owner) -> Option<UnixMillis> {
-    time_under(read, &owner_key(owner)).max(time_under(read, &resolver_key(&owner.resolver)))
+    sign_out_time(read, &owner_key(owner)).max(sign_out_time(read, &resolver_key(&owner.resolver)))
 }
 
 fn has_ended(read: Read<'_>, session: &AdminSession) -> bool {
     let last = last_sign_out(read, &session.owner);
-    last >= Some(session.began_at) && time_under(read, &survivor_key(session)) < last
+    last >= Some(session.started_at) && sign_out_time(read, &survivor_key(session)) < last
 }
 
 /// Returns true if the administrator was signed out after this session began.
@@ -84,7 +84,7 @@ pub(crate) fn sign_out(cx: &mut Context<'_>, users: &BTreeSet<Owner>) -> bool {
     if owners.is_empty() || format_level(cx) < GUARDS_LEVEL {
         return false;
     }
-    let is_bulk = owners.len() > ONE_BY_ONE_MAX;
+    let is_bulk = owners.len() > INDIVIDUAL_SIGN_OUTS_MAX;
     let is_affected = |session: &&AdminSession| match is_bulk {
         true => owners.iter().any(|owner| owner.resolver == session.owner.resolver),
         false => users.contains(&session.owner),

@@ -11,21 +11,21 @@ use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Refusal, Stop};
 use crate::record::{IndexKey, Key, Record, TokenV1, transaction_root};
 use crate::token::challenge::{Attribute, store};
-use crate::token::{Posed, Rest};
+use crate::token::{Cooldown, NewChallenge};
 use crate::user::{Serial, TransactionId};
 
 /// Sub-transaction numbers have two digits.
-const SEVERAL_MAX: usize = 99;
+const SUB_TRANSACTIONS_MAX: usize = 99;
 
 /// Maximum length in bytes of client-supplied challenge data or message text.
 const TEXT_MAX: usize = 2048;
 
 #[derive(Clone, Debug)]
-pub(crate) struct ToChallenge {
+pub(crate) struct TokenToChallenge {
     pub(crate) serial: Serial,
     pub(crate) token: Arc<TokenV1>,
     /// A ready-made challenge, such as one from an upstream server.
-    pub(crate) posed: Option<Posed>,
+    pub(crate) prepared: Option<NewChallenge>,
 }
 
 /// Challenges tokens under one transaction, which is bound to this login. If there are several tokens, those that
@@ -35,7 +35,7 @@ pub(crate) struct ToChallenge {
 /// Fails if no token could be challenged.
 pub(crate) fn create(
     cx: &mut Context<'_>,
-    tokens: &[ToChallenge],
+    tokens: &[TokenToChallenge],
     auth: AuthContext<'_>,
     options: &BTreeMap<String, String>,
 ) -> Result<ChallengeReply, Stop> {
@@ -53,20 +53,20 @@ pub(crate) fn create(
     };
     origin::bind(cx, &reply, auth);
     if let Some(first) = tokens.first() {
-        make_room(cx, first, auth);
+        evict_excess(cx, first, auth);
     }
     Ok(reply)
 }
 
 fn challenge_each(
     cx: &mut Context<'_>,
-    tokens: &[ToChallenge],
+    tokens: &[TokenToChallenge],
     auth: AuthContext<'_>,
     options: &BTreeMap<String, String>,
 ) -> Result<ChallengeReply, Stop> {
     let root = fresh_id(cx, 3)?;
     let mut challenges = Vec::with_capacity(tokens.len());
-    for (number, token) in tokens.iter().take(SEVERAL_MAX).enumerate() {
+    for (number, token) in tokens.iter().take(SUB_TRANSACTIONS_MAX).enumerate() {
         let id = TransactionId::from(format!("{root}.{:02}", number + 1));
         match challenge(cx, token, auth, options, id) {
             Ok(challenged) => challenges.push(challenged),
@@ -84,30 +84,34 @@ fn challenge_each(
 
 fn challenge(
     cx: &mut Context<'_>,
-    wanted: &ToChallenge,
+    target: &TokenToChallenge,
     auth: AuthContext<'_>,
     options: &BTreeMap<String, String>,
     id: TransactionId,
 ) -> Result<ChallengedToken, Stop> {
-    let ToChallenge { serial, token, posed } = wanted;
-    let posed = if let Some(posed) = posed {
-        store(cx, serial, token, &id, posed);
-        posed.clone()
-    } else if let Some(posed) = share_code(cx, wanted, &id) {
-        posed
+    let TokenToChallenge { serial, token, prepared: issued } = target;
+    let issued = if let Some(issued) = issued {
+        store(cx, serial, token, &id, issued);
+        issued.clone()
+    } else if let Some(issued) = reuse_open_challenge(cx, target, &id) {
+        issued
     } else {
         let trigger = Trigger { serial, token, options, transaction_id: &id, auth };
-        let posed = token.token_type.rules().pose(cx, &trigger)?;
-        store(cx, serial, token, &id, &posed);
-        posed
+        let issued = token.token_type.rules().issue_challenge(cx, &trigger)?;
+        store(cx, serial, token, &id, &issued);
+        issued
     };
     Ok(ChallengedToken {
         transaction_id: id,
-        message: posed.message,
+        message: issued.message,
         serial: serial.clone(),
         token_type: token.token_type.stored_name(),
         description: token.description.to_string(),
-        attributes: posed.attributes.into_iter().map(|(name, told)| (name.to_owned(), told)).collect(),
+        attributes: issued
+            .attributes
+            .into_iter()
+            .map(|(name, attribute)| (name.to_owned(), attribute))
+            .collect(),
     })
 }
 
@@ -115,29 +119,33 @@ fn challenge(
 ///
 /// The request gets a copy under its own id, because the other login's id would also let it claim a push confirmation
 /// meant for that login. The copy keeps the original's timestamps.
-fn share_code(cx: &mut Context<'_>, wanted: &ToChallenge, id: &TransactionId) -> Option<Posed> {
-    let Rest { seconds, message } =
-        wanted.token.token_type.rules().rest(&cx.view.configuration().settings)?;
+fn reuse_open_challenge(
+    cx: &mut Context<'_>,
+    target: &TokenToChallenge,
+    id: &TransactionId,
+) -> Option<NewChallenge> {
+    let Cooldown { seconds, message } =
+        target.token.token_type.rules().cooldown(&cx.view.configuration().settings)?;
     let now = cx.facts.now;
-    let is_young = |found: &StoredChallenge| {
+    let is_in_cooldown = |found: &StoredChallenge| {
         found.record.open && now < found.record.created_at.plus_seconds(seconds.into())
     };
-    let earlier = of_token(cx, &wanted.serial, &wanted.token, None).into_iter().find(is_young)?;
+    let earlier = of_token(cx, &target.serial, &target.token, None).into_iter().find(is_in_cooldown)?;
     cx.view.put(Key::Challenge(id.clone()), Record::Challenge(earlier.record));
     let attributes = vec![
         ("info", Attribute::Text("challenge already submitted".to_owned())),
         ("state", Attribute::Text(id.to_string())),
     ];
-    Some(Posed { message: message.to_owned(), data: String::new(), attributes })
+    Some(NewChallenge { message: message.to_owned(), data: String::new(), attributes })
 }
 
 /// Evicts open transactions of the token's owner to stay within the limit. Expired ones go first, then the same
 /// caller's, so that a flood from one source does not affect the user's other logins.
-fn make_room(cx: &mut Context<'_>, wanted: &ToChallenge, auth: AuthContext<'_>) {
+fn evict_excess(cx: &mut Context<'_>, target: &TokenToChallenge, auth: AuthContext<'_>) {
     let configuration = cx.view.configuration();
-    let tokens = match &wanted.token.owner {
+    let tokens = match &target.token.owner {
         Some(owner) => cx.view.index(&IndexKey::TokensOfOwner(owner.clone())),
-        None => vec![Key::Token(wanted.serial.clone())],
+        None => vec![Key::Token(target.serial.clone())],
     };
     let mut open: BTreeMap<TransactionId, Vec<StoredChallenge>> = BTreeMap::new();
     for key in tokens {
@@ -162,6 +170,6 @@ fn make_room(cx: &mut Context<'_>, wanted: &ToChallenge, auth: AuthContext<'_>) 
     });
     for (root, challenges) in open.into_iter().take(excess) {
         challenges.into_iter().for_each(|found| cx.view.delete(Key::Challenge(found.id)));
-        origin::forget(cx, root);
+        origin::remove(cx, root);
     }
 }

@@ -46,7 +46,7 @@ pub(super) fn bind(cx: &mut Context<'_>, reply: &ChallengeReply, auth: AuthConte
         entry: auth.entry,
         user: auth.user.map(|user| (user.owner.clone(), user.realm.clone())),
         client: auth.client.into(),
-        gateway: auth.gateway.map(Box::from),
+        radius_client: auth.radius_client.map(Box::from),
         station: auth.station.map(Box::from),
         expires_at: end.plus_seconds(MARGIN_SECONDS),
     };
@@ -55,14 +55,14 @@ pub(super) fn bind(cx: &mut Context<'_>, reply: &ChallengeReply, auth: AuthConte
 }
 
 /// Removes the origin of a transaction whose open challenges were removed.
-pub(super) fn forget(cx: &mut Context<'_>, root: TransactionId) {
+pub(super) fn remove(cx: &mut Context<'_>, root: TransactionId) {
     let left = cx.view.index(&IndexKey::ChallengesOfTransaction(root.clone()));
-    if of(cx, &root).is_some() && left.iter().all(|key| cx.view.get(key).is_none()) {
+    if load(cx, &root).is_some() && left.iter().all(|key| cx.view.get(key).is_none()) {
         cx.view.delete(Key::ChallengeOrigin(root));
     }
 }
 
-fn of(cx: &mut Context<'_>, id: &TransactionId) -> Option<Arc<ChallengeOriginV1>> {
+fn load(cx: &mut Context<'_>, id: &TransactionId) -> Option<Arc<ChallengeOriginV1>> {
     // A transaction's read set is written to the log, and older members cannot decode this key.
     if format_level(cx) < GUARDS_LEVEL {
         return None;
@@ -82,7 +82,7 @@ pub(crate) fn answerable(
 ) -> Vec<StoredChallenge> {
     let mut found = of_token(cx, serial, token, transaction);
     found.retain(|challenge| {
-        let Some(origin) = of(cx, &challenge.id) else { return true };
+        let Some(origin) = load(cx, &challenge.id) else { return true };
         // Without a transaction, the request carries both PIN and code, which is a complete credential. Some
         // deployments trigger the code from a web page and accept it at a VPN.
         if transaction.is_none() && origin.entry.is_login() && auth.entry.is_login() {
@@ -92,7 +92,7 @@ pub(crate) fn answerable(
             Responder::Phone => true,
             Responder::ClientOrApp if is_answered_by_app(cx, token, origin.entry) => true,
             Responder::Client | Responder::ClientOrApp => {
-                has_user(&origin, auth) && has_caller(&origin, auth)
+                is_same_user(&origin, auth) && is_same_caller(&origin, auth)
             }
         }
     });
@@ -107,26 +107,26 @@ fn is_answered_by_app(cx: &mut Context<'_>, token: &TokenV1, opened_at: EntryPoi
 
 /// Returns true if the request may poll a challenge. Any address is allowed, since the user's browser may poll.
 pub(crate) fn may_poll(cx: &mut Context<'_>, id: &TransactionId, auth: AuthContext<'_>) -> bool {
-    of(cx, id).is_none_or(|origin| origin.entry == auth.entry && has_user(&origin, auth))
+    load(cx, id).is_none_or(|origin| origin.entry == auth.entry && is_same_user(&origin, auth))
 }
 
 /// Returns true if the challenge was opened by the same client from the same address.
 pub(crate) fn is_from(cx: &mut Context<'_>, id: &TransactionId, auth: AuthContext<'_>) -> bool {
-    of(cx, id).is_none_or(|origin| has_caller(&origin, auth) && *origin.client == *auth.client)
+    load(cx, id).is_none_or(|origin| is_same_caller(&origin, auth) && *origin.client == *auth.client)
 }
 
 /// Returns the realm of the login that opened a challenge, if that login named a user.
 pub(crate) fn realm(cx: &mut Context<'_>, id: &TransactionId) -> Option<RealmName> {
-    of(cx, id)?.user.as_ref().map(|(_, realm)| realm.clone())
+    load(cx, id)?.user.as_ref().map(|(_, realm)| realm.clone())
 }
 
 /// Compares the users. If either request has no user, the token identifies the user and this check passes.
-fn has_user(origin: &ChallengeOriginV1, auth: AuthContext<'_>) -> bool {
+fn is_same_user(origin: &ChallengeOriginV1, auth: AuthContext<'_>) -> bool {
     let (Some((opener, realm)), Some(user)) = (&origin.user, auth.user) else { return true };
     *realm == user.realm && user.owners().any(|owner| owner.user_id == opener.user_id)
 }
 
-fn has_caller(origin: &ChallengeOriginV1, auth: AuthContext<'_>) -> bool {
-    (origin.entry, origin.gateway.as_deref(), origin.station.as_deref())
-        == (auth.entry, auth.gateway, auth.station)
+fn is_same_caller(origin: &ChallengeOriginV1, auth: AuthContext<'_>) -> bool {
+    (origin.entry, origin.radius_client.as_deref(), origin.station.as_deref())
+        == (auth.entry, auth.radius_client, auth.station)
 }

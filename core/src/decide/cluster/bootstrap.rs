@@ -3,7 +3,7 @@
 use crate::decide::admins::accounts::put_admin;
 use std::sync::Arc;
 
-use super::seal::draw_secret;
+use super::audit_signing::generate_signing_secret;
 use super::upgrade;
 use crate::context::{Context, Request};
 use crate::decide::admins::session::{SIGNING_KEY, cluster_secret};
@@ -66,7 +66,7 @@ const SETTINGS: [(&str, &str); 37] = [
 
 /// Returns the value of a setting in a new cluster, if it has one.
 #[must_use]
-pub fn initial(key: &str) -> Option<&'static str> {
+pub fn initial_setting(key: &str) -> Option<&'static str> {
     SETTINGS.iter().find(|(known, _)| *known == key).map(|(_, value)| *value)
 }
 
@@ -115,7 +115,7 @@ impl Request for Bootstrap {
         cx.view.put(Key::Realm(RealmName::from(ADMIN_REALM)), Record::Realm(Arc::new(realm)));
         let signing_key: [u8; 32] = cx.random.bytes();
         put_cluster_secret(cx, SIGNING_KEY, &signing_key)?;
-        draw_secret(cx)?;
+        generate_signing_secret(cx)?;
         put_cluster_secret(cx, KEY_CHECK, KEY_CHECK_TEXT)?;
         stamp(cx);
         Ok(true)
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn a_second_start_changes_nothing() {
+    fn bootstrap_is_idempotent() {
         let mut state = TestState::new();
         state.run(&bootstrap()).unwrap();
         let key = signing_key(&state, &state.keyring).unwrap();
@@ -226,12 +226,12 @@ mod tests {
     }
 
     #[test]
-    fn a_node_with_another_key_notices() {
+    fn detects_wrong_cluster_key() {
         let mut state = TestState::new();
         assert_eq!(check_key(&state, &state.keyring), Ok(()));
         state.run(&Bootstrap::default()).unwrap();
         assert_eq!(check_key(&state, &state.keyring), Ok(()));
         let other = Keyring::new(state.keyring.active(), &[9; 32]);
-        assert_eq!(check_key(&state, &other), Err(SealError::Damaged(other.active())));
+        assert_eq!(check_key(&state, &other), Err(SealError::Corrupt(other.active())));
     }
 }

@@ -36,7 +36,7 @@ mod tests {
     use crate::user::{Serial, TransactionId};
 
     #[test]
-    fn only_what_has_expired_is_removed_and_nothing_is_audited() {
+    fn removes_only_expired_records_without_auditing() {
         let mut state = TestState::with_users();
         add_token(&mut state, "H1", None, &[]);
         add_challenge(&mut state, "1", "H1");

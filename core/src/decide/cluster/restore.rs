@@ -7,14 +7,14 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use super::audit_signing::generate_signing_secret;
 use super::bootstrap::KEY_CHECK;
-use super::seal::draw_secret;
 use crate::context::{Context, Request};
 use crate::decide::admins::session::SIGNING_KEY;
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decision::{Refusal, Stop};
 use crate::record::{ApiKeyV1, Key, Record, TokenV1, UsageV1};
-use crate::token::Spent;
+use crate::token::RestoreWindow;
 use crate::user::Serial;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -26,32 +26,32 @@ pub struct Restore {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Restored {
+pub struct RestoreSummary {
     /// Number of challenges, revocations and cached replies that were dropped.
-    pub left_out: u64,
+    pub dropped: u64,
     /// Tokens whose counter was advanced.
     pub advanced: u64,
     /// Tokens whose counter should have been advanced but that are unusable anyway.
     pub unusable: u64,
     /// Number of API keys invalidated. Their names and scopes stay listed so that they can be recreated.
-    pub ended_keys: u64,
+    pub invalidated_keys: u64,
 }
 
 impl Request for Restore {
-    type Reply = Restored;
+    type Reply = RestoreSummary;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Restored, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<RestoreSummary, Stop> {
         let state = cx.view.unrecorded();
         if state.record(&Key::ClusterSecret(KEY_CHECK.into())).is_none() {
             let problem = "the backup was taken before the cluster finished bootstrapping";
             return Err(Refusal::Other(problem.to_owned()).into());
         }
-        let mut restored = Restored::default();
-        let mut left_out = Vec::new();
+        let mut restored = RestoreSummary::default();
+        let mut dropped = Vec::new();
         let (mut tokens, mut api_keys) = (Vec::new(), Vec::new());
         state.scan(&Key::Token("".into()), &mut |key, slot| {
             if !survives(key) {
-                left_out.push(key.clone());
+                dropped.push(key.clone());
             }
             if let (Key::Token(serial), Record::Token(token)) = (key, &slot.record) {
                 tokens.push((serial.clone(), token.clone()));
@@ -61,8 +61,8 @@ impl Request for Restore {
             }
             ControlFlow::Continue(())
         });
-        for key in left_out {
-            restored.left_out +=
+        for key in dropped {
+            restored.dropped +=
                 u64::from(!matches!(key, Key::Nodes | Key::HistoryAnchor | Key::ReportFloors));
             cx.view.delete(key);
         }
@@ -70,7 +70,7 @@ impl Request for Restore {
             // A random hash, which no known secret matches.
             let record = ApiKeyV1 { secret_hash: cx.random.bytes(), ..ApiKeyV1::clone(&record) };
             cx.view.put(key, Record::ApiKey(Arc::new(record)));
-            restored.ended_keys += 1;
+            restored.invalidated_keys += 1;
         }
         if let Some(counters) = self.advance {
             for (serial, token) in tokens {
@@ -79,7 +79,7 @@ impl Request for Restore {
         }
         let signing_key: [u8; 32] = cx.random.bytes();
         put_cluster_secret(cx, SIGNING_KEY, &signing_key)?;
-        draw_secret(cx)?;
+        generate_signing_secret(cx)?;
         cx.audit.success = true;
         cx.note(&self.origin);
         if let Some(counters) = self.advance {
@@ -121,12 +121,18 @@ const fn survives(key: &Key) -> bool {
     }
 }
 
-fn advance(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1, counters: u64, restored: &mut Restored) {
+fn advance(
+    cx: &mut Context<'_>,
+    serial: &Serial,
+    token: &TokenV1,
+    counters: u64,
+    restored: &mut RestoreSummary,
+) {
     let configuration = cx.view.configuration();
-    let spent = Spent { counters, now: cx.facts.now, settings: &configuration.settings };
+    let spent = RestoreWindow { counters, now: cx.facts.now, settings: &configuration.settings };
     // Nothing runs concurrently with a restore, so the many reads need not be recorded as preconditions.
     let mut usage = UsageV1::clone(&cx.view.unrecorded().usage(serial));
-    match token.token_type.rules().give_up(token, &mut usage, spent) {
+    match token.token_type.rules().invalidate_after_restore(token, &mut usage, spent) {
         Ok(()) => {
             restored.advanced += 1;
             cx.view.put_usage(serial, usage);
@@ -139,7 +145,7 @@ fn advance(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1, counters: u64
 mod tests {
     use super::super::bootstrap::Bootstrap;
     use super::*;
-    use crate::decide::admins::api_key::{CreateApiKey, Holder, ListApiKeys};
+    use crate::decide::admins::api_key::{CreateApiKey, ListApiKeys, VerifiedApiKey};
     use crate::decide::admins::session::signing_key;
     use crate::decide::login::validate::{Check, CheckSerial};
     use crate::decide::sample::{add_challenge, root};
@@ -183,7 +189,7 @@ mod tests {
         let mut state = state();
         assert!(check(&mut state, "H1", "755224"));
         let before = [state.usage("H1"), state.usage("H2"), state.usage("T1")];
-        assert_eq!(state.run(&restore(None)), Ok(Restored::default()));
+        assert_eq!(state.run(&restore(None)), Ok(RestoreSummary::default()));
         assert_eq!([state.usage("H1"), state.usage("H2"), state.usage("T1")], before);
         assert!(!check(&mut state, "H1", "755224"));
         assert!(check(&mut state, "H1", "287082"));
@@ -193,13 +199,13 @@ mod tests {
 
     /// The OTPs at counters 1 to 3 may have been used after the backup.
     #[test]
-    fn a_margin_gives_up_the_next_otps_of_every_token_used_or_not() {
+    fn margin_skips_otps_of_used_and_unused_tokens() {
         let mut state = state();
         assert!(check(&mut state, "H1", "755224"));
         state.change_usage("H1", |usage| {
             usage.auto_resync = Some(AutoResync { counter: 3, due_at: None });
         });
-        let expected = Restored { advanced: 3, ..Restored::default() };
+        let expected = RestoreSummary { advanced: 3, ..RestoreSummary::default() };
         assert_eq!(state.run(&restore(Some(3))), Ok(expected));
         for spent in ["287082", "359152", "969429"] {
             assert!(!check(&mut state, "H1", spent), "{spent}");
@@ -247,7 +253,7 @@ mod tests {
     /// Uses the OTPs for counters 256, 512 and 513. An OTP used after the backup may have been the first since the key
     /// was plugged in.
     #[test]
-    fn a_yubikey_gives_up_whole_uses() {
+    fn yubikey_margin_advances_the_usage_counter() {
         let mut state = TestState::with_users();
         state.run(&Bootstrap::default()).unwrap();
         let mut init = Init {
@@ -265,30 +271,30 @@ mod tests {
     }
 
     #[test]
-    fn a_token_whose_time_step_is_unreadable_is_counted_and_left() {
+    fn token_with_invalid_time_step_is_counted_and_skipped() {
         let mut state = state();
         state.change_token("T1", |token| {
             token.info.insert("timeStep".into(), crate::record::InfoValue::Text("soon".into()));
         });
-        let expected = Restored { advanced: 2, unusable: 1, ..Restored::default() };
+        let expected = RestoreSummary { advanced: 2, unusable: 1, ..RestoreSummary::default() };
         assert_eq!(state.run(&restore(Some(1))), Ok(expected));
     }
 
     #[test]
-    fn challenges_and_sessions_do_not_live_on() {
+    fn challenges_and_sessions_are_dropped() {
         let mut state = state();
         add_challenge(&mut state, "1", "H1");
         let revocation = RevocationV1 { expires_at: state.now.plus_seconds(60) };
         state.put(Key::Revocation("jti".into()), Record::Revocation(revocation));
         let key = signing_key(&state, &state.keyring).unwrap().unwrap();
-        assert_eq!(state.run(&restore(None)).unwrap().left_out, 2);
+        assert_eq!(state.run(&restore(None)).unwrap().dropped, 2);
         assert_ne!(signing_key(&state, &state.keyring).unwrap().unwrap(), key);
         assert!(state.record(&Key::Challenge("1".into())).is_none());
         assert!(state.record(&Key::Revocation("jti".into())).is_none());
     }
 
     #[test]
-    fn api_keys_end_and_are_still_listed() {
+    fn api_keys_are_invalidated_but_still_listed() {
         let mut state = state();
         state.caller.administrator = Some(root());
         let create = CreateApiKey {
@@ -298,22 +304,22 @@ mod tests {
         };
         let key = state.run(&create).unwrap().key;
         let before = state.run(&ListApiKeys).unwrap();
-        assert!(Holder::of(&state, key.expose(), state.now).is_some());
+        assert!(VerifiedApiKey::verify(&state, key.expose(), state.now).is_some());
         state.caller.administrator = None;
-        assert_eq!(state.run(&restore(None)).unwrap().ended_keys, 1);
-        assert!(Holder::of(&state, key.expose(), state.now).is_none());
+        assert_eq!(state.run(&restore(None)).unwrap().invalidated_keys, 1);
+        assert!(VerifiedApiKey::verify(&state, key.expose(), state.now).is_none());
         state.caller.administrator = Some(root());
         let after = state.run(&ListApiKeys).unwrap();
-        let known = |keys: &[(AdminLogin, Arc<ApiKeyV1>)]| {
+        let summary = |keys: &[(AdminLogin, Arc<ApiKeyV1>)]| {
             keys.iter()
                 .map(|(name, key)| (name.clone(), key.scopes.clone(), key.expires_at))
                 .collect::<Vec<_>>()
         };
-        assert_eq!(known(&after), known(&before));
+        assert_eq!(summary(&after), summary(&before));
     }
 
     #[test]
-    fn a_state_without_a_finished_first_start_is_refused() {
+    fn rejects_backup_taken_before_bootstrap() {
         let mut state = TestState::with_users();
         let refusal = state.run(&restore(None)).unwrap_err();
         assert!(refusal.to_string().contains("bootstrapping"), "{refusal}");

@@ -7,7 +7,10 @@ mod realms;
 
 use std::sync::Arc;
 
-pub use realms::{CALLS, Evidence, GIVEN_BY_LOGIN, Place, PlaceTokens, Placed, in_several_realms};
+pub use realms::{
+    ASSIGNING_LOGIN_PATTERNS, CALLS, FixTokenRealms, RealmEvidence, RealmFixCounts, RealmOrigin,
+    in_several_realms,
+};
 
 use crate::audit::AuditRowV1;
 use crate::configuration::Configuration;
@@ -40,11 +43,11 @@ pub fn is_done(state: &dyn StateRead, name: &str) -> bool {
 
 /// Marks a migration as complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Complete {
+pub struct CompleteMigration {
     pub name: &'static str,
 }
 
-impl Request for Complete {
+impl Request for CompleteMigration {
     type Reply = ();
     const AUDITED: bool = false;
 
@@ -117,7 +120,7 @@ impl Request for SealUrls {
 
 /// Returns the records that [`SealUrls`] has to check.
 #[must_use]
-pub fn with_urls(state: &dyn StateRead) -> Vec<Key> {
+pub fn records_with_urls(state: &dyn StateRead) -> Vec<Key> {
     let (_, mut keys) = state.index(&IndexKey::TokensOfType(TokenType::Remote));
     keys.extend(Configuration::load(state).policies.iter().map(|policy| Key::Policy(policy.name.clone())));
     keys
@@ -125,17 +128,17 @@ pub fn with_urls(state: &dyn StateRead) -> Vec<Key> {
 
 /// Reports once in the audit log which operations now require a permission, and how to grant it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TellRights;
+pub struct ReportLostRights;
 
-impl Request for TellRights {
+impl Request for ReportLostRights {
     type Reply = ();
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         if complete(cx, RIGHTS) {
-            let sentences = lost_by_upgrade(&cx.view.configuration().policies);
+            let messages = lost_by_upgrade(&cx.view.configuration().policies);
             let row = |text: String| AuditRowV1 { action_detail: text.into(), ..AuditRowV1::default() };
-            cx.rows.extend(sentences.into_iter().map(row));
+            cx.rows.extend(messages.into_iter().map(row));
         }
         Ok(())
     }
@@ -150,14 +153,14 @@ mod tests {
     use crate::test_state::TestState;
 
     #[test]
-    fn lost_rights_are_told_once() {
+    fn lost_rights_are_reported_once() {
         let mut state = TestState::with_users();
         add_policy(&mut state, "helpdesk", "admin", "enable", "corp");
-        state.run(&TellRights).unwrap();
-        let told = state.last_audit();
-        assert!(!told.success && told.action_detail.contains("tessera policy set"), "{told:?}");
+        state.run(&ReportLostRights).unwrap();
+        let row = state.last_audit();
+        assert!(!row.success && row.action_detail.contains("tessera policy set"), "{row:?}");
         let rows = state.audit.len();
-        state.run(&TellRights).unwrap();
+        state.run(&ReportLostRights).unwrap();
         assert_eq!(state.audit.len(), rows);
     }
 
@@ -186,7 +189,7 @@ mod tests {
                 .map(|text| text.contains("geheim"))
         };
         assert_eq!(is_clear(&state), [true, true]);
-        let request = SealUrls { keys: with_urls(&state) };
+        let request = SealUrls { keys: records_with_urls(&state) };
         assert_eq!(request.keys.len(), 3, "other token types have no URL");
         assert_eq!(state.run(&request), Ok(2));
         assert_eq!(is_clear(&state), [false, false]);
@@ -194,11 +197,11 @@ mod tests {
     }
 
     #[test]
-    fn a_repair_is_remembered() {
+    fn completed_migrations_are_recorded() {
         let mut state = TestState::new();
         assert!(!is_done(&state, TOKEN_REALMS));
-        state.run(&Complete { name: TOKEN_REALMS }).unwrap();
-        state.run(&Complete { name: "another" }).unwrap();
+        state.run(&CompleteMigration { name: TOKEN_REALMS }).unwrap();
+        state.run(&CompleteMigration { name: "another" }).unwrap();
         assert!(is_done(&state, TOKEN_REALMS) && is_done(&state, "another") && !is_done(&state, "none"));
     }
 }

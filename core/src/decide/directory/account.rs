@@ -7,7 +7,7 @@
 use std::borrow::Cow;
 
 use super::user::KnownUser;
-use super::{UserLookup, resolver_ref, unavailable, user_by_login, user_in};
+use super::{UserLookup, lookup_from_answer, record_unavailable, resolver_ref, user_by_login};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decision::Stop;
@@ -17,7 +17,7 @@ use crate::user::{Owner, ResolverSpec, Serial, UserEntry};
 
 /// Why an account cannot log in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Barred {
+pub(crate) enum BlockReason {
     Disabled,
     Expired,
     /// The directory no longer has the account.
@@ -26,7 +26,7 @@ pub(crate) enum Barred {
     Unverified,
 }
 
-impl Barred {
+impl BlockReason {
     /// Evaluates the account status in a user's entry at the current time.
     pub(crate) fn of_entry(cx: &Context<'_>, entry: &UserEntry) -> Option<Self> {
         if entry.account.is_disabled {
@@ -38,7 +38,7 @@ impl Barred {
     /// Checks every resolver that contains the user. One disabled account is enough to block the login.
     pub(crate) fn of_user(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Self>, Stop> {
         // The entries in an administrator's request may come from the user cache.
-        if cx.may_remember() {
+        if cx.may_use_cache() {
             for owner in user.owners() {
                 if let Some(barred) = Self::of_owner(cx, owner)? {
                     return Ok(Some(barred));
@@ -46,10 +46,10 @@ impl Barred {
             }
             return Ok(None);
         }
-        for owner in &user.also {
+        for owner in &user.aliases {
             // This lookup already ran when the user was identified, so it needs no new query.
-            if has_status(cx, &owner.resolver)
-                && let UserLookup::Entry(entry) = user_by_login(cx, &owner.resolver, &user.typed)?
+            if reports_account_status(cx, &owner.resolver)
+                && let UserLookup::Entry(entry) = user_by_login(cx, &owner.resolver, &user.submitted_login)?
                 && let Some(barred) = Self::of_entry(cx, &entry)
             {
                 return Ok(Some(barred));
@@ -60,13 +60,13 @@ impl Barred {
 
     /// Checks a token's owner in Active Directory, bypassing the user cache. Other resolver types are not queried.
     fn of_owner(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<Self>, Stop> {
-        if !has_status(cx, &owner.resolver) {
+        if !reports_account_status(cx, &owner.resolver) {
             return Ok(None);
         }
         let Some(mut resolver) = resolver_ref(cx, &owner.resolver) else { return Ok(None) };
         resolver.max_age = resolver.max_age.map(|_| 0);
         let answer = cx.ask(Question::UserById { resolver, user_id: owner.user_id.clone() })?;
-        Ok(match user_in(answer)?.unwrap_or_else(|| unavailable(cx, &owner.resolver)) {
+        Ok(match lookup_from_answer(answer)?.unwrap_or_else(|| record_unavailable(cx, &owner.resolver)) {
             UserLookup::Entry(entry) => {
                 let barred = Self::of_entry(cx, &entry);
                 // `tessera why` finds the last login by the user's name.
@@ -81,7 +81,7 @@ impl Barred {
     }
 
     /// Writes the reason to the audit row.
-    pub(crate) fn note(self, cx: &mut Context<'_>) {
+    pub(crate) fn record(self, cx: &mut Context<'_>) {
         let reason = match self {
             Self::Disabled => FailureReason::AccountDisabled,
             Self::Expired => FailureReason::AccountExpired,
@@ -94,21 +94,21 @@ impl Barred {
     }
 }
 
-fn has_status(cx: &mut Context<'_>, spec: &ResolverSpec) -> bool {
+fn reports_account_status(cx: &mut Context<'_>, spec: &ResolverSpec) -> bool {
     cx.view.configuration().sources.get(spec).is_some_and(|source| is_active_directory(&source.definition))
 }
 
 /// Returns true if the directory allows a user to log in. If not, the audit row says why.
 pub(crate) fn allows(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    Ok(Barred::of_user(cx, user)?.inspect(|barred| barred.note(cx)).is_none())
+    Ok(BlockReason::of_user(cx, user)?.inspect(|barred| barred.record(cx)).is_none())
 }
 
 /// Like [`allows`], for the owner of a token. A token without an owner is allowed.
 pub(crate) fn allows_token(cx: &mut Context<'_>, serial: &Serial) -> Result<bool, Stop> {
     let Some(token) = cx.view.token(serial) else { return Ok(true) };
     let Some(owner) = &token.owner else { return Ok(true) };
-    let Some(barred) = Barred::of_owner(cx, owner)? else { return Ok(true) };
-    barred.note(cx);
+    let Some(barred) = BlockReason::of_owner(cx, owner)? else { return Ok(true) };
+    barred.record(cx);
     if cx.audit.serial.is_empty() {
         cx.audit.serial = serial.as_str().into();
         cx.audit.token_type = token.token_type.stored_name().into();

@@ -5,14 +5,14 @@
 
 use std::sync::Arc;
 
-use super::{Meant, ask_for_login, meant_by_login};
+use super::{LoginMatch, match_login, prefetch_login};
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::record::{IndexKey, Key};
 use crate::resolver_name::{ADMIN_REALM, name_of};
-use crate::typed::{composed, has_one_spelling};
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry};
+use crate::user_input::{composed, has_single_form};
 
 pub(crate) use super::resolver_ref;
 pub(crate) use super::users_by_id;
@@ -36,7 +36,7 @@ pub struct ParsedUser<'a> {
     /// The resolver name from `resConf`.
     pub resolver: Option<&'a str>,
     /// Whether the realm was sent as a separate parameter.
-    pub realm_sent: bool,
+    pub has_realm_param: bool,
 }
 
 /// The user named in a request, who may not exist.
@@ -54,23 +54,23 @@ pub struct KnownUser {
     /// The resolver's canonical login name. Several spellings may match the same user.
     pub login: String,
     /// The login name as submitted, without the realm.
-    pub typed: String,
+    pub submitted_login: String,
     /// The lowercase login name, if the resolver is case-insensitive.
-    pub folded: Option<String>,
+    pub lowercase_login: Option<String>,
     /// The realm the user was found in.
     pub realm: RealmName,
     /// The realm name for display: as submitted, or else as stored.
-    pub realm_typed: String,
+    pub display_realm: String,
     /// The resolver and user id. The last resolver wins if several have the same user id.
     pub owner: Owner,
     /// The same user in the other resolvers that matched. Their tokens belong to this user too.
-    pub also: Vec<Owner>,
+    pub aliases: Vec<Owner>,
     pub entry: Arc<UserEntry>,
 }
 
 /// The outcome of identifying a user.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Identified {
+pub enum UserResolution {
     /// The request names no user.
     NoUser,
     /// The user is in none of the realm's resolvers, or the realm does not exist.
@@ -117,7 +117,12 @@ impl UserParams {
             None => (self.user.as_str(), None),
         };
         let realm = realm.filter(|realm| !realm.trim().is_empty());
-        Some(ParsedUser { login: login.trim(), realm, resolver: self.resolver(), realm_sent: sent.is_some() })
+        Some(ParsedUser {
+            login: login.trim(),
+            realm,
+            resolver: self.resolver(),
+            has_realm_param: sent.is_some(),
+        })
     }
 }
 
@@ -136,8 +141,8 @@ pub fn split_login(text: &str) -> (&str, Option<&str>) {
 impl ParsedUser<'_> {
     /// Returns the fallback for a login name that was not found: the part after the last `@` is taken as the realm.
     #[must_use]
-    fn reread(self) -> Option<Self> {
-        if self.realm_sent || self.resolver.is_some() {
+    fn resplit(self) -> Option<Self> {
+        if self.has_realm_param || self.resolver.is_some() {
             return None;
         }
         let (login, realm) = self.login.rsplit_once('@')?;
@@ -148,16 +153,25 @@ impl ParsedUser<'_> {
 impl KnownUser {
     /// Creates a user from a resolver entry. `submitted` is the login name as spelled in the request.
     #[must_use]
-    pub fn new(entry: Arc<UserEntry>, owner: Owner, realm: RealmName, typed: &str) -> Self {
-        let login = if entry.login.is_empty() { typed } else { &entry.login }.to_owned();
+    pub fn new(entry: Arc<UserEntry>, owner: Owner, realm: RealmName, submitted: &str) -> Self {
+        let login = if entry.login.is_empty() { submitted } else { &entry.login }.to_owned();
         let folded = entry.ignores_case.then(|| login.to_lowercase());
         let realm_typed = realm.as_str().to_owned();
-        Self { login, typed: typed.to_owned(), folded, realm, realm_typed, owner, also: Vec::new(), entry }
+        Self {
+            login,
+            submitted_login: submitted.to_owned(),
+            lowercase_login: folded,
+            realm,
+            display_realm: realm_typed,
+            owner,
+            aliases: Vec::new(),
+            entry,
+        }
     }
 
     /// Returns the user's identity in each resolver that matched.
     pub fn owners(&self) -> impl Iterator<Item = &Owner> {
-        std::iter::once(&self.owner).chain(&self.also)
+        std::iter::once(&self.owner).chain(&self.aliases)
     }
 
     /// Returns true if the user is in the admin realm.
@@ -167,7 +181,7 @@ impl KnownUser {
     }
 }
 
-impl Identified {
+impl UserResolution {
     /// Returns the user, if found. Fails if the login name is ambiguous.
     pub fn known(self) -> Result<Option<KnownUser>, Refusal> {
         match self {
@@ -179,43 +193,43 @@ impl Identified {
 }
 
 /// Looks up the request's user and records them in the audit row. An unknown user is not an error.
-pub fn identify(cx: &mut Context<'_>, params: &UserParams) -> Result<Identified, Stop> {
+pub fn identify(cx: &mut Context<'_>, params: &UserParams) -> Result<UserResolution, Stop> {
     let configuration = cx.view.configuration();
     let Some(parsed) = params.parse(configuration.settings.split_at_sign()) else {
         if let Some(realm) = params.realm() {
-            cx.audit.realm = RealmName::folded(realm).as_str().into();
+            cx.audit.realm = RealmName::normalized(realm).as_str().into();
         }
-        return Ok(Identified::NoUser);
+        return Ok(UserResolution::NoUser);
     };
     let realm = match parsed.realm {
-        Some(name) => Some(RealmName::folded(name)),
+        Some(name) => Some(RealmName::normalized(name)),
         None => configuration.settings.default_realm(),
     };
     let mut identified = find(cx, &configuration, &parsed, realm)?;
-    if matches!(identified, Identified::Unknown(_))
-        && let Some(second) = parsed.reread()
+    if matches!(identified, UserResolution::Unknown(_))
+        && let Some(second) = parsed.resplit()
     {
         let realm =
-            second.realm.map(RealmName::folded).filter(|name| configuration.realms.contains_key(name));
+            second.realm.map(RealmName::normalized).filter(|name| configuration.realms.contains_key(name));
         if realm.is_some() {
             identified = find(cx, &configuration, &second, realm)?;
         }
     }
-    note_user(cx, &identified);
+    audit_user(cx, &identified);
     Ok(identified)
 }
 
 /// Records the canonical login name, which audit searches use, and also the submitted spelling if it differs.
-fn note_user(cx: &mut Context<'_>, identified: &Identified) {
-    if let Identified::Known(user) = identified
-        && composed(&user.typed) != user.login
+fn audit_user(cx: &mut Context<'_>, identified: &UserResolution) {
+    if let UserResolution::Known(user) = identified
+        && composed(&user.submitted_login) != user.login
     {
-        cx.note(&format!("login typed as '{}'", user.typed));
+        cx.note(&format!("login typed as '{}'", user.submitted_login));
     }
     let (login, realm) = match identified {
-        Identified::NoUser => return,
-        Identified::Unknown(user) | Identified::Ambiguous(user) => (&user.login, user.realm.as_ref()),
-        Identified::Known(user) => (&user.login, Some(&user.realm)),
+        UserResolution::NoUser => return,
+        UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => (&user.login, user.realm.as_ref()),
+        UserResolution::Known(user) => (&user.login, Some(&user.realm)),
     };
     cx.audit.user = login.as_str().into();
     cx.audit.realm = realm.map_or("", RealmName::as_str).into();
@@ -227,45 +241,45 @@ fn find(
     configuration: &Configuration,
     parsed: &ParsedUser<'_>,
     realm: Option<RealmName>,
-) -> Result<Identified, Stop> {
+) -> Result<UserResolution, Stop> {
     let realm = realm.or_else(|| realm_of_resolver(configuration, parsed.resolver?));
     let named = |realm| RequestUser { login: composed(parsed.login).into_owned(), realm };
-    let unknown = |realm| Identified::Unknown(named(realm));
+    let unknown = |realm| UserResolution::Unknown(named(realm));
     let Some(name) = realm else { return Ok(unknown(None)) };
     let Some(record) = configuration.realms.get(&name).filter(|_| !parsed.login.is_empty()) else {
         return Ok(unknown(Some(name)));
     };
-    let is_meant =
+    let is_selected =
         |spec: &&ResolverSpec| parsed.resolver.is_none_or(|name| name.eq_ignore_ascii_case(name_of(spec)));
-    let resolvers: Vec<&ResolverSpec> = record.resolvers.iter().filter(is_meant).collect();
+    let resolvers: Vec<&ResolverSpec> = record.resolvers.iter().filter(is_selected).collect();
     // Prefetching only helps if there is more than one query.
-    if resolvers.len() > 1 || !has_one_spelling(parsed.login) {
-        ask_for_login(cx, &resolvers, parsed.login)?;
+    if resolvers.len() > 1 || !has_single_form(parsed.login) {
+        prefetch_login(cx, &resolvers, parsed.login)?;
     }
     let mut found: Option<(Owner, Arc<UserEntry>)> = None;
-    let mut also = Vec::new();
+    let mut aliases = Vec::new();
     for spec in resolvers {
-        let entry = match meant_by_login(cx, spec, parsed.login)? {
-            Meant::One(UserLookup::Entry(entry)) => entry,
-            Meant::One(UserLookup::Absent | UserLookup::Unavailable) => continue,
+        let entry = match match_login(cx, spec, parsed.login)? {
+            LoginMatch::One(UserLookup::Entry(entry)) => entry,
+            LoginMatch::One(UserLookup::Absent | UserLookup::Unavailable) => continue,
             // The caller could be any of the users with this name.
-            Meant::Several => return Ok(Identified::Ambiguous(named(Some(name)))),
+            LoginMatch::Ambiguous => return Ok(UserResolution::Ambiguous(named(Some(name)))),
         };
         let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
         if let Some((earlier, _)) = found.replace((owner, entry)) {
             if found.as_ref().is_some_and(|(now, _)| now.user_id != earlier.user_id) {
-                return Ok(Identified::Ambiguous(named(Some(name))));
+                return Ok(UserResolution::Ambiguous(named(Some(name))));
             }
-            also.push(earlier);
+            aliases.push(earlier);
         }
     }
     Ok(match found {
         Some((owner, entry)) => {
-            let mut user = KnownUser { also, ..KnownUser::new(entry, owner, name, parsed.login) };
+            let mut user = KnownUser { aliases, ..KnownUser::new(entry, owner, name, parsed.login) };
             if let Some(typed) = parsed.realm {
-                typed.trim().clone_into(&mut user.realm_typed);
+                typed.trim().clone_into(&mut user.display_realm);
             }
-            Identified::Known(user)
+            UserResolution::Known(user)
         }
         None => unknown(Some(name)),
     })
@@ -306,7 +320,7 @@ pub fn tokens_of(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Serial>, 
             }
         }
     }
-    if !user.also.is_empty() {
+    if !user.aliases.is_empty() {
         serials.sort_unstable();
         serials.dedup();
     }
@@ -314,14 +328,14 @@ pub fn tokens_of(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Serial>, 
 }
 
 /// Returns the key under which requests for the same user or token are queued.
-pub(crate) fn lane(user: &UserParams, serial: Option<&str>) -> String {
-    match sent(serial) {
+pub(crate) fn queue_key(user: &UserParams, serial: Option<&str>) -> String {
+    match non_empty(serial) {
         Some(serial) => ["s\0", serial].concat(),
         None => ["u\0", &user.user, "\0", &user.realm().unwrap_or_default().to_lowercase()].concat(),
     }
 }
 
-pub(crate) fn sent(parameter: Option<&str>) -> Option<&str> {
+pub(crate) fn non_empty(parameter: Option<&str>) -> Option<&str> {
     parameter.filter(|text| !text.is_empty())
 }
 

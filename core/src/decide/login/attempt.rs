@@ -19,19 +19,19 @@
 //! `Deferred` is temporary: the token needs a remote server, which [`upstream`] queries after the local tokens have
 //! been checked. A repeat of the last accepted OTP is rejected without counting as a failure; see [`replay`].
 
+mod forward_target;
 mod input;
-mod others;
 mod outcome;
 mod phone;
 mod preference;
 mod replay;
 mod state;
-mod target;
+mod upstream;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::exceed::retire;
+use super::exhausted::retire;
 use super::validate::{UsedToken, Verdict};
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;
@@ -39,35 +39,37 @@ use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::authentication::AuthContext;
 use crate::decide::challenge;
-use crate::decide::challenge::{StoredChallenge, ToChallenge};
+use crate::decide::challenge::{StoredChallenge, TokenToChallenge};
 use crate::decide::directory::account;
 use crate::decide::pin::{PinCheck, Split};
 use crate::decide::usage::last_access;
-use crate::decide::usage::limits::{Obstacle, Occasion, UsageLimits, find_obstacle};
+use crate::decide::usage::limits::{UnusableReason, UsageContext, UsageLimits, find_unusable_reason};
 use crate::decide::usage::lock;
 use crate::decision::{Refusal, Stop};
 use crate::facts::Answer;
 use crate::policy::value::OtpPinMode;
 use crate::record::{Key, Record, TokenV1, UsageV1};
 use crate::time::UnixMillis;
-use crate::token::{Answered, Answering, Attempt, Modes, TokenFault, Verification, remember};
+use crate::token::{
+    AnsweredChallenge, Attempt, LoginModes, ResponseMode, TokenError, Verification, apply_resync_update,
+};
 use crate::user::Serial;
 
 use crate::token::forward;
-pub(crate) use input::Login;
-pub(crate) use outcome::detail;
-use preference::Preference;
-use state::{CheckResult, CheckedToken, Interruption, TokenInCheck};
+pub(crate) use input::LoginInput;
+pub(crate) use outcome::append_audit_detail;
+use preference::ChallengeTypes;
+use state::{CandidateToken, CheckResult, CheckedToken, Interruption};
 
 /// Returns true if the request supplies data for a challenge.
-fn has_input(options: &BTreeMap<String, String>) -> bool {
+fn has_challenge_data(options: &BTreeMap<String, String>) -> bool {
     options.contains_key("data") || options.contains_key("challenge")
 }
 
 /// Checks a login against each token in order.
 pub(crate) fn check_tokens(
     cx: &mut Context<'_>,
-    login: Login<'_>,
+    login: LoginInput<'_>,
     serials: &[Serial],
 ) -> Result<Verdict, Stop> {
     if login.auth.user.is_none() {
@@ -78,22 +80,22 @@ pub(crate) fn check_tokens(
     };
     let serials = &*serials;
     let configuration = cx.view.configuration();
-    let mut round = Round {
+    let mut checker = TokenChecker {
         login,
         prepend_pin: configuration.settings.prepends_pin(),
-        preference: Preference::of_login(cx, &login, serials)?,
+        preference: ChallengeTypes::of_login(cx, &login, serials)?,
         pins: PinCheck::new(login.pin_mode(cx, serials)?, login.auth.user),
-        stamp: last_access::stamp(&configuration.settings, cx.facts.now),
+        access_time: last_access::timestamp(&configuration.settings, cx.facts.now),
         configuration,
         candidates: Vec::with_capacity(serials.len()),
-        skipped: None,
-        may_ask: false,
+        skip_reason: None,
+        may_query_upstream: false,
     };
     for serial in serials {
-        round.look_at(cx, serial)?;
+        checker.check_token(cx, serial)?;
     }
-    round.ask_others(cx)?;
-    round.conclude(cx)
+    checker.check_upstream_tokens(cx)?;
+    checker.combine_results(cx)
 }
 
 /// Handles a request with a serial but no `pass`. Triggers a challenge if the token type allows that without a PIN.
@@ -112,74 +114,77 @@ pub(crate) fn trigger(
     for serial in serials {
         let Some(token) = cx.view.token(serial) else { continue };
         let usage = cx.view.usage(serial);
-        let occasion = Occasion { now: cx.facts.now, realm: None, entry: auth.entry };
-        let usable = matches!(find_obstacle(&token, &usage, occasion), Ok(None));
-        if usable && has_input(options) && token.token_type.rules().is_challenged_without_pin(cx, &token)? {
-            tokens.push(ToChallenge { serial: serial.clone(), token, posed: None });
+        let usage_context = UsageContext { now: cx.facts.now, realm: None, entry: auth.entry };
+        let usable = matches!(find_unusable_reason(&token, &usage, usage_context), Ok(None));
+        if usable
+            && has_challenge_data(options)
+            && token.token_type.rules().is_challenged_without_pin(cx, &token)?
+        {
+            tokens.push(TokenToChallenge { serial: serial.clone(), token, prepared: None });
         }
     }
     if tokens.is_empty() {
         return Err(Refusal::MissingParameter("pass").into());
     }
     let challenge = challenge::create(cx, &tokens, auth, options)?;
-    crate::decide::rights::selection::note_serials(cx, serials);
-    detail(cx, CHALLENGE_CREATED);
+    crate::decide::rights::selection::audit_serials(cx, serials);
+    append_audit_detail(cx, CHALLENGE_CREATED);
     let token = match serials {
-        [only] => cx.view.token(only).map(|token| UsedToken::noted(cx, only, token.token_type)),
+        [only] => cx.view.token(only).map(|token| UsedToken::record(cx, only, token.token_type)),
         _ => None,
     };
     Ok(Verdict { challenge: Some(challenge), token, ..Verdict::default() })
 }
 
-struct Round<'a> {
-    login: Login<'a>,
+struct TokenChecker<'a> {
+    login: LoginInput<'a>,
     configuration: Arc<Configuration>,
     prepend_pin: bool,
-    preference: Preference,
+    preference: ChallengeTypes,
     pins: PinCheck<'a>,
-    stamp: Option<UnixMillis>,
+    access_time: Option<UnixMillis>,
     candidates: Vec<CheckedToken>,
     /// The most recent reason for skipping a token.
-    skipped: Option<FailureReason>,
+    skip_reason: Option<FailureReason>,
     /// Whether upstream OTP servers may be queried yet.
-    may_ask: bool,
+    may_query_upstream: bool,
 }
 
-impl<'a> Round<'a> {
-    fn look_at(&mut self, cx: &mut Context<'_>, serial: &Serial) -> Result<(), Stop> {
+impl<'a> TokenChecker<'a> {
+    fn check_token(&mut self, cx: &mut Context<'_>, serial: &Serial) -> Result<(), Stop> {
         let Some(token) = cx.view.token(serial) else { return Ok(()) };
         let usage = lock::current(&token, cx.view.usage(serial), cx.facts.now);
-        let Login { auth, is_second_step, .. } = self.login;
+        let LoginInput { auth, is_second_step, .. } = self.login;
         let realm = auth.user.filter(|_| !is_second_step).map(|user| &user.realm);
-        let occasion = Occasion { now: cx.facts.now, realm, entry: auth.entry };
-        let limits = match find_obstacle(&token, &usage, occasion) {
+        let usage_context = UsageContext { now: cx.facts.now, realm, entry: auth.entry };
+        let limits = match find_unusable_reason(&token, &usage, usage_context) {
             Ok(None) => UsageLimits::of(&token.info),
             Ok(Some(obstacle)) => {
                 if !retire(cx, self.login.auth.user, serial, &token, obstacle)? {
                     self.skip(cx, (serial, &token), usage, obstacle)?;
                 } else {
-                    self.skipped = obstacle.reason().or(self.skipped);
+                    self.skip_reason = obstacle.reason().or(self.skip_reason);
                 }
                 return Ok(());
             }
             Err(fault) => Err(fault),
         };
-        let mut subject = TokenInCheck { serial, token: &token, usage, target: None, is_copied: false };
-        let looked = match (limits, forward::find(cx, &token)) {
+        let mut subject = CandidateToken { serial, token: &token, usage, target: None, is_cloned: false };
+        let outcome = match (limits, forward::find(cx, &token)) {
             (Ok(limits), Ok(target)) => {
                 subject.target = target;
                 match self.examine(cx, &mut subject) {
                     Ok(result) => Ok((limits, result)),
                     Err(Interruption::Deferred) => Ok((limits, CheckResult::Deferred)),
                     Err(Interruption::Stop(stop)) => return Err(stop),
-                    Err(Interruption::Token(fault) | Interruption::Unanswered(fault)) => Err(fault),
+                    Err(Interruption::Token(fault) | Interruption::Unavailable(fault)) => Err(fault),
                 }
             }
             (Err(fault), _) => Err(fault.into()),
             (_, Err(fault)) => Err(fault),
         };
-        let TokenInCheck { usage, target, is_copied, .. } = subject;
-        match looked {
+        let CandidateToken { usage, target, is_cloned: is_copied, .. } = subject;
+        match outcome {
             Ok((limits, result)) => {
                 let serial = serial.clone();
                 self.candidates.push(CheckedToken {
@@ -189,7 +194,7 @@ impl<'a> Round<'a> {
                     target,
                     limits,
                     result,
-                    is_copied,
+                    is_cloned: is_copied,
                 });
             }
             // One unusable token does not keep the user from logging in with another one.
@@ -203,11 +208,11 @@ impl<'a> Round<'a> {
         cx: &mut Context<'_>,
         (serial, token): (&Serial, &TokenV1),
         mut usage: Arc<UsageV1>,
-        obstacle: Obstacle,
+        obstacle: UnusableReason,
     ) -> Result<(), Stop> {
-        self.skipped = obstacle.reason().or(self.skipped);
+        self.skip_reason = obstacle.reason().or(self.skip_reason);
         if obstacle.counts_as_failure() {
-            lock::fail(cx, self.login.auth.user, (serial, token), &mut usage)?;
+            lock::record_failure(cx, self.login.auth.user, (serial, token), &mut usage)?;
             cx.view.put(Key::Usage(serial.clone()), Record::Usage(usage));
         }
         Ok(())
@@ -217,76 +222,82 @@ impl<'a> Round<'a> {
     fn examine(
         &mut self,
         cx: &mut Context<'_>,
-        subject: &mut TokenInCheck<'_>,
+        subject: &mut CandidateToken<'_>,
     ) -> Result<CheckResult, Interruption> {
         let result = match subject.rules().profile().modes {
-            Modes::Authenticate => return self.authenticate(cx, subject),
-            Modes::Both if !self.is_preferred(subject) && !self.names_challenge(cx, subject) => {
+            LoginModes::Authenticate => return self.authenticate(cx, subject),
+            LoginModes::Both if !self.should_challenge(subject) && !self.refers_to_challenge(cx, subject) => {
                 return self.authenticate(cx, subject);
             }
-            Modes::Both if self.login.transaction.is_some() => return self.respond(cx, subject),
-            Modes::Both => self.authenticate(cx, subject)?,
-            Modes::Challenge if self.waits_for_phone(subject) => return self.ask_phone(cx, subject),
-            Modes::Challenge if subject.rules().profile().answering == Answering::Anytime => {
+            LoginModes::Both if self.login.transaction.is_some() => return self.check_response(cx, subject),
+            LoginModes::Both => self.authenticate(cx, subject)?,
+            LoginModes::Challenge if self.waits_for_phone(subject) => {
+                return self.check_push_state(cx, subject);
+            }
+            LoginModes::Challenge if subject.rules().profile().response_mode == ResponseMode::Anytime => {
                 let result = self.answer_anytime(cx, subject)?;
                 if self.login.transaction.is_some() {
                     return Ok(result);
                 }
                 result
             }
-            Modes::Challenge if self.is_answer(cx, subject)? => return self.respond(cx, subject),
-            Modes::Challenge => CheckResult::Invalid,
+            LoginModes::Challenge if self.is_answer(cx, subject)? => return self.check_response(cx, subject),
+            LoginModes::Challenge => CheckResult::Invalid,
         };
-        let asks = !matches!(
+        let requests_challenge = !matches!(
             result,
-            CheckResult::Valid { .. } | CheckResult::Challenged(_) | CheckResult::Unanswered
+            CheckResult::Valid { .. } | CheckResult::Challenged(_) | CheckResult::Unavailable
         ) && subject.checks_pin()
-            && (subject.is_challenged_by_pin() || has_input(self.login.options))
+            && (subject.is_challenged_by_pin() || has_challenge_data(self.login.options))
             && self.is_pin(cx, subject)?;
-        Ok(if asks { CheckResult::Challenged(None) } else { result })
+        Ok(if requests_challenge { CheckResult::Challenged(None) } else { result })
     }
 
     /// Returns true if the token should be challenged. For a forward token, its own type and its target's both count.
-    fn is_preferred(&self, subject: &TokenInCheck<'_>) -> bool {
+    fn should_challenge(&self, subject: &CandidateToken<'_>) -> bool {
         [subject.token, subject.otp_token()].iter().any(|token| self.preference.includes(token.token_type))
     }
 
     /// Returns true if this token was challenged in the request's transaction. A `state` from an earlier login or
     /// another token is ignored.
-    fn names_challenge(&self, cx: &mut Context<'_>, subject: &TokenInCheck<'_>) -> bool {
+    fn refers_to_challenge(&self, cx: &mut Context<'_>, subject: &CandidateToken<'_>) -> bool {
         self.login.transaction.is_some()
             && !self.login.challenges(cx, subject.serial, subject.token).is_empty()
     }
 
     /// Returns true if the request refers to a transaction that must be confirmed on the phone.
-    fn waits_for_phone(&self, subject: &TokenInCheck<'_>) -> bool {
-        let answering = subject.rules().profile().answering;
-        answering == Answering::OnPhone && !self.login.by_phone() && self.login.transaction.is_some()
+    fn waits_for_phone(&self, subject: &CandidateToken<'_>) -> bool {
+        let answering = subject.rules().profile().response_mode;
+        answering == ResponseMode::OnPhone && !self.login.by_phone() && self.login.transaction.is_some()
     }
 
     /// Returns true if the submitted credential is just the PIN.
-    fn is_pin(&mut self, cx: &mut Context<'_>, subject: &TokenInCheck<'_>) -> Result<bool, Interruption> {
+    fn is_pin(&mut self, cx: &mut Context<'_>, subject: &CandidateToken<'_>) -> Result<bool, Interruption> {
         let submitted = self.login.submitted.expose();
         Ok(self.pins.accepts(cx, subject.serial, subject.token, submitted)?)
     }
 
-    fn is_answer(&mut self, cx: &mut Context<'_>, subject: &TokenInCheck<'_>) -> Result<bool, Interruption> {
-        match subject.rules().profile().answering {
-            Answering::ByTransaction | Answering::Anytime | Answering::BehindPin => {
-                Ok(self.login.transaction.is_some() || self.login.posed.is_some())
+    fn is_answer(
+        &mut self,
+        cx: &mut Context<'_>,
+        subject: &CandidateToken<'_>,
+    ) -> Result<bool, Interruption> {
+        match subject.rules().profile().response_mode {
+            ResponseMode::ByTransaction | ResponseMode::Anytime | ResponseMode::OptionalPin => {
+                Ok(self.login.transaction.is_some() || self.login.stateless_challenge.is_some())
             }
-            Answering::OnPhone => Ok(self.login.by_phone()),
-            Answering::WheneverOpen => {
+            ResponseMode::OnPhone => Ok(self.login.by_phone()),
+            ResponseMode::WheneverOpen => {
                 if self.login.submitted.expose().is_empty() || self.is_pin(cx, subject)? {
                     return Ok(false);
                 }
-                Ok(has_input(self.login.options) || !self.open_challenges(cx, subject).is_empty())
+                Ok(has_challenge_data(self.login.options) || !self.open_challenges(cx, subject).is_empty())
             }
         }
     }
 
     /// Returns the challenges that can be answered, newest first.
-    fn open_challenges(&self, cx: &mut Context<'_>, subject: &TokenInCheck<'_>) -> Vec<StoredChallenge> {
+    fn open_challenges(&self, cx: &mut Context<'_>, subject: &CandidateToken<'_>) -> Vec<StoredChallenge> {
         let rules = subject.rules();
         let settings = &self.configuration.settings;
         let mut found = self.login.challenges(cx, subject.serial, subject.token);
@@ -301,7 +312,7 @@ impl<'a> Round<'a> {
     fn authenticate(
         &mut self,
         cx: &mut Context<'_>,
-        subject: &mut TokenInCheck<'_>,
+        subject: &mut CandidateToken<'_>,
     ) -> Result<CheckResult, Interruption> {
         let split = self.split(subject);
         let otp_first = self.pins.mode() == OtpPinMode::Password;
@@ -310,28 +321,30 @@ impl<'a> Round<'a> {
         }
         let verification = match self.verify(cx, subject, split.otp, None) {
             // Only a correct PIN shows that this is more than a guess.
-            Err(Interruption::Unanswered(fault))
+            Err(Interruption::Unavailable(fault))
                 if self.pins.mode() == OtpPinMode::TokenPin
                     && subject.checks_pin()
                     && !split.pin.is_empty() =>
             {
                 cx.note(&format!("token {}: {fault}", subject.serial));
-                return Ok(CheckResult::Unanswered);
+                return Ok(CheckResult::Unavailable);
             }
             verification => verification?,
         };
         Ok(match verification {
             Verification::Accepted(_) if otp_first && !self.accepts_pin(cx, subject, &split)? => {
-                if self.pins.store_is_silent() { CheckResult::Unanswered } else { CheckResult::Invalid }
+                if self.pins.resolver_unavailable() { CheckResult::Unavailable } else { CheckResult::Invalid }
             }
             Verification::Accepted(mut proof) => {
-                let told = proof.lengths.take();
-                let lengths = self.login.auth_info.then(|| told.unwrap_or_else(|| split.lengths()));
+                let reported = proof.lengths.take();
+                let lengths = self.login.auth_info.then(|| reported.unwrap_or_else(|| split.lengths()));
                 CheckResult::Valid { proof, lengths, answered: None }
             }
-            Verification::Asked(posed) if self.is_preferred(subject) => CheckResult::Challenged(Some(posed)),
+            Verification::Challenged(posed) if self.should_challenge(subject) => {
+                CheckResult::Challenged(Some(posed))
+            }
             Verification::Refused(_)
-            | Verification::Asked(_)
+            | Verification::Challenged(_)
             | Verification::Declined { .. }
             | Verification::Rejected { .. } => {
                 if otp_first {
@@ -347,7 +360,7 @@ impl<'a> Round<'a> {
     fn answer_anytime(
         &mut self,
         cx: &mut Context<'_>,
-        subject: &mut TokenInCheck<'_>,
+        subject: &mut CandidateToken<'_>,
     ) -> Result<CheckResult, Interruption> {
         let result = self.authenticate(cx, subject)?;
         if let CheckResult::Valid { proof, lengths, .. } = result {
@@ -357,54 +370,55 @@ impl<'a> Round<'a> {
         if self.login.transaction.is_none() {
             return Ok(result);
         }
-        let answered = self.respond(cx, subject)?;
+        let answered = self.check_response(cx, subject)?;
         Ok(if matches!(answered, CheckResult::Valid { .. }) { answered } else { result })
     }
 
     /// Checks a challenge response: the bare OTP or, for some token types, PIN plus OTP.
-    fn respond(
+    fn check_response(
         &mut self,
         cx: &mut Context<'_>,
-        subject: &mut TokenInCheck<'_>,
+        subject: &mut CandidateToken<'_>,
     ) -> Result<CheckResult, Interruption> {
-        if let Some(posed) = self.login.posed {
-            let verified = self.verify(cx, subject, self.login.submitted.expose(), Some(posed))?;
+        if let Some(challenge) = self.login.stateless_challenge {
+            let verified = self.verify(cx, subject, self.login.submitted.expose(), Some(challenge))?;
             return Ok(match verified {
                 Verification::Accepted(proof) => CheckResult::Valid { proof, lengths: None, answered: None },
                 Verification::Refused(_)
-                | Verification::Asked(_)
+                | Verification::Challenged(_)
                 | Verification::Declined { .. }
                 | Verification::Rejected { .. } => CheckResult::WrongAnswer,
             });
         }
         let challenges = self.open_challenges(cx, subject);
         let split = self.split(subject);
-        let behind_pin = match subject.rules().profile().answering {
-            Answering::WheneverOpen => self.accepts_pin(cx, subject, &split)?,
-            Answering::BehindPin if !split.pin.is_empty() => {
+        let has_pin = match subject.rules().profile().response_mode {
+            ResponseMode::WheneverOpen => self.accepts_pin(cx, subject, &split)?,
+            ResponseMode::OptionalPin if !split.pin.is_empty() => {
                 if !self.accepts_pin(cx, subject, &split)? {
                     return Ok(CheckResult::WrongAnswer);
                 }
                 true
             }
-            Answering::ByTransaction | Answering::Anytime | Answering::BehindPin | Answering::OnPhone => {
-                false
-            }
+            ResponseMode::ByTransaction
+            | ResponseMode::Anytime
+            | ResponseMode::OptionalPin
+            | ResponseMode::OnPhone => false,
         };
         let otp = match self.login.transaction {
-            _ if behind_pin => split.otp,
+            _ if has_pin => split.otp,
             Some(_) if !challenges.is_empty() => self.login.submitted.expose(),
             _ => return Ok(CheckResult::Invalid),
         };
         let by_transaction = self.login.transaction.is_some();
         for found in challenges {
-            let (data, posed_at) = (&*found.record.data, found.record.created_at);
-            let answered = Answered { data, by_transaction, posed_at };
+            let (data, issued_at) = (&*found.record.data, found.record.created_at);
+            let answered = AnsweredChallenge { data, by_transaction, issued_at };
             match self.verify(cx, subject, otp, Some(answered))? {
                 Verification::Accepted(proof) => {
                     return Ok(CheckResult::Valid { proof, lengths: None, answered: Some(found.clone()) });
                 }
-                Verification::Asked(posed) => return Ok(CheckResult::Challenged(Some(posed))),
+                Verification::Challenged(challenge) => return Ok(CheckResult::Challenged(Some(challenge))),
                 Verification::Declined { reason } => {
                     return Ok(CheckResult::Declined { answered: found.clone(), reason });
                 }
@@ -412,9 +426,9 @@ impl<'a> Round<'a> {
             }
         }
         if let Some(data) =
-            subject.rules().posed_by_client(subject.otp_token(), self.login.options).filter(|_| behind_pin)
+            subject.rules().client_challenge(subject.otp_token(), self.login.options).filter(|_| has_pin)
         {
-            let answered = Answered { data: &data, by_transaction: false, posed_at: cx.facts.now };
+            let answered = AnsweredChallenge { data: &data, by_transaction: false, issued_at: cx.facts.now };
             if let Verification::Accepted(proof) = self.verify(cx, subject, otp, Some(answered))? {
                 return Ok(CheckResult::Valid { proof, lengths: None, answered: None });
             }
@@ -422,7 +436,7 @@ impl<'a> Round<'a> {
         Ok(CheckResult::WrongAnswer)
     }
 
-    fn split(&self, subject: &TokenInCheck<'_>) -> Split<'a> {
+    fn split(&self, subject: &CandidateToken<'_>) -> Split<'a> {
         let submitted: &'a str = self.login.submitted.expose();
         subject.rules().split(subject.otp_token(), self.pins.mode(), self.prepend_pin, submitted)
     }
@@ -431,12 +445,12 @@ impl<'a> Round<'a> {
     fn verify(
         &self,
         cx: &mut Context<'_>,
-        subject: &mut TokenInCheck<'_>,
+        subject: &mut CandidateToken<'_>,
         otp: &str,
-        challenge: Option<Answered<'_>>,
+        challenge: Option<AnsweredChallenge<'_>>,
     ) -> Result<Verification, Interruption> {
         let rules = subject.rules();
-        let otp = rules.read_otp(otp);
+        let otp = rules.normalize_otp(otp);
         let target = subject.target.as_ref();
         let mut attempt = Attempt {
             serial: target.map_or(subject.serial, |target| &target.serial),
@@ -444,7 +458,7 @@ impl<'a> Round<'a> {
             usage: target.map_or(&subject.usage, |target| &target.usage),
             otp: otp.expose(),
             // Only upstream servers use this. They have their own users, so they get the login name as submitted.
-            login: self.login.auth.user.map(|user| (user.typed.as_str(), user.realm.as_str())),
+            login: self.login.auth.user.map(|user| (user.submitted_login.as_str(), user.realm.as_str())),
             challenge,
             answer: None,
             now: cx.facts.now,
@@ -453,7 +467,7 @@ impl<'a> Round<'a> {
         };
         let answer: Answer;
         if let Some(question) = rules.question(&attempt)? {
-            if !self.may_ask {
+            if !self.may_query_upstream {
                 return Err(Interruption::Deferred);
             }
             answer = cx.ask(question).map_err(Interruption::Stop)?.clone();
@@ -463,20 +477,20 @@ impl<'a> Round<'a> {
             attempt.answer = Some(&answer);
         }
         let verification = match rules.verify(&attempt) {
-            Err(fault @ TokenFault::Unusable(_)) if attempt.answer.is_some() => {
-                return Err(Interruption::Unanswered(fault));
+            Err(fault @ TokenError::Unusable(_)) if attempt.answer.is_some() => {
+                return Err(Interruption::Unavailable(fault));
             }
             verification => verification?,
         };
-        if let Verification::Rejected { reason, is_copied } = &verification {
+        if let Verification::Rejected { reason, is_cloned: is_copied } = &verification {
             cx.note(&format!("token {}: {reason}", subject.serial));
-            subject.is_copied |= *is_copied;
+            subject.is_cloned |= *is_copied;
         }
         if let (Verification::Refused(memory), Some(target)) = (&verification, &mut subject.target) {
-            target.memory = *memory;
+            target.resync = *memory;
         } else if let Verification::Refused(memory) = &verification {
             let mut after = UsageV1::clone(&subject.usage);
-            remember(&mut after, *memory);
+            apply_resync_update(&mut after, *memory);
             if after.auto_resync != subject.usage.auto_resync {
                 subject.usage = Arc::new(after);
             }
@@ -487,7 +501,7 @@ impl<'a> Round<'a> {
     fn accepts_pin(
         &mut self,
         cx: &mut Context<'_>,
-        subject: &TokenInCheck<'_>,
+        subject: &CandidateToken<'_>,
         split: &Split<'_>,
     ) -> Result<bool, Interruption> {
         if !subject.checks_pin() {
@@ -498,9 +512,10 @@ impl<'a> Round<'a> {
         }
         // A space before the OTP may or may not be part of the PIN. Never retry against a resolver, which may count
         // wrong passwords.
-        match split.pin_without_gap() {
+        match split.trimmed_pin() {
             Some(pin)
-                if subject.rules().profile().skips_blanks && self.pins.mode() == OtpPinMode::TokenPin =>
+                if subject.rules().profile().ignores_whitespace
+                    && self.pins.mode() == OtpPinMode::TokenPin =>
             {
                 Ok(self.pins.accepts(cx, subject.serial, subject.token, pin)?)
             }

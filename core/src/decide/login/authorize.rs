@@ -8,19 +8,19 @@ use serde::{Deserialize, Serialize};
 use super::validate::{UsedToken, Verdict};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
-use crate::decide::authentication::{AuthContext, Source};
+use crate::decide::authentication::{AuthContext, LoginSource};
 use crate::decide::challenge::{self, origin};
 use crate::decide::directory::account;
 use crate::decide::directory::user::{
-    Identified, KnownUser, UserLookup, UserParams, identify, user_by_login,
+    KnownUser, UserLookup, UserParams, UserResolution, identify, user_by_login,
 };
-use crate::decide::policies::{Who, is_set, known_owner, realm_of_owner, value, value_at};
+use crate::decide::policies::{PolicyTarget, is_set, realm_of_owner, resolve_owner, value, value_at};
 use crate::decision::{LoginSubject, Refusal, Stop};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::authorization::{
     AUTHORIZE, DETAIL_ON_FAIL, DETAIL_ON_SUCCESS, SERIAL, SETREALM, TOKENTYPE,
 };
-use crate::policy::condition::pattern::Search;
+use crate::policy::condition::pattern::UnanchoredRegex;
 use crate::policy::value::{ActionValue, words};
 use crate::policy::{Identity, Scope};
 use crate::record::EntryPoint;
@@ -49,8 +49,9 @@ impl LoginDetail {
     #[must_use]
     pub fn remote_challenge(&self) -> Option<(String, String)> {
         let Self::Remote(text) = self else { return None };
-        let told: serde_json::Value = serde_json::from_str(text).ok()?;
-        let member = |name: &str| Some(told.get(name)?.as_str()?.to_owned()).filter(|text| !text.is_empty());
+        let detail: serde_json::Value = serde_json::from_str(text).ok()?;
+        let member =
+            |name: &str| Some(detail.get(name)?.as_str()?.to_owned()).filter(|text| !text.is_empty());
         Some((
             member("transactionid").or_else(|| member("transaction_id"))?,
             member("message").unwrap_or_default(),
@@ -72,56 +73,56 @@ pub struct SuccessDetail {
 
 /// The user who is attempting to log in.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Visitor {
+pub(crate) struct LoginUser {
     /// The lookup result in the effective realm.
-    pub(crate) identified: Identified,
+    pub(crate) resolution: UserResolution,
     /// The default realm, for requests without a user.
     default_realm: Option<RealmName>,
     /// Whether this is an admin sign-in. If so, only policies that explicitly name the admin realm apply.
     signs_in_as_administrator: bool,
 }
 
-impl Visitor {
+impl LoginUser {
     /// Creates the placeholder for a request without a user.
-    pub(crate) fn nobody(cx: &mut Context<'_>) -> Self {
+    pub(crate) fn anonymous(cx: &mut Context<'_>) -> Self {
         let default_realm = cx.view.configuration().settings.default_realm();
-        Self { identified: Identified::NoUser, default_realm, signs_in_as_administrator: false }
+        Self { resolution: UserResolution::NoUser, default_realm, signs_in_as_administrator: false }
     }
 
     /// Wraps an administrator whose password has been verified.
     pub(super) const fn administrator(user: KnownUser) -> Self {
-        Self { identified: Identified::Known(user), default_realm: None, signs_in_as_administrator: true }
+        Self { resolution: UserResolution::Known(user), default_realm: None, signs_in_as_administrator: true }
     }
 
     /// Returns the value of a policy action for this login.
     fn value<T: ActionValue>(&self, cx: &mut Context<'_>, action: &Action<T>) -> Result<Option<T>, Stop> {
         match self.signs_in_as_administrator {
-            true => value_at(cx, EntryPoint::Admin, action, self.who()),
-            false => value(cx, action, self.who()),
+            true => value_at(cx, EntryPoint::Admin, action, self.policy_subject()),
+            false => value(cx, action, self.policy_subject()),
         }
     }
 
     /// Finds the user of a request, in the realm that `setrealm` names. `setrealm` is applied only once, and never to
     /// administrators.
     pub(crate) fn find(cx: &mut Context<'_>, params: &UserParams) -> Result<Self, Stop> {
-        let visitor = Self { identified: identify(cx, params)?, ..Self::nobody(cx) };
-        let login = match &visitor.identified {
-            Identified::NoUser => return Ok(visitor),
-            Identified::Known(user) => user.typed.clone(),
-            Identified::Unknown(user) | Identified::Ambiguous(user) => user.login.clone(),
+        let login_user = Self { resolution: identify(cx, params)?, ..Self::anonymous(cx) };
+        let login = match &login_user.resolution {
+            UserResolution::NoUser => return Ok(login_user),
+            UserResolution::Known(user) => user.submitted_login.clone(),
+            UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => user.login.clone(),
         };
-        let who = visitor.who();
+        let who = login_user.policy_subject();
         if who.realm.is_some_and(|realm| realm.as_str() == ADMIN_REALM) {
-            return Ok(visitor);
+            return Ok(login_user);
         }
         let Some(realm) = value(cx, &SETREALM, who)?.filter(|realm| !realm.trim().is_empty()) else {
-            return Ok(visitor);
+            return Ok(login_user);
         };
-        if who.realm == Some(&RealmName::folded(&realm)) {
-            return Ok(visitor);
+        if who.realm == Some(&RealmName::normalized(&realm)) {
+            return Ok(login_user);
         }
         let moved = UserParams { user: login, realm: Some(realm.into()), res_conf: params.res_conf.clone() };
-        Ok(Self { identified: identify(cx, &moved)?, ..visitor })
+        Ok(Self { resolution: identify(cx, &moved)?, ..login_user })
     }
 
     /// Like [`Self::find`], for a request that may answer a challenge.
@@ -129,10 +130,10 @@ impl Visitor {
     /// Some clients omit the realm when answering. For the client that opened the challenge, the name refers to the
     /// owner of the challenged token. For any other client it refers to the default realm, and must not authenticate a
     /// different user with the same name.
-    pub(crate) fn answering(
+    pub(crate) fn find_for_transaction(
         cx: &mut Context<'_>,
         params: &UserParams,
-        source: &Source,
+        source: &LoginSource,
         transaction: Option<&str>,
     ) -> Result<Self, Stop> {
         let names_user_only =
@@ -148,34 +149,34 @@ impl Visitor {
     }
 
     /// Records the user as the subject of this login.
-    pub(crate) fn note_login(&self, cx: &mut Context<'_>) {
+    pub(crate) fn record_login(&self, cx: &mut Context<'_>) {
         if let Some(user) = self.known() {
             let owners = user.owners();
-            cx.about.extend(owners.cloned().map(LoginSubject::User));
+            cx.subjects.extend(owners.cloned().map(LoginSubject::User));
         }
     }
 
     /// Returns the subject for policy matching.
-    pub(crate) fn who(&self) -> Who<'_> {
-        match &self.identified {
-            Identified::NoUser => Who { user: None, realm: self.default_realm.as_ref() },
-            Identified::Known(user) => Who::user(user),
-            Identified::Unknown(user) | Identified::Ambiguous(user) => {
+    pub(crate) fn policy_subject(&self) -> PolicyTarget<'_> {
+        match &self.resolution {
+            UserResolution::NoUser => PolicyTarget { user: None, realm: self.default_realm.as_ref() },
+            UserResolution::Known(user) => PolicyTarget::user(user),
+            UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => {
                 let realm = user.realm.as_ref();
                 let identity = Identity {
                     login: &user.login,
                     realm: realm.map(RealmName::as_str),
                     ..Identity::default()
                 };
-                Who { user: Some(identity), realm: realm.or(self.default_realm.as_ref()) }
+                PolicyTarget { user: Some(identity), realm: realm.or(self.default_realm.as_ref()) }
             }
         }
     }
 
     pub(super) fn known(&self) -> Option<&KnownUser> {
-        match &self.identified {
-            Identified::Known(user) => Some(user),
-            Identified::NoUser | Identified::Unknown(_) | Identified::Ambiguous(_) => None,
+        match &self.resolution {
+            UserResolution::Known(user) => Some(user),
+            UserResolution::NoUser | UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => None,
         }
     }
 }
@@ -183,7 +184,7 @@ impl Visitor {
 /// Returns the realm of a transaction opened by this client, if the user owns one of the challenged tokens.
 fn challenged_realm(
     cx: &mut Context<'_>,
-    source: &Source,
+    source: &LoginSource,
     transaction: &str,
     login: &str,
 ) -> Result<Option<RealmName>, Stop> {
@@ -195,13 +196,13 @@ fn challenged_realm(
         let Some(token) = cx.view.token(&challenge.record.serial) else { continue };
         let Some(owner) = &token.owner else { continue };
         // Let the resolver match the name, since it may accept several spellings.
-        let is_his = match user_by_login(cx, &owner.resolver, login)? {
+        let is_owner = match user_by_login(cx, &owner.resolver, login)? {
             UserLookup::Entry(entry) => entry.user_id == owner.user_id,
             // Fail in this realm, so that the failure does not count against a user of the same name in another.
             UserLookup::Unavailable => true,
             UserLookup::Absent => false,
         };
-        if is_his {
+        if is_owner {
             return Ok(origin::realm(cx, &challenge.id).or_else(|| realm_of_owner(cx, &token, owner)));
         }
     }
@@ -209,21 +210,21 @@ fn challenged_realm(
 }
 
 /// Returns true if the user may log in. If no policy uses `authorize`, only the account status is checked.
-pub(crate) fn may_log_in(cx: &mut Context<'_>, visitor: &Visitor) -> Result<bool, Stop> {
-    if let Some(user) = visitor.known()
+pub(crate) fn may_log_in(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<bool, Stop> {
+    if let Some(user) = login_user.known()
         && !account::allows(cx, user)?
     {
         return Ok(false);
     }
     let configuration = cx.view.configuration();
-    let is_limited = match visitor.signs_in_as_administrator {
+    let is_limited = match login_user.signs_in_as_administrator {
         true => configuration.policies.mentions_realm(&AUTHORIZE, ADMIN_REALM),
         false => configuration.policies.mentions(Scope::Authorization, AUTHORIZE.name),
     };
     if !is_limited {
         return Ok(true);
     }
-    if is_set(cx, &AUTHORIZE, visitor.who())? {
+    if is_set(cx, &AUTHORIZE, login_user.policy_subject())? {
         return Ok(true);
     }
     cx.note_failure(FailureReason::ClientNotAuthorized);
@@ -233,12 +234,12 @@ pub(crate) fn may_log_in(cx: &mut Context<'_>, visitor: &Visitor) -> Result<bool
 /// Rejects an accepted login if the user may not use that token. The token's counters are not rolled back.
 pub(crate) fn restrict_token(
     cx: &mut Context<'_>,
-    visitor: &Visitor,
+    login_user: &LoginUser,
     mut verdict: Verdict,
 ) -> Result<Verdict, Stop> {
     if verdict.accepted
         && let Some(used) = &verdict.token
-        && let Some(violated) = violated(cx, visitor, used)?
+        && let Some(violated) = policy_violation(cx, login_user, used)?
     {
         cx.audit.action_detail = violated.sentence().into();
         cx.audit.success = false;
@@ -249,12 +250,12 @@ pub(crate) fn restrict_token(
 }
 
 /// Returns the reason if a policy forbids the user from using this token.
-pub(super) fn violated(
+pub(super) fn policy_violation(
     cx: &mut Context<'_>,
-    visitor: &Visitor,
+    login_user: &LoginUser,
     used: &UsedToken,
 ) -> Result<Option<FailureReason>, Stop> {
-    if let Some(types) = visitor.value(cx, &TOKENTYPE)? {
+    if let Some(types) = login_user.value(cx, &TOKENTYPE)? {
         let mut allowed = words(&types).peekable();
         let fits =
             |allowed: &str| allowed == "*" || allowed.eq_ignore_ascii_case(used.token_type.stored_name());
@@ -262,41 +263,45 @@ pub(super) fn violated(
             return Ok(Some(FailureReason::TokenTypeNotAuthorized));
         }
     }
-    let Some(expression) = visitor.value(cx, &SERIAL)? else { return Ok(None) };
-    let search = Search::parse(&expression)
+    let Some(expression) = login_user.value(cx, &SERIAL)? else { return Ok(None) };
+    let search = UnanchoredRegex::parse(&expression)
         .map_err(|error| Refusal::Other(format!("policy action {}: {error}", SERIAL.name)))?;
-    Ok((!search.is_in(used.serial.as_str())).then_some(FailureReason::SerialNotAuthorized))
+    Ok((!search.is_match(used.serial.as_str())).then_some(FailureReason::SerialNotAuthorized))
 }
 
 /// Adds the details that policies allow the client to see. If the request has no user, the token's owner is used.
-pub(crate) fn tell(cx: &mut Context<'_>, visitor: &Visitor, mut verdict: Verdict) -> Result<Verdict, Stop> {
+pub(crate) fn add_detail(
+    cx: &mut Context<'_>,
+    login_user: &LoginUser,
+    mut verdict: Verdict,
+) -> Result<Verdict, Stop> {
     let used = verdict.token.take();
     let configuration = cx.view.configuration();
     // Details from an upstream server are passed through unchanged.
     if verdict.detail.is_some() || !configuration.policies.has_active(Scope::Authorization) {
         return Ok(verdict);
     }
-    let owner = match (&visitor.identified, &used) {
-        (Identified::NoUser, Some(used)) => match cx.view.token(&used.serial) {
-            Some(token) => known_owner(cx, &token)?,
+    let owner = match (&login_user.resolution, &used) {
+        (UserResolution::NoUser, Some(used)) => match cx.view.token(&used.serial) {
+            Some(token) => resolve_owner(cx, &token)?,
             None => None,
         },
         _ => None,
     };
-    let who = owner.as_ref().map_or_else(|| visitor.who(), Who::user);
+    let who = owner.as_ref().map_or_else(|| login_user.policy_subject(), PolicyTarget::user);
     if verdict.accepted && is_set(cx, &DETAIL_ON_SUCCESS, who)? {
-        let user = owner.as_ref().or_else(|| visitor.known());
-        verdict.detail = Some(LoginDetail::Success(success(user, used)));
+        let user = owner.as_ref().or_else(|| login_user.known());
+        verdict.detail = Some(LoginDetail::Success(success_detail(user, used)));
     } else if !verdict.accepted && is_set(cx, &DETAIL_ON_FAIL, who)? {
         verdict.detail = Some(LoginDetail::Failure(cx.audit.action_detail.to_string()));
     }
     Ok(verdict)
 }
 
-fn success(user: Option<&KnownUser>, used: Option<UsedToken>) -> SuccessDetail {
+fn success_detail(user: Option<&KnownUser>, used: Option<UsedToken>) -> SuccessDetail {
     let filled = |text: &str| Some(text.to_owned()).filter(|text| !text.is_empty());
     SuccessDetail {
-        realm: user.map(|user| user.realm_typed.clone()),
+        realm: user.map(|user| user.display_realm.clone()),
         user: user.map(|user| {
             let attributes = user.entry.attributes.iter();
             attributes.map(|(name, value)| (name.clone(), filled(value))).collect()

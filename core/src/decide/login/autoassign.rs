@@ -8,17 +8,17 @@ use crate::decide::login::validate::UsedToken;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::attempt::detail;
+use super::attempt::append_audit_detail;
 use super::enrollment::Enrollment;
-use super::fallback::is_password;
+use super::fallback::verify_password;
 use super::validate::{Check, Verdict};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::pin::{Split, store_pin};
-use crate::decide::policies::{Who, is_on, value};
-use crate::decide::tokens::enrollment_policies::{TokenPlace, limit_owned, limit_realms};
+use crate::decide::policies::{PolicyTarget, is_on, value};
+use crate::decide::tokens::enrollment_policies::{EnrollmentScope, check_owner_limits, check_realm_limits};
 use crate::decide::usage::last_access;
-use crate::decide::usage::limits::{Occasion, UsageLimits, find_obstacle};
+use crate::decide::usage::limits::{UsageContext, UsageLimits, find_unusable_reason};
 use crate::decide::usage::lock;
 use crate::decision::{Refusal, Stop};
 use crate::facts::Question;
@@ -30,7 +30,7 @@ use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, IndexKey, Key, Pin, Record, TokenType, TokenV1, UsageV1};
 use crate::secret::SecretText;
 use crate::settings::Settings;
-use crate::token::{Attempt, Proof, Verification, claim, is_accepted};
+use crate::token::{Attempt, Proof, Verification, autoassignment_query, is_accepted};
 use crate::user::{RealmName, Serial};
 
 /// Maximum number of unassigned tokens to try per login. If the realm has more, nothing is assigned. The request is
@@ -40,7 +40,7 @@ const TOKENS_MAX: usize = 10_000;
 const SERVERS_MAX: usize = 3;
 
 /// The token that matches the submitted OTP.
-struct Hit {
+struct TokenMatch {
     serial: Serial,
     token: Arc<TokenV1>,
     usage: Arc<UsageV1>,
@@ -51,7 +51,7 @@ struct Hit {
 
 /// Applies `autoassignment_without_password`: succeeds if the OTP matches exactly one unassigned token.
 pub(crate) fn by_otp(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<Verdict>, Stop> {
-    let who = Who::user(user);
+    let who = PolicyTarget::user(user);
     let names_token = check.serial.as_deref().is_some_and(|serial| !serial.is_empty());
     if names_token || !is_on(cx, &AUTOASSIGNMENT_WITHOUT_PASSWORD, who)? {
         return Ok(None);
@@ -61,8 +61,8 @@ pub(crate) fn by_otp(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> R
     }
     let from = value(cx, &AUTOASSIGNMENT_FROM_REALM, who)?;
     let from = from.as_deref().map(str::trim).filter(|realm| !realm.is_empty());
-    let realm = from.map_or_else(|| user.realm.clone(), RealmName::folded);
-    let Some(hit) = only_hit(cx, &realm, check, OtpPinMode::OnlyOtp) else { return Ok(None) };
+    let realm = from.map_or_else(|| user.realm.clone(), RealmName::normalized);
+    let Some(hit) = unique_match(cx, &realm, check, OtpPinMode::OnlyOtp) else { return Ok(None) };
     assign(cx, user, hit, Some(Pin::Unset))
 }
 
@@ -73,17 +73,17 @@ pub(crate) fn by_password(
     user: &KnownUser,
     check: &Check,
 ) -> Result<Option<Verdict>, Stop> {
-    let who = Who::user(user);
+    let who = PolicyTarget::user(user);
     if !is_on(cx, &AUTOASSIGNMENT, who)? {
         return Ok(None);
     }
-    let hit = match only_hit(cx, &user.realm, check, OtpPinMode::TokenPin) {
-        Some(hit) if is_password(cx, user, Some(&hit.pin))? => Some(hit),
+    let hit = match unique_match(cx, &user.realm, check, OtpPinMode::TokenPin) {
+        Some(hit) if verify_password(cx, user, Some(&hit.pin))? => Some(hit),
         Some(_) => {
             cx.note("not assigned: wrong user password");
             None
         }
-        None => remote_hit(cx, user, check)?,
+        None => remote_match(cx, user, check)?,
     };
     let Some(hit) = hit else { return Ok(None) };
     let pin = match is_on(cx, &IGNORE_AUTOASSIGNMENT_PIN, who)? {
@@ -110,17 +110,17 @@ fn unassigned(
     cx: &mut Context<'_>,
     realm: &RealmName,
     check: &Check,
-    is_tried: fn(TokenType) -> bool,
+    is_eligible: fn(TokenType) -> bool,
 ) -> Vec<(Serial, Arc<TokenV1>)> {
-    let wanted = check.token_type.as_deref().filter(|name| !name.is_empty()).map(TokenType::find);
+    let requested = check.token_type.as_deref().filter(|name| !name.is_empty()).map(TokenType::find);
     let mut found = Vec::new();
     for key in cx.view.index(&IndexKey::TokensInRealm(realm.clone())) {
         let Some(Record::Token(token)) = cx.view.unrecorded().record(&key).map(|slot| slot.record) else {
             continue;
         };
-        let fits = wanted.is_none_or(|wanted| wanted == Some(token.token_type));
+        let fits = requested.is_none_or(|requested| requested == Some(token.token_type));
         let Key::Token(serial) = key else { continue };
-        if token.owner.is_some() || !fits || !is_tried(token.token_type) {
+        if token.owner.is_some() || !fits || !is_eligible(token.token_type) {
             continue;
         }
         if found.len() == TOKENS_MAX {
@@ -133,26 +133,31 @@ fn unassigned(
 }
 
 /// Returns the unassigned token that matches the submitted OTP, or `None` unless exactly one does.
-fn only_hit(cx: &mut Context<'_>, realm: &RealmName, check: &Check, mode: OtpPinMode) -> Option<Hit> {
+fn unique_match(
+    cx: &mut Context<'_>,
+    realm: &RealmName,
+    check: &Check,
+    mode: OtpPinMode,
+) -> Option<TokenMatch> {
     let submitted = check.pass.as_ref()?;
     let configuration = cx.view.configuration();
     let settings = &configuration.settings;
-    let mut found: Option<Hit> = None;
+    let mut found: Option<TokenMatch> = None;
     for (serial, token) in unassigned(cx, realm, check, is_found_by_otp) {
         let parts = token.token_type.rules().split(&token, mode, settings.prepends_pin(), submitted.expose());
-        let Some((usage, proof)) = proven(cx, settings, (&serial, &token), parts.otp) else { continue };
+        let Some((usage, proof)) = verify_otp(cx, settings, (&serial, &token), parts.otp) else { continue };
         if found.is_some() {
             cx.note("not assigned: the OTP matches several tokens");
             return None;
         }
         let pin = SecretText::from(parts.pin);
-        found = Some(Hit { serial, token, usage, proof, pin });
+        found = Some(TokenMatch { serial, token, usage, proof, pin });
     }
-    unchanged(cx, found?)
+    require_unchanged(cx, found?)
 }
 
 /// Records the matched token as a precondition. Returns `None` if it has changed.
-fn unchanged(cx: &mut Context<'_>, hit: Hit) -> Option<Hit> {
+fn require_unchanged(cx: &mut Context<'_>, hit: TokenMatch) -> Option<TokenMatch> {
     let is_same = cx.view.token(&hit.serial).as_ref() == Some(&hit.token);
     (is_same && cx.view.usage(&hit.serial) == hit.usage).then_some(hit)
 }
@@ -161,18 +166,20 @@ fn unchanged(cx: &mut Context<'_>, hit: Hit) -> Option<Hit> {
 ///
 /// Servers are queried only if the password is correct. Tokens that would send the same query to the same server are
 /// interchangeable, so the first is assigned.
-fn remote_hit(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<Hit>, Stop> {
+fn remote_match(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<TokenMatch>, Stop> {
     let Some(submitted) = &check.pass else { return Ok(None) };
-    if !is_on(cx, &AUTOASSIGNMENT_FORWARD, Who::user(user))? {
+    if !is_on(cx, &AUTOASSIGNMENT_FORWARD, PolicyTarget::user(user))? {
         return Ok(None);
     }
     let configuration = cx.view.configuration();
     let settings = &configuration.settings;
-    let mut candidates: Vec<(Question, Hit)> = Vec::new();
+    let mut candidates: Vec<(Question, TokenMatch)> = Vec::new();
     for (serial, token) in unassigned(cx, &user.realm, check, |kind| kind == TokenType::Remote) {
         let Some(usage) = usable(cx, (&serial, &token)) else { continue };
         let owned = (&serial, &*token);
-        let Some(question) = claim(owned, cx.facts.keyring, settings, &user.typed, submitted) else {
+        let Some(question) =
+            autoassignment_query(owned, cx.facts.keyring, settings, &user.submitted_login, submitted)
+        else {
             continue;
         };
         if candidates.iter().any(|(known, _)| *known == question) {
@@ -185,16 +192,16 @@ fn remote_hit(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<O
         let (digits, prepends) = (token.digits, settings.prepends_pin());
         let parts = Split::by_mode(submitted.expose(), OtpPinMode::TokenPin, digits, prepends);
         let pin = SecretText::from(parts.pin);
-        candidates.push((question, Hit { serial, token, usage, proof: Proof::UNCOUNTED, pin }));
+        candidates.push((question, TokenMatch { serial, token, usage, proof: Proof::UNCOUNTED, pin }));
     }
     let mut claims = Vec::with_capacity(candidates.len());
     for (question, hit) in candidates {
-        if is_password(cx, user, Some(&hit.pin))? {
+        if verify_password(cx, user, Some(&hit.pin))? {
             claims.push((question, hit));
         }
     }
-    cx.ask_together(claims.iter().map(|(question, _)| question.clone()).collect())?;
-    let mut found: Option<Hit> = None;
+    cx.ask_all(claims.iter().map(|(question, _)| question.clone()).collect())?;
+    let mut found: Option<TokenMatch> = None;
     for (question, hit) in claims {
         if !is_accepted(cx.ask(question)?) {
             continue;
@@ -205,31 +212,31 @@ fn remote_hit(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<O
         }
         found = Some(hit);
     }
-    Ok(found.and_then(|hit| unchanged(cx, hit)))
+    Ok(found.and_then(|hit| require_unchanged(cx, hit)))
 }
 
 /// Returns the token's usage record if the token is usable.
 fn usable(cx: &Context<'_>, (serial, token): (&Serial, &TokenV1)) -> Option<Arc<UsageV1>> {
     let usage = cx.view.unrecorded().usage(serial);
-    let occasion = Occasion { now: cx.facts.now, realm: None, entry: EntryPoint::Validate };
-    matches!(find_obstacle(token, &usage, occasion), Ok(None)).then_some(usage)
+    let usage_context = UsageContext { now: cx.facts.now, realm: None, entry: EntryPoint::Validate };
+    matches!(find_unusable_reason(token, &usage, usage_context), Ok(None)).then_some(usage)
 }
 
 /// Verifies an OTP against a token. Returns `None` if it does not match or the token is unusable.
-fn proven(
+fn verify_otp(
     cx: &Context<'_>,
     settings: &Settings,
     (serial, token): (&Serial, &TokenV1),
     otp: &str,
 ) -> Option<(Arc<UsageV1>, Proof)> {
     let usage = usable(cx, (serial, token))?;
-    let otp = token.token_type.rules().read_otp(otp);
-    let attempt = Attempt::alone((serial, token, &usage), otp.expose(), &cx.facts, settings);
+    let otp = token.token_type.rules().normalize_otp(otp);
+    let attempt = Attempt::standalone((serial, token, &usage), otp.expose(), &cx.facts, settings);
     match token.token_type.rules().verify(&attempt) {
         Ok(Verification::Accepted(proof)) => Some((usage, proof)),
         Ok(
             Verification::Refused(_)
-            | Verification::Asked(_)
+            | Verification::Challenged(_)
             | Verification::Declined { .. }
             | Verification::Rejected { .. },
         )
@@ -241,10 +248,10 @@ fn proven(
 fn assign(
     cx: &mut Context<'_>,
     user: &KnownUser,
-    hit: Hit,
+    hit: TokenMatch,
     pin: Option<Pin>,
 ) -> Result<Option<Verdict>, Stop> {
-    let Hit { serial, token, usage, proof, .. } = hit;
+    let TokenMatch { serial, token, usage, proof, .. } = hit;
     let realms = vec![user.realm.clone()];
     if let Err(stop) = within_limits(cx, user, &serial, token.token_type, &realms) {
         return match stop {
@@ -265,13 +272,16 @@ fn assign(
     lock::clear(&mut usage);
     let limits = UsageLimits::of(&token.info).map_err(|fault| Refusal::Other(fault.to_string()))?;
     limits.count_success(&mut usage);
-    if let Some(stamp) = last_access::stamp(&cx.view.configuration().settings, cx.facts.now) {
+    if let Some(stamp) = last_access::timestamp(&cx.view.configuration().settings, cx.facts.now) {
         usage.last_match_at = Some(stamp);
         usage.last_success_at = Some(stamp);
     }
     cx.audit.success = true;
-    let used = UsedToken::noted(cx, &serial, token.token_type);
-    detail(cx, &format!("token {serial} was assigned to user '{}'@'{}'", user.login, user.realm));
+    let used = UsedToken::record(cx, &serial, token.token_type);
+    append_audit_detail(
+        cx,
+        &format!("token {serial} was assigned to user '{}'@'{}'", user.login, user.realm),
+    );
     cx.view.put_token(&serial, token);
     cx.view.put_usage(&serial, usage);
     Ok(Some(Verdict { accepted: true, token: Some(used), ..Verdict::default() }))
@@ -284,7 +294,7 @@ fn within_limits(
     token_type: TokenType,
     realms: &[RealmName],
 ) -> Result<(), Stop> {
-    let place = TokenPlace::of(cx, Some(user), &UserParams::default());
-    limit_owned(cx, &place, &BTreeMap::from([(serial.clone(), token_type)]))?;
-    limit_realms(cx, &place, &BTreeSet::from([serial.clone()]), realms)
+    let scope = EnrollmentScope::of(cx, Some(user), &UserParams::default());
+    check_owner_limits(cx, &scope, &BTreeMap::from([(serial.clone(), token_type)]))?;
+    check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), realms)
 }

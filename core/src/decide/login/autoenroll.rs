@@ -4,25 +4,25 @@ mod device;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::attempt::detail;
-use super::enrollment::{Enrollment, Owned};
-use super::fallback::is_password;
+use super::attempt::append_audit_detail;
+use super::enrollment::{Enrollment, TokenOwnership};
+use super::fallback::verify_password;
 use super::validate::{Check, UsedToken, Verdict};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::authentication::AuthContext;
 use crate::decide::challenge;
-use crate::decide::challenge::ToChallenge;
+use crate::decide::challenge::TokenToChallenge;
 use crate::decide::directory::account;
 use crate::decide::directory::user::{KnownUser, UserParams};
-use crate::decide::messages::outbox::tell_pin;
-use crate::decide::messages::wording::notifier;
-use crate::decide::policies::{Who, known_owner, value};
+use crate::decide::messages::compose::notifier;
+use crate::decide::messages::outbox::send_pin_email;
+use crate::decide::policies::{PolicyTarget, resolve_owner, value};
 use crate::decide::tokens::enroll::{new_draft, store};
 use crate::decide::tokens::enrollment_policies::{
-    StoredAs, TokenPlace, limit_owned, limit_realms, mailed_pin, stored_pin,
+    EnrollmentScope, PinStorage, check_owner_limits, check_realm_limits, mailed_pin, stored_pin,
 };
-use crate::decide::tokens::pending::Origin;
+use crate::decide::tokens::pending::EnrollmentOrigin;
 use crate::decision::Stop;
 use crate::policy::catalogue::enrollment::AUTOENROLLMENT;
 use crate::policy::value::words;
@@ -38,9 +38,9 @@ pub(crate) fn by_password(
     cx: &mut Context<'_>,
     user: &KnownUser,
     check: &Check,
-    owned: Owned,
+    owned: TokenOwnership,
 ) -> Result<Option<Verdict>, Stop> {
-    let Some(types) = offered(cx, user, owned)? else { return Ok(None) };
+    let Some(types) = offered_types(cx, user, owned)? else { return Ok(None) };
     let auth = AuthContext::new(cx, &check.source, Some(user));
     let Some(init) = types.into_iter().find_map(|token_type| init(user, token_type)) else {
         cx.note_failure(FailureReason::NoEnrollmentAddress);
@@ -52,15 +52,15 @@ pub(crate) fn by_password(
     {
         return Ok(Some(verdict));
     }
-    if !is_password(cx, user, Some(password))? {
+    if !verify_password(cx, user, Some(password))? {
         cx.note_failure(FailureReason::WrongPassword);
         return Ok(Some(Verdict::default()));
     }
-    if is_device(init.wanted_type()?) {
+    if is_device(init.requested_type()?) {
         return device::begin(cx, user, &check.source, &init, password).map(Some);
     }
     let token = enroll(cx, user, &init, password)?;
-    challenged(cx, auth, &token, &check.options).map(Some)
+    challenge_new_token(cx, auth, &token, &check.options).map(Some)
 }
 
 /// Handles a request that has only a transaction id, if the token's enrollment was started by a login.
@@ -69,17 +69,18 @@ pub(super) fn by_transaction(
     auth: AuthContext<'_>,
     serial: &Serial,
     transaction: &str,
-    typed: &SecretText,
+    submitted: &SecretText,
 ) -> Result<Option<Verdict>, Stop> {
-    let Some(token) = cx.view.token(serial).filter(|token| Origin::Login.has_begun(token)) else {
+    let Some(token) = cx.view.token(serial).filter(|token| EnrollmentOrigin::Login.is_origin_of(token))
+    else {
         return Ok(None);
     };
-    let Some(user) = known_owner(cx, &token)? else { return Ok(None) };
+    let Some(user) = resolve_owner(cx, &token)? else { return Ok(None) };
     cx.note_login_with(serial);
     if !account::allows(cx, &user)? {
         return Ok(Some(Verdict::default()));
     }
-    device::answer(cx, AuthContext { user: Some(&user), ..auth }, transaction, typed)
+    device::answer(cx, AuthContext { user: Some(&user), ..auth }, transaction, submitted)
 }
 
 /// Returns true if the user has to set up a device, instead of being sent a code.
@@ -87,27 +88,35 @@ const fn is_device(token_type: TokenType) -> bool {
     matches!(token_type, TokenType::Totp | TokenType::Fido2)
 }
 
-fn challenged(
+fn challenge_new_token(
     cx: &mut Context<'_>,
     auth: AuthContext<'_>,
-    token: &ToChallenge,
+    token: &TokenToChallenge,
     options: &BTreeMap<String, String>,
 ) -> Result<Verdict, Stop> {
     let challenge = challenge::create(cx, std::slice::from_ref(token), auth, options)?;
-    let used = UsedToken::noted(cx, &token.serial, token.token.token_type);
-    detail(cx, "enrolled automatically, challenge created");
+    let used = UsedToken::record(cx, &token.serial, token.token.token_type);
+    append_audit_detail(cx, "enrolled automatically, challenge created");
     Ok(Verdict { challenge: Some(challenge), token: Some(used), ..Verdict::default() })
 }
 
 /// Returns true if auto-enrollment applies to the user.
-pub(super) fn is_on(cx: &mut Context<'_>, user: &KnownUser, owned: Owned) -> Result<bool, Stop> {
-    Ok(offered(cx, user, owned)?.is_some())
+pub(super) fn is_enabled(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    owned: TokenOwnership,
+) -> Result<bool, Stop> {
+    Ok(offered_types(cx, user, owned)?.is_some())
 }
 
 /// Returns the token types that a policy offers to the user.
-fn offered(cx: &mut Context<'_>, user: &KnownUser, owned: Owned) -> Result<Option<Vec<TokenType>>, Stop> {
-    let Some(written) = value(cx, &AUTOENROLLMENT, Who::user(user))? else { return Ok(None) };
-    Ok(if owned.permits(cx, user, &AUTOENROLLMENT)? { wanted(&written) } else { None })
+fn offered_types(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    owned: TokenOwnership,
+) -> Result<Option<Vec<TokenType>>, Stop> {
+    let Some(list) = value(cx, &AUTOENROLLMENT, PolicyTarget::user(user))? else { return Ok(None) };
+    Ok(if owned.permits(cx, user, &AUTOENROLLMENT)? { parse_types(&list) } else { None })
 }
 
 /// Returns true if an enrollment started at login may be completed, which it may not if the user has since gained a
@@ -117,9 +126,9 @@ pub(crate) fn may_finish(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool,
 }
 
 /// Parses the token types in order of preference. An unknown name yields `None`, which disables the policy.
-fn wanted(written: &str) -> Option<Vec<TokenType>> {
+fn parse_types(list: &str) -> Option<Vec<TokenType>> {
     let mut types = Vec::new();
-    for word in words(written) {
+    for word in words(list) {
         match word {
             "*" => types.extend([TokenType::Sms, TokenType::Email]),
             "sms" => types.push(TokenType::Sms),
@@ -161,26 +170,26 @@ fn enroll(
     user: &KnownUser,
     init: &Init,
     password: &SecretText,
-) -> Result<ToChallenge, Stop> {
-    let token_type = init.wanted_type()?;
+) -> Result<TokenToChallenge, Stop> {
+    let token_type = init.requested_type()?;
     let configuration = cx.view.configuration();
     let serial = serial::generate(&mut cx.view, &mut cx.random, token_type, None)?;
-    let place = TokenPlace::of(cx, Some(user), &UserParams::default());
+    let scope = EnrollmentScope::of(cx, Some(user), &UserParams::default());
     let mut draft = new_draft(&serial, token_type, &configuration.settings, cx.facts.now);
     draft.token.description = format!("auto enrolled for {}@{}", user.login, user.realm).into();
     draft.token.owner = Some(user.owner.clone());
     draft.token.realms = vec![user.realm.clone()];
-    limit_owned(cx, &place, &BTreeMap::from([(serial.clone(), token_type)]))?;
-    limit_realms(cx, &place, &BTreeSet::from([serial.clone()]), &draft.token.realms)?;
-    let stored_as = StoredAs { reversible: false, realms: &draft.token.realms };
+    check_owner_limits(cx, &scope, &BTreeMap::from([(serial.clone(), token_type)]))?;
+    check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &draft.token.realms)?;
+    let stored_as = PinStorage { reversible: false, realms: &draft.token.realms };
     draft.token.pin = match notifier(cx, user)? {
-        None => stored_pin(cx, &place, &serial, password, stored_as)?,
+        None => stored_pin(cx, &scope, &serial, password, stored_as)?,
         Some(provider) => {
-            let pin = mailed_pin(cx, &place)?;
-            tell_pin(cx, provider, user, (&serial, &pin))?;
-            stored_pin(cx, &place, &serial, &pin, stored_as)?
+            let pin = mailed_pin(cx, &scope)?;
+            send_pin_email(cx, provider, user, (&serial, &pin))?;
+            stored_pin(cx, &scope, &serial, &pin, stored_as)?
         }
     };
     token_type.rules().enroll(cx, init, &mut draft)?;
-    Ok(ToChallenge { token: store(cx, draft)?, serial, posed: None })
+    Ok(TokenToChallenge { token: store(cx, draft)?, serial, prepared: None })
 }

@@ -2,21 +2,21 @@
 //!
 //! Follows the login path as far as possible without a PIN or OTP, and changes nothing.
 
-use super::authorize::{Visitor, may_log_in, violated};
+use super::authorize::{LoginUser, may_log_in, policy_violation};
 use super::enrollment::Enrollment;
 use super::fallback::rules_without_token;
 use super::forward::is_forwarded;
 use super::validate::UsedToken;
 use crate::context::{Context, Request};
-use crate::decide::directory::account::Barred;
-use crate::decide::directory::user::{Identified, KnownUser, UserParams, tokens_of};
-use crate::decide::policies::client;
-use crate::decide::rights::{denied_user, granted, require};
-use crate::decide::tokens::first_code::is_awaited;
-use crate::decide::usage::limits::{Obstacle, Occasion, find_obstacle};
+use crate::decide::directory::account::BlockReason;
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, tokens_of};
+use crate::decide::policies::parse_client;
+use crate::decide::rights::{denied_user, granted_realms, require};
+use crate::decide::tokens::verify_enrollment::is_unverified;
+use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
 use crate::decide::usage::lock::Lock;
 use crate::decision::{Refusal, Stop};
-use crate::facts::is_key;
+use crate::facts::is_api_key;
 use crate::policy::catalogue::access::VIEW;
 use crate::policy::catalogue::admin;
 use crate::record::EntryPoint;
@@ -37,7 +37,7 @@ pub struct Diagnose {
 ///
 /// Variants are ordered by how close the token is to working. With several tokens, the lowest variant is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Reason {
+pub enum DiagnosisReason {
     /// No problem: the correct PIN and OTP will be accepted.
     Ready,
     /// Locked after too many wrong PINs or OTPs.
@@ -50,13 +50,13 @@ pub enum Reason {
     /// The token has not been confirmed with a first code.
     Unconfirmed,
     /// The phone or security key was never paired.
-    Unconnected,
+    Unpaired,
     /// A policy does not let the user log in with this token.
     TokenForbidden,
     /// The token is restricted to a different entry point.
     OutOfScope,
     /// The token's limits cannot be parsed, or its forward target no longer exists.
-    Damaged,
+    Corrupt,
     /// The user has no token for this realm.
     NoToken,
     /// A policy does not let the user log in.
@@ -68,14 +68,14 @@ pub enum Reason {
     /// Several users share the login name.
     AmbiguousUser,
     /// A resolver is unavailable, so the result may be incomplete.
-    SilentStore,
+    ResolverUnavailable,
     /// Active Directory has disabled the account.
     AccountDisabled,
     /// The account has expired in Active Directory.
     AccountExpired,
 }
 
-impl Reason {
+impl DiagnosisReason {
     /// Returns the name used in replies.
     #[must_use]
     pub const fn name(self) -> &'static str {
@@ -87,42 +87,42 @@ impl Reason {
             Self::NotYetValid => "not_yet_valid",
             Self::Disabled => "disabled",
             Self::Unconfirmed => "unconfirmed",
-            Self::Unconnected => "unconnected",
+            Self::Unpaired => "unconnected",
             Self::TokenForbidden => "token_forbidden",
             Self::OutOfScope => "out_of_scope",
-            Self::Damaged => "damaged",
+            Self::Corrupt => "damaged",
             Self::NoToken => "no_token",
             Self::UserForbidden => "user_forbidden",
             Self::Forwarded => "forwarded",
             Self::UnknownUser => "unknown_user",
             Self::AmbiguousUser => "ambiguous_user",
-            Self::SilentStore => "silent_store",
+            Self::ResolverUnavailable => "silent_store",
             Self::AccountDisabled => "account_disabled",
             Self::AccountExpired => "account_expired",
         }
     }
 }
 
-impl From<Obstacle> for Reason {
-    fn from(obstacle: Obstacle) -> Self {
+impl From<UnusableReason> for DiagnosisReason {
+    fn from(obstacle: UnusableReason) -> Self {
         match obstacle {
-            Obstacle::Inactive => Self::Disabled,
-            Obstacle::Locked => Self::Locked,
-            Obstacle::RealmMismatch | Obstacle::OutOfScope => Self::OutOfScope,
-            Obstacle::NotYetValid => Self::NotYetValid,
-            Obstacle::CountExceeded | Obstacle::SuccessCountExceeded => Self::UsedUp,
-            Obstacle::Expired => Self::Expired,
+            UnusableReason::Inactive => Self::Disabled,
+            UnusableReason::Locked => Self::Locked,
+            UnusableReason::RealmMismatch | UnusableReason::OutOfScope => Self::OutOfScope,
+            UnusableReason::NotYetValid => Self::NotYetValid,
+            UnusableReason::CountExceeded | UnusableReason::SuccessCountExceeded => Self::UsedUp,
+            UnusableReason::Expired => Self::Expired,
         }
     }
 }
 
-impl From<Barred> for Reason {
-    fn from(barred: Barred) -> Self {
+impl From<BlockReason> for DiagnosisReason {
+    fn from(barred: BlockReason) -> Self {
         match barred {
-            Barred::Disabled => Self::AccountDisabled,
-            Barred::Expired => Self::AccountExpired,
-            Barred::Deleted => Self::UnknownUser,
-            Barred::Unverified => Self::SilentStore,
+            BlockReason::Disabled => Self::AccountDisabled,
+            BlockReason::Expired => Self::AccountExpired,
+            BlockReason::Deleted => Self::UnknownUser,
+            BlockReason::Unverified => Self::ResolverUnavailable,
         }
     }
 }
@@ -132,7 +132,7 @@ pub struct DiagnosedToken {
     pub serial: Serial,
     pub token_type: TokenType,
     pub description: Box<str>,
-    pub reason: Reason,
+    pub reason: DiagnosisReason,
     /// When the lock expires, if it is temporary.
     pub locked_until: Option<UnixMillis>,
 }
@@ -143,13 +143,13 @@ pub struct Diagnosis {
     pub login: String,
     /// The realm the user logs in to, if there is one.
     pub realm: Option<RealmName>,
-    pub reason: Reason,
+    pub reason: DiagnosisReason,
     /// The settings and policy actions that let this user log in despite being unknown or having no token.
     pub rules: Vec<&'static str>,
     /// The user's tokens for this realm, ordered by serial.
     pub tokens: Vec<DiagnosedToken>,
     /// Whether the caller may view the audit log, and therefore the last login.
-    pub sees_trail: bool,
+    pub can_view_audit_log: bool,
 }
 
 impl Request for Diagnose {
@@ -157,19 +157,19 @@ impl Request for Diagnose {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Diagnosis, Stop> {
         let address = self.client.as_deref().unwrap_or_default().trim();
-        client(address)?;
+        parse_client(address)?;
         // Any permission on a realm's tokens implies permission to list them.
-        let granted = granted(cx, &[])?;
-        let sees_trail = sees_trail(cx)?;
-        cx.imagined_client = Some(address.to_owned());
-        let visitor = Visitor::find(cx, &self.user)?;
-        if visitor.identified == Identified::NoUser {
+        let granted = granted_realms(cx, &[])?;
+        let sees_trail = can_view_audit_log(cx)?;
+        cx.simulated_client = Some(address.to_owned());
+        let login_user = LoginUser::find(cx, &self.user)?;
+        if login_user.resolution == UserResolution::NoUser {
             return Err(Refusal::MissingParameter("user").into());
         }
-        if !granted.has_user(cx, &self.user, &visitor.identified) {
+        if !granted.has_user(cx, &self.user, &login_user.resolution) {
             return Err(denied_user(&admin::SHOW, &self.user));
         }
-        let diagnosis = Diagnosis { sees_trail, ..diagnose(cx, &visitor)? };
+        let diagnosis = Diagnosis { can_view_audit_log: sees_trail, ..diagnose(cx, &login_user)? };
         cx.audit.action_detail = diagnosis.reason.name().into();
         cx.audit.success = true;
         Ok(diagnosis)
@@ -177,8 +177,8 @@ impl Request for Diagnose {
 }
 
 /// Returns true if the caller may view the audit log. Always false for API keys, whose scopes may exclude it.
-fn sees_trail(cx: &mut Context<'_>) -> Result<bool, Stop> {
-    if cx.facts.caller.administrator.as_ref().is_some_and(is_key) {
+fn can_view_audit_log(cx: &mut Context<'_>) -> Result<bool, Stop> {
+    if cx.facts.caller.administrator.as_ref().is_some_and(is_api_key) {
         return Ok(false);
     }
     match require(cx, &VIEW) {
@@ -188,49 +188,53 @@ fn sees_trail(cx: &mut Context<'_>) -> Result<bool, Stop> {
     }
 }
 
-fn diagnose(cx: &mut Context<'_>, visitor: &Visitor) -> Result<Diagnosis, Stop> {
-    let (login, realm) = match &visitor.identified {
-        Identified::Known(user) => (user.login.clone(), Some(user.realm.clone())),
-        Identified::Unknown(user) | Identified::Ambiguous(user) => (user.login.clone(), user.realm.clone()),
-        Identified::NoUser => (String::new(), None),
+fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<Diagnosis, Stop> {
+    let (login, realm) = match &login_user.resolution {
+        UserResolution::Known(user) => (user.login.clone(), Some(user.realm.clone())),
+        UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => {
+            (user.login.clone(), user.realm.clone())
+        }
+        UserResolution::NoUser => (String::new(), None),
     };
     let mut rules = Vec::new();
     let mut tokens = Vec::new();
-    let reason = match &visitor.identified {
-        Identified::Known(user) => {
-            tokens = tokens_found(cx, visitor, user)?;
+    let reason = match &login_user.resolution {
+        UserResolution::Known(user) => {
+            tokens = diagnose_tokens(cx, login_user, user)?;
             let nearest = tokens.iter().map(|token| token.reason).min();
-            if let Some(barred) = Barred::of_user(cx, user)? {
+            if let Some(barred) = BlockReason::of_user(cx, user)? {
                 barred.into()
-            } else if !may_log_in(cx, visitor)? {
-                Reason::UserForbidden
+            } else if !may_log_in(cx, login_user)? {
+                DiagnosisReason::UserForbidden
             } else if is_forwarded(cx, user)? {
-                Reason::Forwarded
+                DiagnosisReason::Forwarded
             } else if let Some(nearest) = nearest {
                 nearest
-            } else if cx.store_is_silent {
-                Reason::SilentStore
+            } else if cx.resolver_unavailable {
+                DiagnosisReason::ResolverUnavailable
             } else {
                 let owned = Enrollment::of(cx, user)?.any;
                 rules = rules_without_token(cx, user, owned)?;
-                Reason::NoToken
+                DiagnosisReason::NoToken
             }
         }
-        Identified::Ambiguous(_) => Reason::AmbiguousUser,
-        Identified::Unknown(_) | Identified::NoUser if cx.store_is_silent => Reason::SilentStore,
-        Identified::Unknown(_) | Identified::NoUser => {
-            if cx.view.configuration().settings.passes_unknown_users() && may_log_in(cx, visitor)? {
+        UserResolution::Ambiguous(_) => DiagnosisReason::AmbiguousUser,
+        UserResolution::Unknown(_) | UserResolution::NoUser if cx.resolver_unavailable => {
+            DiagnosisReason::ResolverUnavailable
+        }
+        UserResolution::Unknown(_) | UserResolution::NoUser => {
+            if cx.view.configuration().settings.passes_unknown_users() && may_log_in(cx, login_user)? {
                 rules.push("PassOnUserNotFound");
             }
-            Reason::UnknownUser
+            DiagnosisReason::UnknownUser
         }
     };
-    Ok(Diagnosis { login, realm, reason, rules, tokens, sees_trail: false })
+    Ok(Diagnosis { login, realm, reason, rules, tokens, can_view_audit_log: false })
 }
 
-fn tokens_found(
+fn diagnose_tokens(
     cx: &mut Context<'_>,
-    visitor: &Visitor,
+    login_user: &LoginUser,
     user: &KnownUser,
 ) -> Result<Vec<DiagnosedToken>, Stop> {
     let now = cx.facts.now;
@@ -239,17 +243,19 @@ fn tokens_found(
         let Some(token) = cx.view.token(&serial) else { continue };
         let usage = cx.view.usage(&serial);
         let used = UsedToken { serial, token_type: token.token_type };
-        let occasion = Occasion { now, realm: Some(&user.realm), entry: EntryPoint::Validate };
-        let reason = match find_obstacle(&token, &usage, occasion) {
-            Ok(Some(Obstacle::Inactive) | None) if !token.token_type.rules().is_connected(&token.info) => {
-                Reason::Unconnected
+        let usage_context = UsageContext { now, realm: Some(&user.realm), entry: EntryPoint::Validate };
+        let reason = match find_unusable_reason(&token, &usage, usage_context) {
+            Ok(Some(UnusableReason::Inactive) | None)
+                if !token.token_type.rules().is_connected(&token.info) =>
+            {
+                DiagnosisReason::Unpaired
             }
-            Ok(Some(Obstacle::Inactive)) if is_awaited(&token.info) => Reason::Unconfirmed,
+            Ok(Some(UnusableReason::Inactive)) if is_unverified(&token.info) => DiagnosisReason::Unconfirmed,
             Ok(Some(obstacle)) => obstacle.into(),
-            Ok(None) if forward::find(cx, &token).is_err() => Reason::Damaged,
-            Ok(None) if violated(cx, visitor, &used)?.is_some() => Reason::TokenForbidden,
-            Ok(None) => Reason::Ready,
-            Err(_) => Reason::Damaged,
+            Ok(None) if forward::find(cx, &token).is_err() => DiagnosisReason::Corrupt,
+            Ok(None) if policy_violation(cx, login_user, &used)?.is_some() => DiagnosisReason::TokenForbidden,
+            Ok(None) => DiagnosisReason::Ready,
+            Err(_) => DiagnosisReason::Corrupt,
         };
         tokens.push(DiagnosedToken {
             serial: used.serial,
@@ -287,7 +293,7 @@ mod tests {
     }
 
     /// Applies `change` to token A1 and returns the reasons for alice and her tokens.
-    fn after(change: impl FnOnce(&mut TokenV1)) -> (Reason, Vec<Reason>) {
+    fn diagnose_after(change: impl FnOnce(&mut TokenV1)) -> (DiagnosisReason, Vec<DiagnosisReason>) {
         let mut state = state();
         state.change_token("A1", change);
         let found = why(&mut state, "alice", "");
@@ -295,21 +301,21 @@ mod tests {
     }
 
     #[test]
-    fn each_state_of_the_only_token_is_a_reason() {
+    fn each_token_state_maps_to_a_reason() {
         let info = |key: &'static str, value: &'static str| {
-            after(move |token| {
+            diagnose_after(move |token| {
                 token.info.insert(key.into(), InfoValue::Text(value.into()));
             })
         };
         for (found, expected) in [
-            (after(|_| {}), Reason::Ready),
-            (after(|token| token.active = false), Reason::Disabled),
+            (diagnose_after(|_| {}), DiagnosisReason::Ready),
+            (diagnose_after(|token| token.active = false), DiagnosisReason::Disabled),
             // A token with a failure limit of zero is locked.
-            (after(|token| token.fail_count_max = 0), Reason::Locked),
-            (info("validity_period_end", "01/01/20 00:00"), Reason::Expired),
-            (info("validity_period_start", "01/01/60 00:00"), Reason::NotYetValid),
-            (info("validity_period_end", "soon"), Reason::Damaged),
-            (info("scope", r#"{"path":["userservice"]}"#), Reason::OutOfScope),
+            (diagnose_after(|token| token.fail_count_max = 0), DiagnosisReason::Locked),
+            (info("validity_period_end", "01/01/20 00:00"), DiagnosisReason::Expired),
+            (info("validity_period_start", "01/01/60 00:00"), DiagnosisReason::NotYetValid),
+            (info("validity_period_end", "soon"), DiagnosisReason::Corrupt),
+            (info("scope", r#"{"path":["userservice"]}"#), DiagnosisReason::OutOfScope),
         ] {
             assert_eq!(found, (expected, vec![expected]));
         }
@@ -318,26 +324,26 @@ mod tests {
             token.info.insert("count_auth_max".into(), InfoValue::Integer(3));
         });
         state.change_usage("A1", |usage| usage.count_auth = Some(3));
-        assert_eq!(why(&mut state, "alice", "").reason, Reason::UsedUp);
+        assert_eq!(why(&mut state, "alice", "").reason, DiagnosisReason::UsedUp);
     }
 
     #[test]
-    fn the_token_that_is_closest_to_working_counts() {
+    fn reports_the_token_closest_to_working() {
         let mut state = state();
         state.change_token("A1", |token| token.active = false);
         add_token(&mut state, "A2", Some(("staff", "u1")), &["corp"]);
-        assert_eq!(why(&mut state, "alice", "").reason, Reason::Ready);
+        assert_eq!(why(&mut state, "alice", "").reason, DiagnosisReason::Ready);
         state.change_usage("A2", |usage| usage.fail_count = 10);
         let found = why(&mut state, "alice", "");
-        assert_eq!((found.reason, &*found.login), (Reason::Locked, "alice"));
+        assert_eq!((found.reason, &*found.login), (DiagnosisReason::Locked, "alice"));
         assert_eq!(found.realm, Some(RealmName::from("corp")));
     }
 
     #[test]
-    fn users_without_a_token_may_have_another_way_in() {
+    fn reports_fallback_rules_for_users_without_a_token() {
         let mut state = state();
         let found = why(&mut state, "bob", "");
-        assert_eq!((found.reason, found.rules), (Reason::NoToken, vec![]));
+        assert_eq!((found.reason, found.rules), (DiagnosisReason::NoToken, vec![]));
         add_policy(&mut state, "p", "authentication", "passthru", "corp");
         assert_eq!(why(&mut state, "bob", "").rules, ["passthru"]);
         state.set("PassOnUserNoToken", "True");
@@ -348,15 +354,15 @@ mod tests {
         );
 
         let found = why(&mut state, "eve", "");
-        assert_eq!((found.reason, found.rules), (Reason::UnknownUser, vec![]));
+        assert_eq!((found.reason, found.rules), (DiagnosisReason::UnknownUser, vec![]));
         state.set("PassOnUserNotFound", "True");
         assert_eq!(why(&mut state, "eve", "").rules, ["PassOnUserNotFound"]);
         state.unavailable.insert(TestState::spec("staff"));
-        assert_eq!(why(&mut state, "eve", "").reason, Reason::SilentStore);
+        assert_eq!(why(&mut state, "eve", "").reason, DiagnosisReason::ResolverUnavailable);
     }
 
     #[test]
-    fn policies_count_as_for_a_login_from_the_address() {
+    fn policies_are_evaluated_for_the_given_client() {
         let mut state = state();
         let policy = |action: &str| {
             Record::Policy(Arc::new(PolicyV1 {
@@ -368,32 +374,32 @@ mod tests {
             }))
         };
         state.put(Key::Policy(PolicyName::from("vpn")), policy("authorize"));
-        assert_eq!(why(&mut state, "alice", "10.1.2.3").reason, Reason::Ready);
-        assert_eq!(why(&mut state, "alice", "192.0.2.1").reason, Reason::UserForbidden);
-        assert_eq!(why(&mut state, "alice", "").reason, Reason::Ready);
+        assert_eq!(why(&mut state, "alice", "10.1.2.3").reason, DiagnosisReason::Ready);
+        assert_eq!(why(&mut state, "alice", "192.0.2.1").reason, DiagnosisReason::UserForbidden);
+        assert_eq!(why(&mut state, "alice", "").reason, DiagnosisReason::Ready);
         state.put(Key::Policy(PolicyName::from("vpn")), policy("tokentype=totp"));
-        assert_eq!(why(&mut state, "alice", "10.1.2.3").reason, Reason::TokenForbidden);
-        assert_eq!(why(&mut state, "alice", "").reason, Reason::TokenForbidden);
-        assert_eq!(why(&mut state, "alice", "192.0.2.1").reason, Reason::Ready);
+        assert_eq!(why(&mut state, "alice", "10.1.2.3").reason, DiagnosisReason::TokenForbidden);
+        assert_eq!(why(&mut state, "alice", "").reason, DiagnosisReason::TokenForbidden);
+        assert_eq!(why(&mut state, "alice", "192.0.2.1").reason, DiagnosisReason::Ready);
         let request = Diagnose { user: UserParams::login("alice"), client: Some("vpn".to_owned()) };
         assert!(matches!(state.run(&request), Err(Refusal::Other(text)) if text.contains("'vpn'")));
         assert_eq!(state.run(&Diagnose::default()), Err(Refusal::MissingParameter("user")));
     }
 
     #[test]
-    fn rights_are_those_in_the_realm_of_the_user() {
+    fn requires_permission_in_the_users_realm() {
         let mut state = state();
         add_admins(&mut state);
         state.caller.administrator = Some(root());
-        assert!(why(&mut state, "alice", "").sees_trail);
+        assert!(why(&mut state, "alice", "").can_view_audit_log);
         add_policy_for(&mut state, "a", "audit", "view", "eve");
-        assert!(!why(&mut state, "alice", "").sees_trail);
+        assert!(!why(&mut state, "alice", "").can_view_audit_log);
         add_policy(&mut state, "p", "admin", "enable", "lab");
         let request = |login| Diagnose { user: UserParams::login(login), client: None };
         assert!(matches!(state.run(&request("alice")), Err(Refusal::NotAllowed(_))));
         assert!(matches!(state.run(&request("nobody")), Err(Refusal::NotAllowed(_))));
         add_policy(&mut state, "p", "admin", "enable", "corp");
-        assert_eq!(why(&mut state, "alice", "").reason, Reason::Ready);
+        assert_eq!(why(&mut state, "alice", "").reason, DiagnosisReason::Ready);
         // Now alice logs in to a realm where the caller has no rights.
         add_policy(&mut state, "s", "authorization", "setrealm=lab", "*");
         assert!(matches!(state.run(&request("alice")), Err(Refusal::NotAllowed(_))));

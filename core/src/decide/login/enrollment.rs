@@ -8,9 +8,9 @@ use std::sync::Arc;
 
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserLookup, realms_of, user_by_id};
-use crate::decide::directory::{Meant, meant_by_login};
-use crate::decide::policies::{Who, names_realm};
-use crate::decide::tokens::first_code::is_awaited;
+use crate::decide::directory::{LoginMatch, match_login};
+use crate::decide::policies::{PolicyTarget, has_explicit_realm};
+use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decision::Stop;
 use crate::policy::catalogue::Action;
 use crate::policy::value::ActionValue;
@@ -24,22 +24,22 @@ const UNIQUE_ID_LENGTH: usize = 16;
 
 /// Where a person has tokens, from the least to the most protected.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Owned {
+pub(crate) enum TokenOwnership {
     #[default]
-    Nothing,
+    NoTokens,
     /// All of the person's tokens are in other realms.
-    Elsewhere,
+    OtherRealms,
     /// A resolver is unavailable, or a user of the same name in the realm has a token. Nothing is waived.
     Unknown,
     /// At least one token is in this realm, or in a realm where its owner cannot log in. Moving a token must never
     /// waive the second factor.
-    Here,
+    ThisRealm,
 }
 
-impl Owned {
+impl TokenOwnership {
     /// Returns true if settings for users without a token apply. They never apply to administrators.
     pub(crate) fn is_tokenless(self, user: &KnownUser) -> bool {
-        self == Self::Nothing && !user.is_administrator()
+        self == Self::NoTokens && !user.is_administrator()
     }
 
     /// Returns true if a policy action for users without a token applies.
@@ -53,9 +53,9 @@ impl Owned {
         action: &Action<T>,
     ) -> Result<bool, Stop> {
         Ok(self.is_tokenless(user)
-            || (self == Self::Elsewhere
+            || (self == Self::OtherRealms
                 && !user.is_administrator()
-                && names_realm(cx, action, Who::user(user))?))
+                && has_explicit_realm(cx, action, PolicyTarget::user(user))?))
     }
 }
 
@@ -63,13 +63,13 @@ impl Owned {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Enrollment {
     /// Based on all tokens except unconfirmed ones. Used for logins.
-    pub(crate) any: Owned,
+    pub(crate) any: TokenOwnership,
     /// Also excludes devices that were never paired. Used for self-service, where users pair them.
-    pub(crate) finished: Owned,
+    pub(crate) completed: TokenOwnership,
     /// The fully enrolled tokens in other realms.
-    elsewhere: Vec<(Serial, Arc<TokenV1>)>,
+    in_other_realms: Vec<(Serial, Arc<TokenV1>)>,
     /// The tokens that are valid in this realm.
-    here: Vec<Serial>,
+    in_realm: Vec<Serial>,
 }
 
 impl Enrollment {
@@ -79,13 +79,13 @@ impl Enrollment {
         for owner in user.owners() {
             found.add_member(cx, user, owner);
         }
-        if found.finished == Owned::Here {
+        if found.completed == TokenOwnership::ThisRealm {
             return Ok(found);
         }
         found.search_realm(cx, user)?;
         // Local administrators must be able to sign in while a directory in their realm is down.
-        if cx.store_is_silent && !user.is_administrator() {
-            found.raise(Owned::Unknown, true);
+        if cx.resolver_unavailable && !user.is_administrator() {
+            found.raise_ownership(TokenOwnership::Unknown, true);
         }
         found.search_other_realms(cx, user)?;
         Ok(found)
@@ -95,17 +95,17 @@ impl Enrollment {
     /// oldest token.
     ///
     /// A newer token may have been issued on the password alone, under a policy that names its realm.
-    pub(crate) fn proofs(&self) -> Vec<Serial> {
-        let oldest = self.elsewhere.iter().min_by_key(|(_, token)| token.created_at);
-        let Some((_, oldest)) = oldest.filter(|_| self.finished == Owned::Elsewhere) else {
-            return self.here.clone();
+    pub(crate) fn trusted_tokens(&self) -> Vec<Serial> {
+        let oldest = self.in_other_realms.iter().min_by_key(|(_, token)| token.created_at);
+        let Some((_, oldest)) = oldest.filter(|_| self.completed == TokenOwnership::OtherRealms) else {
+            return self.in_realm.clone();
         };
         let is_trusted = |token: &TokenV1| {
             token.owner == oldest.owner
                 && (token.realms == oldest.realms
                     || token.realms.iter().any(|realm| oldest.realms.contains(realm)))
         };
-        self.elsewhere
+        self.in_other_realms
             .iter()
             .filter(|(_, token)| is_trusted(token))
             .map(|(serial, _)| serial.clone())
@@ -118,19 +118,19 @@ impl Enrollment {
         let resolvers = configuration.realms.get(&user.realm).into_iter().flat_map(|realm| &realm.resolvers);
         for resolver in resolvers.filter(|spec| user.owners().all(|owner| owner.resolver != **spec)) {
             let same_id = Owner { resolver: resolver.clone(), user_id: user.owner.user_id.clone() };
-            match meant_by_login(cx, resolver, &user.typed)? {
-                Meant::One(UserLookup::Entry(entry)) if entry.user_id == same_id.user_id => {
+            match match_login(cx, resolver, &user.submitted_login)? {
+                LoginMatch::One(UserLookup::Entry(entry)) if entry.user_id == same_id.user_id => {
                     self.add_member(cx, user, &same_id);
                     continue;
                 }
-                Meant::One(UserLookup::Entry(entry)) => {
-                    let namesake = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
-                    tokens(cx, &namesake)
-                        .iter()
-                        .for_each(|(_, token)| self.raise(Owned::Unknown, is_finished(token)));
+                LoginMatch::One(UserLookup::Entry(entry)) => {
+                    let same_name = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
+                    tokens(cx, &same_name).iter().for_each(|(_, token)| {
+                        self.raise_ownership(TokenOwnership::Unknown, is_finished(token))
+                    });
                 }
-                Meant::Several => self.raise(Owned::Unknown, true),
-                Meant::One(UserLookup::Absent | UserLookup::Unavailable) => {}
+                LoginMatch::Ambiguous => self.raise_ownership(TokenOwnership::Unknown, true),
+                LoginMatch::One(UserLookup::Absent | UserLookup::Unavailable) => {}
             }
             if has_tokens_as(cx, user, &same_id)? {
                 self.add_member(cx, user, &same_id);
@@ -145,7 +145,9 @@ impl Enrollment {
         for resolver in configuration.sources.keys().filter(|spec| !own.contains(spec)) {
             let same_id = Owner { resolver: resolver.clone(), user_id: user.owner.user_id.clone() };
             if has_tokens_as(cx, user, &same_id)? {
-                tokens(cx, &same_id).into_iter().for_each(|token| self.add(Owned::Elsewhere, token));
+                tokens(cx, &same_id)
+                    .into_iter()
+                    .for_each(|token| self.add(TokenOwnership::OtherRealms, token));
             }
         }
         Ok(())
@@ -158,23 +160,26 @@ impl Enrollment {
             let is_elsewhere = !token.realms.contains(&user.realm)
                 && token.realms.iter().any(|realm| own_realms.contains(realm));
             if token.realms.is_empty() || token.realms.contains(&user.realm) {
-                self.here.push(serial.clone());
+                self.in_realm.push(serial.clone());
             }
-            self.add(if is_elsewhere { Owned::Elsewhere } else { Owned::Here }, (serial, token));
+            self.add(
+                if is_elsewhere { TokenOwnership::OtherRealms } else { TokenOwnership::ThisRealm },
+                (serial, token),
+            );
         }
     }
 
-    fn add(&mut self, owned: Owned, (serial, token): (Serial, Arc<TokenV1>)) {
-        self.raise(owned, is_finished(&token));
-        if owned == Owned::Elsewhere && is_finished(&token) {
-            self.elsewhere.push((serial, token));
+    fn add(&mut self, owned: TokenOwnership, (serial, token): (Serial, Arc<TokenV1>)) {
+        self.raise_ownership(owned, is_finished(&token));
+        if owned == TokenOwnership::OtherRealms && is_finished(&token) {
+            self.in_other_realms.push((serial, token));
         }
     }
 
-    fn raise(&mut self, owned: Owned, is_finished: bool) {
+    fn raise_ownership(&mut self, owned: TokenOwnership, is_finished: bool) {
         self.any = self.any.max(owned);
         if is_finished {
-            self.finished = self.finished.max(owned);
+            self.completed = self.completed.max(owned);
         }
     }
 }
@@ -192,9 +197,9 @@ fn has_tokens_as(cx: &mut Context<'_>, user: &KnownUser, other: &Owner) -> Resul
         return Ok(true);
     }
     // The outage of a resolver outside the realm says nothing about this realm.
-    let was_silent = cx.store_is_silent;
+    let was_unavailable = cx.resolver_unavailable;
     let found = user_by_id(cx, other)?;
-    cx.store_is_silent = was_silent;
+    cx.resolver_unavailable = was_unavailable;
     Ok(match found {
         UserLookup::Entry(entry) => entry.login.to_lowercase() == user.login.to_lowercase(),
         UserLookup::Absent => false,
@@ -206,11 +211,11 @@ fn tokens(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Serial, Arc<TokenV1>)> {
     let keys = cx.view.index(&IndexKey::TokensOfOwner(owner.clone()));
     let read = |key| {
         let Key::Token(serial) = key else { return None };
-        cx.view.token(&serial).filter(|token| !is_awaited(&token.info)).map(|token| (serial, token))
+        cx.view.token(&serial).filter(|token| !is_unverified(&token.info)).map(|token| (serial, token))
     };
     keys.into_iter().filter_map(read).collect()
 }
 
 fn is_finished(token: &TokenV1) -> bool {
-    token.token_type.rules().unfinished(&token.info).is_none() || token.info.contains_key(WAS_PAIRED)
+    token.token_type.rules().pending_state(&token.info).is_none() || token.info.contains_key(WAS_PAIRED)
 }

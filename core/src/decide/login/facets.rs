@@ -17,7 +17,7 @@ impl Request for TrustedFacets {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<String>, Stop> {
         let realm = match &self.realm {
-            Some(named) => Some(RealmName::folded(named)),
+            Some(named) => Some(RealmName::normalized(named)),
             None => cx.view.configuration().settings.default_realm(),
         };
         facets(cx, realm.as_ref())

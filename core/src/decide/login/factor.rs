@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use super::attempt::Login;
+use super::attempt::LoginInput;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::authentication::AuthContext;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::login::validate::{Verdict, check_readable};
+use crate::decide::login::validate::{Verdict, check_unless_garbled};
 use crate::decide::stored::tokens::change_token;
-use crate::decide::tokens::first_code::is_awaited;
 use crate::decide::tokens::pending;
-use crate::decide::usage::limits::{Occasion, find_obstacle};
+use crate::decide::tokens::verify_enrollment::is_unverified;
+use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
 use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, TokenV1};
@@ -20,15 +20,16 @@ use crate::token::forward;
 use crate::user::Serial;
 
 /// Returns the token that verifies OTPs: the forward target if there is one, otherwise `token` itself.
-pub(crate) fn answering(cx: &mut Context<'_>, token: &Arc<TokenV1>) -> Arc<TokenV1> {
+pub(crate) fn effective_token(cx: &mut Context<'_>, token: &Arc<TokenV1>) -> Arc<TokenV1> {
     forward::find(cx, token).ok().flatten().map_or_else(|| token.clone(), |target| target.token)
 }
 
 /// Returns true if the user can currently log in with this token.
-pub(super) fn works_for(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> bool {
-    let occasion = Occasion { now: cx.facts.now, realm: Some(&user.realm), entry: EntryPoint::Validate };
+pub(super) fn is_usable_by(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> bool {
+    let usage_context =
+        UsageContext { now: cx.facts.now, realm: Some(&user.realm), entry: EntryPoint::Validate };
     cx.view.token(serial).is_some_and(|token| {
-        matches!(find_obstacle(&token, &cx.view.usage(serial), occasion), Ok(None))
+        matches!(find_unusable_reason(&token, &cx.view.usage(serial), usage_context), Ok(None))
             && forward::find(cx, &token).is_ok()
     })
 }
@@ -41,32 +42,32 @@ pub(crate) fn check(
     cx: &mut Context<'_>,
     auth: AuthContext<'_>,
     serials: &[Serial],
-    typed: &SecretText,
+    response: &SecretText,
     transaction: Option<&str>,
 ) -> Result<Verdict, Stop> {
-    let login = Login { transaction, is_second_step: true, ..Login::new(auth, typed) };
-    let [serial] = serials else { return check_readable(cx, login, serials) };
+    let login = LoginInput { transaction, is_second_step: true, ..LoginInput::new(auth, response) };
+    let [serial] = serials else { return check_unless_garbled(cx, login, serials) };
     let Some(token) = cx.view.token(serial) else {
         cx.note_failure(FailureReason::NoMatchingToken);
         return Ok(Verdict::default());
     };
-    let submitted = &without_pin(cx, &token, typed);
-    let waits = is_awaited(&token.info);
-    if waits {
+    let submitted = &without_pin(cx, &token, response);
+    let is_first_use = is_unverified(&token.info);
+    if is_first_use {
         change_token(cx, serial, |token| token.active = true);
     }
-    let verdict = check_readable(cx, Login { submitted, ..login }, serials)?;
-    if let Some(user) = auth.user.filter(|_| waits && verdict.accepted) {
+    let verdict = check_unless_garbled(cx, LoginInput { submitted, ..login }, serials)?;
+    if let Some(user) = auth.user.filter(|_| is_first_use && verdict.accepted) {
         pending::finish(cx, user, serial)?;
-    } else if waits {
+    } else if is_first_use {
         change_token(cx, serial, |changed| changed.active = token.active);
     }
     Ok(verdict)
 }
 
 /// Strips the PIN, which users type out of habit and LinOTP's frontend sends.
-fn without_pin(cx: &mut Context<'_>, token: &Arc<TokenV1>, typed: &SecretText) -> SecretText {
-    let (token, prepends) = (answering(cx, token), cx.view.configuration().settings.prepends_pin());
-    let split = token.token_type.rules().split(&token, OtpPinMode::IgnorePin, prepends, typed.expose());
-    if split.otp.is_empty() { typed.clone() } else { SecretText::from(split.otp) }
+fn without_pin(cx: &mut Context<'_>, token: &Arc<TokenV1>, submitted: &SecretText) -> SecretText {
+    let (token, prepends) = (effective_token(cx, token), cx.view.configuration().settings.prepends_pin());
+    let split = token.token_type.rules().split(&token, OtpPinMode::IgnorePin, prepends, submitted.expose());
+    if split.otp.is_empty() { submitted.clone() } else { SecretText::from(split.otp) }
 }

@@ -2,14 +2,14 @@
 
 use super::autoassign;
 use super::autoenroll;
-use super::enrollment::Owned;
-use super::forward::forwarded_without_token;
-use super::validate::{Check, Verdict, passed};
+use super::enrollment::TokenOwnership;
+use super::forward::try_forward_without_token;
+use super::validate::{Check, Verdict, accept_with_detail};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, resolver_ref};
 use crate::decide::pin::is_unreadable;
-use crate::decide::policies::{Who, is_on, is_set, value};
+use crate::decide::policies::{PolicyTarget, is_on, is_set, value};
 use crate::decision::Stop;
 use crate::facts::Question;
 use crate::policy::catalogue::authentication::{FORWARD_SERVER, PASS_ON_NO_TOKEN, PASSTHRU};
@@ -21,38 +21,40 @@ pub(crate) fn without_tokens(
     cx: &mut Context<'_>,
     user: &KnownUser,
     check: &Check,
-    owned: Owned,
+    ownership: TokenOwnership,
 ) -> Result<Verdict, Stop> {
-    if owned.permits(cx, user, &AUTOASSIGNMENT)?
+    if ownership.permits(cx, user, &AUTOASSIGNMENT)?
         && let Some(verdict) = autoassign::by_password(cx, user, check)?
     {
         return Ok(verdict);
     }
-    if let Some(verdict) = autoenroll::by_password(cx, user, check, owned)? {
+    if let Some(verdict) = autoenroll::by_password(cx, user, check, ownership)? {
         return Ok(verdict);
     }
     // These rules apply to logins only. Self-service uses `mfa_passOnNoToken`.
-    let door = if check.source.entry.is_login() { open_door(cx, user, owned)? } else { None };
-    match door {
-        Some(OpenDoor::Setting) => return Ok(passed(cx, "authenticated by PassOnUserNoToken")),
-        Some(OpenDoor::Passthru) if is_password(cx, user, check.pass.as_ref())? => {
-            return Ok(passed(cx, "Authenticated against Resolver"));
+    let bypass = if check.source.entry.is_login() { find_bypass(cx, user, ownership)? } else { None };
+    match bypass {
+        Some(OtpBypass::Setting) => return Ok(accept_with_detail(cx, "authenticated by PassOnUserNoToken")),
+        Some(OtpBypass::Passthru) if verify_password(cx, user, check.pass.as_ref())? => {
+            return Ok(accept_with_detail(cx, "Authenticated against Resolver"));
         }
-        Some(OpenDoor::Passthru) => {
+        Some(OtpBypass::Passthru) => {
             cx.note_failure(FailureReason::WrongPassword);
             return Ok(Verdict::default());
         }
-        Some(OpenDoor::PassOnNoToken) => return Ok(passed(cx, "Authenticated by passOnNoToken policy")),
+        Some(OtpBypass::PassOnNoToken) => {
+            return Ok(accept_with_detail(cx, "Authenticated by passOnNoToken policy"));
+        }
         None => {}
     }
-    if owned.permits(cx, user, &FORWARD_SERVER)?
-        && let Some(verdict) = forwarded_without_token(cx, user, check)?
+    if ownership.permits(cx, user, &FORWARD_SERVER)?
+        && let Some(verdict) = try_forward_without_token(cx, user, check)?
     {
         return Ok(verdict);
     }
-    if owned == Owned::Elsewhere {
+    if ownership == TokenOwnership::OtherRealms {
         cx.note("the user has tokens in other realms only");
-    } else if owned == Owned::Unknown && !cx.store_is_silent {
+    } else if ownership == TokenOwnership::Unknown && !cx.resolver_unavailable {
         cx.note("another user of the same name in the realm has a token");
     }
     cx.note_failure(FailureReason::UserHasNoToken);
@@ -61,7 +63,7 @@ pub(crate) fn without_tokens(
 
 /// A rule that lets users without a token log in without an OTP.
 #[derive(Clone, Copy)]
-enum OpenDoor {
+enum OtpBypass {
     /// The `PassOnUserNoToken` setting, which accepts any input.
     Setting,
     /// The `passthru` policy, which accepts the resolver password.
@@ -70,7 +72,7 @@ enum OpenDoor {
     PassOnNoToken,
 }
 
-impl OpenDoor {
+impl OtpBypass {
     const fn name(self) -> &'static str {
         match self {
             Self::Setting => "PassOnUserNoToken",
@@ -81,16 +83,20 @@ impl OpenDoor {
 }
 
 /// Returns the first bypass that applies to the user.
-fn open_door(cx: &mut Context<'_>, user: &KnownUser, owned: Owned) -> Result<Option<OpenDoor>, Stop> {
-    let who = Who::user(user);
-    if owned.is_tokenless(user) && cx.view.configuration().settings.passes_users_without_token() {
-        return Ok(Some(OpenDoor::Setting));
+fn find_bypass(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    ownership: TokenOwnership,
+) -> Result<Option<OtpBypass>, Stop> {
+    let who = PolicyTarget::user(user);
+    if ownership.is_tokenless(user) && cx.view.configuration().settings.passes_users_without_token() {
+        return Ok(Some(OtpBypass::Setting));
     }
-    if is_set(cx, &PASSTHRU, who)? && owned.permits(cx, user, &PASSTHRU)? {
-        return Ok(Some(OpenDoor::Passthru));
+    if is_set(cx, &PASSTHRU, who)? && ownership.permits(cx, user, &PASSTHRU)? {
+        return Ok(Some(OtpBypass::Passthru));
     }
-    let is_open = is_on(cx, &PASS_ON_NO_TOKEN, who)? && owned.permits(cx, user, &PASS_ON_NO_TOKEN)?;
-    Ok(is_open.then_some(OpenDoor::PassOnNoToken))
+    let is_open = is_on(cx, &PASS_ON_NO_TOKEN, who)? && ownership.permits(cx, user, &PASS_ON_NO_TOKEN)?;
+    Ok(is_open.then_some(OtpBypass::PassOnNoToken))
 }
 
 /// Returns the settings and policy actions that may admit a user with no token in this realm, in evaluation order. Most
@@ -98,32 +104,32 @@ fn open_door(cx: &mut Context<'_>, user: &KnownUser, owned: Owned) -> Result<Opt
 pub(super) fn rules_without_token(
     cx: &mut Context<'_>,
     user: &KnownUser,
-    owned: Owned,
+    ownership: TokenOwnership,
 ) -> Result<Vec<&'static str>, Stop> {
-    let who = Who::user(user);
+    let who = PolicyTarget::user(user);
     let mut rules = Vec::new();
-    if owned.is_tokenless(user) && is_on(cx, &AUTOASSIGNMENT_WITHOUT_PASSWORD, who)? {
+    if ownership.is_tokenless(user) && is_on(cx, &AUTOASSIGNMENT_WITHOUT_PASSWORD, who)? {
         rules.push(AUTOASSIGNMENT_WITHOUT_PASSWORD.name);
     }
-    if is_on(cx, &AUTOASSIGNMENT, who)? && owned.permits(cx, user, &AUTOASSIGNMENT)? {
+    if is_on(cx, &AUTOASSIGNMENT, who)? && ownership.permits(cx, user, &AUTOASSIGNMENT)? {
         rules.push(AUTOASSIGNMENT.name);
     }
-    if autoenroll::is_on(cx, user, owned)? {
+    if autoenroll::is_enabled(cx, user, ownership)? {
         rules.push(AUTOENROLLMENT.name);
         return Ok(rules);
     }
-    if let Some(door) = open_door(cx, user, owned)? {
-        rules.push(door.name());
+    if let Some(bypass) = find_bypass(cx, user, ownership)? {
+        rules.push(bypass.name());
         return Ok(rules);
     }
-    if value(cx, &FORWARD_SERVER, who)?.is_some() && owned.permits(cx, user, &FORWARD_SERVER)? {
+    if value(cx, &FORWARD_SERVER, who)?.is_some() && ownership.permits(cx, user, &FORWARD_SERVER)? {
         rules.push(FORWARD_SERVER.name);
     }
     Ok(rules)
 }
 
 /// Verifies the user's password. An empty password always fails, because directories treat it as an anonymous bind.
-pub(crate) fn is_password(
+pub(crate) fn verify_password(
     cx: &mut Context<'_>,
     user: &KnownUser,
     submitted: Option<&SecretText>,
@@ -134,5 +140,5 @@ pub(crate) fn is_password(
     }
     let Some(resolver) = resolver_ref(cx, &user.owner.resolver) else { return Ok(false) };
     let (user_id, password) = (user.owner.user_id.clone(), password.clone());
-    cx.ask_verdict(Question::CheckPassword { resolver, user_id, password })
+    cx.ask_bool(Question::CheckPassword { resolver, user_id, password })
 }

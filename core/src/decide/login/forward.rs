@@ -2,51 +2,51 @@
 
 use serde_json::Value;
 
-use super::attempt::detail;
+use super::attempt::append_audit_detail;
 use super::authorize::LoginDetail;
 use super::validate::{Check, Verdict};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::pin::is_unreadable;
-use crate::decide::policies::{Who, is_on, value};
+use crate::decide::policies::{PolicyTarget, is_on, value};
 use crate::decision::Stop;
 use crate::facts::{ForwardedLogin, Question, RemoteReply, RemoteServer};
 use crate::policy::catalogue::authentication::{FORWARD_ON_NO_TOKEN, FORWARD_SERVER};
-use crate::policy::forward::{SEALED_IN, Server, servers};
+use crate::policy::forward::{SEAL_CONTEXT, Server, servers};
 use crate::secret::{Purpose, SealError, Sealed, SecretText};
-use crate::url::Parts;
+use crate::url::UrlParts;
 
 /// Forwards the login if the policy applies regardless of the user's local tokens.
-pub(crate) fn forwarded(
+pub(crate) fn try_forward(
     cx: &mut Context<'_>,
     user: &KnownUser,
     check: &Check,
 ) -> Result<Option<Verdict>, Stop> {
-    if is_on(cx, &FORWARD_ON_NO_TOKEN, Who::user(user))? {
+    if is_on(cx, &FORWARD_ON_NO_TOKEN, PolicyTarget::user(user))? {
         return Ok(None);
     }
-    ask(cx, user, check)
+    query_servers(cx, user, check)
 }
 
 /// Returns true if all of the user's logins are forwarded.
 pub(crate) fn is_forwarded(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    let who = Who::user(user);
+    let who = PolicyTarget::user(user);
     Ok(!is_on(cx, &FORWARD_ON_NO_TOKEN, who)? && value(cx, &FORWARD_SERVER, who)?.is_some())
 }
 
 /// Forwards the login of a user without tokens, if the policy applies.
-pub(crate) fn forwarded_without_token(
+pub(crate) fn try_forward_without_token(
     cx: &mut Context<'_>,
     user: &KnownUser,
     check: &Check,
 ) -> Result<Option<Verdict>, Stop> {
-    ask(cx, user, check)
+    query_servers(cx, user, check)
 }
 
 /// Queries the servers listed in the policy. Returns `None` if no policy applies.
-fn ask(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<Verdict>, Stop> {
-    let Some(urls) = value(cx, &FORWARD_SERVER, Who::user(user))? else { return Ok(None) };
+fn query_servers(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<Verdict>, Stop> {
+    let Some(urls) = value(cx, &FORWARD_SERVER, PolicyTarget::user(user))? else { return Ok(None) };
     let Some(pass) = &check.pass else {
         cx.note_failure(FailureReason::MissingPass);
         return Ok(Some(Verdict::default()));
@@ -55,19 +55,19 @@ fn ask(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<V
         cx.note_failure(FailureReason::NotForwarded);
         return Ok(Some(Verdict::default()));
     }
-    let servers = usable(cx, &urls)?;
+    let servers = usable_servers(cx, &urls)?;
     if servers.is_empty() {
         cx.note_failure(FailureReason::ForwardMisconfigured);
         return Ok(Some(Verdict::default()));
     }
     let login = ForwardedLogin {
         // The other server has its own users, so it gets the login name as submitted.
-        user: user.typed.clone(),
+        user: user.submitted_login.clone(),
         pass: pass.clone(),
         transaction: check.transaction_id.clone(),
         parameters: parameters(user, check),
     };
-    let reply = match cx.ask(Question::AskServer { servers, login })?.remote()? {
+    let reply = match cx.ask(Question::ForwardLogin { servers, login })?.remote()? {
         Ok(reply) => reply.clone(),
         Err(problem) => {
             let problem = problem.to_owned();
@@ -76,7 +76,7 @@ fn ask(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<V
             return Ok(Some(Verdict::default()));
         }
     };
-    let verdict = conclude(cx, &reply);
+    let verdict = verdict_from_reply(cx, &reply);
     if verdict.accepted {
         cx.verified = Some(crate::decision::LoginSubject::User(user.owner.clone()));
     }
@@ -85,27 +85,38 @@ fn ask(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<V
 
 /// Returns the servers with decrypted secrets, skipping any whose secret is missing or was encrypted by another
 /// cluster.
-fn usable(cx: &mut Context<'_>, urls: &str) -> Result<Vec<RemoteServer>, Stop> {
+fn usable_servers(cx: &mut Context<'_>, urls: &str) -> Result<Vec<RemoteServer>, Stop> {
     let configuration = cx.view.configuration();
     let nas_identifier = configuration.settings.radius_nas_identifier();
     let mut usable = Vec::new();
     for server in servers(urls) {
         usable.push(match server {
-            Server::Http { url, verifies, password: None } => RemoteServer::Http { url, verifies },
-            Server::Http { url, verifies, password: Some(sealed) } => {
-                let Some(password) = opened(cx, &sealed, &url)? else { continue };
-                let url = Parts::of(&url).map_or(url.clone(), |parts| parts.with_password(password.expose()));
-                RemoteServer::Http { url, verifies }
+            Server::Http { url, verify_tls: verifies, password: None } => {
+                RemoteServer::Http { url, verify_tls: verifies }
             }
-            Server::Radius { host, port, secret, signs } => {
+            Server::Http { url, verify_tls: verifies, password: Some(sealed) } => {
+                let Some(password) = decrypt_secret(cx, &sealed, &url)? else { continue };
+                let url =
+                    UrlParts::parse(&url).map_or(url.clone(), |parts| parts.with_password(password.expose()));
+                RemoteServer::Http { url, verify_tls: verifies }
+            }
+            Server::Radius { host, port, secret, require_message_authenticator: signs } => {
                 let Some(sealed) = secret else {
                     cx.note(&format!("RADIUS server {host} has no secret"));
                     continue;
                 };
-                let Some(secret) = opened(cx, &sealed, &format!("RADIUS server {host}"))? else { continue };
+                let Some(secret) = decrypt_secret(cx, &sealed, &format!("RADIUS server {host}"))? else {
+                    continue;
+                };
                 let nas_identifier = nas_identifier.to_owned();
                 let signs = signs || configuration.settings.requires_message_authenticator();
-                RemoteServer::Radius { host, port, secret, nas_identifier, signs }
+                RemoteServer::Radius {
+                    host,
+                    port,
+                    secret,
+                    nas_identifier,
+                    require_message_authenticator: signs,
+                }
             }
         });
     }
@@ -113,10 +124,10 @@ fn usable(cx: &mut Context<'_>, urls: &str) -> Result<Vec<RemoteServer>, Stop> {
 }
 
 /// Decrypts a server's secret. Returns `None` if it was encrypted by another cluster.
-fn opened(cx: &mut Context<'_>, sealed: &Sealed, server: &str) -> Result<Option<SecretText>, Stop> {
-    match cx.facts.keyring.open(Purpose::Policy, SEALED_IN, sealed) {
+fn decrypt_secret(cx: &mut Context<'_>, sealed: &Sealed, server: &str) -> Result<Option<SecretText>, Stop> {
+    match cx.facts.keyring.open(Purpose::Policy, SEAL_CONTEXT, sealed) {
         Ok(opened) => Ok(Some(SecretText::new(String::from_utf8_lossy(&opened).into_owned()))),
-        Err(SealError::Damaged(_)) => {
+        Err(SealError::Corrupt(_)) => {
             cx.note(&format!("failed to decrypt the secret of {server}"));
             Ok(None)
         }
@@ -141,19 +152,19 @@ fn parameters(user: &KnownUser, check: &Check) -> Vec<(String, String)> {
 }
 
 /// Converts the server's reply to a verdict. Its details are passed to the client unchanged.
-fn conclude(cx: &mut Context<'_>, reply: &RemoteReply) -> Verdict {
-    let (accepted, told) = match reply {
+fn verdict_from_reply(cx: &mut Context<'_>, reply: &RemoteReply) -> Verdict {
+    let (accepted, remote_detail) = match reply {
         RemoteReply::Accepted => (true, None),
         RemoteReply::Rejected => (false, None),
         RemoteReply::Challenged { state, message } => {
-            let told = serde_json::json!({ "transactionid": state, "message": message });
-            (false, Some(told.to_string()))
+            let remote_detail = serde_json::json!({ "transactionid": state, "message": message });
+            (false, Some(remote_detail.to_string()))
         }
         RemoteReply::Http(body) => match serde_json::from_str::<Value>(body) {
             Ok(reply) => {
                 let result = |name: &str| reply.pointer(name) == Some(&Value::Bool(true));
-                let told = reply.get("detail").filter(|told| told.is_object());
-                (result("/result/status") && result("/result/value"), told.map(Value::to_string))
+                let remote_detail = reply.get("detail").filter(|remote_detail| remote_detail.is_object());
+                (result("/result/status") && result("/result/value"), remote_detail.map(Value::to_string))
             }
             Err(_) => {
                 cx.note("the server's reply is not a valid LinOTP response");
@@ -163,9 +174,9 @@ fn conclude(cx: &mut Context<'_>, reply: &RemoteReply) -> Verdict {
     };
     cx.audit.success = accepted;
     if accepted {
-        detail(cx, "Forwarded, result True");
+        append_audit_detail(cx, "Forwarded, result True");
     } else {
         cx.note_failure(FailureReason::ForwardRejected);
     }
-    Verdict { accepted, detail: told.map(LoginDetail::Remote), ..Verdict::default() }
+    Verdict { accepted, detail: remote_detail.map(LoginDetail::Remote), ..Verdict::default() }
 }

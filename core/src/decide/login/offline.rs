@@ -4,16 +4,16 @@ use serde_json::Value;
 
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::policies::{Who, known_owner, value};
+use crate::decide::policies::{PolicyTarget, resolve_owner, value};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::SUPPORT_OFFLINE;
-use crate::policy::value::Words;
+use crate::policy::value::WordList;
 use crate::record::TokenV1;
 use crate::token::forward;
 use crate::user::Serial;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Offline {
+pub struct OfflineData {
     pub serial: Serial,
     pub token_type: &'static str,
     /// Type-specific data, as a JSON object.
@@ -26,20 +26,20 @@ pub(crate) fn data(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
     serial: &Serial,
-) -> Result<Option<Offline>, Stop> {
+) -> Result<Option<OfflineData>, Stop> {
     let Some(token) = cx.view.token(serial) else { return Ok(None) };
     let owner = match user {
         Some(user) => Some(user.clone()),
-        None => known_owner(cx, &token)?,
+        None => resolve_owner(cx, &token)?,
     };
     let realm = token.realms.first();
-    let who = owner.as_ref().map_or(Who { user: None, realm }, Who::user);
+    let who = owner.as_ref().map_or(PolicyTarget { user: None, realm }, PolicyTarget::user);
     if !is_allowed(cx, who, &token)? {
         return Ok(None);
     }
     let token_type = token.token_type.stored_name();
     let info = match forward::find(cx, &token) {
-        Ok(None) => token.token_type.rules().offline(&token, &cx.view.usage(serial)),
+        Ok(None) => token.token_type.rules().offline_data(&token, &cx.view.usage(serial)),
         Ok(Some(target)) => {
             let rules = target.token.token_type.rules();
             let members = [
@@ -47,7 +47,7 @@ pub(crate) fn data(
                 ("linotp_forward_tokentype", rules.profile().stored_name),
                 ("linotp_forward_tokendescription", &target.token.description),
             ];
-            rules.offline(&target.token, &target.usage).map(|mut info| {
+            rules.offline_data(&target.token, &target.usage).map(|mut info| {
                 if let Some(object) = info.as_object_mut() {
                     object.extend(members.map(|(name, text)| (name.to_owned(), text.into())));
                 }
@@ -56,11 +56,11 @@ pub(crate) fn data(
         }
         Err(_) => None,
     };
-    Ok(info.map(|info| Offline { serial: serial.clone(), token_type, info }))
+    Ok(info.map(|info| OfflineData { serial: serial.clone(), token_type, info }))
 }
 
 /// Returns true if a policy allows offline use of the token.
-pub(super) fn is_allowed(cx: &mut Context<'_>, who: Who<'_>, token: &TokenV1) -> Result<bool, Stop> {
-    let Words(allowed) = value(cx, &SUPPORT_OFFLINE, who)?.unwrap_or_default();
+pub(super) fn is_allowed(cx: &mut Context<'_>, who: PolicyTarget<'_>, token: &TokenV1) -> Result<bool, Stop> {
+    let WordList(allowed) = value(cx, &SUPPORT_OFFLINE, who)?.unwrap_or_default();
     Ok(allowed.iter().any(|name| **name == *token.token_type.name()))
 }

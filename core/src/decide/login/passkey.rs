@@ -5,25 +5,25 @@
 
 use serde_json::json;
 
-use super::attempt::{Login, check_tokens};
-use super::authorize::{Visitor, may_log_in, restrict_token, tell};
+use super::attempt::{LoginInput, check_tokens};
+use super::authorize::{LoginUser, add_detail, may_log_in, restrict_token};
 use super::validate::Verdict;
 use crate::audit::reason::FailureReason;
 use crate::base64url;
 use crate::context::{Context, Request};
 use crate::decide::authentication::AuthContext;
-use crate::decide::directory::user::{Identified, KnownUser, UserParams, tokens_of};
-use crate::decide::policies::{Who, known_owner, value};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, tokens_of};
+use crate::decide::policies::{PolicyTarget, resolve_owner, value};
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::catalogue::enrollment::{FIDO2_ORIGINS, FIDO2_RP_ID};
 use crate::policy::value::{ActionValue, words};
 use crate::record::{ChallengeV1, EntryPoint, IndexKey, Key, Record, TokenType};
-use crate::secret::{Keyring, SealError, SecretText, equal};
+use crate::secret::{Keyring, SealError, SecretText, constant_time_eq};
 use crate::time::UnixMillis;
-use crate::token::Answered;
+use crate::token::AnsweredChallenge;
 use crate::token::challenge::capitalised;
-use crate::token::fido2::{Assertion, FIRST_FACTOR, Question, domain_of};
+use crate::token::fido2::{Assertion, FIRST_FACTOR, Fido2Challenge, domain_of};
 use crate::user::{RealmName, Serial, TransactionId};
 use std::sync::Arc;
 
@@ -51,13 +51,13 @@ impl Request for BeginPasskey {
     fn decide(&self, cx: &mut Context<'_>) -> Result<PasskeyChallenge, Stop> {
         let named = self.realm.as_deref().map(str::trim).filter(|realm| !realm.is_empty());
         let default_realm = cx.view.configuration().settings.default_realm();
-        let realm = named.map(RealmName::folded).or(default_realm);
-        let who = Who { user: None, realm: realm.as_ref() };
+        let realm = named.map(RealmName::normalized).or(default_realm);
+        let who = PolicyTarget { user: None, realm: realm.as_ref() };
         let rp_id = value(cx, &FIDO2_RP_ID, who)?.map(|written| domain_of(&written)).unwrap_or_default();
         if rp_id.is_empty() {
             return Err(Refusal::NoRelyingParty.into());
         }
-        let ticket = Ticket { random: cx.random.bytes(), made_at: cx.facts.now };
+        let ticket = Ticket { random: cx.random.bytes(), issued_at: cx.facts.now };
         let challenge = ticket.to_text(cx.facts.keyring)?;
         cx.audit.success = true;
         Ok(PasskeyChallenge { challenge, rp_id, user_verification: FIRST_FACTOR })
@@ -68,16 +68,16 @@ impl Request for BeginPasskey {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Ticket {
     random: [u8; 16],
-    made_at: UnixMillis,
+    issued_at: UnixMillis,
 }
 
 impl Ticket {
     fn seal(&self, keyring: &Keyring) -> Result<[u8; 32], SealError> {
-        keyring.fingerprint(&[b"passkey", &self.random[..], &self.made_at.0.to_be_bytes()].concat())
+        keyring.fingerprint(&[b"passkey", &self.random[..], &self.issued_at.0.to_be_bytes()].concat())
     }
 
     fn to_text(self, keyring: &Keyring) -> Result<String, SealError> {
-        let bytes = [&self.random[..], &self.made_at.0.to_be_bytes(), &self.seal(keyring)?].concat();
+        let bytes = [&self.random[..], &self.issued_at.0.to_be_bytes(), &self.seal(keyring)?].concat();
         Ok(base64url::encode(&bytes))
     }
 
@@ -86,10 +86,10 @@ impl Ticket {
         let bytes = base64url::decode(text).unwrap_or_default();
         let parts = bytes.split_first_chunk::<16>().and_then(|(random, rest)| {
             let (made_at, seal) = rest.split_first_chunk::<8>()?;
-            Some((Self { random: *random, made_at: UnixMillis(u64::from_be_bytes(*made_at)) }, seal))
+            Some((Self { random: *random, issued_at: UnixMillis(u64::from_be_bytes(*made_at)) }, seal))
         });
         Ok(match parts {
-            Some((ticket, seal)) if equal(&ticket.seal(keyring)?, seal) => Some(ticket),
+            Some((ticket, seal)) if constant_time_eq(&ticket.seal(keyring)?, seal) => Some(ticket),
             Some(_) | None => None,
         })
     }
@@ -134,7 +134,7 @@ pub struct PasskeyUser {
 impl Request for CheckPasskey {
     type Reply = PasskeyVerdict;
 
-    fn lane(&self) -> Option<String> {
+    fn queue_key(&self) -> Option<String> {
         self.transaction_id.as_ref().map(|id| format!("p\0{id}"))
     }
 
@@ -145,39 +145,47 @@ impl Request for CheckPasskey {
 
 impl CheckPasskey {
     pub(super) fn log_in(&self, cx: &mut Context<'_>, entry: EntryPoint) -> Result<PasskeyVerdict, Stop> {
-        let wanted = self.transaction_id.as_deref().unwrap_or_default();
-        let Some(ticket) = self.open(cx, wanted)? else { return Ok(PasskeyVerdict::default()) };
-        let Some((user, serial)) = self.whose(cx)? else { return Ok(PasskeyVerdict::default()) };
+        let transaction = self.transaction_id.as_deref().unwrap_or_default();
+        let Some(ticket) = self.validate_ticket(cx, transaction)? else {
+            return Ok(PasskeyVerdict::default());
+        };
+        let Some((user, serial)) = self.find_owner(cx)? else { return Ok(PasskeyVerdict::default()) };
         // A client that sends no realm reads it from the reply. One that sends a realm assumes the user belongs to it.
         let realm = Some(self.user.realm().unwrap_or(user.realm.as_str()).to_owned());
         let owner = UserParams { user: user.login, realm, ..self.user.clone() };
-        let visitor = Visitor::find(cx, if self.user.user.is_empty() { &owner } else { &self.user })?;
+        let login_user = LoginUser::find(cx, if self.user.user.is_empty() { &owner } else { &self.user })?;
         let is_named = self.serial.as_ref().is_none_or(|named| named == serial.as_str());
-        visitor.note_login(cx);
+        login_user.record_login(cx);
         let mut verdict = Verdict::default();
         // A policy may have moved the login to another realm, where the name could belong to a different user.
-        let user = match &visitor.identified {
-            Identified::Known(found) if is_named && tokens_of(cx, found)?.contains(&serial) => found.clone(),
-            Identified::Known(_) | Identified::NoUser | Identified::Unknown(_) | Identified::Ambiguous(_) => {
+        let user = match &login_user.resolution {
+            UserResolution::Known(found) if is_named && tokens_of(cx, found)?.contains(&serial) => {
+                found.clone()
+            }
+            UserResolution::Known(_)
+            | UserResolution::NoUser
+            | UserResolution::Unknown(_)
+            | UserResolution::Ambiguous(_) => {
                 cx.note_failure(FailureReason::PasskeyOwnerUnknown);
                 return Ok(PasskeyVerdict::default());
             }
         };
-        if may_log_in(cx, &visitor)? {
+        if may_log_in(cx, &login_user)? {
             verdict = self.check(cx, entry, &ticket, &user, &serial)?;
-            verdict = restrict_token(cx, &visitor, verdict)?;
+            verdict = restrict_token(cx, &login_user, verdict)?;
         }
         let known = PasskeyUser { login: user.login, realm: user.realm, serial };
-        let verdict = tell(cx, &visitor, verdict)?;
+        let verdict = add_detail(cx, &login_user, verdict)?;
         Ok(PasskeyVerdict { user: verdict.accepted.then_some(known), verdict })
     }
 
     /// Verifies the assertion and returns the passkey's owner. Does not apply `authorization` policies.
     pub(crate) fn owner(&self, cx: &mut Context<'_>, entry: EntryPoint) -> Result<Option<KnownUser>, Stop> {
-        let Some(ticket) = self.open(cx, self.transaction_id.as_deref().unwrap_or_default())? else {
+        let Some(ticket) = self.validate_ticket(cx, self.transaction_id.as_deref().unwrap_or_default())?
+        else {
             return Ok(None);
         };
-        let Some((user, serial)) = self.whose(cx)? else { return Ok(None) };
+        let Some((user, serial)) = self.find_owner(cx)? else { return Ok(None) };
         (cx.audit.user, cx.audit.realm) = (user.login.as_str().into(), user.realm.as_str().into());
         cx.note_login_with(&serial);
         Ok(self.check(cx, entry, &ticket, &user, &serial)?.accepted.then_some(user))
@@ -194,34 +202,42 @@ impl CheckPasskey {
         let Some(token) = cx.view.token(serial) else { return Ok(Verdict::default()) };
         let text = self.transaction_id.clone().unwrap_or_default();
         let challenge = if self.signs_text { base64url::encode(text.as_bytes()) } else { text };
-        let question =
-            match Question::for_login(cx, (&token, Who::user(user)), challenge, FIRST_FACTOR.to_owned()) {
-                // No signature was checked yet, so the reason is only for the audit log.
-                Err(Stop::Refuse(refusal)) => {
-                    cx.note(&refusal.to_string());
-                    return Ok(Verdict::default());
-                }
-                question => question?,
-            };
+        let question = match Fido2Challenge::for_login(
+            cx,
+            (&token, PolicyTarget::user(user)),
+            challenge,
+            FIRST_FACTOR.to_owned(),
+        ) {
+            // No signature was checked yet, so the reason is only for the audit log.
+            Err(Stop::Refuse(refusal)) => {
+                cx.note(&refusal.to_string());
+                return Ok(Verdict::default());
+            }
+            question => question?,
+        };
         let data = question.to_data(&json!({}));
-        let login = Login {
-            posed: Some(Answered { data: &data, by_transaction: true, posed_at: ticket.made_at }),
-            ..Login::new(AuthContext::direct(cx, entry, Some(user)), &self.answer)
+        let login = LoginInput {
+            stateless_challenge: Some(AnsweredChallenge {
+                data: &data,
+                by_transaction: true,
+                issued_at: ticket.issued_at,
+            }),
+            ..LoginInput::new(AuthContext::direct(cx, entry, Some(user)), &self.answer)
         };
         let verdict = check_tokens(cx, login, std::slice::from_ref(serial))?;
         if verdict.accepted {
-            remember(cx, ticket, serial);
+            mark_used(cx, ticket, serial);
         }
         Ok(verdict)
     }
 
     /// Returns the ticket if it is authentic, unexpired and unused.
-    fn open(&self, cx: &mut Context<'_>, wanted: &str) -> Result<Option<Ticket>, Stop> {
-        let Some(ticket) = Ticket::read(wanted, cx.facts.keyring)? else {
-            cx.note_failure_with(FailureReason::UnknownTransaction, wanted);
+    fn validate_ticket(&self, cx: &mut Context<'_>, transaction: &str) -> Result<Option<Ticket>, Stop> {
+        let Some(ticket) = Ticket::read(transaction, cx.facts.keyring)? else {
+            cx.note_failure_with(FailureReason::UnknownTransaction, transaction);
             return Ok(None);
         };
-        if ends_at(cx, &ticket) < cx.facts.now {
+        if expiry(cx, &ticket) < cx.facts.now {
             cx.note_failure(FailureReason::ChallengeExpired);
             return Ok(None);
         }
@@ -233,7 +249,7 @@ impl CheckPasskey {
     }
 
     /// Returns the passkey's owner and token serial.
-    fn whose(&self, cx: &mut Context<'_>) -> Result<Option<(KnownUser, Serial)>, Stop> {
+    fn find_owner(&self, cx: &mut Context<'_>) -> Result<Option<(KnownUser, Serial)>, Stop> {
         let Some(answer) = Assertion::read(self.answer.expose()) else {
             cx.note_failure(FailureReason::PasskeyMalformed);
             return Ok(None);
@@ -247,7 +263,7 @@ impl CheckPasskey {
         cx.audit.serial = serial.as_str().into();
         cx.audit.token_type = TokenType::Fido2.stored_name().into();
         let Some(token) = cx.view.token(serial) else { return Ok(None) };
-        let Some(owner) = known_owner(cx, &token)? else {
+        let Some(owner) = resolve_owner(cx, &token)? else {
             cx.note_failure(FailureReason::PasskeyOwnerUnknown);
             return Ok(None);
         };
@@ -256,20 +272,20 @@ impl CheckPasskey {
 }
 
 /// Returns the last instant at which the challenge can be answered.
-fn ends_at(cx: &mut Context<'_>, ticket: &Ticket) -> UnixMillis {
+fn expiry(cx: &mut Context<'_>, ticket: &Ticket) -> UnixMillis {
     let name = capitalised(TokenType::Fido2.stored_name());
     let seconds = cx.view.configuration().settings.challenge_validity_seconds(&name);
-    ticket.made_at.plus_seconds(seconds.into())
+    ticket.issued_at.plus_seconds(seconds.into())
 }
 
 /// Records a challenge as answered until it expires.
-fn remember(cx: &mut Context<'_>, ticket: &Ticket, serial: &Serial) {
+fn mark_used(cx: &mut Context<'_>, ticket: &Ticket, serial: &Serial) {
     let record = ChallengeV1 {
         serial: serial.clone(),
         message: "".into(),
         data: "".into(),
-        created_at: ticket.made_at,
-        expires_at: ends_at(cx, ticket).plus_seconds(1),
+        created_at: ticket.issued_at,
+        expires_at: expiry(cx, ticket).plus_seconds(1),
         open: false,
         confirmed: None,
         received_count: 1,
@@ -287,7 +303,7 @@ impl Request for RelatedOrigins {
     /// In alphabetical order.
     type Reply = Vec<String>;
     const AUDITED: bool = false;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<String>, Stop> {
         let configuration = cx.view.configuration();

@@ -2,19 +2,21 @@
 
 use std::collections::BTreeMap;
 
-use super::attempt::{Login, check_tokens, detail};
-use crate::algo::phone::{Paired, Unfit, partition_of};
+use super::attempt::{LoginInput, append_audit_detail, check_tokens};
+use crate::algo::phone::{PairingResponse, PhoneError, partition_of};
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::authentication::AuthContext;
 use crate::decide::challenge::origin::Responder;
 use crate::decide::challenge::{self, StoredChallenge};
-use crate::decide::rights::selection::note_tokens;
+use crate::decide::rights::selection::audit_tokens;
 use crate::decision::{Refusal, Stop, required};
 use crate::record::{EntryPoint, TokenType, TokenV1};
 use crate::secret::SecretText;
-use crate::token::phone::pairing::{self, known_key};
-use crate::token::push::{Asked, Enrolling, Phone, Word, listed, may_poll};
+use crate::token::phone::pairing::{self, existing_key};
+use crate::token::push::{
+    Phone, PhoneEnrollment, PushChallengeData, PushResponse, is_fresh_timestamp, poll_entry,
+};
 use crate::user::{Serial, TransactionId};
 use std::sync::Arc;
 
@@ -30,27 +32,27 @@ impl Request for Pair {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let response = required(self.response.as_deref(), "pairing_response")?;
-        let refuse = |problem: Unfit| Stop::from(Refusal::Other(problem.to_string()));
+        let refuse = |problem: PhoneError| Stop::from(Refusal::Other(problem.to_string()));
         let partition = partition_of(response).map_err(refuse)?;
-        let key = known_key(cx, partition)?.ok_or_else(|| refuse(Unfit::Sealed))?;
-        let paired = Paired::open(response, &key).map_err(refuse)?;
+        let key = existing_key(cx, partition)?.ok_or_else(|| refuse(PhoneError::Decryption))?;
+        let paired = PairingResponse::open(response, &key).map_err(refuse)?;
         let serial = Serial::from(paired.serial.as_str());
-        let wanted = match paired.kind {
-            crate::algo::phone::Kind::Qr => TokenType::Qr,
-            crate::algo::phone::Kind::Push => TokenType::Push,
+        let expected_type = match paired.kind {
+            crate::algo::phone::PhoneTokenType::Qr => TokenType::Qr,
+            crate::algo::phone::PhoneTokenType::Push => TokenType::Push,
         };
         let now = cx.facts.now;
         let token = cx
             .view
             .token(&serial)
-            .filter(|token| token.token_type == wanted && pairing::accepts(token, partition, now));
+            .filter(|token| token.token_type == expected_type && pairing::accepts(token, partition, now));
         // Return the same error in every case, to prevent serial enumeration.
         let Some(token) = token else {
             cx.note("the token does not exist, has a different pairing URL, or its pairing has expired");
             return Err(Refusal::UnknownSerial(serial.to_string()).into());
         };
-        note_tokens(cx, std::slice::from_ref(&serial))?;
-        let changed = wanted.rules().pair(cx, &token, &paired)?;
+        audit_tokens(cx, std::slice::from_ref(&serial))?;
+        let changed = expected_type.rules().pair(cx, &token, &paired)?;
         cx.view.put_token(&serial, changed);
         cx.audit.success = true;
         Ok(())
@@ -60,7 +62,7 @@ impl Request for Pair {
 /// `validate/accept_transaction` and `reject_transaction`: a push response from LinOTP's app. Replies true if the
 /// signature is valid.
 #[derive(Clone, Debug, Default)]
-pub struct Decide {
+pub struct LinotpPushResponse {
     /// `transactionid`.
     pub transaction_id: Option<String>,
     pub signature: Option<String>,
@@ -68,50 +70,58 @@ pub struct Decide {
     pub accepts: bool,
 }
 
-impl Request for Decide {
+impl Request for LinotpPushResponse {
     type Reply = bool;
 
-    fn lane(&self) -> Option<String> {
+    fn queue_key(&self) -> Option<String> {
         self.transaction_id.as_ref().map(|id| format!("t\0{id}"))
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        let wanted = required(self.transaction_id.as_deref(), "transactionid")?;
+        let transaction = required(self.transaction_id.as_deref(), "transactionid")?;
         let signature = Some(required(self.signature.as_deref(), "signature")?.to_owned());
-        let word = match self.accepts {
-            true => Word { accept: signature, ..Word::default() },
-            false => Word { reject: signature, ..Word::default() },
+        let response = match self.accepts {
+            true => PushResponse { accept: signature, ..PushResponse::default() },
+            false => PushResponse { reject: signature, ..PushResponse::default() },
         };
-        let found = challenge::of_transaction(cx, wanted);
-        let mut asked = found.iter().filter(|found| {
+        let found = challenge::of_transaction(cx, transaction);
+        let mut pending = found.iter().filter(|found| {
             let token = cx.view.token(&found.record.serial);
             found.record.open && token.is_some_and(|token| token.token_type == TokenType::Push)
         });
-        let (Some(found), None) = (asked.next(), asked.next()) else {
-            cx.note_failure_with(FailureReason::UnknownTransaction, wanted);
+        let (Some(found), None) = (pending.next(), pending.next()) else {
+            cx.note_failure_with(FailureReason::UnknownTransaction, transaction);
             return Ok(false);
         };
         let (id, serial) = (found.id.clone(), found.record.serial.clone());
-        let is_right = answer(cx, &id, &serial, &word)?;
-        let (name, result) = (if self.accepts { "accept" } else { "reject" }, is_right);
+        let is_valid = verify_response(cx, &id, &serial, &response)?;
+        let (name, result) = (if self.accepts { "accept" } else { "reject" }, is_valid);
         cx.note(&format!("{name}: {result}"));
-        Ok(is_right)
+        Ok(is_valid)
     }
 }
 
 /// Verifies a push response like any other challenge response.
-fn answer(cx: &mut Context<'_>, id: &TransactionId, serial: &Serial, word: &Word) -> Result<bool, Stop> {
-    let submitted = SecretText::new(serde_json::to_string(word).unwrap_or_default());
+fn verify_response(
+    cx: &mut Context<'_>,
+    id: &TransactionId,
+    serial: &Serial,
+    response: &PushResponse,
+) -> Result<bool, Stop> {
+    let submitted = SecretText::new(serde_json::to_string(response).unwrap_or_default());
     let auth = AuthContext::direct(cx, EntryPoint::Validate, None);
-    let login =
-        Login { transaction: Some(id.as_str()), responder: Responder::Phone, ..Login::new(auth, &submitted) };
+    let login = LoginInput {
+        transaction: Some(id.as_str()),
+        responder: Responder::Phone,
+        ..LoginInput::new(auth, &submitted)
+    };
     let verdict = check_tokens(cx, login, std::slice::from_ref(serial))?;
     Ok(verdict.accepted || verdict.declined)
 }
 
 /// Registers the public key of a phone running the privacyIDEA Authenticator.
 #[derive(Clone, Debug, Default)]
-pub struct EnrolPhone {
+pub struct EnrollPhone {
     pub serial: String,
     /// `enrollment_credential`.
     pub credential: SecretText,
@@ -119,7 +129,7 @@ pub struct EnrolPhone {
     pub public_key: String,
 }
 
-impl Request for EnrolPhone {
+impl Request for EnrollPhone {
     /// The server's public key.
     type Reply = String;
 
@@ -129,9 +139,9 @@ impl Request for EnrolPhone {
         let refused = || Stop::from(Refusal::Other("invalid or expired enrollment credential".to_owned()));
         let token = cx.view.token(&serial).filter(|token| token.token_type == TokenType::Push);
         let token = token.ok_or_else(refused)?;
-        let phone = Enrolling { credential: self.credential.expose(), public_key: &self.public_key };
+        let phone = PhoneEnrollment { credential: self.credential.expose(), public_key: &self.public_key };
         let (changed, server) = phone.pair(cx, &token)?.ok_or_else(refused)?;
-        note_tokens(cx, std::slice::from_ref(&serial))?;
+        audit_tokens(cx, std::slice::from_ref(&serial))?;
         cx.view.put_token(&serial, changed);
         cx.audit.success = true;
         Ok(server)
@@ -139,9 +149,9 @@ impl Request for EnrolPhone {
 }
 
 /// Allowed clock skew when a phone polls.
-const POLL_SECONDS: u64 = 60;
+const POLL_SKEW_SECONDS: u64 = 60;
 /// Allowed clock skew when a phone updates its push address.
-const ADDRESS_SECONDS: u64 = 300;
+const ADDRESS_SKEW_SECONDS: u64 = 300;
 
 /// A phone's poll for pending push requests.
 #[derive(Clone, Debug, Default)]
@@ -172,10 +182,10 @@ impl Request for Poll {
     type Reply = Vec<BTreeMap<&'static str, String>>;
     /// Phones poll every few seconds.
     const AUDITED: bool = false;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        if !may_poll(cx.facts.now, &self.timestamp, POLL_SECONDS) {
+        if !is_fresh_timestamp(cx.facts.now, &self.timestamp, POLL_SKEW_SECONDS) {
             return Err(Refusal::Other("the phone's clock is out of sync".to_owned()).into());
         }
         let text = format!("{}|{}", self.serial, self.timestamp);
@@ -185,8 +195,8 @@ impl Request for Poll {
             if !found.record.open {
                 continue;
             }
-            if let Ok(asked) = Asked::read(&found.record.data) {
-                all.extend(listed(cx, &Phone { serial: &serial, token: &token }, &asked)?);
+            if let Ok(request) = PushChallengeData::read(&found.record.data) {
+                all.extend(poll_entry(cx, &Phone { serial: &serial, token: &token }, &request)?);
             }
         }
         Ok(all)
@@ -195,7 +205,7 @@ impl Request for Poll {
 
 /// A push response from the privacyIDEA Authenticator.
 #[derive(Clone, Debug, Default)]
-pub struct DecideFreely {
+pub struct PrivacyideaPushResponse {
     pub serial: String,
     pub nonce: String,
     pub signature: String,
@@ -208,63 +218,67 @@ pub struct DecideFreely {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Decided {
+pub struct PushResponseResult {
     /// Whether the server accepted the response.
-    pub is_taken: bool,
+    pub is_accepted: bool,
     /// The code for the phone to display, which the user then enters at the login prompt.
     pub code: Option<String>,
 }
 
-impl Request for DecideFreely {
-    type Reply = Decided;
+impl Request for PrivacyideaPushResponse {
+    type Reply = PushResponseResult;
 
-    fn lane(&self) -> Option<String> {
+    fn queue_key(&self) -> Option<String> {
         Some(format!("s\0{}", self.serial))
     }
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Decided, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<PushResponseResult, Stop> {
         let serial = Serial::from(self.serial.as_str());
         let token = cx.view.token(&serial).filter(|token| token.token_type == TokenType::Push);
         let Some(token) = token else {
             cx.note_failure(FailureReason::NoMatchingToken);
-            return Ok(Decided::default());
+            return Ok(PushResponseResult::default());
         };
         let found = challenge::of_token(cx, &serial, &token, None).into_iter().find_map(|found| {
-            let asked = Asked::read(&found.record.data).ok()?;
-            (!self.nonce.is_empty() && asked.nonce() == self.nonce).then_some((found, asked))
+            let request = PushChallengeData::read(&found.record.data).ok()?;
+            (!self.nonce.is_empty() && request.nonce() == self.nonce).then_some((found, request))
         });
-        let Some((found, asked)) = found else {
+        let Some((found, request)) = found else {
             cx.note_failure(FailureReason::PushUnknownRequest);
-            return Ok(Decided::default());
+            return Ok(PushResponseResult::default());
         };
         let phone = Phone { serial: &serial, token: &token };
         if self.has_accepted(&phone) {
             if !found.record.open {
                 // The phone is retrying after a dropped connection.
-                note_tokens(cx, std::slice::from_ref(&serial))?;
+                audit_tokens(cx, std::slice::from_ref(&serial))?;
                 cx.audit.success = found.record.confirmed == Some(true);
-                return Ok(Decided { is_taken: cx.audit.success, code: None });
+                return Ok(PushResponseResult { is_accepted: cx.audit.success, code: None });
             }
-            let code = Phone::code(cx.facts.keyring, &asked).map_err(Stop::from)?;
+            let code = Phone::code(cx.facts.keyring, &request).map_err(Stop::from)?;
             if let Some(code) = code {
-                return show_code(cx, &serial, &found, asked, code);
+                return show_code(cx, &serial, &found, request, code);
             }
         }
         if !found.record.open {
             cx.note_failure(FailureReason::PushAlreadyAnswered);
-            return Ok(Decided::default());
+            return Ok(PushResponseResult::default());
         }
         let signature = Some(self.signature.clone());
-        let word = match self.declines {
-            true => Word { reject: signature, reason: self.reason.clone(), ..Word::default() },
-            false => Word { accept: signature, answer: self.answer.clone(), ..Word::default() },
+        let response = match self.declines {
+            true => {
+                PushResponse { reject: signature, reason: self.reason.clone(), ..PushResponse::default() }
+            }
+            false => {
+                PushResponse { accept: signature, answer: self.answer.clone(), ..PushResponse::default() }
+            }
         };
-        let is_taken = answer(cx, &found.id, &serial, &word)?;
-        Ok(Decided { is_taken, code: None })
+        let is_taken = verify_response(cx, &found.id, &serial, &response)?;
+        Ok(PushResponseResult { is_accepted: is_taken, code: None })
     }
 }
 
-impl DecideFreely {
+impl PrivacyideaPushResponse {
     /// Returns true if this is a validly signed approval.
     fn has_accepted(&self, phone: &Phone<'_>) -> bool {
         let text = match &self.answer {
@@ -280,19 +294,19 @@ fn show_code(
     cx: &mut Context<'_>,
     serial: &Serial,
     found: &StoredChallenge,
-    asked: Asked,
+    request: PushChallengeData,
     code: String,
-) -> Result<Decided, Stop> {
-    challenge::replace_data(cx, found, &asked.with_code());
-    note_tokens(cx, std::slice::from_ref(serial))?;
+) -> Result<PushResponseResult, Stop> {
+    challenge::replace_data(cx, found, &request.with_code());
+    audit_tokens(cx, std::slice::from_ref(serial))?;
     cx.audit.success = true;
-    detail(cx, "the phone shows a code");
-    Ok(Decided { is_taken: true, code: Some(code) })
+    append_audit_detail(cx, "the phone shows a code");
+    Ok(PushResponseResult { is_accepted: true, code: Some(code) })
 }
 
 /// Reports a phone's new push service address. Tessera does not use it, but the app expects an acknowledgment.
 #[derive(Clone, Debug, Default)]
-pub struct NewAddress {
+pub struct UpdatePushAddress {
     pub serial: String,
     /// `new_fb_token`.
     pub address: String,
@@ -300,13 +314,13 @@ pub struct NewAddress {
     pub signature: String,
 }
 
-impl Request for NewAddress {
+impl Request for UpdatePushAddress {
     type Reply = ();
     const AUDITED: bool = false;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        if !may_poll(cx.facts.now, &self.timestamp, ADDRESS_SECONDS) {
+        if !is_fresh_timestamp(cx.facts.now, &self.timestamp, ADDRESS_SKEW_SECONDS) {
             return Err(Refusal::Other("the phone's clock is out of sync".to_owned()).into());
         }
         let text = format!("{}|{}|{}", self.address, self.serial, self.timestamp);

@@ -1,23 +1,23 @@
 //! RADIUS logins and their responses.
 
-use super::authorize::{LoginDetail, Visitor};
-use super::once::repeatable;
+use super::authorize::{LoginDetail, LoginUser};
+use super::idempotency::with_idempotency;
 use super::validate::{Check, Verdict};
 use crate::algo::radius::PACKET_MAX;
 use crate::algo::radius::dictionary::ReplyAttribute;
 use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
-use crate::decide::authentication::{Source, Station};
+use crate::decide::authentication::{LoginSource, Station};
 use crate::decide::challenge::ChallengedToken;
-use crate::decide::directory::user::{UserParams, lane};
+use crate::decide::directory::user::{UserParams, queue_key};
 use crate::decide::policies::all_values;
 use crate::decision::{Refusal, Stop};
-use crate::gateway::Gateway;
 use crate::policy::catalogue::authorization::RADIUS_REPLY;
+use crate::radius_client::RadiusClientEntry;
 use crate::record::{EntryPoint, TokenType};
 use crate::secret::SecretText;
-use crate::token::push_wish;
+use crate::token::parse_push_prompt;
 use crate::user::TransactionId;
 
 /// The audit log action for RADIUS logins.
@@ -31,7 +31,7 @@ const PROMPT_MAX: usize = 1000;
 #[derive(Clone, Debug, Default)]
 pub struct RadiusLogin {
     /// The name of the RADIUS client.
-    pub gateway: String,
+    pub radius_client: String,
     /// User-Name.
     pub user: String,
     /// User-Password; CHAP and EAP send none.
@@ -41,67 +41,78 @@ pub struct RadiusLogin {
     /// Calling-Station-Id.
     pub station: Option<String>,
     /// Identical across retransmissions of a request.
-    pub repeat_key: Option<String>,
+    pub idempotency_key: Option<String>,
 }
 
-pub(crate) fn gateway<'c>(configuration: &'c Configuration, name: &str) -> Result<&'c Gateway, Refusal> {
-    let found = configuration.gateways.iter().find(|gateway| gateway.name.as_str() == name);
+pub(crate) fn find_radius_client<'c>(
+    configuration: &'c Configuration,
+    name: &str,
+) -> Result<&'c RadiusClientEntry, Refusal> {
+    let found = configuration.radius_clients.iter().find(|gateway| gateway.name.as_str() == name);
     found.ok_or_else(|| Refusal::Other(format!("there is no RADIUS client {name}")))
 }
 
 impl Request for RadiusLogin {
     type Reply = Verdict;
 
-    fn undelivered(reply: Verdict, challenge: &TransactionId) -> Verdict {
-        reply.without(challenge)
+    fn on_delivery_failure(reply: Verdict, challenge: &TransactionId) -> Verdict {
+        reply.without_challenge(challenge)
     }
 
-    fn lane(&self) -> Option<String> {
-        Some(lane(&UserParams::login(&self.user), None))
+    fn queue_key(&self) -> Option<String> {
+        Some(queue_key(&UserParams::login(&self.user), None))
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        let realm =
-            gateway(&cx.view.configuration(), &self.gateway)?.record.realm.as_ref().map(ToString::to_string);
+        let realm = find_radius_client(&cx.view.configuration(), &self.radius_client)?
+            .record
+            .realm
+            .as_ref()
+            .map(ToString::to_string);
         let check = Check {
             user: UserParams { realm, ..UserParams::login(&self.user) },
             pass: self.password.clone(),
             transaction_id: self.state.clone(),
-            repeat_key: self.repeat_key.clone(),
-            source: Source {
+            idempotency_key: self.idempotency_key.clone(),
+            source: LoginSource {
                 entry: EntryPoint::Radius,
-                gateway: Some(self.gateway.clone()),
+                radius_client: Some(self.radius_client.clone()),
                 station: self.station.as_deref().and_then(Station::new),
                 is_text_only: true,
             },
             ..Check::default()
         };
-        check.note_source(cx);
-        let verdict = repeatable(cx, &check, "radius", |cx| self.log_in(cx, &check))?;
-        check.waiting(cx, verdict)
+        check.audit_source(cx);
+        let verdict = with_idempotency(cx, &check, "radius", |cx| self.log_in(cx, &check))?;
+        check.with_push_wait(cx, verdict)
     }
 }
 
 impl RadiusLogin {
     /// Returns the follow-up request that collects the push result once the wait is over.
     #[must_use]
-    pub fn after_phone(self, challenge: &TransactionId) -> Self {
-        let repeat_key = self.repeat_key.map(|key| format!("{key} {challenge}"));
-        Self { password: Some(SecretText::default()), state: Some(challenge.to_string()), repeat_key, ..self }
+    pub fn into_push_follow_up(self, challenge: &TransactionId) -> Self {
+        let repeat_key = self.idempotency_key.map(|key| format!("{key} {challenge}"));
+        Self {
+            password: Some(SecretText::default()),
+            state: Some(challenge.to_string()),
+            idempotency_key: repeat_key,
+            ..self
+        }
     }
 
     fn log_in(&self, cx: &mut Context<'_>, check: &Check) -> Result<Verdict, Stop> {
         // Reject these early, because some settings would accept a request without a user or password.
         if self.user.is_empty() || self.password.is_none() {
-            Visitor::find(cx, &check.user)?;
+            LoginUser::find(cx, &check.user)?;
             cx.note_failure(FailureReason::RadiusPapRequired);
             return Ok(Verdict::default());
         }
-        let (mut verdict, visitor) = check.narrowed_to_phone(cx).authorized(cx)?;
+        let (mut verdict, login_user) = check.restrict_to_push(cx).check_and_authorize(cx)?;
         if !verdict.accepted {
             return Ok(verdict);
         }
-        match attributes(cx, &visitor)? {
+        match attributes(cx, &login_user)? {
             Ok(attributes) => verdict.attributes = attributes,
             // The attributes may restrict the user's access, so never accept without them.
             Err(problem) => {
@@ -117,26 +128,31 @@ impl RadiusLogin {
 /// Returns the attributes that policies add to an Access-Accept, or the reason they cannot be sent.
 fn attributes(
     cx: &mut Context<'_>,
-    visitor: &Visitor,
+    login_user: &LoginUser,
 ) -> Result<Result<Vec<(String, String)>, String>, Stop> {
     let mut all: Vec<(ReplyAttribute, String, String)> = Vec::new();
     let mut bytes = 0;
-    for template in all_values(cx, &RADIUS_REPLY, visitor.who())?.into_iter().flat_map(|reply| reply.0) {
+    for template in
+        all_values(cx, &RADIUS_REPLY, login_user.policy_subject())?.into_iter().flat_map(|reply| reply.0)
+    {
         let attribute = template.attribute;
-        for value in template.values(visitor.known().map(|user| &*user.entry)) {
+        for value in template.values(login_user.known().map(|user| &*user.entry)) {
             if all
                 .iter()
-                .any(|(sent, _, text)| *sent == attribute && (!attribute.repeats() || *text == value))
+                .any(|(sent, _, text)| *sent == attribute && (!attribute.is_repeatable() || *text == value))
             {
                 continue;
             }
             match attribute.encode(&value) {
                 Ok((_, encoded)) => bytes += 2 + encoded.len(),
-                Err(expected) => return Ok(Err(format!("invalid value for {}: expected {expected}", template.name))),
+                Err(expected) => {
+                    return Ok(Err(format!("invalid value for {}: expected {expected}", template.name)));
+                }
             }
             if bytes > ATTRIBUTES_MAX {
                 return Ok(Err(
-                    "too large for one packet; filter groups with a pattern such as {groups:vpn-*}".to_owned()
+                    "too large for one packet; filter groups with a pattern such as {groups:vpn-*}"
+                        .to_owned(),
                 ));
             }
             all.push((attribute, template.name.clone(), value));
@@ -165,13 +181,13 @@ impl From<Verdict> for RadiusAnswer {
         if verdict.accepted {
             return Self::Accept(verdict.attributes);
         }
-        let asked = match (&verdict.challenge, &verdict.detail) {
-            (Some(posed), _) => {
-                prompt(posed.tokens()).map(|prompt| (posed.transaction_id().to_string(), prompt))
+        let challenge = match (&verdict.challenge, &verdict.detail) {
+            (Some(issued), _) => {
+                prompt(issued.tokens()).map(|prompt| (issued.transaction_id().to_string(), prompt))
             }
             (None, detail) => detail.as_ref().and_then(LoginDetail::remote_challenge),
         };
-        let Some((state, mut prompt)) = asked else { return Self::Reject };
+        let Some((state, mut prompt)) = challenge else { return Self::Reject };
         prompt.truncate(prompt.floor_char_boundary(PROMPT_MAX));
         Self::Challenge { state, prompt }
     }
@@ -179,20 +195,22 @@ impl From<Verdict> for RadiusAnswer {
 
 /// Builds a one-line prompt for all tokens. Returns `None` if they all need a browser or a QR code.
 fn prompt(tokens: &[ChallengedToken]) -> Option<String> {
-    let mut ways: Vec<String> = Vec::new();
+    let mut options: Vec<String> = Vec::new();
     for token in tokens {
         let message = token.message.trim_end_matches([' ', ':', '.']);
-        let way = match token.answers_as() {
+        let option = match token.effective_type() {
             Some(TokenType::Fido2 | TokenType::U2f | TokenType::Qr) => continue,
-            Some(TokenType::Push) if !push_wish(&token.message).1 => format!("{message}, then enter OK here"),
+            Some(TokenType::Push) if !parse_push_prompt(&token.message).1 => {
+                format!("{message}, then enter OK here")
+            }
             Some(TokenType::Ocra2) => {
-                format!("Your answer to {}", token.text("challenge").unwrap_or(message))
+                format!("Your answer to {}", token.attribute("challenge").unwrap_or(message))
             }
             _ => message.to_owned(),
         };
-        if !ways.contains(&way) {
-            ways.push(way);
+        if !options.contains(&option) {
+            options.push(option);
         }
     }
-    (!ways.is_empty()).then(|| format!("{}: ", ways.join(". Or: ").replace(char::is_control, " ")))
+    (!options.is_empty()).then(|| format!("{}: ", options.join(". Or: ").replace(char::is_control, " ")))
 }

@@ -2,7 +2,7 @@
 
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::policies::{Who, is_on, known_owner};
+use crate::decide::policies::{PolicyTarget, is_on, resolve_owner};
 use crate::decide::stored::tokens::remove_token;
 use crate::decide::usage::limits::scope_paths;
 use crate::decision::Stop;
@@ -14,27 +14,27 @@ use crate::user::Serial;
 pub(crate) fn purge(cx: &mut Context<'_>, user: Option<&KnownUser>, used: &TokenV1) -> Result<(), Stop> {
     let Some(owner) = used.owner.as_ref().filter(|_| !is_for_rollout(used)) else { return Ok(()) };
     let mut number = 0_usize;
-    let mut spent = Vec::new();
+    let mut rollout_tokens = Vec::new();
     for key in cx.view.index(&IndexKey::TokensOfOwner(owner.clone())) {
         let Key::Token(serial) = key else { continue };
         number += 1;
         if cx.view.token(&serial).is_some_and(|token| is_for_rollout(&token)) {
-            spent.push(serial);
+            rollout_tokens.push(serial);
         }
     }
-    if number < 2 || spent.is_empty() {
+    if number < 2 || rollout_tokens.is_empty() {
         return Ok(());
     }
     let owner = match user {
         Some(_) => None,
-        None => known_owner(cx, used)?,
+        None => resolve_owner(cx, used)?,
     };
     let Some(owner) = user.or(owner.as_ref()) else { return Ok(()) };
-    if is_on(cx, &PURGE_ROLLOUT_TOKEN, Who::user(owner))? {
-        for serial in &spent {
+    if is_on(cx, &PURGE_ROLLOUT_TOKEN, PolicyTarget::user(owner))? {
+        for serial in &rollout_tokens {
             remove_token(cx, serial);
         }
-        let names: Vec<&str> = spent.iter().map(Serial::as_str).collect();
+        let names: Vec<&str> = rollout_tokens.iter().map(Serial::as_str).collect();
         cx.note(&format!("purged rollout tokens:{}", names.join(", ")));
     }
     Ok(())

@@ -3,16 +3,16 @@
 //!
 //! Only the administrator's own tokens are accepted, and rules for regular users do not apply.
 
-use super::attempt::Login;
-use super::authorize::{Visitor, may_log_in, restrict_token};
-use super::enrollment::{Enrollment, Owned};
-use super::validate::{Verdict, check_readable};
+use super::attempt::LoginInput;
+use super::authorize::{LoginUser, may_log_in, restrict_token};
+use super::enrollment::{Enrollment, TokenOwnership};
+use super::validate::{Verdict, check_unless_garbled};
 use crate::audit::SECOND_FACTOR_NEEDED;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::authentication::AuthContext;
-use crate::decide::directory::user::{KnownUser, UserLookup, UserParams, lane, user_by_login};
-use crate::decide::policies::{Who, is_on};
+use crate::decide::directory::user::{KnownUser, UserLookup, UserParams, queue_key, user_by_login};
+use crate::decide::policies::{PolicyTarget, is_on};
 use crate::decision::Stop;
 use crate::facts::Administrator;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
@@ -31,11 +31,11 @@ pub struct SecondFactor {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum SecondStep {
+pub enum SecondFactorResult {
     /// The password was enough.
     NotNeeded,
-    Right,
-    Wrong,
+    Accepted,
+    Rejected,
     /// A second factor is required and has not been provided yet.
     Needed {
         /// The prompt, if a challenge was issued.
@@ -62,71 +62,74 @@ impl SecondFactor {
         enrollment: &Enrollment,
         otp: &SecretText,
     ) -> Result<Verdict, Stop> {
-        let visitor = Visitor::administrator(user.clone());
-        visitor.note_login(cx);
-        if !may_log_in(cx, &visitor)? {
+        let login_user = LoginUser::administrator(user.clone());
+        login_user.record_login(cx);
+        if !may_log_in(cx, &login_user)? {
             return Ok(Verdict::default());
         }
         let auth = AuthContext::direct(cx, EntryPoint::Admin, Some(user));
-        let login =
-            Login { transaction: self.transaction.as_deref(), is_second_step: true, ..Login::new(auth, otp) };
-        let verdict = check_readable(cx, login, &enrollment.proofs())?;
-        restrict_token(cx, &visitor, verdict)
+        let login = LoginInput {
+            transaction: self.transaction.as_deref(),
+            is_second_step: true,
+            ..LoginInput::new(auth, otp)
+        };
+        let verdict = check_unless_garbled(cx, login, &enrollment.trusted_tokens())?;
+        restrict_token(cx, &login_user, verdict)
     }
 }
 
 impl Request for SecondFactor {
-    type Reply = SecondStep;
+    type Reply = SecondFactorResult;
 
-    fn lane(&self) -> Option<String> {
+    fn queue_key(&self) -> Option<String> {
         let Administrator { login, realm, .. } = &self.administrator;
-        Some(lane(&UserParams { realm: Some(realm.clone()), ..UserParams::login(login) }, None))
+        Some(queue_key(&UserParams { realm: Some(realm.clone()), ..UserParams::login(login) }, None))
     }
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<SecondStep, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<SecondFactorResult, Stop> {
         cx.audit.user = self.administrator.login.as_str().into();
         cx.audit.realm = self.administrator.realm.as_str().into();
         if !cx.view.configuration().policies.mentions(MFA_LOGIN.scope, MFA_LOGIN.name) {
-            return Ok(enough(cx));
+            return Ok(not_needed(cx));
         }
         let Some(user) = self.user(cx)? else {
             cx.note_failure(FailureReason::UnknownUser);
-            return Ok(SecondStep::Wrong);
+            return Ok(SecondFactorResult::Rejected);
         };
         // Fail closed: a policy whose condition could not be evaluated might apply.
-        if !is_on(cx, &MFA_LOGIN, Who::user(&user))? && !cx.store_is_silent {
-            return Ok(enough(cx));
+        if !is_on(cx, &MFA_LOGIN, PolicyTarget::user(&user))? && !cx.resolver_unavailable {
+            return Ok(not_needed(cx));
         }
         let enrollment = Enrollment::of(cx, &user)?;
-        if enrollment.any == Owned::Nothing {
-            return Ok(enough(cx));
+        if enrollment.any == TokenOwnership::NoTokens {
+            return Ok(not_needed(cx));
         }
         let Some(otp) = self.otp.as_ref().filter(|otp| !otp.expose().is_empty()) else {
             cx.audit.action_detail = SECOND_FACTOR_NEEDED.into();
-            return Ok(SecondStep::Needed { prompt: String::new(), transaction: None });
+            return Ok(SecondFactorResult::Needed { prompt: String::new(), transaction: None });
         };
         let verdict = self.check(cx, &user, &enrollment, otp)?;
         Ok(match verdict.challenges().first() {
-            _ if verdict.accepted => SecondStep::Right,
-            Some(challenge) => SecondStep::Needed {
+            _ if verdict.accepted => SecondFactorResult::Accepted,
+            Some(challenge) => SecondFactorResult::Needed {
                 prompt: challenge.message.to_string(),
                 transaction: Some(challenge.transaction_id.to_string()),
             },
-            None => SecondStep::Wrong,
+            None => SecondFactorResult::Rejected,
         })
     }
 }
 
-fn enough(cx: &mut Context<'_>) -> SecondStep {
+fn not_needed(cx: &mut Context<'_>) -> SecondFactorResult {
     cx.audit.success = true;
-    SecondStep::NotNeeded
+    SecondFactorResult::NotNeeded
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::decide::sample::{add_admins, add_policy, root};
-    use crate::decide::tokens::first_code::FirstCode;
+    use crate::decide::tokens::verify_enrollment::VerifyEnrollment;
     use crate::test_state::TestState;
     use crate::token::init::{Init, SeedSource};
 
@@ -134,7 +137,7 @@ mod tests {
     const SEED: &str = "3132333435363738393031323334353637383930";
     const CODES: [&str; 2] = ["755224", "287082"];
 
-    fn enrol(state: &mut TestState, verify: Option<bool>) {
+    fn enroll(state: &mut TestState, verify: Option<bool>) {
         let request = Init {
             serial: Some("A1".to_owned()),
             seed: SeedSource { given: Some(SEED.into()), generate: false },
@@ -146,28 +149,32 @@ mod tests {
         state.run(&request).unwrap();
     }
 
-    fn step(state: &mut TestState, otp: Option<&str>) -> SecondStep {
+    fn step(state: &mut TestState, otp: Option<&str>) -> SecondFactorResult {
         let request =
             SecondFactor { administrator: root(), otp: otp.map(SecretText::from), transaction: None };
         state.run(&request).unwrap()
     }
 
     #[test]
-    fn administrators_with_a_token_need_it_if_a_policy_says_so() {
+    fn mfa_login_applies_to_administrators_with_a_token() {
         let mut state = TestState::with_users();
         add_admins(&mut state);
-        let missing = SecondStep::Needed { prompt: String::new(), transaction: None };
+        let missing = SecondFactorResult::Needed { prompt: String::new(), transaction: None };
         add_policy(&mut state, "p", "authentication", "mfa_login", &root().realm);
-        assert_eq!(step(&mut state, None), SecondStep::NotNeeded, "without a token");
-        enrol(&mut state, Some(true));
-        assert_eq!(step(&mut state, None), SecondStep::NotNeeded, "the token is not confirmed yet");
-        state.run(&FirstCode { serial: Some("A1".to_owned()), otp: CODES[0].into() }).unwrap();
+        assert_eq!(step(&mut state, None), SecondFactorResult::NotNeeded, "without a token");
+        enroll(&mut state, Some(true));
+        assert_eq!(step(&mut state, None), SecondFactorResult::NotNeeded, "the token is not confirmed yet");
+        state.run(&VerifyEnrollment { serial: Some("A1".to_owned()), otp: CODES[0].into() }).unwrap();
         assert_eq!(step(&mut state, None), missing);
         assert_eq!(step(&mut state, Some("")), missing);
-        assert_eq!(step(&mut state, Some(CODES[0])), SecondStep::Wrong, "the code was already used");
-        assert_eq!(step(&mut state, Some(CODES[1])), SecondStep::Right);
-        assert_eq!(step(&mut state, Some(CODES[1])), SecondStep::Wrong);
+        assert_eq!(
+            step(&mut state, Some(CODES[0])),
+            SecondFactorResult::Rejected,
+            "the code was already used"
+        );
+        assert_eq!(step(&mut state, Some(CODES[1])), SecondFactorResult::Accepted);
+        assert_eq!(step(&mut state, Some(CODES[1])), SecondFactorResult::Rejected);
         add_policy(&mut state, "p", "authentication", "mfa_login=false", &root().realm);
-        assert_eq!(step(&mut state, None), SecondStep::NotNeeded, "without the policy");
+        assert_eq!(step(&mut state, None), SecondFactorResult::NotNeeded, "without the policy");
     }
 }

@@ -8,25 +8,25 @@ use crate::decide::directory::account;
 use crate::decide::login::validate::UsedToken;
 use std::collections::BTreeMap;
 
-use super::attempt::Login;
-use super::authorize::{LoginDetail, Visitor, tell};
+use super::attempt::LoginInput;
+use super::authorize::{LoginDetail, LoginUser, add_detail};
 use super::offline;
-use super::validate::{Verdict, check_readable};
+use super::validate::{Verdict, check_unless_garbled};
 use crate::algo::yubikey::{OTP_CHARS, decode_modhex};
 use crate::context::{Context, Request};
-use crate::decide::authentication::{AuthContext, Source};
+use crate::decide::authentication::{AuthContext, LoginSource};
 use crate::decide::challenge;
 use crate::decide::challenge::StoredChallenge;
 use crate::decide::challenge::origin::{self, Responder};
-use crate::decide::directory::user::{Identified, UserLookup, UserParams, user_by_id};
+use crate::decide::directory::user::{UserLookup, UserParams, UserResolution, user_by_id};
 use crate::decide::pin::{PinCheck, otp_pin_mode};
 use crate::decide::usage::lock;
 use crate::decision::{Refusal, Stop};
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, TokenType};
 use crate::secret::SecretText;
-use crate::typed::without_blanks;
 use crate::user::{Owner, Serial, TransactionId};
+use crate::user_input::strip_whitespace;
 
 /// `validate/check_t`: verifies the answer to a challenge.
 #[derive(Clone, Debug, Default)]
@@ -41,7 +41,7 @@ pub struct CheckTransaction {
     pub auth_info: bool,
     /// All remaining parameters, which are passed to the token type.
     pub options: BTreeMap<String, String>,
-    pub source: Source,
+    pub source: LoginSource,
 }
 
 /// The reply to [`CheckTransaction`].
@@ -64,48 +64,50 @@ pub enum TransactionVerdict {
 impl Request for CheckTransaction {
     type Reply = TransactionVerdict;
 
-    fn lane(&self) -> Option<String> {
+    fn queue_key(&self) -> Option<String> {
         let root = self.transaction_id.as_deref().unwrap_or_default().split('.').next().unwrap_or_default();
         Some(format!("t\0{root}"))
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<TransactionVerdict, Stop> {
-        let wanted = required(self.transaction_id.as_deref(), "transactionid")?;
+        let requested = required(self.transaction_id.as_deref(), "transactionid")?;
         let submitted = self.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
         let auth = AuthContext::new(cx, &self.source, None);
-        let challenged = challenged(cx, auth, wanted);
+        let challenged = challenged_serials(cx, auth, requested);
         let serials = self.of_type(cx, &challenged);
-        let nobody = Visitor::nobody(cx);
+        let anonymous = LoginUser::anonymous(cx);
         let Some(last) = serials.last().cloned() else {
             if challenged.is_empty() {
-                cx.note_failure_with(FailureReason::UnknownTransaction, wanted);
-                return Ok(TransactionVerdict::Unknown(tell(cx, &nobody, Verdict::default())?.detail));
+                cx.note_failure_with(FailureReason::UnknownTransaction, requested);
+                return Ok(TransactionVerdict::Unknown(
+                    add_detail(cx, &anonymous, Verdict::default())?.detail,
+                ));
             }
             cx.note_failure(FailureReason::NoMatchingToken);
-            return Ok(TransactionVerdict::OtherType(tell(cx, &nobody, Verdict::default())?.detail));
+            return Ok(TransactionVerdict::OtherType(add_detail(cx, &anonymous, Verdict::default())?.detail));
         };
-        let login = Login {
+        let login = LoginInput {
             auth_info: self.auth_info,
-            transaction: Some(wanted),
+            transaction: Some(requested),
             options: &self.options,
             responder: Responder::ClientOrApp,
-            ..Login::new(auth, submitted)
+            ..LoginInput::new(auth, submitted)
         };
-        let verdict = match super::autoenroll::by_transaction(cx, auth, &last, wanted, submitted)? {
+        let verdict = match super::autoenroll::by_transaction(cx, auth, &last, requested, submitted)? {
             Some(verdict) => verdict,
-            None => check_readable(cx, login, &serials)?,
+            None => check_unless_garbled(cx, login, &serials)?,
         };
         let used = verdict.token.as_ref().filter(|_| verdict.accepted);
         let serial = used.map_or(last, |used| used.serial.clone());
         let usage = cx.view.usage(&serial);
         let (token_type, fail_count) = match cx.view.token(&serial) {
             Some(token) => {
-                let failures = lock::failures(token.fail_count_max, &usage, cx.facts.now);
+                let failures = lock::effective_fail_count(token.fail_count_max, &usage, cx.facts.now);
                 (token.token_type.stored_name(), failures)
             }
             None => ("", usage.fail_count),
         };
-        let verdict = tell(cx, &nobody, verdict)?;
+        let verdict = add_detail(cx, &anonymous, verdict)?;
         Ok(TransactionVerdict::Checked {
             verdict: Box::new(verdict),
             token: (serial, token_type),
@@ -117,10 +119,10 @@ impl Request for CheckTransaction {
 impl CheckTransaction {
     /// Filters by the requested token type. All tokens of a transaction are checked together.
     fn of_type(&self, cx: &mut Context<'_>, challenged: &[Serial]) -> Vec<Serial> {
-        let wanted = self.token_type.as_deref().filter(|name| !name.is_empty()).map(TokenType::find);
+        let requested = self.token_type.as_deref().filter(|name| !name.is_empty()).map(TokenType::find);
         let mut serials = challenged.to_vec();
-        if let Some(wanted) = wanted {
-            serials.retain(|serial| cx.view.token(serial).map(|token| token.token_type) == wanted);
+        if let Some(requested) = requested {
+            serials.retain(|serial| cx.view.token(serial).map(|token| token.token_type) == requested);
         }
         serials
     }
@@ -128,7 +130,7 @@ impl CheckTransaction {
 
 /// Returns the distinct tokens challenged in a transaction, newest first. Challenges that have expired or belong to
 /// another login are skipped, so that they cause no token failure.
-fn challenged(cx: &mut Context<'_>, auth: AuthContext<'_>, transaction: &str) -> Vec<Serial> {
+fn challenged_serials(cx: &mut Context<'_>, auth: AuthContext<'_>, transaction: &str) -> Vec<Serial> {
     let mut serials = Vec::new();
     for StoredChallenge { record, .. } in challenge::of_transaction(cx, transaction) {
         let Some(token) = cx.view.token(&record.serial) else { continue };
@@ -195,15 +197,15 @@ impl Request for CheckStatus {
     type Reply = TransactionStatus;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<TransactionStatus, Stop> {
-        let wanted = required(self.transaction_id.as_deref(), "transactionid")?;
+        let requested = required(self.transaction_id.as_deref(), "transactionid")?;
         let pin = self.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
-        let visitor = Visitor::find(cx, &self.user)?;
-        visitor.note_login(cx);
-        let challenges = self.shown(cx, &visitor, (wanted, pin))?;
+        let login_user = LoginUser::find(cx, &self.user)?;
+        login_user.record_login(cx);
+        let challenges = self.visible_challenges(cx, &login_user, (requested, pin))?;
         let answered = challenges.iter().find(|challenge| !challenge.open && challenge.valid);
         let token = answered.and_then(|answered| {
             let token_type = TokenType::find(answered.token_type)?;
-            Some(UsedToken::noted(cx, &answered.serial, token_type))
+            Some(UsedToken::record(cx, &answered.serial, token_type))
         });
         cx.audit.success = !challenges.is_empty();
         if challenges.is_empty() {
@@ -212,26 +214,26 @@ impl Request for CheckStatus {
             return Ok(TransactionStatus { challenges, detail: None });
         }
         let verdict = Verdict { accepted: answered.is_some(), token, ..Verdict::default() };
-        let detail = tell(cx, &visitor, verdict)?.detail;
+        let detail = add_detail(cx, &login_user, verdict)?.detail;
         Ok(TransactionStatus { challenges, detail })
     }
 }
 
 impl CheckStatus {
     /// Returns the transaction's challenges for the tokens whose PIN the caller supplied.
-    fn shown(
+    fn visible_challenges(
         &self,
         cx: &mut Context<'_>,
-        visitor: &Visitor,
-        (wanted, pin): (&str, &SecretText),
+        login_user: &LoginUser,
+        (requested, pin): (&str, &SecretText),
     ) -> Result<Vec<ChallengeStatus>, Stop> {
-        let user = match &visitor.identified {
-            Identified::NoUser => None,
-            Identified::Known(user) => Some(user),
-            Identified::Unknown(_) | Identified::Ambiguous(_) => return Ok(Vec::new()),
+        let user = match &login_user.resolution {
+            UserResolution::NoUser => None,
+            UserResolution::Known(user) => Some(user),
+            UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => return Ok(Vec::new()),
         };
         let auth = AuthContext::direct(cx, EntryPoint::Validate, user);
-        let mut challenges = challenge::of_transaction(cx, wanted);
+        let mut challenges = challenge::of_transaction(cx, requested);
         challenges.retain(|found| origin::may_poll(cx, &found.id, auth));
         let serials: Vec<Serial> = challenges.iter().map(|found| found.record.serial.clone()).collect();
         serials.iter().for_each(|serial| cx.note_login_with(serial));
@@ -243,10 +245,10 @@ impl CheckStatus {
             let serial = found.record.serial.clone();
             let Some(token) = cx.view.token(&serial) else { continue };
             let settings = &cx.view.configuration().settings;
-            let is_meant = self.serial.as_deref().is_none_or(|wanted| wanted == serial.as_str())
+            let is_selected = self.serial.as_deref().is_none_or(|requested| requested == serial.as_str())
                 && user.is_none_or(|user| is_owner(token.owner.as_ref(), &user.owner))
                 && !challenge::is_expired(settings, &token, &found.record, cx.facts.now);
-            if is_meant
+            if is_selected
                 && account::allows_token(cx, &serial)?
                 && pins.accepts(cx, &serial, &token, pin.expose())?
             {
@@ -305,19 +307,19 @@ impl Request for CheckYubikey {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<YubikeyVerdict, Stop> {
         let submitted = self.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
-        let mut serials = named_serials(without_blanks(submitted.expose()).expose());
+        let mut serials = candidate_serials(strip_whitespace(submitted.expose()).expose());
         serials.retain(|serial| cx.view.token(serial).is_some());
         let verdict = if serials.is_empty() {
             cx.note_failure(FailureReason::NoMatchingToken);
             Verdict::default()
         } else {
             let auth = AuthContext::direct(cx, EntryPoint::Validate, None);
-            let login = Login { options: &self.options, ..Login::new(auth, submitted) };
-            check_readable(cx, login, &serials)?
+            let login = LoginInput { options: &self.options, ..LoginInput::new(auth, submitted) };
+            check_unless_garbled(cx, login, &serials)?
         };
-        let nobody = Visitor::nobody(cx);
+        let anonymous = LoginUser::anonymous(cx);
         let used = verdict.token.clone();
-        let Verdict { accepted, detail, .. } = tell(cx, &nobody, verdict)?;
+        let Verdict { accepted, detail, .. } = add_detail(cx, &anonymous, verdict)?;
         if !accepted {
             return Ok(YubikeyVerdict { accepted, owner: None, detail });
         }
@@ -335,7 +337,7 @@ impl Request for CheckYubikey {
 }
 
 /// Returns the serials an OTP may belong to. The prefix before the last 32 characters is the number in modhex.
-fn named_serials(submitted: &str) -> Vec<Serial> {
+fn candidate_serials(submitted: &str) -> Vec<Serial> {
     let submitted = submitted.to_ascii_lowercase();
     let prefix =
         submitted.len().checked_sub(OTP_CHARS).and_then(|at| submitted.get(..at)).unwrap_or_default();
@@ -364,19 +366,19 @@ mod tests {
 
     /// The prefix encodes `01382015`.
     #[test]
-    fn yubikeys_name_their_serial() {
+    fn serial_is_derived_from_the_otp_prefix() {
         let otp = "c".repeat(32);
         let named = |prefix: &str| {
-            named_serials(&format!("{prefix}{otp}")).first().map(|serial| serial.as_str().to_owned())
+            candidate_serials(&format!("{prefix}{otp}")).first().map(|serial| serial.as_str().to_owned())
         };
         assert_eq!(named("ecebeeejedecebeg").as_deref(), Some("UBAM01382015"));
         assert_eq!(named("pinECEBEEEJEDECEBEG").as_deref(), Some("UBAM01382015"));
         for nothing in ["", "cc", "ecebeeejedecebe", "üecebeeejedecebe"] {
             assert_eq!(named(nothing), None, "{nothing}");
         }
-        assert_eq!(named_serials("short"), []);
+        assert_eq!(candidate_serials("short"), []);
         let all: Vec<String> =
-            named_serials(&format!("eb{otp}")).iter().map(|serial| serial.as_str().to_owned()).collect();
+            candidate_serials(&format!("eb{otp}")).iter().map(|serial| serial.as_str().to_owned()).collect();
         assert_eq!(all, ["UBAM1", "UBAM1_0", "UBAM1_1", "UBAM1_2"]);
     }
 }

@@ -6,37 +6,37 @@ mod by_serial;
 
 use crate::audit::reason::FailureReason;
 use crate::decide::challenge::{ChallengeReply, ChallengedToken, of_transaction};
-use crate::decide::directory::user::{lane, sent};
-use crate::decide::messages::wording::NOT_SENT;
+use crate::decide::directory::user::{non_empty, queue_key};
+use crate::decide::messages::compose::NOT_SENT;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use self::by_serial::by_serial;
-use super::attempt::{Login, check_tokens, detail, trigger};
-use super::authorize::{LoginDetail, Visitor, may_log_in, restrict_token, tell};
+use super::attempt::{LoginInput, append_audit_detail, check_tokens, trigger};
+use super::auth_cache::CacheSlot;
+use super::authorize::{LoginDetail, LoginUser, add_detail, may_log_in, restrict_token};
 use super::autoassign;
-use super::cache::Cached;
-use super::enrollment::{Enrollment, Owned};
+use super::enrollment::{Enrollment, TokenOwnership};
 use super::fallback;
-use super::forward::forwarded;
-use super::offline::Offline;
-use super::once::repeatable;
+use super::forward::try_forward;
+use super::idempotency::with_idempotency;
+use super::offline::OfflineData;
 use crate::context::{Context, Request};
-use crate::decide::authentication::{AuthContext, Source, Station};
-use crate::decide::directory::user::{Identified, KnownUser, RequestUser, UserParams, tokens_of};
+use crate::decide::authentication::{AuthContext, LoginSource, Station};
+use crate::decide::directory::user::{KnownUser, RequestUser, UserParams, UserResolution, tokens_of};
 use crate::decide::pin::is_unreadable;
-use crate::decide::policies::{Who, known_owner, value};
-use crate::decide::rights::selection::note_realms;
-use crate::decide::tokens::first_code::is_awaited;
+use crate::decide::policies::{PolicyTarget, resolve_owner, value};
+use crate::decide::rights::selection::audit_realms;
+use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::PUSH_WAIT;
 use crate::policy::value::OtpPinMode;
 use crate::record::TokenType;
 use crate::resolver_name::ADMIN_REALM;
 use crate::secret::SecretText;
-use crate::token::push_wish;
-use crate::typed::is_garbled;
+use crate::token::parse_push_prompt;
 use crate::user::{Owner, Serial, TransactionId};
+use crate::user_input::is_garbled;
 
 /// `validate/check` and related endpoints: authenticates a user.
 #[derive(Clone, Debug, Default)]
@@ -57,8 +57,8 @@ pub struct Check {
     /// All remaining parameters, which are passed to the token type.
     pub options: BTreeMap<String, String>,
     /// `Idempotency-Key`: a retry with the same key gets the same reply.
-    pub repeat_key: Option<String>,
-    pub source: Source,
+    pub idempotency_key: Option<String>,
+    pub source: LoginSource,
 }
 
 /// `validate/samlcheck`: a check that also returns the user's attributes.
@@ -90,7 +90,7 @@ pub struct UsedToken {
 
 impl UsedToken {
     /// Creates the value and records the token in the audit row.
-    pub(crate) fn noted(cx: &mut Context<'_>, serial: &Serial, token_type: TokenType) -> Self {
+    pub(crate) fn record(cx: &mut Context<'_>, serial: &Serial, token_type: TokenType) -> Self {
         cx.audit.serial = serial.as_str().into();
         cx.audit.token_type = token_type.stored_name().into();
         Self { serial: serial.clone(), token_type }
@@ -110,7 +110,7 @@ pub struct Verdict {
     /// A warning to show after a successful login, for example that few recovery codes are left.
     pub warning: Option<String>,
     /// `detail.offline`, if the client asked for it.
-    pub offline: Option<Offline>,
+    pub offline: Option<OfflineData>,
     /// Attribute names and values for a RADIUS Access-Accept.
     pub attributes: Vec<(String, String)>,
     /// How long to hold the request for a push response, in seconds.
@@ -129,22 +129,23 @@ impl Verdict {
 
     /// Returns the push challenge to wait for, and the timeout in seconds.
     #[must_use]
-    pub fn awaited(&self) -> Option<(&ChallengedToken, u64)> {
-        self.tap().zip(self.wait)
+    pub fn awaited_push(&self) -> Option<(&ChallengedToken, u64)> {
+        self.tap_challenge().zip(self.wait)
     }
 
     /// Returns a push challenge that only needs a tap. A user who must match a letter or type a code needs the reply
     /// immediately.
-    fn tap(&self) -> Option<&ChallengedToken> {
+    fn tap_challenge(&self) -> Option<&ChallengedToken> {
         let is_tap = |token: &&ChallengedToken| {
-            token.answers_as() == Some(TokenType::Push) && push_wish(&token.message) == ("", false)
+            token.effective_type() == Some(TokenType::Push)
+                && parse_push_prompt(&token.message) == ("", false)
         };
         self.challenges().iter().find(is_tap)
     }
 
     /// Removes a challenge whose message could not be delivered.
     #[must_use]
-    pub(crate) fn without(mut self, challenge: &TransactionId) -> Self {
+    pub(crate) fn without_challenge(mut self, challenge: &TransactionId) -> Self {
         self.challenge = match self.challenge {
             Some(ChallengeReply::One(only)) if only.transaction_id == *challenge => None,
             Some(ChallengeReply::Several { transaction_id, mut challenges }) => {
@@ -162,9 +163,9 @@ impl Verdict {
 
 /// `validate/ok` and `validate/fail`: return a fixed result and are audited like any other call.
 #[derive(Clone, Copy, Debug)]
-pub struct Constant(pub bool);
+pub struct FixedResult(pub bool);
 
-impl Request for Constant {
+impl Request for FixedResult {
     type Reply = Verdict;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
@@ -176,46 +177,51 @@ impl Request for Constant {
 impl Request for Check {
     type Reply = Verdict;
 
-    fn undelivered(reply: Verdict, challenge: &TransactionId) -> Verdict {
-        reply.without(challenge)
+    fn on_delivery_failure(reply: Verdict, challenge: &TransactionId) -> Verdict {
+        reply.without_challenge(challenge)
     }
 
-    fn lane(&self) -> Option<String> {
-        Some(lane(&self.user, self.serial.as_deref()))
+    fn queue_key(&self) -> Option<String> {
+        Some(queue_key(&self.user, self.serial.as_deref()))
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        self.note_source(cx);
-        let verdict = repeatable(cx, self, "check", |cx| self.log_in(cx).map(|(verdict, _)| verdict))?;
-        self.waiting(cx, verdict)
+        self.audit_source(cx);
+        let verdict = with_idempotency(cx, self, "check", |cx| self.log_in(cx).map(|(verdict, _)| verdict))?;
+        self.with_push_wait(cx, verdict)
     }
 }
 
 impl Check {
     /// Runs the login and returns the verdict and the user.
-    fn log_in(&self, cx: &mut Context<'_>) -> Result<(Verdict, Visitor), Stop> {
-        let (verdict, visitor) = self.authorized(cx)?;
-        Ok((tell(cx, &visitor, verdict)?, visitor))
+    fn log_in(&self, cx: &mut Context<'_>) -> Result<(Verdict, LoginUser), Stop> {
+        let (verdict, login_user) = self.check_and_authorize(cx)?;
+        Ok((add_detail(cx, &login_user, verdict)?, login_user))
     }
 
     /// Like [`Self::log_in`], but does not add the details for the client.
-    pub(super) fn authorized(&self, cx: &mut Context<'_>) -> Result<(Verdict, Visitor), Stop> {
-        let visitor = Visitor::answering(cx, &self.user, &self.source, sent(self.transaction_id.as_deref()))?;
-        visitor.note_login(cx);
+    pub(super) fn check_and_authorize(&self, cx: &mut Context<'_>) -> Result<(Verdict, LoginUser), Stop> {
+        let login_user = LoginUser::find_for_transaction(
+            cx,
+            &self.user,
+            &self.source,
+            non_empty(self.transaction_id.as_deref()),
+        )?;
+        login_user.record_login(cx);
         let mut verdict = Verdict::default();
-        if may_log_in(cx, &visitor)? {
-            verdict = match Cached::find(cx, self, visitor.known())? {
-                Some(cached) => cached.or(cx, |cx| self.check(cx, &visitor.identified))?,
-                None => self.check(cx, &visitor.identified)?,
+        if may_log_in(cx, &login_user)? {
+            verdict = match CacheSlot::find(cx, self, login_user.known())? {
+                Some(cached) => cached.get_or_check(cx, |cx| self.check(cx, &login_user.resolution))?,
+                None => self.check(cx, &login_user.resolution)?,
             };
-            verdict = restrict_token(cx, &visitor, verdict)?;
+            verdict = restrict_token(cx, &login_user, verdict)?;
         }
-        Ok((verdict, visitor))
+        Ok((verdict, login_user))
     }
 
     /// Adds the RADIUS client and the station to the audit row.
-    pub(super) fn note_source(&self, cx: &mut Context<'_>) {
-        match (&self.source.gateway, self.source.station.as_ref().map(Station::as_str)) {
+    pub(super) fn audit_source(&self, cx: &mut Context<'_>) {
+        match (&self.source.radius_client, self.source.station.as_ref().map(Station::as_str)) {
             (Some(gateway), Some(station)) => cx.note(&format!("gateway {gateway}, called from {station}")),
             (Some(gateway), None) => cx.note(&format!("gateway {gateway}")),
             (None, Some(station)) => cx.note(&format!("called from {station}")),
@@ -223,23 +229,23 @@ impl Check {
         }
     }
 
-    fn login<'a>(
+    fn login_input<'a>(
         &'a self,
         cx: &Context<'a>,
         user: Option<&'a KnownUser>,
         submitted: &'a SecretText,
-    ) -> Login<'a> {
-        Login {
+    ) -> LoginInput<'a> {
+        LoginInput {
             auth_info: self.auth_info,
             transaction: self.transaction_id.as_deref(),
             options: &self.options,
-            ..Login::new(AuthContext::new(cx, &self.source, user), submitted)
+            ..LoginInput::new(AuthContext::new(cx, &self.source, user), submitted)
         }
     }
 
     /// Restricts an empty answer to the transaction's push tokens, if any, so that it does not count as a wrong code
     /// for the others.
-    pub(super) fn narrowed_to_phone(&self, cx: &mut Context<'_>) -> Cow<'_, Self> {
+    pub(super) fn restrict_to_push(&self, cx: &mut Context<'_>) -> Cow<'_, Self> {
         let is_empty =
             self.pass.as_ref().is_some_and(|pass| pass.expose().is_empty()) && self.token_type.is_none();
         let asked = self.transaction_id.as_ref().filter(|_| is_empty).map(|id| of_transaction(cx, id));
@@ -252,35 +258,35 @@ impl Check {
 
     /// Sets the push wait time. Requests that have a transaction id or only trigger a challenge do not wait, since
     /// their clients can poll.
-    pub(super) fn waiting(&self, cx: &mut Context<'_>, verdict: Verdict) -> Result<Verdict, Stop> {
-        let is_login = self.pass.is_some() && sent(self.transaction_id.as_deref()).is_none();
-        let wait = if is_login { Self::wait(cx, &verdict)? } else { None };
+    pub(super) fn with_push_wait(&self, cx: &mut Context<'_>, verdict: Verdict) -> Result<Verdict, Stop> {
+        let is_login = self.pass.is_some() && non_empty(self.transaction_id.as_deref()).is_none();
+        let wait = if is_login { Self::push_wait_seconds(cx, &verdict)? } else { None };
         Ok(Verdict { wait, ..verdict })
     }
 
-    fn wait(cx: &mut Context<'_>, verdict: &Verdict) -> Result<Option<u64>, Stop> {
-        let Some(token) = verdict.tap().and_then(|asked| cx.view.token(&asked.serial)) else {
+    fn push_wait_seconds(cx: &mut Context<'_>, verdict: &Verdict) -> Result<Option<u64>, Stop> {
+        let Some(token) = verdict.tap_challenge().and_then(|asked| cx.view.token(&asked.serial)) else {
             return Ok(None);
         };
-        let owner = known_owner(cx, &token)?;
-        let who = owner.as_ref().map_or_else(Who::default, Who::user);
+        let owner = resolve_owner(cx, &token)?;
+        let who = owner.as_ref().map_or_else(PolicyTarget::default, PolicyTarget::user);
         let seconds = value(cx, &PUSH_WAIT, who)?.unwrap_or(0);
         Ok(u64::try_from(seconds).ok().filter(|seconds| *seconds > 0))
     }
 
     /// Checks the tokens without applying `authorization` policies.
-    pub(crate) fn check(&self, cx: &mut Context<'_>, identified: &Identified) -> Result<Verdict, Stop> {
+    pub(crate) fn check(&self, cx: &mut Context<'_>, identified: &UserResolution) -> Result<Verdict, Stop> {
         let user = match identified {
-            Identified::NoUser => None,
-            Identified::Known(user) => Some(user),
-            Identified::Unknown(user) => return Ok(without_user(cx, &self.user, user)),
-            Identified::Ambiguous(user) => {
+            UserResolution::NoUser => None,
+            UserResolution::Known(user) => Some(user),
+            UserResolution::Unknown(user) => return Ok(handle_unknown_user(cx, &self.user, user)),
+            UserResolution::Ambiguous(user) => {
                 cx.note(&Refusal::AmbiguousUser(user.login.clone()).to_string());
                 return Ok(Verdict::default());
             }
         };
         if let Some(user) = user {
-            if let Some(verdict) = forwarded(cx, user, self)? {
+            if let Some(verdict) = try_forward(cx, user, self)? {
                 return Ok(verdict);
             }
             if let Some(verdict) = autoassign::by_otp(cx, user, self)? {
@@ -295,24 +301,24 @@ impl Check {
             cx.note(&Refusal::MissingParameter("pass").to_string());
             return Ok(Verdict::default());
         };
-        let login = self.login(cx, user, submitted);
-        check_readable(cx, login, &serials)
+        let login = self.login_input(cx, user, submitted);
+        check_unless_garbled(cx, login, &serials)
     }
 
     /// Returns the user's tokens, filtered by serial and type. Unlike in LinOTP, another user's token is never
     /// accepted.
     pub(super) fn tokens(&self, cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<Vec<Serial>, Stop> {
-        let named = sent(self.serial.as_deref());
+        let named = non_empty(self.serial.as_deref());
         let mut serials = match (user, named) {
             (Some(user), _) => tokens_of(cx, user)?,
             (None, Some(serial)) => by_serial(cx, serial),
             (None, None) => Vec::new(),
         };
-        serials.retain(|serial| cx.view.token(serial).is_none_or(|token| !is_awaited(&token.info)));
+        serials.retain(|serial| cx.view.token(serial).is_none_or(|token| !is_unverified(&token.info)));
         if let (Some(_), Some(named)) = (user, named) {
             serials.retain(|serial| serial.as_str() == named);
         }
-        keep_type(cx, &mut serials, self.token_type.as_deref());
+        filter_by_type(cx, &mut serials, self.token_type.as_deref());
         Ok(serials)
     }
 
@@ -321,13 +327,13 @@ impl Check {
     fn without_tokens(&self, cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<Verdict, Stop> {
         if let Some(user) = user {
             let owned = Enrollment::of(cx, user)?.any;
-            if owned != Owned::Here {
+            if owned != TokenOwnership::ThisRealm {
                 return fallback::without_tokens(cx, user, self, owned);
             }
         }
-        let names_nothing = user.is_none() && sent(self.serial.as_deref()).is_none();
-        if names_nothing && cx.view.configuration().settings.passes_users_without_token() {
-            return Ok(passed(cx, "authenticated by PassOnUserNoToken"));
+        let is_anonymous = user.is_none() && non_empty(self.serial.as_deref()).is_none();
+        if is_anonymous && cx.view.configuration().settings.passes_users_without_token() {
+            return Ok(accept_with_detail(cx, "authenticated by PassOnUserNoToken"));
         }
         let usable = match user {
             Some(user) => !tokens_of(cx, user)?.is_empty(),
@@ -341,24 +347,24 @@ impl Check {
 impl Request for CheckSaml {
     type Reply = SamlVerdict;
 
-    fn undelivered(reply: SamlVerdict, challenge: &TransactionId) -> SamlVerdict {
-        SamlVerdict { verdict: reply.verdict.without(challenge), ..reply }
+    fn on_delivery_failure(reply: SamlVerdict, challenge: &TransactionId) -> SamlVerdict {
+        SamlVerdict { verdict: reply.verdict.without_challenge(challenge), ..reply }
     }
 
-    fn lane(&self) -> Option<String> {
-        self.0.lane()
+    fn queue_key(&self) -> Option<String> {
+        self.0.queue_key()
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<SamlVerdict, Stop> {
-        self.0.note_source(cx);
-        let (verdict, visitor) = self.0.log_in(cx)?;
-        let verdict = self.0.waiting(cx, verdict)?;
+        self.0.audit_source(cx);
+        let (verdict, login_user) = self.0.log_in(cx)?;
+        let verdict = self.0.with_push_wait(cx, verdict)?;
         // LinOTP compares this value case-sensitively.
-        let tells = cx.view.configuration().settings.text("allowSamlAttributes") == Some("True");
+        let returns_attributes = cx.view.configuration().settings.text("allowSamlAttributes") == Some("True");
         let mut attributes = BTreeMap::new();
         if verdict.accepted
-            && tells
-            && let Identified::Known(user) = visitor.identified
+            && returns_attributes
+            && let UserResolution::Known(user) = login_user.resolution
         {
             let known = |name| user.entry.attributes.get(name).cloned();
             attributes.extend(SAML_ATTRIBUTES.map(|name| (name, known(name))));
@@ -371,39 +377,39 @@ impl Request for CheckSaml {
 impl Request for CheckSerial {
     type Reply = Verdict;
 
-    fn undelivered(reply: Verdict, challenge: &TransactionId) -> Verdict {
-        reply.without(challenge)
+    fn on_delivery_failure(reply: Verdict, challenge: &TransactionId) -> Verdict {
+        reply.without_challenge(challenge)
     }
 
-    fn lane(&self) -> Option<String> {
-        self.0.lane()
+    fn queue_key(&self) -> Option<String> {
+        self.0.queue_key()
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        self.0.note_source(cx);
-        let verdict = repeatable(cx, &self.0, "check_s", |cx| {
-            let visitor = Visitor::find(cx, &self.0.user)?;
-            let verdict = self.check(cx, &visitor.identified)?;
-            tell(cx, &visitor, verdict)
+        self.0.audit_source(cx);
+        let verdict = with_idempotency(cx, &self.0, "check_s", |cx| {
+            let login_user = LoginUser::find(cx, &self.0.user)?;
+            let verdict = self.check(cx, &login_user.resolution)?;
+            add_detail(cx, &login_user, verdict)
         })?;
-        self.0.waiting(cx, verdict)
+        self.0.with_push_wait(cx, verdict)
     }
 }
 
 impl CheckSerial {
-    fn check(&self, cx: &mut Context<'_>, identified: &Identified) -> Result<Verdict, Stop> {
-        let mut serials = match sent(self.0.serial.as_deref()) {
+    fn check(&self, cx: &mut Context<'_>, identified: &UserResolution) -> Result<Verdict, Stop> {
+        let mut serials = match non_empty(self.0.serial.as_deref()) {
             Some(serial) => by_serial(cx, serial),
             None => only_token(cx, identified)?.into_iter().collect(),
         };
         // A client that names a user assumes that a success applies to that user.
-        if let Identified::Known(user) = identified {
+        if let UserResolution::Known(user) = identified {
             let is_theirs = |owner: &Owner| user.owners().any(|own| own == owner);
             serials.retain(|serial| {
                 cx.view.token(serial).is_some_and(|token| token.owner.as_ref().is_none_or(is_theirs))
             });
         }
-        keep_type(cx, &mut serials, self.0.token_type.as_deref());
+        filter_by_type(cx, &mut serials, self.0.token_type.as_deref());
         let Some(submitted) = &self.0.pass else {
             let auth = AuthContext::new(cx, &self.0.source, None);
             return trigger(cx, auth, &serials, &self.0.options);
@@ -413,18 +419,18 @@ impl CheckSerial {
             return Ok(Verdict::default());
         }
         if let Some(token) = serials.first().and_then(|serial| cx.view.token(serial)) {
-            note_realms(&mut cx.audit, &token);
+            audit_realms(&mut cx.audit, &token);
         }
         // Omit the user, so that only the token's realms apply.
-        let login = self.0.login(cx, None, submitted);
-        check_readable(cx, login, &serials)
+        let login = self.0.login_input(cx, None, submitted);
+        check_unless_garbled(cx, login, &serials)
     }
 }
 
 /// Checks a login against tokens, unless the input has encoding errors. These are tolerated if the PIN is ignored.
-pub(crate) fn check_readable(
+pub(crate) fn check_unless_garbled(
     cx: &mut Context<'_>,
-    login: Login<'_>,
+    login: LoginInput<'_>,
     serials: &[Serial],
 ) -> Result<Verdict, Stop> {
     if is_garbled(login.submitted.expose())
@@ -438,12 +444,12 @@ pub(crate) fn check_readable(
 }
 
 /// Returns the user's only token. The reason for a failure goes only to the audit log, to prevent user enumeration.
-fn only_token(cx: &mut Context<'_>, identified: &Identified) -> Result<Option<Serial>, Stop> {
+fn only_token(cx: &mut Context<'_>, identified: &UserResolution) -> Result<Option<Serial>, Stop> {
     let problem = match identified {
-        Identified::NoUser => return Err(Refusal::NoSelection.into()),
-        Identified::Unknown(user) => Refusal::UnknownUser(user.login.clone()).to_string(),
-        Identified::Ambiguous(user) => Refusal::AmbiguousUser(user.login.clone()).to_string(),
-        Identified::Known(user) => match tokens_of(cx, user)?.as_slice() {
+        UserResolution::NoUser => return Err(Refusal::NoSelection.into()),
+        UserResolution::Unknown(user) => Refusal::UnknownUser(user.login.clone()).to_string(),
+        UserResolution::Ambiguous(user) => Refusal::AmbiguousUser(user.login.clone()).to_string(),
+        UserResolution::Known(user) => match tokens_of(cx, user)?.as_slice() {
             [only] => return Ok(Some(only.clone())),
             [] => format!("user {} has no tokens", user.login),
             _ => Refusal::AmbiguousSerial(user.login.clone()).to_string(),
@@ -455,24 +461,24 @@ fn only_token(cx: &mut Context<'_>, identified: &Identified) -> Result<Option<Se
 
 /// Handles an unknown user. A request that excludes some of the realm's resolvers does not prove that the user does not
 /// exist.
-fn without_user(cx: &mut Context<'_>, params: &UserParams, user: &RequestUser) -> Verdict {
+fn handle_unknown_user(cx: &mut Context<'_>, params: &UserParams, user: &RequestUser) -> Verdict {
     let is_administrator = user.realm.as_ref().is_some_and(|realm| realm.as_str() == ADMIN_REALM);
-    let is_certain = !cx.store_is_silent && params.resolver().is_none();
+    let is_certain = !cx.resolver_unavailable && params.resolver().is_none();
     if cx.view.configuration().settings.passes_unknown_users() && is_certain && !is_administrator {
-        return passed(cx, "authenticated by PassOnUserNotFound");
+        return accept_with_detail(cx, "authenticated by PassOnUserNotFound");
     }
     cx.note_failure(FailureReason::UnknownUser);
     Verdict::default()
 }
 
-pub(crate) fn passed(cx: &mut Context<'_>, rule: &str) -> Verdict {
-    detail(cx, rule);
+pub(crate) fn accept_with_detail(cx: &mut Context<'_>, rule: &str) -> Verdict {
+    append_audit_detail(cx, rule);
     cx.audit.success = true;
     Verdict { accepted: true, ..Verdict::default() }
 }
 
-fn keep_type(cx: &mut Context<'_>, serials: &mut Vec<Serial>, wanted: Option<&str>) {
-    let Some(wanted) = sent(wanted) else { return };
-    let wanted = TokenType::find(wanted);
-    serials.retain(|serial| cx.view.token(serial).is_some_and(|token| Some(token.token_type) == wanted));
+fn filter_by_type(cx: &mut Context<'_>, serials: &mut Vec<Serial>, requested: Option<&str>) {
+    let Some(requested) = non_empty(requested) else { return };
+    let requested = TokenType::find(requested);
+    serials.retain(|serial| cx.view.token(serial).is_some_and(|token| Some(token.token_type) == requested));
 }

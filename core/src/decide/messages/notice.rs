@@ -1,47 +1,45 @@
 //! Emails that notify users of token changes or carry an enrollment link.
 
-use super::outbox::{Parcel, When, post};
-use super::wording::{Recipient, providers};
+use super::compose::{Recipient, providers};
+use super::outbox::{DeliveryMode, PreparedMessage, enqueue};
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::stored::quota::{Quota, Sent};
+use crate::decide::stored::quota::{Quota, QuotaKind};
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::Stop;
-use crate::message::text::{Content, MailText, Wording};
+use crate::message::text::{Content, MailText, MessageBody};
 use crate::record::Channel;
 use crate::secret::SecretText;
 use crate::user::{Serial, TransactionId};
 
 /// A change that the token's owner is notified of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum News {
+pub(crate) enum TokenEvent {
     Added,
     Removed,
     Disabled,
     Enabled,
-    Pin,
+    PinChanged,
 }
 
 /// Notifies a user of a token change, if a provider and an address are available. The change applies either way.
 ///
 /// The message contains no text controlled by the person who made the change.
-pub(crate) fn announce(
+pub(crate) fn notify_owner(
     cx: &mut Context<'_>,
     user: &KnownUser,
-    news: News,
+    event: TokenEvent,
     serial: &Serial,
 ) -> Result<(), Stop> {
-    let (english, german) = match news {
-        News::Added => ("A login method was added", "Ein Anmeldeweg wurde hinzugefügt"),
-        News::Removed => ("A login method was removed", "Ein Anmeldeweg wurde entfernt"),
-        News::Disabled => ("A login method was blocked", "Ein Anmeldeweg wurde gesperrt"),
-        News::Enabled => {
-            ("A login method was re-enabled", "Ein Anmeldeweg wurde wieder eingeschaltet")
-        }
-        News::Pin => ("Your PIN was changed", "Ihre PIN wurde geändert"),
+    let (english, german) = match event {
+        TokenEvent::Added => ("A login method was added", "Ein Anmeldeweg wurde hinzugefügt"),
+        TokenEvent::Removed => ("A login method was removed", "Ein Anmeldeweg wurde entfernt"),
+        TokenEvent::Disabled => ("A login method was blocked", "Ein Anmeldeweg wurde gesperrt"),
+        TokenEvent::Enabled => ("A login method was re-enabled", "Ein Anmeldeweg wurde wieder eingeschaltet"),
+        TokenEvent::PinChanged => ("Your PIN was changed", "Ihre PIN wurde geändert"),
     };
     let (login, realm, client) = (&user.login, &user.realm, &cx.facts.caller.client);
-    let words = if writes_german(cx) {
+    let text = if is_german(cx) {
         let help =
             "Wenn Sie das nicht waren, ändern Sie Ihr Passwort und wenden Sie sich sofort an Ihren Helpdesk.";
         (german, format!("{german}.\n\nKonto: {login}@{realm}\nToken: <serial>\nVon: {client}\n\n{help}\n"))
@@ -53,24 +51,24 @@ pub(crate) fn announce(
         )
     };
     let id = fresh_id(cx, 0)?;
-    match parcel(cx, user, (serial, &id), words, SecretText::default())? {
-        Some(parcel) if Quota::of_owner(&user.owner).spend(cx, Sent::Notice).is_ok() => {
-            post(cx, parcel, When::Later)
+    match build_email(cx, user, (serial, &id), text, SecretText::default())? {
+        Some(parcel) if Quota::of_owner(&user.owner).spend(cx, QuotaKind::Notice).is_ok() => {
+            enqueue(cx, parcel, DeliveryMode::Background)
         }
         Some(_) | None => Ok(()),
     }
 }
 
 /// Builds the email for a link that is valid for `hours`. Returns `None` if there is no provider or address.
-pub(crate) fn with_link(
+pub(crate) fn link_email(
     cx: &mut Context<'_>,
     user: &KnownUser,
     about: (&Serial, &TransactionId),
     link: &SecretText,
     hours: u64,
-) -> Result<Option<Parcel>, Stop> {
+) -> Result<Option<PreparedMessage>, Stop> {
     let login = &user.login;
-    let words = if writes_german(cx) {
+    let content = if is_german(cx) {
         let text = format!(
             "Richten Sie hier den zweiten Faktor für {login} ein. Das dauert etwa eine Minute.\n\n<otp>\n\n\
              Der Link gilt einmal und {hours} Stunden lang. Geben Sie ihn nicht weiter.\n"
@@ -83,20 +81,20 @@ pub(crate) fn with_link(
         );
         ("Set up your login", text)
     };
-    parcel(cx, user, about, words, link.clone())
+    build_email(cx, user, about, content, link.clone())
 }
 
-fn writes_german(cx: &mut Context<'_>) -> bool {
+fn is_german(cx: &mut Context<'_>) -> bool {
     cx.view.configuration().settings.text("selfservice.language").is_some_and(|code| code.trim() == "de")
 }
 
-fn parcel(
+fn build_email(
     cx: &mut Context<'_>,
     user: &KnownUser,
     (serial, id): (&Serial, &TransactionId),
     (subject, body): (&str, String),
     secret: SecretText,
-) -> Result<Option<Parcel>, Stop> {
+) -> Result<Option<PreparedMessage>, Stop> {
     let recipient = Recipient::user(user);
     let Some(to) = recipient.attribute("email") else { return Ok(None) };
     let providers = match providers(cx, Channel::Email, &recipient) {
@@ -109,7 +107,7 @@ fn parcel(
         otp: secret,
         serial: serial.to_string(),
         transaction: id.to_string(),
-        wording: Wording::Notice(text),
+        wording: MessageBody::Notice(text),
     };
-    Ok(Some(Parcel { channel: Channel::Email, providers, content, enrolled: None }))
+    Ok(Some(PreparedMessage { channel: Channel::Email, providers, content, enrolled: None }))
 }

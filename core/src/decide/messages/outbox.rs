@@ -9,19 +9,19 @@ use crate::record::TokenV1;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::wording::NOT_SENT;
-use super::wording::{Recipient, address, providers};
+use super::compose::NOT_SENT;
+use super::compose::{Recipient, address, providers};
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
 use crate::decide::authentication::AuthContext;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::rights::selection::note_realms;
-use crate::decide::stored::quota::{Quota, Sent};
+use crate::decide::rights::selection::audit_realms;
+use crate::decide::stored::quota::{Quota, QuotaKind};
 use crate::decide::stored::tokens::remove_token;
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Effect, Refusal, Stop};
-use crate::message::text::{Content, MailText, Wording};
-use crate::message::{Outgoing, ProviderRef};
+use crate::message::text::{Content, MailText, MessageBody};
+use crate::message::{OutgoingMessage, ProviderRef};
 use crate::record::Channel;
 use crate::record::{ChallengeV1, IndexKey, Key, MessageV1, Record};
 use crate::secret::{Purpose, Sealed, SecretText};
@@ -33,7 +33,7 @@ pub const DELIVERY_SECONDS: u64 = 10;
 /// Duration of a node's claim on a message. Must exceed the delivery timeout.
 const CLAIM_SECONDS: u64 = DELIVERY_SECONDS + 3;
 /// Messages older than this are dropped.
-const USEFUL_SECONDS: u64 = 120;
+const MESSAGE_TTL_SECONDS: u64 = 120;
 
 /// Subject of the message that tells users the PIN of a token enrolled for them.
 const PIN_SUBJECT: &str = "Your new token";
@@ -41,55 +41,55 @@ const PIN_TEXT: &str = "The token <serial> was enrolled for you. Its PIN is: <ot
 
 /// An OTP to be sent to a user.
 #[derive(Debug)]
-pub(crate) struct Sending<'a> {
+pub(crate) struct OtpMessage<'a> {
     pub(crate) channel: Channel,
     /// The token, the user and the message id, which is the challenge's id if there is one.
     pub(crate) trigger: &'a Trigger<'a>,
     pub(crate) otp: SecretText,
     /// The token info key that holds the phone number or address.
-    pub(crate) address: &'static str,
+    pub(crate) address_key: &'static str,
 }
 
 /// When a message is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum When {
+pub(crate) enum DeliveryMode {
     /// Before the client gets its reply; the challenge is removed if no provider accepts the message.
-    WithReply,
+    BeforeReply,
     /// In the background, by the leader.
-    Later,
+    Background,
 }
 
 /// Composes an OTP message and queues it. Fails if there is no provider or address.
 pub(crate) fn send(
     cx: &mut Context<'_>,
-    sending: Sending<'_>,
-    when: When,
-    wording: impl FnOnce(&mut Context<'_>, &Recipient) -> Result<Wording, Stop>,
+    message: OtpMessage<'_>,
+    when: DeliveryMode,
+    compose: impl FnOnce(&mut Context<'_>, &Recipient) -> Result<MessageBody, Stop>,
 ) -> Result<(), Stop> {
-    let Sending { channel, trigger, otp, address: place } = sending;
+    let OtpMessage { channel, trigger, otp, address_key: info_key } = message;
     let Trigger { serial, token, transaction_id: id, auth, .. } = *trigger;
     let recipient = Recipient::of(cx, auth.user, token)?;
     let names = providers(cx, channel, &recipient)?;
-    let of_token = token_info::text(&token.info, place).unwrap_or_default();
+    let token_address = token_info::text(&token.info, info_key).unwrap_or_default();
     let content = Content {
-        to: address(cx, channel, &recipient, of_token)?,
+        to: address(cx, channel, &recipient, token_address)?,
         otp,
         serial: serial.to_string(),
         transaction: id.to_string(),
-        wording: wording(cx, &recipient)?,
+        wording: compose(cx, &recipient)?,
     };
     // Background messages need no quota: each one follows a successful login.
-    if when == When::WithReply && channel != Channel::Push {
-        Quota::of_token(serial, token).spend(cx, Sent::Message)?;
+    if when == DeliveryMode::BeforeReply && channel != Channel::Push {
+        Quota::of_token(serial, token).spend(cx, QuotaKind::Message)?;
     }
     let exists = cx.view.unrecorded().record(&Key::Token(serial.clone())).is_some();
-    let enrolled = (when == When::WithReply && !exists).then(|| serial.clone());
-    post(cx, Parcel { channel, providers: names, content, enrolled }, when)
+    let enrolled = (when == DeliveryMode::BeforeReply && !exists).then(|| serial.clone());
+    enqueue(cx, PreparedMessage { channel, providers: names, content, enrolled }, when)
 }
 
 /// A message that is ready to be queued.
 #[derive(Debug)]
-pub(crate) struct Parcel {
+pub(crate) struct PreparedMessage {
     pub(crate) channel: Channel,
     pub(crate) providers: Vec<ProviderName>,
     pub(crate) content: Content,
@@ -98,8 +98,12 @@ pub(crate) struct Parcel {
 }
 
 /// Adds a message to the outbox.
-pub(crate) fn post(cx: &mut Context<'_>, parcel: Parcel, when: When) -> Result<(), Stop> {
-    let Parcel { channel, providers: names, content, enrolled } = parcel;
+pub(crate) fn enqueue(
+    cx: &mut Context<'_>,
+    prepared: PreparedMessage,
+    when: DeliveryMode,
+) -> Result<(), Stop> {
+    let PreparedMessage { channel, providers: names, content, enrolled } = prepared;
     let id = &TransactionId::from(content.transaction.as_str());
     let sealed = seal(cx, id, &content)?;
     let now = cx.facts.now;
@@ -107,15 +111,15 @@ pub(crate) fn post(cx: &mut Context<'_>, parcel: Parcel, when: When) -> Result<(
         channel,
         providers: names.clone(),
         content: sealed,
-        challenge: (when == When::WithReply).then(|| id.clone()),
+        challenge: (when == DeliveryMode::BeforeReply).then(|| id.clone()),
         enrolled,
-        claimed_until: if when == When::WithReply { now.plus_seconds(CLAIM_SECONDS) } else { now },
-        expires_at: now.plus_seconds(USEFUL_SECONDS),
+        claimed_until: if when == DeliveryMode::BeforeReply { now.plus_seconds(CLAIM_SECONDS) } else { now },
+        expires_at: now.plus_seconds(MESSAGE_TTL_SECONDS),
     };
     cx.view.put(Key::Message(id.clone()), Record::Message(Arc::new(message)));
-    if when == When::WithReply {
-        let providers = defined(cx, channel, &names);
-        let outgoing = Outgoing { id: id.clone(), channel, providers, content };
+    if when == DeliveryMode::BeforeReply {
+        let providers = existing_providers(cx, channel, &names);
+        let outgoing = OutgoingMessage { id: id.clone(), channel, providers, content };
         cx.effects.push(Effect::Deliver(Box::new(outgoing)));
     }
     Ok(())
@@ -135,7 +139,7 @@ fn seal(cx: &mut Context<'_>, id: &TransactionId, content: &Content) -> Result<S
 ///
 /// # Errors
 /// Fails if the user has no email address.
-pub(crate) fn tell_pin(
+pub(crate) fn send_pin_email(
     cx: &mut Context<'_>,
     provider: ProviderName,
     user: &KnownUser,
@@ -158,7 +162,7 @@ pub(crate) fn tell_pin(
         otp: pin.clone(),
         serial: serial.to_string(),
         transaction: id.to_string(),
-        wording: Wording::Mail(text),
+        wording: MessageBody::Mail(text),
     };
     let claimed_until = cx.facts.now.plus_seconds(CLAIM_SECONDS);
     let message = MessageV1 {
@@ -168,13 +172,13 @@ pub(crate) fn tell_pin(
         challenge: None,
         enrolled: None,
         claimed_until,
-        expires_at: claimed_until.plus_seconds(USEFUL_SECONDS),
+        expires_at: claimed_until.plus_seconds(MESSAGE_TTL_SECONDS),
     };
     cx.view.put(Key::Message(id), Record::Message(Arc::new(message)));
     Ok(())
 }
 
-fn defined(cx: &mut Context<'_>, channel: Channel, names: &[ProviderName]) -> Vec<ProviderRef> {
+fn existing_providers(cx: &mut Context<'_>, channel: Channel, names: &[ProviderName]) -> Vec<ProviderRef> {
     let configuration = cx.view.configuration();
     let known = names.iter().filter_map(|name| {
         let definition = configuration.providers.get(&(channel, name.clone()))?.clone();
@@ -185,13 +189,13 @@ fn defined(cx: &mut Context<'_>, channel: Channel, names: &[ProviderName]) -> Ve
 
 /// Removes a message after a delivery attempt. If delivery failed, also removes its challenge.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Settle {
+pub struct FinishDelivery {
     pub id: TransactionId,
     /// Whether a provider accepted the message.
     pub sent: bool,
 }
 
-impl Request for Settle {
+impl Request for FinishDelivery {
     type Reply = ();
     const AUDITED: bool = false;
 
@@ -202,9 +206,9 @@ impl Request for Settle {
         if let (false, Some(challenge)) = (self.sent, &message.challenge) {
             let key = Key::Challenge(challenge.clone());
             if let Some(Record::Challenge(record)) = cx.view.get(&key) {
-                let row = not_sent(cx, &record.serial);
+                let row = delivery_failure_row(cx, &record.serial);
                 cx.rows.push(row);
-                withdraw(cx, &record, message.channel);
+                roll_back(cx, &record, message.channel);
             }
             cx.view.delete(key);
             if let Some(serial) = &message.enrolled {
@@ -216,13 +220,13 @@ impl Request for Settle {
 }
 
 /// Refunds the quota for an undelivered message and deletes the challenges that expect the same code.
-fn withdraw(cx: &mut Context<'_>, challenge: &ChallengeV1, channel: Channel) {
+fn roll_back(cx: &mut Context<'_>, challenge: &ChallengeV1, channel: Channel) {
     let Some(token) = cx.view.token(&challenge.serial) else { return };
-    let sent = if channel == Channel::Push { Sent::Prompt } else { Sent::Message };
+    let sent = if channel == Channel::Push { QuotaKind::Prompt } else { QuotaKind::Message };
     Quota::of_token(&challenge.serial, &token).refund(cx, sent);
     for key in cx.view.index(&IndexKey::ChallengesOfToken(challenge.serial.clone())) {
         if let Some(Record::Challenge(other)) = cx.view.get(&key)
-            && challenge.asks_the_same(&other)
+            && challenge.is_copy_of(&other)
         {
             cx.view.delete(key);
         }
@@ -230,7 +234,7 @@ fn withdraw(cx: &mut Context<'_>, challenge: &ChallengeV1, channel: Channel) {
 }
 
 /// Builds a separate audit row for a failed delivery, since the login itself has already been audited.
-fn not_sent(cx: &mut Context<'_>, serial: &Serial) -> AuditRowV1 {
+fn delivery_failure_row(cx: &mut Context<'_>, serial: &Serial) -> AuditRowV1 {
     let mut row = AuditRowV1 {
         serial: serial.as_str().into(),
         info: format!("{NOT_SENT}; see this node's log for the cause").into(),
@@ -238,20 +242,20 @@ fn not_sent(cx: &mut Context<'_>, serial: &Serial) -> AuditRowV1 {
     };
     if let Some(token) = cx.view.token(serial) {
         row.token_type = token.token_type.stored_name().into();
-        note_realms(&mut row, &token);
+        audit_realms(&mut row, &token);
     }
     row
 }
 
 /// Lets the leader take over a message whose claim has expired.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Claim {
+pub struct ClaimMessage {
     pub id: TransactionId,
 }
 
-impl Request for Claim {
+impl Request for ClaimMessage {
     /// The message to deliver, or `None` if another node is handling it or already has.
-    type Reply = Option<Box<Outgoing>>;
+    type Reply = Option<Box<OutgoingMessage>>;
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
@@ -264,7 +268,7 @@ impl Request for Claim {
         let content: Option<Content> = serde_json::from_slice(&opened).ok();
         let content = content.filter(|content| {
             // A notice may be about a token that was deleted.
-            let is_notice = matches!(content.wording, Wording::Notice(_));
+            let is_notice = matches!(content.wording, MessageBody::Notice(_));
             cx.facts.now < message.expires_at
                 && (is_notice || cx.view.token(&content.serial.as_str().into()).is_some())
         });
@@ -272,11 +276,16 @@ impl Request for Claim {
             cx.view.delete(key);
             return Ok(None);
         };
-        let providers = defined(cx, message.channel, &message.providers);
+        let providers = existing_providers(cx, message.channel, &message.providers);
         let claimed =
             MessageV1 { claimed_until: cx.facts.now.plus_seconds(CLAIM_SECONDS), ..(*message).clone() };
         cx.view.put(key, Record::Message(Arc::new(claimed)));
-        Ok(Some(Box::new(Outgoing { id: self.id.clone(), channel: message.channel, providers, content })))
+        Ok(Some(Box::new(OutgoingMessage {
+            id: self.id.clone(),
+            channel: message.channel,
+            providers,
+            content,
+        })))
     }
 }
 

@@ -52,14 +52,14 @@ impl TokenStatus {
         }
         let mut status = Self::TOTAL;
         for word in text.split('&') {
-            let (place, value) = match word.trim() {
+            let (field, value) = match word.trim() {
                 "active" => (&mut status.active, true),
                 "inactive" => (&mut status.active, false),
                 "assigned" => (&mut status.assigned, true),
                 "unassigned" => (&mut status.assigned, false),
                 _ => return None,
             };
-            if place.replace(value).is_some() {
+            if field.replace(value).is_some() {
                 return None;
             }
         }
@@ -92,7 +92,7 @@ impl TokenStatus {
         }
     }
 
-    fn has(self, token: &TokenHead<'_>) -> bool {
+    fn matches(self, token: &TokenHead<'_>) -> bool {
         self.active.is_none_or(|active| active == token.active)
             && self.assigned.is_none_or(|assigned| assigned == token.owner.is_some())
     }
@@ -112,7 +112,7 @@ impl Tally {
         for status in statuses {
             if status.users {
                 self.owners.extend(token.owner.map(OwnerHead::to_owner));
-            } else if status.has(token) {
+            } else if status.matches(token) {
                 *self.tokens.entry(*status).or_default() += 1;
             }
         }
@@ -129,15 +129,15 @@ impl Tally {
 }
 
 /// Returns true if a token is counted under a realm, or under [`NO_REALM`].
-pub(crate) fn belongs(token: &TokenHead<'_>, realm: &RealmName) -> bool {
+pub(crate) fn is_in_realm(token: &TokenHead<'_>, realm: &RealmName) -> bool {
     token.realms.contains(&realm.as_str().into()) || (token.realms.is_empty() && realm.as_str() == NO_REALM)
 }
 
 /// Called with a token and its serial.
-type Visit<'a> = &'a mut dyn FnMut(&str, &TokenHead<'_>);
+type TokenVisitor<'a> = &'a mut dyn FnMut(&str, &TokenHead<'_>);
 
 /// Visits all tokens of a state.
-pub(crate) fn each_token(state: &dyn StateRead, visit: Visit<'_>) {
+pub(crate) fn each_token(state: &dyn StateRead, visit: TokenVisitor<'_>) {
     state.tokens("", &mut |serial, _, token, _| {
         visit(serial, &token);
         ControlFlow::Continue(())
@@ -145,7 +145,7 @@ pub(crate) fn each_token(state: &dyn StateRead, visit: Visit<'_>) {
 }
 
 /// Visits the tokens counted under a realm.
-pub(crate) fn each_token_of(state: &dyn StateRead, realm: &RealmName, visit: Visit<'_>) {
+pub(crate) fn each_token_of(state: &dyn StateRead, realm: &RealmName, visit: TokenVisitor<'_>) {
     if realm.as_str() == NO_REALM {
         return each_token(state, &mut |serial, token| {
             if token.realms.is_empty() {
@@ -166,7 +166,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_state_has_a_name_that_can_be_read() {
+    fn status_names_round_trip() {
         for status in TokenStatus::ALL {
             assert_eq!(TokenStatus::parse(status.name()), Some(status));
         }

@@ -5,17 +5,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::count::{Counts, Tally, TokenStatus, belongs, each_token_of};
+use super::count::{Counts, Tally, TokenStatus, each_token_of, is_in_realm};
 use crate::audit::HistoryRow;
 use crate::audit::ReportRowV1;
 use crate::context::{Context, Request};
-use crate::decide::policies::moment;
-use crate::decide::rights::shown_realms;
+use crate::decide::policies::local_time;
+use crate::decide::rights::visible_realms;
 use crate::decision::Stop;
 use crate::policy::NO_REALM;
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::access::{READ, TOKEN_STATUS, TOKEN_TOTAL, TOKEN_USER_TOTAL};
-use crate::policy::items::{Written, pieces};
+use crate::policy::items::{RawValue, parse_items};
 use crate::policy::query::{Lookup, Precedence};
 use crate::policy::{Scope, Subject};
 use crate::record::{IndexKey, Key, Record, ReportFloorsV1, TokenHead, TokenType, TokenV1};
@@ -24,13 +24,13 @@ use crate::view::TokenChange;
 
 /// Records token counts if a request changed them: `tokennum` in the audit row of administrative calls, and the report
 /// rows that policies require.
-pub(crate) fn note_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
-    let changes: Vec<TokenChange> = cx.view.token_changes().into_iter().filter(is_counted).collect();
+pub(crate) fn record_count_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
+    let changes: Vec<TokenChange> = cx.view.token_changes().into_iter().filter(affects_counts).collect();
     if changes.is_empty() {
         return Ok(());
     }
     if cx.facts.caller.administrator.is_some() || cx.session.is_some() {
-        note_number(cx, &changes);
+        audit_token_count(cx, &changes);
     }
     let configuration = cx.view.configuration();
     if !configuration.policies.has_active(Scope::Reporting) {
@@ -42,7 +42,7 @@ pub(crate) fn note_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
         .iter()
         .flat_map(|change| [&change.before, &change.after])
         .flatten()
-        .flat_map(|token| places(token))
+        .flat_map(|token| counted_realms(token))
         .collect();
     for realm in touched {
         let statuses = reported_statuses(cx, &realm)?;
@@ -63,7 +63,7 @@ pub(crate) fn note_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
 }
 
 /// Returns true if a change can affect any count.
-fn is_counted(change: &TokenChange) -> bool {
+fn affects_counts(change: &TokenChange) -> bool {
     match (&change.before, &change.after) {
         (Some(before), Some(after)) => {
             before.active != after.active || before.owner != after.owner || before.realms != after.realms
@@ -74,27 +74,27 @@ fn is_counted(change: &TokenChange) -> bool {
 }
 
 /// Returns the realms a token is counted under.
-fn places(token: &TokenV1) -> Vec<RealmName> {
+fn counted_realms(token: &TokenV1) -> Vec<RealmName> {
     if token.realms.is_empty() { vec![RealmName::from(NO_REALM)] } else { token.realms.clone() }
 }
 
 /// Returns the number of all stored tokens, as far as this node knows.
-pub(crate) fn stored_tokens(cx: &Context<'_>) -> usize {
+pub(crate) fn token_count(cx: &Context<'_>) -> usize {
     let state = cx.view.unrecorded();
     TokenType::ALL.iter().map(|known| state.index_len(&IndexKey::TokensOfType(*known))).sum()
 }
 
 /// Formats a token count for an audit row.
-pub(crate) fn described(tokens: usize) -> String {
+pub(crate) fn format_token_count(tokens: usize) -> String {
     format!("tokennum = {tokens}")
 }
 
 /// Adds the number of all tokens to the audit row.
-fn note_number(cx: &mut Context<'_>, changes: &[TokenChange]) {
-    let stored = stored_tokens(cx);
-    let gone = changes.iter().filter(|change| change.after.is_none()).count();
+fn audit_token_count(cx: &mut Context<'_>, changes: &[TokenChange]) {
+    let stored = token_count(cx);
+    let removed = changes.iter().filter(|change| change.after.is_none()).count();
     let new = changes.iter().filter(|change| change.before.is_none()).count();
-    let number = described((stored + new).saturating_sub(gone));
+    let number = format_token_count((stored + new).saturating_sub(removed));
     let detail = &cx.audit.action_detail;
     cx.audit.action_detail =
         if detail.is_empty() { number.into() } else { format!("{detail}, {number}").into() };
@@ -108,14 +108,14 @@ fn count(
     changes: &[TokenChange],
 ) -> Counts {
     let state = cx.view.unrecorded();
-    let here = |token: &Option<Arc<TokenV1>>| {
-        token.as_deref().is_some_and(|token| belongs(&TokenHead::from(token), realm))
+    let in_realm = |token: &Option<Arc<TokenV1>>| {
+        token.as_deref().is_some_and(|token| is_in_realm(&TokenHead::from(token), realm))
     };
     if statuses.iter().eq([&TokenStatus::TOTAL]) && realm.as_str() != NO_REALM {
         let stored = state.index_len(&IndexKey::TokensInRealm(realm.clone()));
-        let gone = changes.iter().filter(|change| here(&change.before)).count();
-        let new = changes.iter().filter(|change| here(&change.after)).count();
-        let total = u64::try_from((stored + new).saturating_sub(gone)).unwrap_or(u64::MAX);
+        let removed = changes.iter().filter(|change| in_realm(&change.before)).count();
+        let new = changes.iter().filter(|change| in_realm(&change.after)).count();
+        let total = u64::try_from((stored + new).saturating_sub(removed)).unwrap_or(u64::MAX);
         return Counts::from([(TokenStatus::TOTAL, total)]);
     }
     let changed: BTreeSet<&str> = changes.iter().map(|change| change.serial.as_str()).collect();
@@ -126,7 +126,7 @@ fn count(
         }
     });
     for token in changes.iter().filter_map(|change| change.after.as_deref()).map(TokenHead::from) {
-        if belongs(&token, realm) {
+        if is_in_realm(&token, realm) {
             tally.add(statuses, &token);
         }
     }
@@ -149,20 +149,20 @@ pub(crate) fn reported_statuses(
         complete: false,
     };
     // Neither user nor client: the report does not depend on who changed the token.
-    let subject = Subject { realm: Some(realm.as_str()), moment: Some(moment(cx)), ..Subject::default() };
+    let subject = Subject { realm: Some(realm.as_str()), time: Some(local_time(cx)), ..Subject::default() };
     let mut statuses = BTreeSet::new();
     for found in configuration.policies.select(&lookup, &subject, cx)? {
-        let written = pieces(&found.policy.fields.action).unwrap_or_default();
-        for (key, value) in written {
+        let items = parse_items(&found.policy.fields.action).unwrap_or_default();
+        for (key, value) in items {
             match (&*key, value) {
-                ("*", Written::On) => statuses.extend(TokenStatus::ALL),
-                (name, Written::On | Written::Text(_)) if name == TOKEN_TOTAL.name => {
+                ("*", RawValue::On) => statuses.extend(TokenStatus::ALL),
+                (name, RawValue::On | RawValue::Text(_)) if name == TOKEN_TOTAL.name => {
                     statuses.insert(TokenStatus::TOTAL);
                 }
-                (name, Written::On | Written::Text(_)) if name == TOKEN_USER_TOTAL.name => {
+                (name, RawValue::On | RawValue::Text(_)) if name == TOKEN_USER_TOTAL.name => {
                     statuses.insert(TokenStatus::USERS);
                 }
-                (name, Written::Text(status)) if name == TOKEN_STATUS.name => match &*status {
+                (name, RawValue::Text(status)) if name == TOKEN_STATUS.name => match &*status {
                     "*" => statuses.extend(TokenStatus::ALL),
                     status => statuses.extend(TokenStatus::parse(status)),
                 },
@@ -182,17 +182,17 @@ pub struct ReportedStatuses {
 
 impl Request for ReportedStatuses {
     type Reply = Vec<(RealmName, BTreeSet<TokenStatus>)>;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let realms = shown_realms(cx, &READ, &self.realms)?;
+        let realms = visible_realms(cx, &READ, &self.realms)?;
         cx.audit.success = true;
         realms.into_iter().map(|realm| Ok((realm.clone(), reported_statuses(cx, &realm)?))).collect()
     }
 }
 
 /// Watermarks up to which report rows count as deleted.
-pub type Deleted = Arc<ReportFloorsV1>;
+pub type DeletionWatermarks = Arc<ReportFloorsV1>;
 
 /// Authorizes a read of the reports and returns the visible realms. The node reads the rows itself.
 #[derive(Clone, Debug)]
@@ -205,20 +205,20 @@ pub struct ViewReports {
 
 impl Request for ViewReports {
     /// The visible realms and the deletion watermarks.
-    type Reply = (Vec<RealmName>, Deleted);
-    const LISTS: bool = true;
+    type Reply = (Vec<RealmName>, DeletionWatermarks);
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let realms = shown_realms(cx, self.action, &self.realms)?;
+        let realms = visible_realms(cx, self.action, &self.realms)?;
         cx.audit.success = true;
-        Ok((realms, deleted(cx)))
+        Ok((realms, deletion_watermarks(cx)))
     }
 }
 
-fn deleted(cx: &mut Context<'_>) -> Deleted {
+fn deletion_watermarks(cx: &mut Context<'_>) -> DeletionWatermarks {
     match cx.view.get(&Key::ReportFloors) {
         Some(Record::ReportFloors(floors)) => floors,
-        _ => Deleted::default(),
+        _ => DeletionWatermarks::default(),
     }
 }
 
@@ -240,15 +240,15 @@ impl Request for DeleteReports {
     type Reply = u64;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<u64, Stop> {
-        let realms = shown_realms(cx, self.action, &self.realms)?;
-        let mut floors = ReportFloorsV1::clone(&deleted(cx));
+        let realms = visible_realms(cx, self.action, &self.realms)?;
+        let mut floors = ReportFloorsV1::clone(&deletion_watermarks(cx));
         let mut count = 0;
-        for (place, numbers) in self.rows.iter().filter(|((realm, _), _)| realms.contains(realm)) {
-            let floor = floors.deleted.get(place).copied().unwrap_or_default();
+        for (series, numbers) in self.rows.iter().filter(|((realm, _), _)| realms.contains(realm)) {
+            let floor = floors.deleted.get(series).copied().unwrap_or_default();
             let new = numbers.iter().filter(|number| **number > floor);
             count += u64::try_from(new.clone().count()).unwrap_or(u64::MAX);
             if let Some(last) = new.max() {
-                floors.deleted.insert(place.clone(), *last);
+                floors.deleted.insert(series.clone(), *last);
             }
         }
         if count > 0 {
@@ -274,7 +274,7 @@ mod tests {
         state.reports.iter().map(row).collect()
     }
 
-    fn owned(realm: &str, status: &str, count: u64) -> (String, String, u64) {
+    fn report_row(realm: &str, status: &str, count: u64) -> (String, String, u64) {
         (realm.to_owned(), status.to_owned(), count)
     }
 
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_are_written_where_a_policy_asks_for_them() {
+    fn counts_are_reported_when_a_policy_requires_it() {
         let mut state = TestState::with_users();
         enroll(&mut state, "H1", "alice");
         assert_eq!(&*state.last_audit().action_detail, "tokennum = 1");
@@ -309,13 +309,17 @@ mod tests {
         enroll(&mut state, "H2", "bob");
         assert_eq!(
             reports(&state),
-            [owned("corp", "total", 2), owned("corp", "inactive", 0), owned("corp", "active&assigned", 2)]
+            [
+                report_row("corp", "total", 2),
+                report_row("corp", "inactive", 0),
+                report_row("corp", "active&assigned", 2)
+            ]
         );
         assert_eq!(&*state.reports[0].event, "token_init");
         state.reports.clear();
         enroll(&mut state, "H3", "carol@lab");
         enroll(&mut state, "H4", "");
-        assert_eq!(reports(&state), [owned("lab", "total", 1), owned(NO_REALM, "total", 1)]);
+        assert_eq!(reports(&state), [report_row("lab", "total", 1), report_row(NO_REALM, "total", 1)]);
         state.reports.clear();
         // Re-enrolling the same token does not change any count.
         enroll(&mut state, "H4", "");
@@ -323,10 +327,10 @@ mod tests {
     }
 
     #[test]
-    fn deleted_reports_are_remembered_up_to_a_row() {
+    fn deleting_reports_advances_the_watermark() {
         let mut state = TestState::with_users();
-        let place = |realm: &str| (RealmName::from(realm), "total".into());
-        let rows = BTreeMap::from([(place("corp"), vec![3, 5]), (place("lab"), vec![4])]);
+        let series = |realm: &str| (RealmName::from(realm), "total".into());
+        let rows = BTreeMap::from([(series("corp"), vec![3, 5]), (series("lab"), vec![4])]);
         let delete =
             |realms: &str| DeleteReports { action: &DELETE_ALL, realms: realms.into(), rows: rows.clone() };
         assert_eq!(state.run(&delete("corp")), Ok(2));
@@ -335,6 +339,6 @@ mod tests {
         let view = ViewReports { action: &SHOW, realms: "*".to_owned() };
         let (realms, deleted) = state.run(&view).unwrap();
         assert_eq!(realms, ["corp", "lab", NO_REALM].map(RealmName::from));
-        assert_eq!(deleted.deleted, BTreeMap::from([(place("corp"), 5), (place("lab"), 4)]));
+        assert_eq!(deleted.deleted, BTreeMap::from([(series("corp"), 5), (series("lab"), 4)]));
     }
 }

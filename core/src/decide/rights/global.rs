@@ -1,9 +1,9 @@
 //! Global permissions, which are independent of realms: configuration, audit log, tools, monitoring and cluster.
 
-use super::super::policies::{Who, subject};
+use super::super::policies::{PolicyTarget, subject};
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
-use crate::facts::is_key;
+use crate::facts::is_api_key;
 use crate::policy::Scope;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::{Action, access, cluster, definitions};
@@ -14,9 +14,9 @@ pub enum Right {
     /// A session is enough, because the call affects only the caller or returns nothing confidential.
     Session,
     /// The request checks the permission itself, usually because only it knows the realms involved.
-    Decided,
+    CheckedByRequest,
     /// A global permission, checked by [`Permission`] before the call is processed.
-    To(&'static Action<bool>),
+    Global(&'static Action<bool>),
 }
 
 impl Right {
@@ -25,8 +25,8 @@ impl Right {
     pub fn covers(self, needed: SystemRight) -> bool {
         match self {
             Self::Session => false,
-            Self::Decided => true,
-            Self::To(action) => (action.scope, action.name) == (Scope::System, needed.action().name),
+            Self::CheckedByRequest => true,
+            Self::Global(action) => (action.scope, action.name) == (Scope::System, needed.action().name),
         }
     }
 }
@@ -38,7 +38,7 @@ pub struct Permission(pub &'static Action<bool>);
 impl Request for Permission {
     type Reply = ();
     const AUDITED: bool = false;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         require(cx, self.0)
@@ -50,11 +50,11 @@ pub(crate) fn require(cx: &mut Context<'_>, action: &Action<bool>) -> Result<(),
     if is_granted(cx, action)? {
         return Ok(());
     }
-    Err(Refusal::NotAllowed(format!("you do not have the right to {}", purpose(action))).into())
+    Err(Refusal::NotAllowed(format!("you do not have the right to {}", describe_action(action))).into())
 }
 
 /// Describes an action for a permission error.
-fn purpose(action: &Action<bool>) -> String {
+fn describe_action(action: &Action<bool>) -> String {
     let Action { scope, name, .. } = action;
     match scope {
         Scope::System => format!("{name} the system configuration"),
@@ -81,14 +81,14 @@ fn purpose(action: &Action<bool>) -> String {
 fn is_granted(cx: &mut Context<'_>, action: &Action<bool>) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
     if action.scope == Scope::Cluster {
-        return commands_cluster(cx, action.name);
+        return has_cluster_right(cx, action.name);
     }
     if !configuration.policies.has_active(action.scope) {
         return Ok(true);
     }
     let facts = cx.facts;
     let Some(administrator) = &facts.caller.administrator else { return Ok(false) };
-    let subject = subject(cx, Who::administrator(administrator))?;
+    let subject = subject(cx, PolicyTarget::administrator(administrator))?;
     configuration.policies.is_set(action.scope, action.name, &subject, cx)
 }
 
@@ -97,7 +97,7 @@ fn is_granted(cx: &mut Context<'_>, action: &Action<bool>) -> Result<bool, Stop>
 /// Administrators who were restricted before this scope existed must stay restricted, so an active policy in any
 /// administrator scope also restricts this one. Administrators who can read and write the configuration, and thus the
 /// policies, need no further policy. API keys are limited by their own scopes instead.
-pub(crate) fn commands_cluster(cx: &mut Context<'_>, action: &str) -> Result<bool, Stop> {
+pub(crate) fn has_cluster_right(cx: &mut Context<'_>, action: &str) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
     let policies = &configuration.policies;
     if !policies.limits_administrators() {
@@ -105,10 +105,10 @@ pub(crate) fn commands_cluster(cx: &mut Context<'_>, action: &str) -> Result<boo
     }
     let facts = cx.facts;
     let Some(administrator) = &facts.caller.administrator else { return Ok(false) };
-    if is_key(administrator) {
+    if is_api_key(administrator) {
         return Ok(true);
     }
-    let subject = subject(cx, Who::administrator(administrator))?;
+    let subject = subject(cx, PolicyTarget::administrator(administrator))?;
     let mut has = |scope, name| policies.is_set(scope, name, &subject, cx);
     if has(Scope::System, access::READ.name)? && has(Scope::System, access::WRITE.name)? {
         return Ok(true);
@@ -140,22 +140,22 @@ mod tests {
     }
 
     /// Returns the cluster actions that the caller may perform.
-    fn orders(state: &mut TestState) -> Vec<&'static str> {
+    fn allowed_actions(state: &mut TestState) -> Vec<&'static str> {
         let all: [&'static Action<bool>; 5] =
             [&cluster::READ, &cluster::BACKUP, &cluster::MEMBERS, &cluster::KEYS, &cluster::MAINTENANCE];
-        let mut may = |action| state.run(&Permission(action)).is_ok();
-        all.into_iter().filter(|action| may(action)).map(|action| action.name).collect()
+        let mut is_allowed = |action| state.run(&Permission(action)).is_ok();
+        all.into_iter().filter(|action| is_allowed(action)).map(|action| action.name).collect()
     }
 
     const ALL: [&str; 5] = ["read", "backup", "members", "keys", "maintenance"];
 
     #[test]
-    fn any_policy_about_administrators_closes_the_cluster() {
-        assert_eq!(orders(&mut state()), ALL);
+    fn any_admin_policy_restricts_cluster_access() {
+        assert_eq!(allowed_actions(&mut state()), ALL);
         for scope in Scope::ALL {
             let mut state = state();
             add_policy_for(&mut state, "p", scope.name(), "*", "somebody");
-            let closes = [
+            let restricting = [
                 Scope::Admin,
                 Scope::Audit,
                 Scope::Cluster,
@@ -164,13 +164,13 @@ mod tests {
                 Scope::System,
                 Scope::Tools,
             ];
-            let expected: &[&str] = if closes.contains(&scope) { &[] } else { &ALL };
-            assert_eq!(orders(&mut state), expected, "{scope}");
+            let expected: &[&str] = if restricting.contains(&scope) { &[] } else { &ALL };
+            assert_eq!(allowed_actions(&mut state), expected, "{scope}");
         }
     }
 
     #[test]
-    fn orders_need_a_policy_or_the_whole_configuration() {
+    fn cluster_actions_need_a_policy_or_full_system_access() {
         for (scope, action, expected) in [
             ("cluster", "backup", &["read", "backup"][..]),
             ("cluster", "read", &["read"]),
@@ -185,7 +185,7 @@ mod tests {
         ] {
             let mut state = state();
             add_policy_for(&mut state, "p", scope, action, "root");
-            assert_eq!(orders(&mut state), expected, "{scope}: {action}");
+            assert_eq!(allowed_actions(&mut state), expected, "{scope}: {action}");
         }
     }
 
@@ -194,21 +194,24 @@ mod tests {
     fn an_api_key_is_limited_by_its_own_scopes() {
         let mut state = state();
         add_policy(&mut state, "p", "admin", "enable", "lab");
-        assert!(orders(&mut state).is_empty());
+        assert!(allowed_actions(&mut state).is_empty());
         let key = Administrator {
             login: "nightly".to_owned(),
-            folded: None,
+            lowercase_login: None,
             realm: api_key::REALM.to_owned(),
             resolver: crate::facts::API_KEYS.into(),
         };
         state.caller.administrator = Some(Administrator { resolver: root().resolver, ..key.clone() });
-        assert!(orders(&mut state).is_empty(), "the realm name alone does not make the caller an API key");
+        assert!(
+            allowed_actions(&mut state).is_empty(),
+            "the realm name alone does not make the caller an API key"
+        );
         state.caller.administrator = Some(key);
-        assert_eq!(orders(&mut state), ALL);
+        assert_eq!(allowed_actions(&mut state), ALL);
     }
 
     #[test]
-    fn a_refusal_names_what_is_missing() {
+    fn error_names_the_missing_permission() {
         let mut state = state();
         for (action, text) in [
             (&access::WRITE, "write the system configuration"),

@@ -4,17 +4,19 @@ use crate::pattern::matches_pattern;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use super::granted;
+use super::granted_realms;
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{Identified, UserLookup, UserParams, identify, tokens_of, user_by_id};
+use crate::decide::directory::user::{
+    UserLookup, UserParams, UserResolution, identify, tokens_of, user_by_id,
+};
 use crate::decision::Stop;
 use crate::policy::catalogue::Action;
 use crate::record::{TokenHead, TokenV1};
 use crate::user::{RealmName, Serial};
 
 /// Tokens changed per transaction, chosen so that their records and preconditions fit in one log entry.
-const PART_TOKENS: usize = 4000;
+const BATCH_SIZE: usize = 4000;
 
 /// The parameters that select tokens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -24,12 +26,12 @@ pub struct Selection {
     /// The owner.
     pub user: UserParams,
     /// Restricts wildcard matches to this range.
-    pub part: Option<Part>,
+    pub range: Option<SerialRange>,
 }
 
 /// A range of tokens by serial: those after `after`, up to and including `last`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Part {
+pub struct SerialRange {
     /// `None` to start at the beginning.
     pub after: Option<Serial>,
     /// `None` to continue to the end.
@@ -44,7 +46,7 @@ pub trait ChangesTokens: Request {
 
 /// Splits a selection into batches that each fit in a transaction, since a wildcard may match every token.
 #[derive(Clone, Debug)]
-pub struct InParts {
+pub struct SplitSelection {
     pub selection: Selection,
     /// See [`ChangesTokens`]. If a permission is missing for any token, that token becomes the only batch, so that the
     /// request fails before anything is changed.
@@ -53,30 +55,30 @@ pub struct InParts {
 
 /// The tokens a selection matches.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Selected {
+pub struct SelectedTokens {
     /// Serials of existing tokens; a token selected by serial and by user occurs twice.
     pub serials: Vec<Serial>,
-    pub user: Identified,
+    pub user: UserResolution,
 }
 
 /// The number of tokens that an operation changed, with an explanation if it is 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Count {
+pub struct ChangeCount {
     pub tokens: u32,
     /// Set if a serial or user was given but no token was changed.
-    pub missing: Option<Missing>,
+    pub missing: Option<NoMatch>,
 }
 
 /// The selector that matched no tokens, reported in `detail.message`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Missing {
+pub enum NoMatch {
     /// No token with this serial.
     Serial(String),
     /// No tokens for this user.
     User(String),
 }
 
-impl Count {
+impl ChangeCount {
     /// Adds up the results of several batches.
     #[must_use]
     pub fn sum(parts: Vec<Self>) -> Self {
@@ -85,32 +87,32 @@ impl Count {
     }
 }
 
-impl Request for InParts {
+impl Request for SplitSelection {
     /// Batches that together cover the selection.
     type Reply = Vec<Selection>;
     const AUDITED: bool = false;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Selection>, Stop> {
         let whole = &self.selection;
-        let pattern = whole.wanted_serial().filter(|_| whole.has_wild_card());
+        let pattern = whole.serial_pattern().filter(|_| whole.has_wildcard());
         let Some(pattern) = pattern else { return Ok(vec![whole.clone()]) };
         let mut rights = Vec::new();
         for action in &self.actions {
-            rights.push(granted(cx, &[action.name])?);
+            rights.push(granted_realms(cx, &[action.name])?);
         }
-        let mut parts = vec![Part::default()];
-        let mut foreign = None;
+        let mut parts = vec![SerialRange::default()];
+        let mut forbidden = None;
         let mut count = 0;
         scan(cx, pattern, None, &mut |serial, token| {
-            if foreign.is_none() && !rights.iter().all(|granted| granted.has_listed(token)) {
+            if forbidden.is_none() && !rights.iter().all(|granted| granted.has_token_head(token)) {
                 let after = parts.last().and_then(|part| part.last.clone());
-                foreign = Some(Part { after, last: Some(serial.into()) });
+                forbidden = Some(SerialRange { after, last: Some(serial.into()) });
             }
-            if count == PART_TOKENS {
+            if count == BATCH_SIZE {
                 count = 0;
                 let last = parts.last_mut().and_then(|part| part.last.clone());
-                parts.push(Part { after: last, last: None });
+                parts.push(SerialRange { after: last, last: None });
             }
             count += 1;
             if let Some(part) = parts.last_mut() {
@@ -120,11 +122,11 @@ impl Request for InParts {
         if parts.len() == 1 {
             return Ok(vec![whole.clone()]);
         }
-        let parts = foreign.map_or(parts, |foreign| vec![foreign]);
-        let selection = |(place, part)| Selection {
-            part: Some(part),
+        let parts = forbidden.map_or(parts, |forbidden| vec![forbidden]);
+        let selection = |(index, part)| Selection {
+            range: Some(part),
             // Only the first batch includes the user's tokens.
-            user: if place == 0 { whole.user.clone() } else { UserParams::default() },
+            user: if index == 0 { whole.user.clone() } else { UserParams::default() },
             ..whole.clone()
         };
         Ok(parts.into_iter().enumerate().map(selection).collect())
@@ -140,74 +142,80 @@ impl Selection {
 
     /// Returns the serial parameter, if it was sent and not empty.
     #[must_use]
-    pub fn wanted_serial(&self) -> Option<&str> {
+    pub fn serial_pattern(&self) -> Option<&str> {
         self.serial.as_deref().filter(|serial| !serial.is_empty())
     }
 
     /// Returns the serial if it contains no wildcard.
     #[must_use]
     pub fn exact_serial(&self) -> Option<&str> {
-        self.wanted_serial().filter(|serial| !serial.contains('*'))
+        self.serial_pattern().filter(|serial| !serial.contains('*'))
     }
 
     /// Returns a shared queue key for wildcard changes, which would conflict if they ran concurrently.
     #[must_use]
     pub fn lane(&self) -> Option<String> {
-        self.has_wild_card().then(|| "many tokens".to_owned())
+        self.has_wildcard().then(|| "many tokens".to_owned())
     }
 
     #[must_use]
-    pub fn has_wild_card(&self) -> bool {
-        self.wanted_serial().is_some_and(|serial| serial.contains('*'))
+    pub fn has_wildcard(&self) -> bool {
+        self.serial_pattern().is_some_and(|serial| serial.contains('*'))
     }
 
     /// Resolves the selection, records the tokens as read and adds them to the audit row.
     ///
     /// If both parameters are given, the result is the serial's matches followed by the user's tokens that match the
     /// serial. Fails if the login is ambiguous.
-    pub fn resolve(&self, cx: &mut Context<'_>) -> Result<Selected, Stop> {
+    pub fn resolve(&self, cx: &mut Context<'_>) -> Result<SelectedTokens, Stop> {
         let user = identify(cx, &self.user)?;
         let known = user.clone().known()?;
-        let wanted = self.wanted_serial();
-        let mut serials = wanted.map_or_else(Vec::new, |serial| by_serial(cx, serial, self.part.as_ref()));
+        let requested = self.serial_pattern();
+        let mut serials =
+            requested.map_or_else(Vec::new, |serial| by_serial(cx, serial, self.range.as_ref()));
         if let Some(known) = known {
             let owned = tokens_of(cx, &known)?;
             serials.extend(
-                owned
-                    .into_iter()
-                    .filter(|serial| wanted.is_none_or(|pattern| matches_pattern(pattern, serial.as_str()))),
+                owned.into_iter().filter(|serial| {
+                    requested.is_none_or(|pattern| matches_pattern(pattern, serial.as_str()))
+                }),
             );
         }
-        note_tokens(cx, &serials)?;
-        Ok(Selected { serials, user })
+        audit_tokens(cx, &serials)?;
+        Ok(SelectedTokens { serials, user })
     }
 
     /// Builds the reply for an operation that changed `tokens` tokens.
     #[must_use]
-    pub fn count(&self, tokens: usize) -> Count {
-        let missing = match (tokens, self.wanted_serial(), self.user.user.as_str()) {
-            (0, Some(serial), _) => Some(Missing::Serial(serial.to_owned())),
-            (0, None, user) if !user.is_empty() => Some(Missing::User(user.to_owned())),
+    pub fn count(&self, tokens: usize) -> ChangeCount {
+        let missing = match (tokens, self.serial_pattern(), self.user.user.as_str()) {
+            (0, Some(serial), _) => Some(NoMatch::Serial(serial.to_owned())),
+            (0, None, user) if !user.is_empty() => Some(NoMatch::User(user.to_owned())),
             _ => None,
         };
-        Count { tokens: u32::try_from(tokens).unwrap_or(u32::MAX), missing }
+        ChangeCount { tokens: u32::try_from(tokens).unwrap_or(u32::MAX), missing }
     }
 }
 
 /// Returns the existing tokens that match a serial, in which `*` is a wildcard.
-fn by_serial(cx: &mut Context<'_>, wanted: &str, part: Option<&Part>) -> Vec<Serial> {
+fn by_serial(cx: &mut Context<'_>, requested: &str, part: Option<&SerialRange>) -> Vec<Serial> {
     let mut candidates = Vec::new();
-    if wanted.contains('*') {
-        scan(cx, wanted, part, &mut |serial, _| candidates.push(serial.into()));
+    if requested.contains('*') {
+        scan(cx, requested, part, &mut |serial, _| candidates.push(serial.into()));
     } else {
-        candidates.push(Serial::from(wanted));
+        candidates.push(Serial::from(requested));
     }
     candidates.into_iter().filter(|serial| cx.view.token(serial).is_some()).collect()
 }
 
 /// Visits the tokens that match a pattern, in order. The reads are not recorded, so the caller must reread each token
 /// through the view.
-fn scan(cx: &Context<'_>, pattern: &str, part: Option<&Part>, found: &mut dyn FnMut(&str, &TokenHead<'_>)) {
+fn scan(
+    cx: &Context<'_>,
+    pattern: &str,
+    part: Option<&SerialRange>,
+    found: &mut dyn FnMut(&str, &TokenHead<'_>),
+) {
     let prefix = pattern.split('*').next().unwrap_or_default();
     let after = part.and_then(|part| part.after.as_ref()).map(Serial::as_str);
     let last = part.and_then(|part| part.last.as_ref()).map(Serial::as_str);
@@ -226,17 +234,17 @@ fn scan(cx: &Context<'_>, pattern: &str, part: Option<&Part>, found: &mut dyn Fn
 ///
 /// Unless the request names a user, the owner and realms are added too, so that searching the audit log by owner finds
 /// the row. They are omitted if they differ between tokens. The owner is also omitted if the resolver is unavailable.
-pub(crate) fn note_tokens(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(), Stop> {
-    note_serials(cx, serials);
+pub(crate) fn audit_tokens(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(), Stop> {
+    audit_serials(cx, serials);
     if !cx.audit.user.is_empty() {
         return Ok(());
     }
     let Some(first) = serials.first().and_then(|serial| cx.view.token(serial)) else { return Ok(()) };
-    let alike = |token: Arc<TokenV1>| token.owner == first.owner && token.realms == first.realms;
-    if !serials.iter().all(|serial| cx.view.token(serial).is_none_or(alike)) {
+    let is_same = |token: Arc<TokenV1>| token.owner == first.owner && token.realms == first.realms;
+    if !serials.iter().all(|serial| cx.view.token(serial).is_none_or(is_same)) {
         return Ok(());
     }
-    note_realms(&mut cx.audit, &first);
+    audit_realms(&mut cx.audit, &first);
     if let Some(owner) = &first.owner
         && let UserLookup::Entry(entry) = user_by_id(cx, owner)?
     {
@@ -246,7 +254,7 @@ pub(crate) fn note_tokens(cx: &mut Context<'_>, serials: &[Serial]) -> Result<()
 }
 
 /// Adds the realms of a token to an audit row, unless the request names one.
-pub(crate) fn note_realms(row: &mut AuditRowV1, token: &TokenV1) {
+pub(crate) fn audit_realms(row: &mut AuditRowV1, token: &TokenV1) {
     if row.realm.is_empty() {
         let realms: Vec<&str> = token.realms.iter().map(RealmName::as_str).collect();
         row.realm = realms.join(" ").into();
@@ -254,7 +262,7 @@ pub(crate) fn note_realms(row: &mut AuditRowV1, token: &TokenV1) {
 }
 
 /// Adds the serials and token types to the audit row, space-separated and deduplicated.
-pub(crate) fn note_serials(cx: &mut Context<'_>, serials: &[Serial]) {
+pub(crate) fn audit_serials(cx: &mut Context<'_>, serials: &[Serial]) {
     let mut names: Vec<&str> = Vec::new();
     let mut types: Vec<&str> = Vec::new();
     for serial in serials {
@@ -269,7 +277,7 @@ pub(crate) fn note_serials(cx: &mut Context<'_>, serials: &[Serial]) {
             }
         }
         // The column is short, so names that would be cut off anyway are not collected.
-        if names.len() == NOTED_TOKENS_MAX {
+        if names.len() == AUDITED_TOKENS_MAX {
             break;
         }
     }
@@ -277,23 +285,23 @@ pub(crate) fn note_serials(cx: &mut Context<'_>, serials: &[Serial]) {
     cx.audit.token_type = types.join(" ").into();
 }
 
-const NOTED_TOKENS_MAX: usize = 32;
+const AUDITED_TOKENS_MAX: usize = 32;
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::decide::sample::{add_token, four_tokens, selection};
     use crate::decision::Refusal;
-    use crate::pattern::matches_folded;
+    use crate::pattern::matches_ignore_case;
     use crate::policy::catalogue::admin;
     use proptest::prelude::*;
 
     struct Probe(Selection);
 
     impl Request for Probe {
-        type Reply = Selected;
+        type Reply = SelectedTokens;
 
-        fn decide(&self, cx: &mut Context<'_>) -> Result<Selected, Stop> {
+        fn decide(&self, cx: &mut Context<'_>) -> Result<SelectedTokens, Stop> {
             self.0.resolve(cx)
         }
     }
@@ -326,32 +334,34 @@ mod tests {
     }
 
     #[test]
-    fn the_parts_of_a_selection_are_all_of_it_and_each_token_once() {
+    fn batches_cover_each_token_exactly_once() {
         let mut state = four_tokens();
-        for number in 0..2 * PART_TOKENS {
+        for number in 0..2 * BATCH_SIZE {
             add_token(&mut state, &format!("M{number:05}"), None, &["corp"]);
         }
-        let in_parts =
-            |serial, user| InParts { selection: selection(serial, user), actions: vec![&admin::RESET] };
-        let parts = state.run(&in_parts("M*", "")).unwrap();
+        let split = |serial, user| SplitSelection {
+            selection: selection(serial, user),
+            actions: vec![&admin::RESET],
+        };
+        let parts = state.run(&split("M*", "")).unwrap();
         let mut serials = Vec::new();
         for part in &parts {
             let selected = state.run(&Probe(part.clone())).unwrap();
-            assert_eq!(selected.serials.len(), PART_TOKENS);
+            assert_eq!(selected.serials.len(), BATCH_SIZE);
             serials.extend(selected.serials);
         }
         serials.dedup();
-        assert_eq!((parts.len(), serials.len()), (2, 2 * PART_TOKENS));
+        assert_eq!((parts.len(), serials.len()), (2, 2 * BATCH_SIZE));
         for (serial, user) in [("H1", ""), ("H*", "alice"), ("", "alice"), ("H*", ""), ("N*", "")] {
-            assert_eq!(state.run(&in_parts(serial, user)), Ok(vec![selection(serial, user)]));
+            assert_eq!(state.run(&split(serial, user)), Ok(vec![selection(serial, user)]));
         }
-        let parts = state.run(&in_parts("*", "alice")).unwrap();
+        let parts = state.run(&split("*", "alice")).unwrap();
         let users: Vec<&str> = parts.iter().map(|part| part.user.user.as_str()).collect();
         assert_eq!(users, ["alice", "", ""]);
     }
 
     #[test]
-    fn an_ambiguous_login_selects_nothing_but_a_refusal() {
+    fn ambiguous_login_is_rejected() {
         let mut state = four_tokens();
         state.add_realm("corp", &["staff", "guests"]);
         state.add_user("guests", "alice", "u9");
@@ -369,10 +379,10 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_count_says_what_had_no_tokens() {
+    fn zero_count_reports_the_unmatched_selector() {
         let missing = |serial, user, tokens| selection(serial, user).count(tokens).missing;
-        assert_eq!(missing("S", "u", 0), Some(Missing::Serial("S".into())));
-        assert_eq!(missing("", "u", 0), Some(Missing::User("u".into())));
+        assert_eq!(missing("S", "u", 0), Some(NoMatch::Serial("S".into())));
+        assert_eq!(missing("", "u", 0), Some(NoMatch::User("u".into())));
         assert_eq!(missing("", "", 0), None);
         assert_eq!(missing("S", "u", 1), None);
     }
@@ -395,13 +405,13 @@ mod tests {
         for (pattern, text, matches) in table {
             assert_eq!(matches_pattern(pattern, text), matches, "{pattern} {text}");
         }
-        assert!(matches_folded("AL*", "alice"));
+        assert!(matches_ignore_case("AL*", "alice"));
     }
 
     proptest! {
         /// By definition, a string matches if it contains the pattern's literal parts in order.
         #[test]
-        fn a_pattern_made_from_a_text_matches_it(pieces in prop::collection::vec("[ab]{0,3}", 1..5), gap in "[abc]{0,4}") {
+        fn pattern_matches_string_built_from_its_parts(pieces in prop::collection::vec("[ab]{0,3}", 1..5), gap in "[abc]{0,4}") {
             let text = pieces.join(&gap);
             let pattern = pieces.join("*");
             prop_assert!(matches_pattern(&pattern, &text));

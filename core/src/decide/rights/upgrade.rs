@@ -13,79 +13,81 @@ use crate::user::PolicyName;
 /// message is added if no administrator could manage the cluster.
 #[must_use]
 pub fn lost_by_upgrade(policies: &PolicySet) -> Vec<String> {
-    let mut sentences = lost_orders(policies);
-    sentences.extend(lost_changes(policies));
-    sentences
+    let mut messages = lost_cluster_access(policies);
+    messages.extend(lost_token_access(policies));
+    messages
 }
 
 /// Reports administrators who have neither full `system` access nor a `cluster` policy.
-fn lost_orders(policies: &PolicySet) -> Vec<String> {
+fn lost_cluster_access(policies: &PolicySet) -> Vec<String> {
     if !policies.limits_administrators() {
         return Vec::new();
     }
-    let mut commanders = Holders::of(granting(policies, Scope::Cluster, None));
-    let readers = Holders::of(granting(policies, Scope::System, Some(access::READ.name)));
-    let writers = Holders::of(granting(policies, Scope::System, Some(access::WRITE.name)));
-    commanders.0.extend(readers.0.iter().filter(|name| writers.has(name)));
-    commanders.0.extend(writers.0.iter().filter(|name| readers.has(name)));
-    let mut sentences = Vec::new();
-    if commanders.0.is_empty() {
+    let mut cluster_admins = Grantees::of(granting(policies, Scope::Cluster, None));
+    let readers = Grantees::of(granting(policies, Scope::System, Some(access::READ.name)));
+    let writers = Grantees::of(granting(policies, Scope::System, Some(access::WRITE.name)));
+    cluster_admins.0.extend(readers.0.iter().filter(|name| writers.has(name)));
+    cluster_admins.0.extend(writers.0.iter().filter(|name| readers.has(name)));
+    let mut messages = Vec::new();
+    if cluster_admins.0.is_empty() {
         let command = command(policies, "cluster", &["--scope cluster", "--action '*'", "--admin '*'"]);
-        sentences.push(format!(
+        messages.push(format!(
             "no administrator can run cluster operations such as backups or adding nodes any more; to allow all of \
              them as before: {command}"
         ));
     }
-    let mut told = BTreeSet::new();
-    for policy in about_administrators(policies) {
-        let Some(users) = commanders.missing(&policy.fields.user) else { continue };
-        if !told.insert(users.clone()) {
+    let mut reported = BTreeSet::new();
+    for policy in admin_policies(policies) {
+        let Some(users) = cluster_admins.missing(&policy.fields.user) else { continue };
+        if !reported.insert(users.clone()) {
             continue;
         }
-        let admin = format!("--admin {}", quoted(&users));
-        let wanted = format!("{}_cluster", policy.name);
-        let command = command(policies, &wanted, &["--scope cluster", "--action '*'", &admin]);
-        sentences.push(format!(
+        let admin = format!("--admin {}", shell_quote(&users));
+        let preferred_name = format!("{}_cluster", policy.name);
+        let command = command(policies, &preferred_name, &["--scope cluster", "--action '*'", &admin]);
+        messages.push(format!(
             "policy {}: {users} can no longer run cluster operations such as backups or adding nodes; to allow it: \
              {command}",
             policy.name
         ));
     }
-    sentences
+    messages
 }
 
 /// Reports administrators who have realm permissions but lack `set`.
-fn lost_changes(policies: &PolicySet) -> Vec<String> {
-    let mut sentences = Vec::new();
-    for policy in about_administrators(policies).filter(|policy| policy.scope == Some(Scope::Admin)) {
+fn lost_token_access(policies: &PolicySet) -> Vec<String> {
+    let mut messages = Vec::new();
+    for policy in admin_policies(policies).filter(|policy| policy.scope == Some(Scope::Admin)) {
         let realms = names(&policy.fields.realm);
         let setting = || granting(policies, Scope::Admin, Some(admin::SET.name));
-        let here = setting().filter(|other| {
+        let covering = setting().filter(|other| {
             let theirs = names(&other.fields.realm);
             theirs.contains("*") || theirs.is_superset(&realms)
         });
-        let Some(users) = Holders::of(here).missing(&policy.fields.user) else { continue };
+        let Some(users) = Grantees::of(covering).missing(&policy.fields.user) else { continue };
         // A policy for specific users shadows wildcard policies, so it must include their realms too.
-        let everybody = setting().filter(|other| names(&other.fields.user).contains("*"));
-        let realms: BTreeSet<&str> =
-            realms.into_iter().chain(everybody.flat_map(|other| names(&other.fields.realm))).collect();
+        let wildcard_policies = setting().filter(|other| names(&other.fields.user).contains("*"));
+        let realms: BTreeSet<&str> = realms
+            .into_iter()
+            .chain(wildcard_policies.flat_map(|other| names(&other.fields.realm)))
+            .collect();
         let realms: Vec<&str> = realms.into_iter().collect();
-        let realm = format!("--realm {}", quoted(&realms.join(", ")));
-        let admin = format!("--admin {}", quoted(&users));
-        let wanted = format!("{}_set", policy.name);
-        let command = command(policies, &wanted, &["--scope admin", "--action set", &realm, &admin]);
-        sentences.push(format!(
+        let realm = format!("--realm {}", shell_quote(&realms.join(", ")));
+        let admin = format!("--admin {}", shell_quote(&users));
+        let preferred_name = format!("{}_set", policy.name);
+        let command = command(policies, &preferred_name, &["--scope admin", "--action set", &realm, &admin]);
+        messages.push(format!(
             "policy {}: {users} can no longer change token descriptions, phone numbers, validity or counters; to \
              allow it: {command}",
             policy.name
         ));
     }
-    sentences
+    messages
 }
 
 /// Returns the active policies that grant administrators something.
-fn about_administrators(policies: &PolicySet) -> impl Iterator<Item = &Policy> {
-    let scopes = Scope::ALL.into_iter().filter(|scope| scope.is_about_administrators());
+fn admin_policies(policies: &PolicySet) -> impl Iterator<Item = &Policy> {
+    let scopes = Scope::ALL.into_iter().filter(|scope| scope.applies_to_administrators());
     scopes.flat_map(|scope| granting(policies, scope, None))
 }
 
@@ -107,9 +109,9 @@ fn granting<'a>(
 }
 
 /// The administrators listed in a set of policies. A list with exclusions counts as a single name.
-struct Holders<'a>(BTreeSet<&'a str>);
+struct Grantees<'a>(BTreeSet<&'a str>);
 
-impl<'a> Holders<'a> {
+impl<'a> Grantees<'a> {
     fn of(policies: impl Iterator<Item = &'a Policy>) -> Self {
         Self(policies.flat_map(|policy| Self::named(&policy.fields.user)).collect())
     }
@@ -140,9 +142,9 @@ fn names(column: &str) -> BTreeSet<&str> {
 }
 
 /// Builds the command that creates a policy, adjusting the name if it is taken.
-fn command(policies: &PolicySet, wanted: &str, columns: &[&str]) -> String {
+fn command(policies: &PolicySet, preferred_name: &str, columns: &[&str]) -> String {
     let allowed = |c: char| if c.is_ascii_alphanumeric() { c } else { '_' };
-    let mut name: String = wanted.chars().map(allowed).collect();
+    let mut name: String = preferred_name.chars().map(allowed).collect();
     while policies.get(&PolicyName::from(name.as_str())).is_some() {
         name.push('_');
     }
@@ -150,7 +152,7 @@ fn command(policies: &PolicySet, wanted: &str, columns: &[&str]) -> String {
 }
 
 /// Quotes a string as a single shell argument.
-fn quoted(text: &str) -> String {
+fn shell_quote(text: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '.' | '@');
     if text.chars().all(is_plain) { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }
@@ -178,15 +180,15 @@ mod tests {
 
     /// Returns the proposed commands.
     fn commands(policies: &[[&str; 5]]) -> Vec<String> {
-        let sentences = lost_by_upgrade(&compile(policies));
+        let messages = lost_by_upgrade(&compile(policies));
         let command = |text: String| text.split_once(": tessera policy set ").unwrap().1.to_owned();
-        sentences.into_iter().map(command).collect()
+        messages.into_iter().map(command).collect()
     }
 
     const ROOT: [&str; 5] = ["root", "system", "*", "*", "admin"];
 
     #[test]
-    fn nothing_is_lost_where_nobody_was_limited_or_has_all() {
+    fn unrestricted_administrators_lose_nothing() {
         let users = ["pins", "authentication", "otppin=1", "*", "*"];
         let tokens = ["tokens", "admin", "*", "*", "admin"];
         let read = ["reader", "system", "read", "*", "eve, bob"];
@@ -197,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn each_policy_gets_the_command_that_gives_back_what_it_lost() {
+    fn suggests_a_command_per_affected_policy() {
         let helpdesk = ["helpdesk", "admin", "enable, set=false", "Office", "eve, *@helpdesk"];
         assert_eq!(
             commands(&[ROOT, helpdesk]),
@@ -206,10 +208,10 @@ mod tests {
                 "helpdesk_set --scope admin --action set --realm office --admin '*@helpdesk, eve'",
             ]
         );
-        let orders = ["orders", "cluster", "backup", "*", "eve"];
+        let cluster_policy = ["orders", "cluster", "backup", "*", "eve"];
         let set = ["set", "admin", "set", "office, lab", "*@helpdesk"];
         assert_eq!(
-            commands(&[ROOT, helpdesk, orders, set]),
+            commands(&[ROOT, helpdesk, cluster_policy, set]),
             [
                 "helpdesk_cluster --scope cluster --action '*' --admin '*@helpdesk'",
                 "helpdesk_set --scope admin --action set --realm office --admin eve",
@@ -218,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_that_nobody_could_command_is_told_first() {
+    fn cluster_lockout_is_reported_first() {
         let auditor = ["see", "audit", "view", "*", "o'neill, !bob"];
         assert_eq!(
             commands(&[auditor, ["cluster", "authentication", "otppin=1", "*", "*"]]),
@@ -231,19 +233,19 @@ mod tests {
 
     /// A user-specific policy for one realm would shadow the wildcard policy for another.
     #[test]
-    fn a_proposal_keeps_what_everybody_has() {
+    fn suggestion_preserves_wildcard_grants() {
         let all = ["all", "admin", "set", "lab", "*"];
         let eve = ["eve", "admin", "enable", "office", "eve"];
-        let orders = ["orders", "cluster", "read", "*", "*"];
+        let cluster_policy = ["orders", "cluster", "read", "*", "*"];
         assert_eq!(
-            commands(&[ROOT, orders, all, eve]),
+            commands(&[ROOT, cluster_policy, all, eve]),
             ["eve_set --scope admin --action set --realm 'lab, office' --admin eve"]
         );
     }
 
     /// The suggested policies are valid and restore all access.
     #[test]
-    fn the_commands_do_what_they_promise() {
+    fn suggested_commands_restore_access() {
         let before = [
             ["helpdesk", "admin", "enable", "office", "eve"],
             ["see", "audit", "view", "*", "bob"],

@@ -9,28 +9,28 @@ use serde_json::Value;
 use super::rights;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::login::factor::answering;
+use crate::decide::login::factor::effective_token;
 use crate::decide::policies::{named_value, value};
-use crate::decide::selfservice::entrance::Entrance;
-use crate::decide::selfservice::pin_rule::{PinRule, chooses_pin};
-use crate::decide::selfservice::session::{Errand, Session, is_checked_elsewhere};
-use crate::decide::tokens::first_code::is_awaited;
+use crate::decide::selfservice::login_page::LoginPageInfo;
+use crate::decide::selfservice::pin_rule::{PinRule, can_choose_pin};
+use crate::decide::selfservice::session::{SelfServiceAction, Session, is_verified_upstream};
 use crate::decide::tokens::pending::is_pending;
-use crate::decide::tokens::show::{TokenRow, bare_row};
-use crate::decide::usage::limits::{Obstacle, Occasion, find_obstacle};
+use crate::decide::tokens::show::{TokenRow, row_without_owner};
+use crate::decide::tokens::verify_enrollment::is_unverified;
+use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
 use crate::decision::Stop;
 use crate::policy::Scope;
 use crate::policy::catalogue::enrollment::{FIDO2_RP_ID, MAXTOKEN, max_token_of_type};
 use crate::policy::catalogue::selfservice::{DELETE, HISTORY};
 use crate::policy::catalogue::{Action, definitions};
-use crate::policy::value::Kind;
-use crate::record::{EntryPoint, Pin, Stage, TokenType, TokenV1};
+use crate::policy::value::ValueType;
+use crate::record::{EntryPoint, Pin, SessionStage, TokenType, TokenV1};
 use crate::settings::LastAccess;
-use crate::token::Modes;
+use crate::token::LoginModes;
 use crate::user::Serial;
 
 /// Prefixes of token info keys to hide, because they describe servers or could be used to hijack an enrollment.
-const UNTOLD: [&str; 7] =
+const HIDDEN_INFO_PREFIXES: [&str; 7] =
     ["registration_challenge", "challenge", "enrollment_", "sharedSecret", "nonce", "remote.", "radius."];
 
 /// `userservice/context`: the data that every page needs. The caller must show only what the session's stage allows.
@@ -41,17 +41,17 @@ pub struct ShowAccount;
 #[derive(Clone, Debug)]
 pub struct Account {
     /// The public settings, which are also available before sign-in.
-    pub entrance: Entrance,
+    pub login_page: LoginPageInfo,
     pub user: KnownUser,
-    pub stage: Stage,
+    pub stage: SessionStage,
     /// The tokens, oldest first.
     pub tokens: Vec<OwnToken>,
     /// The tokens that the user can verify as a second factor. They may be in another realm.
-    pub proofs: Vec<OwnToken>,
+    pub second_factors: Vec<OwnToken>,
     /// The actions that are allowed.
     pub actions: BTreeSet<&'static str>,
     /// The subset of `actions` reported to LinOTP's frontends.
-    pub listed: Vec<&'static str>,
+    pub advertised_actions: Vec<&'static str>,
     /// The actions that have a value.
     pub values: BTreeMap<&'static str, Value>,
     /// `maxtoken`.
@@ -63,11 +63,11 @@ pub struct Account {
     /// The PIN requirements. `None` if the user may not set a PIN or logins do not use one.
     pub pin_rule: Option<PinRule>,
     /// Whether the user must verify a second factor before changing login methods.
-    pub is_stale: bool,
+    pub needs_step_up: bool,
     /// Whether another server checks the user's codes.
-    pub is_checked_elsewhere: bool,
+    pub is_verified_upstream: bool,
     /// Whether login times are recorded.
-    pub dates_logins: bool,
+    pub tracks_last_login: bool,
 }
 
 /// A token as its owner sees it.
@@ -77,15 +77,15 @@ pub struct OwnToken {
     pub row: TokenRow,
     pub token_type: TokenType,
     /// The target's type for a forward token, otherwise the token's own type.
-    pub answers_as: TokenType,
+    pub effective_type: TokenType,
     /// LinOTP's name for the pairing state, or `None` once pairing is complete.
-    pub unfinished: Option<String>,
+    pub pairing_state: Option<String>,
     /// Whether the token still needs to be confirmed with a first code.
-    pub is_awaited: bool,
+    pub is_unconfirmed: bool,
     /// Whether this session is enrolling the token.
     pub is_pending: bool,
     /// The reason the token cannot be used to sign in, if any.
-    pub obstacle: Option<Obstacle>,
+    pub unusable_reason: Option<UnusableReason>,
     pub has_pin: bool,
     /// How many recovery codes are left.
     pub codes_left: Option<usize>,
@@ -95,19 +95,19 @@ impl OwnToken {
     /// Returns true if enrollment is complete.
     #[must_use]
     pub const fn is_finished(&self) -> bool {
-        self.unfinished.is_none() && !self.is_awaited
+        self.pairing_state.is_none() && !self.is_unconfirmed
     }
 
     /// Returns true if the owner can sign in with this token.
     #[must_use]
-    pub fn works(&self) -> bool {
-        self.is_finished() && self.obstacle.is_none() && self.codes_left != Some(0)
+    pub fn is_usable(&self) -> bool {
+        self.is_finished() && self.unusable_reason.is_none() && self.codes_left != Some(0)
     }
 
     /// Returns true if the token only supports challenge-response.
     #[must_use]
     pub fn needs_challenge(&self) -> bool {
-        self.answers_as.rules().profile().modes == Modes::Challenge
+        self.effective_type.rules().profile().modes == LoginModes::Challenge
     }
 }
 
@@ -122,13 +122,13 @@ impl Account {
     #[must_use]
     pub fn may_add(&self, token_type: TokenType) -> bool {
         let counted = || self.tokens.iter().filter(|token| !token.is_pending);
-        let alike = counted().filter(|token| token.token_type == token_type).count();
-        let has_room = |count: usize, most: Option<i64>| {
-            most.is_none_or(|most| i64::try_from(count).is_ok_and(|count| count < most))
+        let same_type = counted().filter(|token| token.token_type == token_type).count();
+        let has_room = |count: usize, limit: Option<i64>| {
+            limit.is_none_or(|limit| i64::try_from(count).is_ok_and(|count| count < limit))
         };
         let fits = has_room(counted().count(), self.tokens_max)
-            && has_room(alike, self.types_max.get(&token_type).copied());
-        self.types.contains(&token_type) && (fits || (token_type == TokenType::Tan && alike > 0))
+            && has_room(same_type, self.types_max.get(&token_type).copied());
+        self.types.contains(&token_type) && (fits || (token_type == TokenType::Tan && same_type > 0))
     }
 
     /// Returns true if the user may replace this token with a new one of the same type.
@@ -145,24 +145,24 @@ impl Account {
     }
 }
 
-impl Errand for ShowAccount {
+impl SelfServiceAction for ShowAccount {
     type Reply = Box<Account>;
     const AUDITED: bool = false;
 
-    fn admits(&self, _: Stage) -> bool {
+    fn is_allowed_at(&self, _: SessionStage) -> bool {
         true
     }
 
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Box<Account>, Stop> {
-        let who = session.who();
+        let who = session.policy_subject();
         let (mut actions, mut values) = (BTreeSet::new(), BTreeMap::new());
-        for known in definitions(Scope::Selfservice) {
-            let (scope, name) = (known.scope, known.name);
-            match known.kind {
-                Kind::Bool => actions.extend(session.may(cx, name)?.then_some(name)),
-                Kind::Int => values
+        for definition in definitions(Scope::Selfservice) {
+            let (scope, name) = (definition.scope, definition.name);
+            match definition.kind {
+                ValueType::Bool => actions.extend(session.may(cx, name)?.then_some(name)),
+                ValueType::Int => values
                     .extend(named_value::<i64>(cx, scope, name, who)?.map(|number| (name, number.into()))),
-                Kind::Text | Kind::Set | Kind::IntOrDuration => {
+                ValueType::Text | ValueType::Set | ValueType::IntOrDuration => {
                     values.extend(
                         named_value::<Box<str>>(cx, scope, name, who)?.map(|text| (name, (*text).into())),
                     );
@@ -171,32 +171,33 @@ impl Errand for ShowAccount {
         }
         let mut types_max = BTreeMap::new();
         for token_type in TokenType::ALL {
-            let most = named_value::<i64>(cx, Scope::Enrollment, &max_token_of_type(token_type.name()), who)?;
-            types_max.extend(most.filter(|most| *most >= 0).map(|most| (*token_type, most)));
+            let limit =
+                named_value::<i64>(cx, Scope::Enrollment, &max_token_of_type(token_type.name()), who)?;
+            types_max.extend(limit.filter(|limit| *limit >= 0).map(|limit| (*token_type, limit)));
         }
         let has_domain = value(cx, &FIDO2_RP_ID, who)?.is_some();
         let is_offered = |token_type: &TokenType| {
-            actions.contains(rights::to_enroll(*token_type).as_str())
-                && rights::to_activate(*token_type).is_none_or(|right| actions.contains(right))
+            actions.contains(rights::enroll_action(*token_type).as_str())
+                && rights::activate_action(*token_type).is_none_or(|right| actions.contains(right))
                 && (has_domain || *token_type != TokenType::Fido2)
         };
-        let closest = rights::closest(cx, who)?;
+        let closest = rights::most_specific_actions(cx, who)?;
         Ok(Box::new(Account {
-            entrance: Entrance::of(cx)?,
+            login_page: LoginPageInfo::of(cx)?,
             user: session.user.clone(),
             stage: session.record.stage,
             tokens: own_tokens(cx, session)?,
-            proofs: session.proofs(cx).map(|tokens| shown(cx, tokens))?,
+            second_factors: session.second_factors(cx).map(|tokens| to_own_tokens(cx, tokens))?,
             types: TokenType::ALL.iter().copied().filter(is_offered).collect(),
-            listed: actions.iter().copied().filter(|name| closest.contains(*name)).collect(),
+            advertised_actions: actions.iter().copied().filter(|name| closest.contains(*name)).collect(),
             actions,
             values,
-            tokens_max: value(cx, &MAXTOKEN, who)?.filter(|most| *most >= 0),
+            tokens_max: value(cx, &MAXTOKEN, who)?.filter(|limit| *limit >= 0),
             types_max,
-            pin_rule: if chooses_pin(cx, session)? { Some(PinRule::of(cx, who)?) } else { None },
-            is_stale: session.is_stale(cx)?,
-            is_checked_elsewhere: is_checked_elsewhere(cx, &session.user)?,
-            dates_logins: cx.view.configuration().settings.last_access() != LastAccess::Off,
+            pin_rule: if can_choose_pin(cx, session)? { Some(PinRule::of(cx, who)?) } else { None },
+            needs_step_up: session.needs_step_up(cx)?,
+            is_verified_upstream: is_verified_upstream(cx, &session.user)?,
+            tracks_last_login: cx.view.configuration().settings.last_access() != LastAccess::Off,
         }))
     }
 }
@@ -205,11 +206,11 @@ impl Errand for ShowAccount {
 #[derive(Clone, Copy, Debug)]
 pub struct ListTokens;
 
-impl Errand for ListTokens {
+impl SelfServiceAction for ListTokens {
     type Reply = Vec<OwnToken>;
 
-    fn admits(&self, stage: Stage) -> bool {
-        stage == Stage::Password
+    fn is_allowed_at(&self, stage: SessionStage) -> bool {
+        stage == SessionStage::Password
     }
 
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Vec<OwnToken>, Stop> {
@@ -222,7 +223,7 @@ impl Errand for ListTokens {
 #[derive(Clone, Copy, Debug)]
 pub struct OpenHistory;
 
-impl Errand for OpenHistory {
+impl SelfServiceAction for OpenHistory {
     type Reply = KnownUser;
 
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<KnownUser, Stop> {
@@ -235,18 +236,18 @@ impl Errand for OpenHistory {
 /// Returns the user's tokens. Unpaired devices are hidden until the user has verified a second factor.
 fn own_tokens(cx: &mut Context<'_>, session: &Session) -> Result<Vec<OwnToken>, Stop> {
     let tokens = session.tokens(cx)?;
-    let mut all = shown(cx, tokens);
-    if session.record.confirmed_at.is_none() && session.is_stale(cx)? {
-        all.retain(|token| token.unfinished.is_none() || token.is_pending);
+    let mut all = to_own_tokens(cx, tokens);
+    if session.record.confirmed_at.is_none() && session.needs_step_up(cx)? {
+        all.retain(|token| token.pairing_state.is_none() || token.is_pending);
     }
     Ok(all)
 }
 
-fn shown(cx: &mut Context<'_>, tokens: Vec<(Serial, Arc<TokenV1>)>) -> Vec<OwnToken> {
+fn to_own_tokens(cx: &mut Context<'_>, tokens: Vec<(Serial, Arc<TokenV1>)>) -> Vec<OwnToken> {
     let mut all = Vec::new();
     for (serial, token) in tokens {
-        let Some(mut row) = bare_row(cx, &serial) else { continue };
-        row.info.0.retain(|key, _| !UNTOLD.iter().any(|untold| key.starts_with(untold)));
+        let Some(mut row) = row_without_owner(cx, &serial) else { continue };
+        row.info.0.retain(|key, _| !HIDDEN_INFO_PREFIXES.iter().any(|prefix| key.starts_with(prefix)));
         // Hide the resolver's file or server, which administrators see in this field.
         row.resolver_id =
             token.owner.as_ref().map(|owner| owner.resolver.resolver().to_string()).unwrap_or_default();
@@ -254,11 +255,11 @@ fn shown(cx: &mut Context<'_>, tokens: Vec<(Serial, Arc<TokenV1>)>) -> Vec<OwnTo
         all.push(OwnToken {
             row,
             token_type: token.token_type,
-            answers_as: answering(cx, &token).token_type,
-            unfinished: rules.unfinished(&token.info).map(str::to_owned),
-            is_awaited: is_awaited(&token.info),
+            effective_type: effective_token(cx, &token).token_type,
+            pairing_state: rules.pending_state(&token.info).map(str::to_owned),
+            is_unconfirmed: is_unverified(&token.info),
             is_pending: is_pending(&token),
-            obstacle: obstacle(cx, &serial, &token),
+            unusable_reason: unusable_reason(cx, &serial, &token),
             has_pin: token.pin != Pin::Unset,
             codes_left: rules.codes_left(&cx.view.usage(&serial)),
         });
@@ -267,7 +268,12 @@ fn shown(cx: &mut Context<'_>, tokens: Vec<(Serial, Arc<TokenV1>)>) -> Vec<OwnTo
 }
 
 /// Returns the reason a token cannot be used in self-service. A token with invalid limits is treated as disabled.
-pub(super) fn obstacle(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) -> Option<Obstacle> {
-    let occasion = Occasion { now: cx.facts.now, realm: None, entry: EntryPoint::Portal };
-    find_obstacle(token, &cx.view.usage(serial), occasion).unwrap_or(Some(Obstacle::Inactive))
+pub(super) fn unusable_reason(
+    cx: &mut Context<'_>,
+    serial: &Serial,
+    token: &TokenV1,
+) -> Option<UnusableReason> {
+    let usage_context = UsageContext { now: cx.facts.now, realm: None, entry: EntryPoint::Portal };
+    find_unusable_reason(token, &cx.view.usage(serial), usage_context)
+        .unwrap_or(Some(UnusableReason::Inactive))
 }

@@ -4,22 +4,22 @@ use std::collections::BTreeSet;
 
 use crate::context::Context;
 use crate::decide::directory::user::UserParams;
-use crate::decide::messages::notice::{News, announce};
+use crate::decide::messages::notice::{TokenEvent, notify_owner};
 use crate::decide::pin::store_device_pin;
-use crate::decide::rights::selection::note_serials;
+use crate::decide::rights::selection::audit_serials;
 use crate::decide::selfservice::pin_rule::set_pin;
-use crate::decide::selfservice::session::{Errand, Session};
+use crate::decide::selfservice::session::{SelfServiceAction, Session};
 use crate::decide::stored::tokens::{change_token, clear_failures, remove_token};
-use crate::decide::tokens::enroll::cut;
-use crate::decide::tokens::enrollment_policies::{TokenPlace, limit_realms};
-use crate::decide::tokens::first_code::is_awaited;
+use crate::decide::tokens::enroll::truncate_description;
+use crate::decide::tokens::enrollment_policies::{EnrollmentScope, check_realm_limits};
 use crate::decide::tokens::lifecycle::hashed_pin;
 use crate::decide::tokens::resync::Resync;
+use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::selfservice::{
     DELETE, DISABLE, ENABLE, RESET, RESYNC, SET_DESCRIPTION, SET_MOTP_PIN, SET_OTP_PIN, UNASSIGN,
 };
-use crate::record::{Stage, TokenType, TokenV1};
+use crate::record::{SessionStage, TokenType, TokenV1};
 use crate::secret::SecretText;
 use crate::user::Serial;
 
@@ -46,15 +46,15 @@ pub enum Change {
     /// Sets the token's PIN.
     Pin(Option<SecretText>),
     /// Sets the PIN of all tokens.
-    PinOfAll(SecretText),
+    AllPins(SecretText),
     /// Sets the PIN that is typed into an mOTP app.
     DevicePin(Option<SecretText>),
-    Describe(Option<String>),
+    Description(Option<String>),
     /// Resynchronizes the token from two consecutive codes.
     Resync(Option<SecretText>, Option<SecretText>),
     /// Resynchronizes whichever token matches, and unlocks it if permitted. Allowed after the password step, because an
     /// out-of-sync token cannot complete a sign-in.
-    Mend(SecretText, SecretText),
+    ResyncAny(SecretText, SecretText),
 }
 
 impl Change {
@@ -62,37 +62,37 @@ impl Change {
     ///
     /// Blocking a lost phone needs no second factor. Unlocking does, or the password alone would allow unlimited
     /// guesses.
-    const fn terms(&self) -> (&'static str, bool, Option<News>) {
+    const fn requirements(&self) -> (&'static str, bool, Option<TokenEvent>) {
         match self {
-            Self::Enable => (ENABLE.name, true, Some(News::Enabled)),
-            Self::Disable | Self::Block => (DISABLE.name, false, Some(News::Disabled)),
-            Self::Delete => (DELETE.name, true, Some(News::Removed)),
+            Self::Enable => (ENABLE.name, true, Some(TokenEvent::Enabled)),
+            Self::Disable | Self::Block => (DISABLE.name, false, Some(TokenEvent::Disabled)),
+            Self::Delete => (DELETE.name, true, Some(TokenEvent::Removed)),
             Self::Reset => (RESET.name, true, None),
-            Self::Unassign(_) => (UNASSIGN.name, true, Some(News::Removed)),
-            Self::Pin(_) | Self::PinOfAll(_) => (SET_OTP_PIN.name, true, Some(News::Pin)),
-            Self::DevicePin(_) => (SET_MOTP_PIN.name, true, Some(News::Pin)),
-            Self::Describe(_) => (SET_DESCRIPTION.name, false, None),
-            Self::Resync(..) | Self::Mend(..) => (RESYNC.name, false, None),
+            Self::Unassign(_) => (UNASSIGN.name, true, Some(TokenEvent::Removed)),
+            Self::Pin(_) | Self::AllPins(_) => (SET_OTP_PIN.name, true, Some(TokenEvent::PinChanged)),
+            Self::DevicePin(_) => (SET_MOTP_PIN.name, true, Some(TokenEvent::PinChanged)),
+            Self::Description(_) => (SET_DESCRIPTION.name, false, None),
+            Self::Resync(..) | Self::ResyncAny(..) => (RESYNC.name, false, None),
         }
     }
 }
 
-impl Errand for ChangeToken {
+impl SelfServiceAction for ChangeToken {
     type Reply = bool;
 
-    fn admits(&self, stage: Stage) -> bool {
-        stage == Stage::Password && matches!(self.change, Change::Mend(..))
+    fn is_allowed_at(&self, stage: SessionStage) -> bool {
+        stage == SessionStage::Password && matches!(self.change, Change::ResyncAny(..))
     }
 
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<bool, Stop> {
-        let (right, wants_factor, news) = self.change.terms();
+        let (right, needs_factor, event) = self.change.requirements();
         cx.audit.serial = self.serial.as_deref().unwrap_or_default().into();
         session.require(cx, right)?;
-        let tokens = match matches!(self.change, Change::PinOfAll(_) | Change::Mend(..)) {
+        let tokens = match matches!(self.change, Change::AllPins(_) | Change::ResyncAny(..)) {
             true => session.tokens(cx)?,
             false => vec![session.token(cx, self.serial.as_deref())?],
         };
-        if wants_factor {
+        if needs_factor {
             session.require_fresh(cx)?;
         }
         let mut changed = Vec::new();
@@ -102,12 +102,12 @@ impl Errand for ChangeToken {
             }
         }
         if self.serial.is_none() {
-            note_serials(cx, &changed.iter().map(|(_, serial)| serial.clone()).collect::<Vec<_>>());
+            audit_serials(cx, &changed.iter().map(|(_, serial)| serial.clone()).collect::<Vec<_>>());
         }
-        if let (Some(news), Some((_, serial))) =
-            (news, changed.iter().find(|(is_different, _)| *is_different))
+        if let (Some(event), Some((_, serial))) =
+            (event, changed.iter().find(|(is_different, _)| *is_different))
         {
-            announce(cx, &session.user, news, serial)?;
+            notify_owner(cx, &session.user, event, serial)?;
         }
         cx.audit.success = !changed.is_empty();
         Ok(cx.audit.success)
@@ -137,10 +137,10 @@ impl ChangeToken {
                 change_token(cx, serial, |token| (token.owner, token.pin) = (None, pin.unwrap_or_default()));
                 clear_failures(cx, serial);
             }
-            Change::Pin(pin) => set_pin(cx, session, serial, given(pin.as_ref(), "userpin")?)?,
+            Change::Pin(pin) => set_pin(cx, session, serial, require_param(pin.as_ref(), "userpin")?)?,
             // This token's PIN is a complete credential, so it must not be set to the PIN that accompanies OTPs.
-            Change::PinOfAll(_) if token.token_type.rules().profile().always_checks_pin => return Ok(false),
-            Change::PinOfAll(pin) => set_pin(cx, session, serial, pin)?,
+            Change::AllPins(_) if token.token_type.rules().profile().always_checks_pin => return Ok(false),
+            Change::AllPins(pin) => set_pin(cx, session, serial, pin)?,
             Change::DevicePin(_) if token.token_type != TokenType::Motp => {
                 return Err(Refusal::Unsupported {
                     operation: "setmpin",
@@ -149,17 +149,22 @@ impl ChangeToken {
                 .into());
             }
             Change::DevicePin(pin) => {
-                let sealed = store_device_pin(cx, serial, given(pin.as_ref(), "pin")?)?;
+                let sealed = store_device_pin(cx, serial, require_param(pin.as_ref(), "pin")?)?;
                 change_token(cx, serial, |token| token.user_pin = Some(sealed));
             }
-            Change::Describe(text) => {
-                let text = cut(given(text.as_ref(), "description")?);
+            Change::Description(text) => {
+                let text = truncate_description(require_param(text.as_ref(), "description")?);
                 change_token(cx, serial, |token| token.description = text);
             }
             Change::Resync(first, second) => {
-                return resync(cx, serial, given(first.as_ref(), "otp1")?, given(second.as_ref(), "otp2")?);
+                return resync(
+                    cx,
+                    serial,
+                    require_param(first.as_ref(), "otp1")?,
+                    require_param(second.as_ref(), "otp2")?,
+                );
             }
-            Change::Mend(first, second) => {
+            Change::ResyncAny(first, second) => {
                 if !token.active || !resync(cx, serial, first, second)? {
                     return Ok(false);
                 }
@@ -172,7 +177,7 @@ impl ChangeToken {
     }
 }
 
-fn given<T>(value: Option<T>, name: &'static str) -> Result<T, Refusal> {
+fn require_param<T>(value: Option<T>, name: &'static str) -> Result<T, Refusal> {
     value.ok_or(Refusal::MissingParameter(name))
 }
 
@@ -180,13 +185,14 @@ fn enable(cx: &mut Context<'_>, session: &Session, serial: &Serial, token: &Toke
     if token.active {
         return Ok(());
     }
-    if is_awaited(&token.info) || token.token_type.rules().unfinished(&token.info).is_some() {
-        return Err(
-            Refusal::Other(format!("token {serial} cannot be enabled until its enrollment is complete")).into()
-        );
+    if is_unverified(&token.info) || token.token_type.rules().pending_state(&token.info).is_some() {
+        return Err(Refusal::Other(format!(
+            "token {serial} cannot be enabled until its enrollment is complete"
+        ))
+        .into());
     }
-    let place = TokenPlace::of(cx, Some(&session.user), &UserParams::default());
-    limit_realms(cx, &place, &BTreeSet::from([serial.clone()]), &token.realms)?;
+    let scope = EnrollmentScope::of(cx, Some(&session.user), &UserParams::default());
+    check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &token.realms)?;
     change_token(cx, serial, |token| token.active = true);
     Ok(())
 }
@@ -197,5 +203,5 @@ fn resync(
     first: &SecretText,
     second: &SecretText,
 ) -> Result<bool, Stop> {
-    Resync { otp1: first.clone(), otp2: second.clone(), ..Resync::default() }.of_token(cx, serial)
+    Resync { otp1: first.clone(), otp2: second.clone(), ..Resync::default() }.resync_token(cx, serial)
 }

@@ -4,37 +4,37 @@ use std::sync::Arc;
 
 use super::rights;
 use crate::context::Context;
-use crate::decide::directory::user::{KnownUser, sent};
+use crate::decide::directory::user::{KnownUser, non_empty};
 use crate::decide::login::autoenroll::may_finish;
 use crate::decide::login::validate::UsedToken;
-use crate::decide::messages::notice::{News, announce};
-use crate::decide::policies::{Who, value};
-use crate::decide::selfservice::pin_rule::{chooses_pin, inherit_pin, set_first_pin, set_pin};
-use crate::decide::selfservice::session::{Errand, Session};
-use crate::decide::stored::sessions::{Door, Issued};
+use crate::decide::messages::notice::{TokenEvent, notify_owner};
+use crate::decide::policies::{PolicyTarget, value};
+use crate::decide::selfservice::pin_rule::{can_choose_pin, inherit_pin, set_first_pin, set_pin};
+use crate::decide::selfservice::session::{SelfServiceAction, Session};
+use crate::decide::stored::sessions::{IssuedSession, SessionKind};
 use crate::decide::stored::tokens::change_token;
-use crate::decide::tokens::enroll::{Enrolled, store_and_show};
-use crate::decide::tokens::first_code::is_awaited;
+use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment};
 use crate::decide::tokens::pending;
-use crate::decide::tokens::pending::Origin;
+use crate::decide::tokens::pending::EnrollmentOrigin;
+use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::selfservice::{
     ACTIVATE_OCRA2, ACTIVATE_QR2, DELETE, EDIT_EMAIL, EDIT_SMS, HMAC_HASHLIB, HMAC_OTPLEN, SET_OTP_PIN,
     TOTP_HASHLIB, TOTP_OTPLEN, TOTP_TIMESTEP,
 };
-use crate::record::{Key, Pin, Record, Stage, TokenType, TokenV1};
+use crate::record::{Key, Pin, Record, SessionStage, TokenType, TokenV1};
 use crate::secret::SecretText;
 use crate::token::init::{Init, OcraParams, SeedSource};
 use crate::user::Serial;
 
 #[derive(Clone, Debug)]
-pub enum SetUp {
+pub enum EnrollmentStep {
     /// `userservice/enroll`: the token is active immediately, unless its type or a policy says otherwise.
     Enroll(Box<Init>),
     /// Portal enrollment: the token becomes active on its first valid response and inherits the owner's existing PIN.
     Begin {
-        wish: Box<Init>,
+        params: Box<Init>,
         /// The token to delete once enrollment completes.
         replaces: Option<String>,
     },
@@ -44,7 +44,7 @@ pub enum SetUp {
     Register {
         serial: Option<String>,
         /// The browser's attestation response.
-        made: Option<String>,
+        attestation: Option<String>,
         /// The PIN of a token that is being set up.
         pin: Option<SecretText>,
     },
@@ -56,27 +56,27 @@ pub enum SetUp {
     },
 }
 
-impl Errand for SetUp {
-    type Reply = Enrolled;
+impl SelfServiceAction for EnrollmentStep {
+    type Reply = EnrolledToken;
 
-    fn admits(&self, stage: Stage) -> bool {
-        stage == Stage::Invited && matches!(self, Self::Renew(_) | Self::Register { .. })
+    fn is_allowed_at(&self, stage: SessionStage) -> bool {
+        stage == SessionStage::Invited && matches!(self, Self::Renew(_) | Self::Register { .. })
     }
 
-    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Enrolled, Stop> {
+    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<EnrolledToken, Stop> {
         let enrolled = match self {
-            Self::Enroll(wish) => enroll(cx, session, wish)?,
-            Self::Begin { wish, replaces } => begin(cx, session, wish, replaces.as_deref())?,
+            Self::Enroll(params) => enroll(cx, session, params)?,
+            Self::Begin { params, replaces } => begin(cx, session, params, replaces.as_deref())?,
             Self::Renew(serial) => {
-                let (serial, _) = unfinished(cx, session, serial.as_deref())?;
-                if session.record.stage != Stage::Invited {
+                let (serial, _) = pending_token(cx, session, serial.as_deref())?;
+                if session.record.stage != SessionStage::Invited {
                     session.require_fresh(cx)?;
                 }
                 pending::renew(cx, &session.user, &serial)?
             }
-            Self::Register { serial, made, pin } => {
-                let (serial, token) = unfinished(cx, session, serial.as_deref())?;
-                session.require_still_first(cx, &token)?;
+            Self::Register { serial, attestation: made, pin } => {
+                let (serial, token) = pending_token(cx, session, serial.as_deref())?;
+                session.require_can_finish(cx, &token)?;
                 set_first_pin(cx, session, (&serial, &token), pin.as_ref())?;
                 pending::register(
                     cx,
@@ -85,7 +85,7 @@ impl Errand for SetUp {
                     required(made.as_deref(), "attestationResponse")?,
                 )?;
                 session.confirm(cx);
-                Enrolled { serial, seed_text: None, otpauth_url: None, detail: Vec::new() }
+                EnrolledToken { serial, seed_text: None, otpauth_url: None, detail: Vec::new() }
             }
             Self::ActivateOcra { serial, code } => {
                 activate_ocra(cx, session, serial.as_deref(), code.as_ref())?
@@ -100,39 +100,40 @@ impl Errand for SetUp {
 #[derive(Clone, Copy, Debug)]
 pub struct FollowLink;
 
-impl Errand for FollowLink {
-    type Reply = (Issued, Enrolled);
+impl SelfServiceAction for FollowLink {
+    type Reply = (IssuedSession, EnrolledToken);
 
-    fn admits(&self, stage: Stage) -> bool {
-        stage == Stage::Invited
+    fn is_allowed_at(&self, stage: SessionStage) -> bool {
+        stage == SessionStage::Invited
     }
 
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Self::Reply, Stop> {
-        let waiting = session.tokens(cx)?.pop().filter(|_| session.door == Door::Link);
+        let waiting = session.tokens(cx)?.pop().filter(|_| session.kind == SessionKind::Link);
         let (serial, token) = waiting.ok_or(Refusal::NoSession)?;
         // A link sent during login required only the password, which is no longer enough once the user has a second
         // factor.
-        if Origin::Login.has_begun(&token) && !may_finish(cx, &session.user)? {
+        if EnrollmentOrigin::Login.is_origin_of(&token) && !may_finish(cx, &session.user)? {
             return Err(Refusal::NoSession.into());
         }
-        UsedToken::noted(cx, &serial, token.token_type);
+        UsedToken::record(cx, &serial, token.token_type);
         let enrolled = pending::renew(cx, &session.user, &serial)?;
-        session.door = Door::Portal;
+        session.kind = SessionKind::Portal;
         cx.audit.success = true;
         Ok((session.reissue(cx)?, enrolled))
     }
 }
 
 /// Returns the token that this session is enrolling, or a passkey prepared for the user.
-fn unfinished(
+fn pending_token(
     cx: &mut Context<'_>,
     session: &Session,
     serial: Option<&str>,
 ) -> Result<(Serial, Arc<TokenV1>), Stop> {
     let (serial, token) = session.token(cx, serial)?;
-    if !session.sets_up(&serial, &token) {
-        session.require(cx, &rights::to_enroll(TokenType::Fido2))?;
-        if token.token_type != TokenType::Fido2 || token.token_type.rules().unfinished(&token.info).is_none()
+    if !session.is_enrolling(&serial, &token) {
+        session.require(cx, &rights::enroll_action(TokenType::Fido2))?;
+        if token.token_type != TokenType::Fido2
+            || token.token_type.rules().pending_state(&token.info).is_none()
         {
             return Err(
                 Refusal::MissingParameter("serial of a FIDO2 token that is not registered yet").into()
@@ -143,29 +144,30 @@ fn unfinished(
     Ok((serial, token))
 }
 
-fn enroll(cx: &mut Context<'_>, session: &Session, wish: &Init) -> Result<Enrolled, Stop> {
-    let mut init = permitted(cx, session, wish)?;
-    if wish.pin.is_none() && session.may(cx, SET_OTP_PIN.name)? {
+fn enroll(cx: &mut Context<'_>, session: &Session, params: &Init) -> Result<EnrolledToken, Stop> {
+    let mut init = sanitize_params(cx, session, params)?;
+    if params.pin.is_none() && session.may(cx, SET_OTP_PIN.name)? {
         return Err(Refusal::NotAllowed(
             "The policy settings do not allow you to enroll a token without a PIN".to_owned(),
         )
         .into());
     }
-    if let Some(serial) = sent(wish.serial.as_deref()) {
+    if let Some(serial) = non_empty(params.serial.as_deref()) {
         // Re-enrolling could take over another user's token or bypass the delete permission.
         if cx.view.token(&crate::serial::parse(serial)?).is_some() {
             return Err(Refusal::Other(format!("the serial {serial} is taken")).into());
         }
         init.serial = Some(serial.to_owned());
     }
-    let enrolled = init.for_owner(cx, &session.user)?;
-    if let Some(pin) = &wish.pin {
+    let enrolled = init.enroll_for_user(cx, &session.user)?;
+    if let Some(pin) = &params.pin {
         set_pin(cx, session, &enrolled.serial, pin)?;
     }
     // For other tokens, the owner is notified when enrollment completes.
-    let counts = |token: Arc<TokenV1>| !is_awaited(&token.info) && token.token_type != TokenType::Fido2;
-    if cx.view.token(&enrolled.serial).is_some_and(counts) {
-        announce(cx, &session.user, News::Added, &enrolled.serial)?;
+    let is_complete =
+        |token: Arc<TokenV1>| !is_unverified(&token.info) && token.token_type != TokenType::Fido2;
+    if cx.view.token(&enrolled.serial).is_some_and(is_complete) {
+        notify_owner(cx, &session.user, TokenEvent::Added, &enrolled.serial)?;
     }
     Ok(enrolled)
 }
@@ -173,18 +175,20 @@ fn enroll(cx: &mut Context<'_>, session: &Session, wish: &Init) -> Result<Enroll
 fn begin(
     cx: &mut Context<'_>,
     session: &mut Session,
-    wish: &Init,
+    params: &Init,
     replaces: Option<&str>,
-) -> Result<Enrolled, Stop> {
-    let init = permitted(cx, session, wish)?;
-    let token_type = init.wanted_type()?;
-    if let Some(right) = rights::to_activate(token_type) {
+) -> Result<EnrolledToken, Stop> {
+    let init = sanitize_params(cx, session, params)?;
+    let token_type = init.requested_type()?;
+    if let Some(right) = rights::activate_action(token_type) {
         session.require(cx, right)?;
     }
     let mut others = session.tokens(cx)?;
-    let is_paper = token_type == TokenType::Tan;
+    let is_recovery_codes = token_type == TokenType::Tan;
     let old = match replaces {
-        _ if is_paper => others.iter().find(|(_, token)| token.token_type == TokenType::Tan).cloned(),
+        _ if is_recovery_codes => {
+            others.iter().find(|(_, token)| token.token_type == TokenType::Tan).cloned()
+        }
         Some(serial) => {
             session.require(cx, DELETE.name)?;
             Some(session.token(cx, Some(serial))?)
@@ -195,22 +199,22 @@ fn begin(
     if let Some((serial, _)) = &old {
         cx.view.delete(Key::Token(serial.clone()));
     }
-    let enrolled = init.for_owner(cx, &session.user)?;
+    let enrolled = init.enroll_for_user(cx, &session.user)?;
     let serial = &enrolled.serial;
     if let Some((former, token)) = &old {
         cx.view.put(Key::Token(former.clone()), Record::Token(token.clone()));
         change_token(cx, serial, |new| new.realms.clone_from(&token.realms));
     }
     others.sort_by_key(|(_, token)| !token.active);
-    let goes_with_codes =
+    let has_otp_pin =
         |token: &TokenV1| token.pin != Pin::Unset && !token.token_type.rules().profile().always_checks_pin;
-    match old.iter().chain(&others).find(|(_, token)| goes_with_codes(token)) {
+    match old.iter().chain(&others).find(|(_, token)| has_otp_pin(token)) {
         Some((from, token)) => inherit_pin(cx, (from, token), serial)?,
-        None if chooses_pin(cx, session)? => change_token(cx, serial, |token| token.pin = Pin::Unset),
+        None if can_choose_pin(cx, session)? => change_token(cx, serial, |token| token.pin = Pin::Unset),
         None => {}
     }
-    pending::hold(cx, serial, Origin::Portal, old.as_ref().map(|(former, _)| former));
-    if is_paper {
+    pending::mark_pending(cx, serial, EnrollmentOrigin::Portal, old.as_ref().map(|(former, _)| former));
+    if is_recovery_codes {
         pending::finish(cx, &session.user, serial)?;
     } else {
         session.record.setting_up = Some(serial.clone());
@@ -220,29 +224,29 @@ fn begin(
 
 /// Checks permissions and keeps only the parameters a user may set. Owner, realms, scope and state are never among
 /// them.
-fn permitted(cx: &mut Context<'_>, session: &Session, wish: &Init) -> Result<Init, Stop> {
-    required(wish.token_type.as_deref(), "type")?;
-    let (token_type, wish) = (wish.wanted_type()?, wish.clone());
+fn sanitize_params(cx: &mut Context<'_>, session: &Session, params: &Init) -> Result<Init, Stop> {
+    required(params.token_type.as_deref(), "type")?;
+    let (token_type, params) = (params.requested_type()?, params.clone());
     cx.audit.token_type = token_type.stored_name().into();
-    session.require(cx, &rights::to_enroll(token_type))?;
+    session.require(cx, &rights::enroll_action(token_type))?;
     session.require_fresh(cx)?;
-    pending::discard(cx, &session.user, &[Origin::Portal, Origin::Login])?;
+    pending::discard(cx, &session.user, &[EnrollmentOrigin::Portal, EnrollmentOrigin::Login])?;
     let mut init = Init {
-        token_type: wish.token_type,
-        prefix: wish.prefix,
-        seed: wish.seed,
-        otplen: wish.otplen,
-        hashlib: wish.hashlib,
-        time_step: wish.time_step,
-        description: wish.description,
-        device_pin: wish.device_pin,
-        ocra: wish.ocra,
-        forward_serial: wish.forward_serial,
-        yubico_id: wish.yubico_id,
-        phone: wish.phone,
-        email_address: wish.email_address,
-        remote: wish.remote,
-        radius: wish.radius,
+        token_type: params.token_type,
+        prefix: params.prefix,
+        seed: params.seed,
+        otplen: params.otplen,
+        hashlib: params.hashlib,
+        time_step: params.time_step,
+        description: params.description,
+        device_pin: params.device_pin,
+        ocra: params.ocra,
+        forward_serial: params.forward_serial,
+        yubico_id: params.yubico_id,
+        phone: params.phone,
+        email_address: params.email_address,
+        remote: params.remote,
+        radius: params.radius,
         ..Init::default()
     };
     if token_type == TokenType::Forward {
@@ -251,7 +255,7 @@ fn permitted(cx: &mut Context<'_>, session: &Session, wish: &Init) -> Result<Ini
     if let Some((action, stored)) = stored_address(&session.user, token_type) {
         let given = if token_type == TokenType::Sms { &init.phone } else { &init.email_address };
         if given.as_deref().is_some_and(|given| given.trim() != stored)
-            && value(cx, action, session.who())? == Some(0)
+            && value(cx, action, session.policy_subject())? == Some(0)
         {
             let text = format!(
                 "The policy settings do not allow you to use a different number or address: {}",
@@ -262,20 +266,22 @@ fn permitted(cx: &mut Context<'_>, session: &Session, wish: &Init) -> Result<Ini
         // Anyone who knew the seed could compute the codes without the phone.
         init.seed = SeedSource::default();
     }
-    shape_codes(cx, session.who(), token_type, &mut init)?;
+    apply_otp_policies(cx, session.policy_subject(), token_type, &mut init)?;
     Ok(init)
 }
 
 /// Applies the policies for OTP length, hash and time step. As in LinOTP, they are defaults for HOTP but binding for
 /// TOTP.
-fn shape_codes(
+fn apply_otp_policies(
     cx: &mut Context<'_>,
-    who: Who<'_>,
+    who: PolicyTarget<'_>,
     token_type: TokenType,
     init: &mut Init,
 ) -> Result<(), Stop> {
-    let mut number = |action: &Action<i64>, usual: u32| {
-        Ok::<_, Stop>(value(cx, action, who)?.and_then(|number| u32::try_from(number).ok()).unwrap_or(usual))
+    let mut number = |action: &Action<i64>, fallback: u32| {
+        Ok::<_, Stop>(
+            value(cx, action, who)?.and_then(|number| u32::try_from(number).ok()).unwrap_or(fallback),
+        )
     };
     let hash = |number: u32| match number {
         2 => "sha256".to_owned(),
@@ -313,7 +319,7 @@ fn activate_ocra(
     session: &Session,
     serial: Option<&str>,
     code: Option<&SecretText>,
-) -> Result<Enrolled, Stop> {
+) -> Result<EnrolledToken, Stop> {
     if !session.may(cx, ACTIVATE_QR2.name)? {
         session.require(cx, ACTIVATE_OCRA2.name)?;
     }
@@ -324,5 +330,5 @@ fn activate_ocra(
     let configuration = cx.view.configuration();
     let mut draft = init.draft(cx, TokenType::Ocra2, &serial, &configuration.settings)?;
     TokenType::Ocra2.rules().enroll(cx, &init, &mut draft)?;
-    store_and_show(cx, draft)
+    finish_enrollment(cx, draft)
 }

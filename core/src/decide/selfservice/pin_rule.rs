@@ -5,22 +5,22 @@ use std::collections::BTreeSet;
 use crate::context::Context;
 use crate::decide::directory::user::UserParams;
 use crate::decide::pin::store_pin;
-use crate::decide::policies::{Who, value};
+use crate::decide::policies::{PolicyTarget, value};
 use crate::decide::selfservice::session::Session;
 use crate::decide::stored::tokens::change_token;
-use crate::decide::tokens::enrollment_policies::{StoredAs, TokenPlace, stored_pin};
+use crate::decide::tokens::enrollment_policies::{EnrollmentScope, PinStorage, stored_pin};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::OTPPIN;
 use crate::policy::catalogue::selfservice::{
     OTP_PIN_CONTENTS, OTP_PIN_MAX_LENGTH, OTP_PIN_MIN_LENGTH, SET_OTP_PIN,
 };
-use crate::policy::condition::pattern::Search;
+use crate::policy::condition::pattern::UnanchoredRegex;
 use crate::policy::value::OtpPinMode;
 use crate::record::{Pin, TokenV1};
 use crate::secret::{Purpose, SecretText};
 use crate::settings::Settings;
-use crate::typed::composed;
 use crate::user::Serial;
+use crate::user_input::composed;
 
 /// Character classes in matching order; anything else is class `o`. As in LinOTP, `;-_` is a range, so the hyphen is
 /// not a special character.
@@ -29,49 +29,53 @@ const GROUPS: [(char, &str); 3] = [('c', "[a-zA-Z]"), ('n', "[0-9]"), ('s', "[.:
 /// The requirements for a PIN.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PinRule {
-    pub shortest: usize,
-    pub longest: Option<usize>,
+    pub min_length: usize,
+    pub max_length: Option<usize>,
     /// The listed character classes: `c` letters, `n` digits, `s` special characters, `o` others.
     pub groups: String,
     /// Whether every listed class is required, rather than at least one.
-    pub needs_each: bool,
+    pub requires_all: bool,
     /// Whether unlisted classes are forbidden.
-    pub is_closed: bool,
+    pub forbids_others: bool,
 }
 
 impl PinRule {
-    pub(super) fn of(cx: &mut Context<'_>, who: Who<'_>) -> Result<Self, Stop> {
+    pub(super) fn of(cx: &mut Context<'_>, who: PolicyTarget<'_>) -> Result<Self, Stop> {
         let length = |number: Option<i64>| number.and_then(|number| usize::try_from(number).ok());
         let contents = value(cx, &OTP_PIN_CONTENTS, who)?.unwrap_or_default();
         Ok(Self {
-            shortest: length(value(cx, &OTP_PIN_MIN_LENGTH, who)?).unwrap_or(0),
-            longest: length(value(cx, &OTP_PIN_MAX_LENGTH, who)?),
+            min_length: length(value(cx, &OTP_PIN_MIN_LENGTH, who)?).unwrap_or(0),
+            max_length: length(value(cx, &OTP_PIN_MAX_LENGTH, who)?),
             groups: "cnso".chars().filter(|group| contents.contains(*group)).collect(),
-            needs_each: !contents.starts_with('+'),
-            is_closed: contents.starts_with(['+', '-']),
+            requires_all: !contents.starts_with('+'),
+            forbids_others: contents.starts_with(['+', '-']),
         })
     }
 
     pub(super) fn check(&self, settings: &Settings, pin: &SecretText) -> Result<(), Refusal> {
-        let unfit = |problem: String| Err(Refusal::UnfitPin(problem));
+        let invalid = |problem: String| Err(Refusal::InvalidPin(problem));
         let pin = composed(pin.expose());
         let length = pin.chars().count();
-        if length < self.shortest {
-            return unfit(format!("the PIN is too short: it needs at least {} characters", self.shortest));
+        if length < self.min_length {
+            return invalid(format!(
+                "the PIN is too short: it needs at least {} characters",
+                self.min_length
+            ));
         }
-        if let Some(most) = self.longest.filter(|most| length > *most) {
-            return unfit(format!("the PIN is too long: it may have at most {most} characters"));
+        if let Some(most) = self.max_length.filter(|most| length > *most) {
+            return invalid(format!("the PIN is too long: it may have at most {most} characters"));
         }
         if self.groups.is_empty() {
             return Ok(());
         }
         let found = groups_in(settings, &pin)?;
-        if let Some(other) = found.iter().find(|group| self.is_closed && !self.groups.contains(**group)) {
-            return unfit(format!("the PIN must not contain {}", name(*other)));
+        if let Some(other) = found.iter().find(|group| self.forbids_others && !self.groups.contains(**group))
+        {
+            return invalid(format!("the PIN must not contain {}", name(*other)));
         }
         match self.groups.chars().find(|group| !found.contains(group)) {
-            Some(missing) if self.needs_each || found.is_empty() => {
-                unfit(format!("the PIN must contain {}", name(missing)))
+            Some(missing) if self.requires_all || found.is_empty() => {
+                invalid(format!("the PIN must contain {}", name(missing)))
             }
             Some(_) | None => Ok(()),
         }
@@ -80,13 +84,13 @@ impl PinRule {
 
 fn groups_in(settings: &Settings, pin: &str) -> Result<BTreeSet<char>, Refusal> {
     let mut patterns = Vec::new();
-    for (group, usual) in GROUPS {
+    for (group, fallback) in GROUPS {
         let key = format!("linotpPolicy.pin_{group}");
-        let pattern = Search::parse(settings.text(&key).unwrap_or(usual));
+        let pattern = UnanchoredRegex::parse(settings.text(&key).unwrap_or(fallback));
         patterns.push((group, pattern.map_err(|error| Refusal::Other(format!("setting {key}: {error}")))?));
     }
     let group_of = |letter: char| {
-        let found = patterns.iter().find(|(_, pattern)| pattern.is_in(letter.encode_utf8(&mut [0; 4])));
+        let found = patterns.iter().find(|(_, pattern)| pattern.is_match(letter.encode_utf8(&mut [0; 4])));
         found.map_or('o', |(group, _)| *group)
     };
     Ok(pin.chars().map(group_of).collect())
@@ -102,9 +106,9 @@ const fn name(group: char) -> &'static str {
 }
 
 /// Returns true if the user may set a PIN and logins require it.
-pub(super) fn chooses_pin(cx: &mut Context<'_>, session: &Session) -> Result<bool, Stop> {
+pub(super) fn can_choose_pin(cx: &mut Context<'_>, session: &Session) -> Result<bool, Stop> {
     Ok(session.may(cx, SET_OTP_PIN.name)?
-        && value(cx, &OTPPIN, session.who())?.unwrap_or_default() == OtpPinMode::TokenPin)
+        && value(cx, &OTPPIN, session.policy_subject())?.unwrap_or_default() == OtpPinMode::TokenPin)
 }
 
 /// Sets a user-chosen PIN after checking the permission and the PIN rules.
@@ -115,9 +119,9 @@ pub(super) fn set_pin(
     pin: &SecretText,
 ) -> Result<(), Stop> {
     session.require(cx, SET_OTP_PIN.name)?;
-    PinRule::of(cx, session.who())?.check(&cx.view.configuration().settings, pin)?;
-    let place = TokenPlace::of(cx, Some(&session.user), &UserParams::default());
-    let pin = stored_pin(cx, &place, serial, pin, StoredAs::default())?;
+    PinRule::of(cx, session.policy_subject())?.check(&cx.view.configuration().settings, pin)?;
+    let scope = EnrollmentScope::of(cx, Some(&session.user), &UserParams::default());
+    let pin = stored_pin(cx, &scope, serial, pin, PinStorage::default())?;
     change_token(cx, serial, |token| token.pin = pin);
     Ok(())
 }
@@ -129,11 +133,11 @@ pub(super) fn set_first_pin(
     (serial, token): (&Serial, &TokenV1),
     pin: Option<&SecretText>,
 ) -> Result<(), Stop> {
-    if !session.sets_up(serial, token) || token.pin != Pin::Unset || !chooses_pin(cx, session)? {
+    if !session.is_enrolling(serial, token) || token.pin != Pin::Unset || !can_choose_pin(cx, session)? {
         return Ok(());
     }
     let pin = pin.filter(|pin| !pin.expose().is_empty());
-    set_pin(cx, session, serial, pin.ok_or_else(|| Refusal::UnfitPin("a PIN is required".to_owned()))?)
+    set_pin(cx, session, serial, pin.ok_or_else(|| Refusal::InvalidPin("a PIN is required".to_owned()))?)
 }
 
 /// Copies the PIN from one token to another.

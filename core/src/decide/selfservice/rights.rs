@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::context::Context;
-use crate::decide::policies::{Who, subject};
+use crate::decide::policies::{PolicyTarget, subject};
 use crate::decision::Stop;
 use crate::policy::Scope;
 use crate::policy::catalogue::selfservice::{ACTIVATE_PUSH_TOKEN, ACTIVATE_QR_TOKEN};
@@ -11,7 +11,7 @@ use crate::policy::query::{Lookup, Precedence};
 use crate::record::TokenType;
 
 /// Returns true if a matching policy enables the action.
-pub(super) fn allows(cx: &mut Context<'_>, who: Who<'_>, action: &str) -> Result<bool, Stop> {
+pub(super) fn allows(cx: &mut Context<'_>, who: PolicyTarget<'_>, action: &str) -> Result<bool, Stop> {
     let lookup =
         Lookup { set_only: true, selection: Precedence::Lazy, ..Lookup::strict(Scope::Selfservice, action) };
     let (configuration, subject) = (cx.view.configuration(), subject(cx, who)?);
@@ -21,7 +21,10 @@ pub(super) fn allows(cx: &mut Context<'_>, who: Who<'_>, action: &str) -> Result
 
 /// Returns the actions of the user's most specific policies. LinOTP's frontends offer only these, although actions from
 /// more general policies are also allowed.
-pub(super) fn closest(cx: &mut Context<'_>, who: Who<'_>) -> Result<BTreeSet<String>, Stop> {
+pub(super) fn most_specific_actions(
+    cx: &mut Context<'_>,
+    who: PolicyTarget<'_>,
+) -> Result<BTreeSet<String>, Stop> {
     let lookup = Lookup { action: None, ..Lookup::strict(Scope::Selfservice, "") };
     let (configuration, subject) = (cx.view.configuration(), subject(cx, who)?);
     let found = configuration.policies.select(&lookup, &subject, cx)?;
@@ -30,12 +33,12 @@ pub(super) fn closest(cx: &mut Context<'_>, who: Who<'_>) -> Result<BTreeSet<Str
 }
 
 /// Returns the action that permits enrolling this token type.
-pub(super) fn to_enroll(token_type: TokenType) -> String {
+pub(super) fn enroll_action(token_type: TokenType) -> String {
     format!("enroll{}", token_type.name().to_uppercase())
 }
 
 /// Returns the action that permits activating a paired phone, if the token type has one.
-pub(super) fn to_activate(token_type: TokenType) -> Option<&'static str> {
+pub(super) fn activate_action(token_type: TokenType) -> Option<&'static str> {
     let rights = [(TokenType::Push, ACTIVATE_PUSH_TOKEN.name), (TokenType::Qr, ACTIVATE_QR_TOKEN.name)];
     rights.into_iter().find_map(|(known, right)| (known == token_type).then_some(right))
 }

@@ -7,18 +7,18 @@ use crate::decide::authentication::AuthContext;
 use crate::decide::directory::account;
 use crate::decide::directory::user::{KnownUser, UserParams, identify, tokens_of};
 use crate::decide::login::autoenroll::may_finish;
-use crate::decide::login::enrollment::{Enrollment, Owned};
+use crate::decide::login::enrollment::{Enrollment, TokenOwnership};
 use crate::decide::login::forward::is_forwarded;
-use crate::decide::policies::{Who, value};
+use crate::decide::policies::{PolicyTarget, value};
 use crate::decide::selfservice::rights::allows;
 use crate::decide::stored::sessions;
-use crate::decide::stored::sessions::{Door, Issued};
-use crate::decide::tokens::pending::{Origin, is_pending};
+use crate::decide::stored::sessions::{IssuedSession, SessionKind};
+use crate::decide::tokens::pending::{EnrollmentOrigin, is_pending};
 use crate::decision::{LoginSubject, Refusal, Stop, required};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_PASS_ON_NO_TOKEN};
 use crate::policy::value::IntOrDuration;
-use crate::record::{Key, Record, SessionV1, Stage, TokenV1};
+use crate::record::{Key, Record, SessionStage, SessionV1, TokenV1};
 use crate::secret::SecretText;
 use crate::user::{Serial, TransactionId};
 
@@ -27,21 +27,21 @@ const FRESH_SECONDS: u64 = 300;
 
 /// The session secret sent with a request.
 #[derive(Clone, Debug)]
-pub struct Presented {
-    pub door: Door,
+pub struct SessionCredential {
+    pub kind: SessionKind,
     /// The value of the cookie, or the key in the link.
     pub secret: SecretText,
 }
 
 /// An action that a user performs within a session.
-pub trait Errand: Send + Sync {
+pub trait SelfServiceAction: Send + Sync {
     type Reply: Send;
 
     /// Whether the action is written to the audit log.
     const AUDITED: bool = true;
 
     /// Returns true if the action is allowed at this stage of an incomplete sign-in.
-    fn admits(&self, stage: Stage) -> bool {
+    fn is_allowed_at(&self, stage: SessionStage) -> bool {
         let _ = stage;
         false
     }
@@ -58,25 +58,25 @@ pub trait Errand: Send + Sync {
 
 /// A self-service action together with its session credential.
 #[derive(Clone, Debug)]
-pub struct InSession<E>(pub Presented, pub E);
+pub struct InSession<E>(pub SessionCredential, pub E);
 
-impl<E: Errand> Request for InSession<E> {
+impl<E: SelfServiceAction> Request for InSession<E> {
     type Reply = E::Reply;
     const AUDITED: bool = E::AUDITED;
     /// The session may have just been created on another node.
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
-    fn undelivered(reply: E::Reply, challenge: &TransactionId) -> E::Reply {
+    fn on_delivery_failure(reply: E::Reply, challenge: &TransactionId) -> E::Reply {
         E::undelivered(reply, challenge)
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<E::Reply, Stop> {
-        let Self(presented, errand) = self;
-        let mut session = Session::resume(cx, presented)?;
-        if session.record.stage != Stage::Complete && !errand.admits(session.record.stage) {
+        let Self(credential, action) = self;
+        let mut session = Session::resume(cx, credential)?;
+        if session.record.stage != SessionStage::Complete && !action.is_allowed_at(session.record.stage) {
             return Err(Refusal::NoSession.into());
         }
-        let reply = errand.run(cx, &mut session)?;
+        let reply = action.run(cx, &mut session)?;
         session.save(cx);
         Ok(reply)
     }
@@ -86,19 +86,22 @@ impl<E: Errand> Request for InSession<E> {
 #[derive(Debug)]
 pub struct Session {
     pub(super) user: KnownUser,
-    pub(super) door: Door,
+    pub(super) kind: SessionKind,
     /// Saved after the action if it has changed.
     pub(super) record: SessionV1,
     key: Key,
 }
 
 impl Session {
-    fn resume(cx: &mut Context<'_>, Presented { door, secret }: &Presented) -> Result<Self, Stop> {
-        let key = door.key(secret);
+    fn resume(
+        cx: &mut Context<'_>,
+        SessionCredential { kind, secret }: &SessionCredential,
+    ) -> Result<Self, Stop> {
+        let key = kind.key(secret);
         let record = Arc::unwrap_or_clone(sessions::live(cx, &key).ok_or(Refusal::NoSession)?);
         // LinOTP's cookie is readable by scripts and appears in URLs, so it is bound to the client address. The
         // portal's cookie has neither weakness, and phones change networks.
-        if *door == Door::Userservice && *record.client != cx.facts.caller.client {
+        if *kind == SessionKind::Userservice && *record.client != cx.facts.caller.client {
             return Err(Refusal::NoSession.into());
         }
         let params = UserParams {
@@ -108,15 +111,15 @@ impl Session {
         };
         let is_same = |user: &KnownUser| user.owners().any(|owner| *owner == record.owner);
         let Some(user) = identify(cx, &params)?.known().ok().flatten().filter(is_same) else {
-            let silent = Refusal::Other("the resolver is unavailable".to_owned());
-            return Err(if cx.store_is_silent { silent } else { Refusal::NoSession }.into());
+            let unavailable = Refusal::Other("the resolver is unavailable".to_owned());
+            return Err(if cx.resolver_unavailable { unavailable } else { Refusal::NoSession }.into());
         };
         if !account::allows(cx, &user)? {
             return Err(Refusal::NoSession.into());
         }
         cx.session = Some(key.clone());
-        cx.about.insert(LoginSubject::User(user.owner.clone()));
-        Ok(Self { user, door: *door, record, key })
+        cx.subjects.insert(LoginSubject::User(user.owner.clone()));
+        Ok(Self { user, kind: *kind, record, key })
     }
 
     fn save(self, cx: &mut Context<'_>) {
@@ -132,30 +135,30 @@ impl Session {
     /// Ends the user's other sessions. Enrollment links stay valid, because the helpdesk may have just sent one.
     pub(super) fn end_others(&self, cx: &mut Context<'_>) {
         for (key, other) in sessions::of_owner(cx, &self.record.owner) {
-            if key != self.key && other.stage != Stage::Invited {
+            if key != self.key && other.stage != SessionStage::Invited {
                 cx.view.delete(key);
             }
         }
     }
 
     /// Rotates the session secret, invalidating the old one.
-    pub(super) fn reissue(&self, cx: &mut Context<'_>) -> Result<Issued, Refusal> {
+    pub(super) fn reissue(&self, cx: &mut Context<'_>) -> Result<IssuedSession, Refusal> {
         self.end(cx);
         let seconds = cx.view.configuration().settings.selfservice_seconds();
         let record = SessionV1 { expires_at: cx.facts.now.plus_seconds(seconds), ..self.record.clone() };
-        sessions::issue(cx, self.door, record)
+        sessions::issue(cx, self.kind, record)
     }
 
-    pub(super) fn who(&self) -> Who<'_> {
-        Who::user(&self.user)
+    pub(super) fn policy_subject(&self) -> PolicyTarget<'_> {
+        PolicyTarget::user(&self.user)
     }
 
     pub(super) fn auth<'a>(&'a self, cx: &Context<'a>) -> AuthContext<'a> {
-        AuthContext::direct(cx, self.door.entry(), Some(&self.user))
+        AuthContext::direct(cx, self.kind.entry(), Some(&self.user))
     }
 
     pub(super) fn may(&self, cx: &mut Context<'_>, action: &str) -> Result<bool, Stop> {
-        allows(cx, self.who(), action)
+        allows(cx, self.policy_subject(), action)
     }
 
     pub(super) fn require(&self, cx: &mut Context<'_>, action: &str) -> Result<(), Stop> {
@@ -169,20 +172,22 @@ impl Session {
     }
 
     /// Returns true if this session started the token's pending enrollment.
-    pub(super) fn sets_up(&self, serial: &Serial, token: &TokenV1) -> bool {
+    pub(super) fn is_enrolling(&self, serial: &Serial, token: &TokenV1) -> bool {
         self.record.setting_up.as_ref() == Some(serial) && is_pending(token)
     }
 
     /// Returns the tokens this session can access, oldest first. Excludes enrollments started by other sessions, which
     /// may be more strongly authenticated.
     pub(super) fn tokens(&self, cx: &mut Context<'_>) -> Result<Vec<(Serial, Arc<TokenV1>)>, Stop> {
-        if self.record.stage == Stage::Password {
-            return self.proofs(cx);
+        if self.record.stage == SessionStage::Password {
+            return self.second_factors(cx);
         }
         let mut tokens = Vec::new();
         for serial in tokens_of(cx, &self.user)? {
             let Some(token) = cx.view.token(&serial) else { continue };
-            if self.sets_up(&serial, &token) || !(is_pending(&token) || self.record.stage == Stage::Invited) {
+            if self.is_enrolling(&serial, &token)
+                || !(is_pending(&token) || self.record.stage == SessionStage::Invited)
+            {
                 tokens.push((serial, token));
             }
         }
@@ -191,35 +196,35 @@ impl Session {
     }
 
     /// Returns the fully enrolled tokens that can serve as a second factor, oldest first.
-    pub(super) fn proofs(&self, cx: &mut Context<'_>) -> Result<Vec<(Serial, Arc<TokenV1>)>, Stop> {
-        if self.record.stage == Stage::Invited {
+    pub(super) fn second_factors(&self, cx: &mut Context<'_>) -> Result<Vec<(Serial, Arc<TokenV1>)>, Stop> {
+        if self.record.stage == SessionStage::Invited {
             return Ok(Vec::new());
         }
-        proofs(cx, &self.user, self.record.stage)
+        second_factors(cx, &self.user, self.record.stage)
     }
 
     /// Returns one accessible token and records it in the audit row. Other users' tokens are reported as nonexistent.
     pub(super) fn token(
         &self,
         cx: &mut Context<'_>,
-        wanted: Option<&str>,
+        serial: Option<&str>,
     ) -> Result<(Serial, Arc<TokenV1>), Stop> {
         let tokens = self.tokens(cx)?;
-        pick(cx, tokens, wanted)
+        select_token(cx, tokens, serial)
     }
 
     /// Records a verified second factor. This ends a session created from a link.
     pub(super) fn confirm(&mut self, cx: &mut Context<'_>) {
-        (self.record.confirmed_at, self.record.asked) = (Some(cx.facts.now), None);
-        if self.record.stage == Stage::Invited {
+        (self.record.confirmed_at, self.record.pending_challenge) = (Some(cx.facts.now), None);
+        if self.record.stage == SessionStage::Invited {
             self.end(cx);
         }
     }
 
     /// Returns true if the user must verify a second factor before changing login methods.
-    pub(super) fn is_stale(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        let seconds = match value(cx, &FRESH_FACTOR, self.who())? {
-            None if self.door == Door::Userservice
+    pub(super) fn needs_step_up(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
+        let seconds = match value(cx, &FRESH_FACTOR, self.policy_subject())? {
+            None if self.kind == SessionKind::Userservice
                 && !cx.view.configuration().settings.userservice_needs_factor() =>
             {
                 return Ok(false);
@@ -233,83 +238,83 @@ impl Session {
         if self.record.confirmed_at.is_some_and(|at| cx.facts.now <= at.plus_seconds(seconds)) {
             return Ok(false);
         }
-        Ok(has_factor(cx, &self.user)? || is_checked_elsewhere(cx, &self.user)?)
+        Ok(has_factor(cx, &self.user)? || is_verified_upstream(cx, &self.user)?)
     }
 
     /// Fails if the enrollment was started with only a password and the user has since gained a second factor.
-    pub(super) fn require_still_first(&self, cx: &mut Context<'_>, token: &TokenV1) -> Result<(), Stop> {
-        if self.record.confirmed_at.is_some() || Origin::Administrator.has_begun(token) {
+    pub(super) fn require_can_finish(&self, cx: &mut Context<'_>, token: &TokenV1) -> Result<(), Stop> {
+        if self.record.confirmed_at.is_some() || EnrollmentOrigin::Administrator.is_origin_of(token) {
             return Ok(());
         }
-        if Origin::Login.has_begun(token) {
+        if EnrollmentOrigin::Login.is_origin_of(token) {
             return if may_finish(cx, &self.user)? { Ok(()) } else { Err(Refusal::StaleFactor.into()) };
         }
         self.require_fresh(cx)
     }
 
     pub(super) fn require_fresh(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        if self.is_stale(cx)? { Err(Refusal::StaleFactor.into()) } else { Ok(()) }
+        if self.needs_step_up(cx)? { Err(Refusal::StaleFactor.into()) } else { Ok(()) }
     }
 }
 
 /// Selects the requested token and records it in the audit row.
-pub(super) fn pick(
+pub(super) fn select_token(
     cx: &mut Context<'_>,
     tokens: Vec<(Serial, Arc<TokenV1>)>,
-    wanted: Option<&str>,
+    requested: Option<&str>,
 ) -> Result<(Serial, Arc<TokenV1>), Stop> {
-    let wanted = required(wanted, "serial")?;
-    cx.audit.serial = wanted.into();
-    let found = tokens.into_iter().find(|(serial, _)| serial.as_str() == wanted);
-    let (serial, token) = found.ok_or_else(|| Refusal::UnknownSerial(wanted.to_owned()))?;
+    let requested = required(requested, "serial")?;
+    cx.audit.serial = requested.into();
+    let found = tokens.into_iter().find(|(serial, _)| serial.as_str() == requested);
+    let (serial, token) = found.ok_or_else(|| Refusal::UnknownSerial(requested.to_owned()))?;
     cx.audit.token_type = token.token_type.stored_name().into();
     Ok((serial, token))
 }
 
 /// Returns true if the user has, or might have, a fully enrolled token in any realm.
 pub(super) fn has_factor(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    Ok(Enrollment::of(cx, user)?.finished != Owned::Nothing)
+    Ok(Enrollment::of(cx, user)?.completed != TokenOwnership::NoTokens)
 }
 
 /// Returns the fully enrolled tokens that can serve as a second factor at this stage, oldest first.
 ///
 /// A token from another realm is accepted for sign-in only where users without a token could also sign in.
-pub(super) fn proofs(
+pub(super) fn second_factors(
     cx: &mut Context<'_>,
     user: &KnownUser,
-    stage: Stage,
+    stage: SessionStage,
 ) -> Result<Vec<(Serial, Arc<TokenV1>)>, Stop> {
     let enrollment = Enrollment::of(cx, user)?;
-    if enrollment.finished == Owned::Elsewhere
-        && stage == Stage::Password
-        && !allows(cx, Who::user(user), MFA_PASS_ON_NO_TOKEN.name)?
+    if enrollment.completed == TokenOwnership::OtherRealms
+        && stage == SessionStage::Password
+        && !allows(cx, PolicyTarget::user(user), MFA_PASS_ON_NO_TOKEN.name)?
     {
         return Ok(Vec::new());
     }
     let read = |serial| cx.view.token(&serial).map(|token| (serial, token));
-    let mut tokens: Vec<_> = enrollment.proofs().into_iter().filter_map(read).collect();
-    tokens.retain(|(_, token)| token.token_type.rules().unfinished(&token.info).is_none());
+    let mut tokens: Vec<_> = enrollment.trusted_tokens().into_iter().filter_map(read).collect();
+    tokens.retain(|(_, token)| token.token_type.rules().pending_state(&token.info).is_none());
     tokens.sort_by_key(|(_, token)| token.created_at);
     Ok(tokens)
 }
 
 /// Returns true if another server verifies the user's second factor.
-pub(super) fn is_checked_elsewhere(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    let has_server = value(cx, &FORWARD_SERVER, Who::user(user))?.is_some();
+pub(super) fn is_verified_upstream(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    let has_server = value(cx, &FORWARD_SERVER, PolicyTarget::user(user))?.is_some();
     Ok(has_server
         && (is_forwarded(cx, user)?
-            || Enrollment::of(cx, user)?.finished.permits(cx, user, &FORWARD_SERVER)?))
+            || Enrollment::of(cx, user)?.completed.permits(cx, user, &FORWARD_SERVER)?))
 }
 
 /// `userservice/logout`: ends a session, if there is one. Works even if the resolver is down.
 #[derive(Clone, Debug)]
-pub struct SignOut(pub Presented);
+pub struct SignOut(pub SessionCredential);
 
 impl Request for SignOut {
     type Reply = ();
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let key = self.0.door.key(&self.0.secret);
+        let key = self.0.kind.key(&self.0.secret);
         if let Some(session) = sessions::live(cx, &key) {
             (cx.audit.user, cx.audit.realm) = ((*session.login).into(), session.realm.as_str().into());
             cx.view.delete(key);

@@ -5,43 +5,43 @@ use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::authentication::AuthContext;
 use crate::decide::directory::account;
-use crate::decide::directory::user::{Identified, KnownUser, UserParams, identify, split_login};
-use crate::decide::login::attempt::detail;
-use crate::decide::login::enrollment::{Enrollment, Owned};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify, split_login};
+use crate::decide::login::attempt::append_audit_detail;
+use crate::decide::login::enrollment::{Enrollment, TokenOwnership};
 use crate::decide::login::factor;
-use crate::decide::login::fallback::is_password;
+use crate::decide::login::fallback::verify_password;
 use crate::decide::login::passkey::CheckPasskey;
 use crate::decide::login::validate::Check;
-use crate::decide::policies::Who;
+use crate::decide::policies::PolicyTarget;
 use crate::decide::selfservice::rights::allows;
-use crate::decide::selfservice::session::{is_checked_elsewhere, proofs};
+use crate::decide::selfservice::session::{is_verified_upstream, second_factors};
 use crate::decide::stored::sessions;
-use crate::decide::stored::sessions::{Door, Issued};
+use crate::decide::stored::sessions::{IssuedSession, SessionKind};
 use crate::decision::Stop;
 use crate::policy::catalogue::selfservice::{MFA_LOGIN, MFA_PASS_ON_NO_TOKEN};
-use crate::record::{EntryPoint, SessionV1, Stage};
+use crate::record::{EntryPoint, SessionStage, SessionV1};
 use crate::secret::SecretText;
 use crate::user::{RealmName, Serial};
 
 /// Starts a session.
 #[derive(Clone, Debug)]
 pub struct SignIn {
-    pub door: Door,
+    pub kind: SessionKind,
     pub credentials: Credentials,
 }
 
 #[derive(Clone, Debug)]
 pub enum Credentials {
     /// `userservice/login`: the second factor may follow in another step.
-    Password(Typed),
+    Password(SignInFields),
     /// `userservice/auth`: password, PIN and OTP in a single request.
-    AtOnce(Typed),
+    SingleStep(SignInFields),
     /// A passkey that has verified its user.
     Passkey(CheckPasskey),
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Typed {
+pub struct SignInFields {
     /// The login, possibly with its realm.
     pub login: String,
     pub realm: Option<String>,
@@ -53,51 +53,52 @@ pub struct Typed {
 
 impl Request for SignIn {
     /// The session and its stage, or `None` on any authentication failure.
-    type Reply = Option<(Issued, Stage)>;
+    type Reply = Option<(IssuedSession, SessionStage)>;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         sessions::require_level(cx)?;
-        let entry = self.door.entry();
+        let entry = self.kind.entry();
         let admitted = match &self.credentials {
-            Credentials::Password(typed) => typed.admit(cx, entry, false)?,
-            Credentials::AtOnce(typed) => typed.admit(cx, entry, true)?,
+            Credentials::Password(fields) => fields.authenticate(cx, entry, false)?,
+            Credentials::SingleStep(fields) => fields.authenticate(cx, entry, true)?,
             Credentials::Passkey(passkey) => {
-                passkey.owner(cx, entry)?.filter(is_user).map(|user| (user, Shown::Factor))
+                passkey.owner(cx, entry)?.filter(is_regular_user).map(|user| (user, AuthLevel::SecondFactor))
             }
         };
-        cx.audit.success = matches!(admitted, Some((_, Shown::Enough | Shown::Factor)));
-        let Some((user, shown)) = admitted else { return Ok(None) };
-        let stage = if shown == Shown::Half { Stage::Password } else { Stage::Complete };
+        cx.audit.success = matches!(admitted, Some((_, AuthLevel::PasswordOnly | AuthLevel::SecondFactor)));
+        let Some((user, level)) = admitted else { return Ok(None) };
+        let stage =
+            if level == AuthLevel::AwaitingFactor { SessionStage::Password } else { SessionStage::Complete };
         let seconds = cx.view.configuration().settings.selfservice_seconds();
-        let confirmed_at = (shown == Shown::Factor).then_some(cx.facts.now);
+        let confirmed_at = (level == AuthLevel::SecondFactor).then_some(cx.facts.now);
         let session = SessionV1 { confirmed_at, ..sessions::new(cx, &user, stage, seconds) };
-        Ok(Some((sessions::issue(cx, self.door, session)?, stage)))
+        Ok(Some((sessions::issue(cx, self.kind, session)?, stage)))
     }
 }
 
 /// How far a sign-in has been authenticated.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Shown {
-    Half,
+enum AuthLevel {
+    AwaitingFactor,
     /// The password is correct and no second factor is required.
-    Enough,
-    Factor,
+    PasswordOnly,
+    SecondFactor,
 }
 
 /// Excludes administrators from self-service, so that a wildcard-realm policy cannot let a password replace their
 /// second factor.
-fn is_user(user: &KnownUser) -> bool {
+fn is_regular_user(user: &KnownUser) -> bool {
     !user.is_administrator()
 }
 
-impl Typed {
-    fn admit(
+impl SignInFields {
+    fn authenticate(
         &self,
         cx: &mut Context<'_>,
         entry: EntryPoint,
-        at_once: bool,
-    ) -> Result<Option<(KnownUser, Shown)>, Stop> {
-        let Some(user) = self.user(cx)?.filter(is_user) else {
+        single_step: bool,
+    ) -> Result<Option<(KnownUser, AuthLevel)>, Stop> {
+        let Some(user) = self.user(cx)?.filter(is_regular_user) else {
             cx.note_failure(FailureReason::UnknownUser);
             return Ok(None);
         };
@@ -106,45 +107,48 @@ impl Typed {
         }
         // Guesses are rate limited by the submitted name, not by the resolved user. Otherwise the limit would reveal
         // which names exist, and anyone who can reach the portal could block the user's other logins.
-        if !is_password(cx, &user, Some(&self.password))? {
+        if !verify_password(cx, &user, Some(&self.password))? {
             cx.note_failure(FailureReason::WrongPassword);
             return Ok(None);
         }
         // The login page needs this before the user is known, so it cannot vary by user.
-        let wants_factor = allows(cx, Who::default(), MFA_LOGIN.name)?;
-        let owned = Enrollment::of(cx, &user)?.finished;
-        let has_factor = owned != Owned::Nothing;
-        if !wants_factor || (!has_factor && allows(cx, Who::user(&user), MFA_PASS_ON_NO_TOKEN.name)?) {
-            return Ok(Some((user, Shown::Enough)));
+        let requires_mfa = allows(cx, PolicyTarget::default(), MFA_LOGIN.name)?;
+        let owned = Enrollment::of(cx, &user)?.completed;
+        let has_factor = owned != TokenOwnership::NoTokens;
+        if !requires_mfa || (!has_factor && allows(cx, PolicyTarget::user(&user), MFA_PASS_ON_NO_TOKEN.name)?)
+        {
+            return Ok(Some((user, AuthLevel::PasswordOnly)));
         }
-        if self.otp.expose().is_empty() && !at_once {
-            detail(cx, SECOND_FACTOR_NEEDED);
-            return Ok(Some((user, Shown::Half)));
+        if self.otp.expose().is_empty() && !single_step {
+            append_audit_detail(cx, SECOND_FACTOR_NEEDED);
+            return Ok(Some((user, AuthLevel::AwaitingFactor)));
         }
-        let is_elsewhere = is_checked_elsewhere(cx, &user)?;
-        let mut tokens = proofs(cx, &user, Stage::Password)?;
+        let is_upstream = is_verified_upstream(cx, &user)?;
+        let mut tokens = second_factors(cx, &user, SessionStage::Password)?;
         tokens.retain(|(_, token)| token.active);
-        let verdict = if !tokens.is_empty() && !is_elsewhere && (!at_once || owned == Owned::Elsewhere) {
-            let serials: Vec<Serial> = tokens.into_iter().map(|(serial, _)| serial).collect();
-            let auth = AuthContext::direct(cx, entry, Some(&user));
-            factor::check(cx, auth, &serials, &self.otp, None)?
-        } else {
-            // Without a token, include the password: it may trigger auto-assignment or auto-enrollment.
-            let has_own_pin = if is_elsewhere { at_once } else { owned == Owned::Here };
-            let password = if has_own_pin { "" } else { self.password.expose() };
-            let pass = Some(SecretText::new(format!("{password}{}", self.otp.expose())));
-            Check { pass, source: entry.into(), ..Check::default() }
-                .check(cx, &Identified::Known(user.clone()))?
-        };
-        Ok(verdict.accepted.then_some((user, Shown::Factor)))
+        let verdict =
+            if !tokens.is_empty() && !is_upstream && (!single_step || owned == TokenOwnership::OtherRealms) {
+                let serials: Vec<Serial> = tokens.into_iter().map(|(serial, _)| serial).collect();
+                let auth = AuthContext::direct(cx, entry, Some(&user));
+                factor::check(cx, auth, &serials, &self.otp, None)?
+            } else {
+                // Without a token, include the password: it may trigger auto-assignment or auto-enrollment.
+                let has_own_pin = if is_upstream { single_step } else { owned == TokenOwnership::ThisRealm };
+                let password = if has_own_pin { "" } else { self.password.expose() };
+                let pass = Some(SecretText::new(format!("{password}{}", self.otp.expose())));
+                Check { pass, source: entry.into(), ..Check::default() }
+                    .check(cx, &UserResolution::Known(user.clone()))?
+            };
+        Ok(verdict.accepted.then_some((user, AuthLevel::SecondFactor)))
     }
 
     /// Looks up the user. The full input is tried before splitting off a realm, because a login name may be an email
     /// address.
     fn user(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
         let configuration = cx.view.configuration();
-        let known =
-            |name: &str| Some(RealmName::folded(name)).filter(|name| configuration.realms.contains_key(name));
+        let known = |name: &str| {
+            Some(RealmName::normalized(name)).filter(|name| configuration.realms.contains_key(name))
+        };
         let chosen = self.realm.as_deref().and_then(known).or_else(|| configuration.settings.default_realm());
         let (login, named) = split_login(&self.login);
         cx.audit.user = self.login.as_str().into();
@@ -152,7 +156,7 @@ impl Typed {
             let Some(realm) = realm else { continue };
             let params =
                 UserParams { user: login.to_owned(), realm: Some(realm.to_string()), res_conf: None };
-            if let Identified::Known(user) = identify(cx, &params)? {
+            if let UserResolution::Known(user) = identify(cx, &params)? {
                 return Ok(Some(user));
             }
         }

@@ -18,7 +18,7 @@ const MESSAGE_SECONDS: u64 = 3600;
 const NOTICES_MAX: usize = 30;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Sent {
+pub(crate) enum QuotaKind {
     /// A push prompt.
     Prompt,
     /// An SMS, an email or a call with an OTP or a link.
@@ -42,17 +42,19 @@ impl Quota {
     }
 
     /// Counts one item, or fails if the limit has been reached.
-    pub(crate) fn spend(self, cx: &mut Context<'_>, sent: Sent) -> Result<(), Refusal> {
+    pub(crate) fn spend(self, cx: &mut Context<'_>, kind: QuotaKind) -> Result<(), Refusal> {
         if format_level(cx) < GUARDS_LEVEL {
             return Ok(());
         }
         let (configuration, now) = (cx.view.configuration(), cx.facts.now);
         let mut quota = self.read(cx).unwrap_or_default();
         let settings = &configuration.settings;
-        let (times, seconds, limit, name): (&mut Vec<UnixMillis>, _, _, _) = match sent {
-            Sent::Prompt => (&mut quota.prompts, PROMPT_SECONDS, settings.push_prompts_max(), "push prompts"),
-            Sent::Message => (&mut quota.messages, MESSAGE_SECONDS, settings.messages_max(), "messages"),
-            Sent::Notice => (&mut quota.notices, MESSAGE_SECONDS, NOTICES_MAX, "notices"),
+        let (times, seconds, limit, name): (&mut Vec<UnixMillis>, _, _, _) = match kind {
+            QuotaKind::Prompt => {
+                (&mut quota.prompts, PROMPT_SECONDS, settings.push_prompts_max(), "push prompts")
+            }
+            QuotaKind::Message => (&mut quota.messages, MESSAGE_SECONDS, settings.messages_max(), "messages"),
+            QuotaKind::Notice => (&mut quota.notices, MESSAGE_SECONDS, NOTICES_MAX, "notices"),
         };
         times.retain(|at| now < at.plus_seconds(seconds));
         if times.len() >= limit {
@@ -66,7 +68,7 @@ impl Quota {
 
     /// Records an answered challenge. Only one message is refunded; otherwise one code sent to an attacker's own number
     /// would pay for many to other numbers.
-    pub(crate) fn answered(self, cx: &mut Context<'_>) {
+    pub(crate) fn record_answer(self, cx: &mut Context<'_>) {
         self.change(cx, |quota| {
             quota.prompts.clear();
             quota.messages.pop();
@@ -74,12 +76,12 @@ impl Quota {
     }
 
     /// Refunds an item that could not be delivered.
-    pub(crate) fn refund(self, cx: &mut Context<'_>, sent: Sent) {
+    pub(crate) fn refund(self, cx: &mut Context<'_>, kind: QuotaKind) {
         self.change(cx, |quota| {
-            match sent {
-                Sent::Prompt => quota.prompts.pop(),
-                Sent::Message => quota.messages.pop(),
-                Sent::Notice => quota.notices.pop(),
+            match kind {
+                QuotaKind::Prompt => quota.prompts.pop(),
+                QuotaKind::Message => quota.messages.pop(),
+                QuotaKind::Notice => quota.notices.pop(),
             };
         });
     }

@@ -8,7 +8,7 @@ use sha2::{Digest as _, Sha256};
 use crate::context::{Context, SESSIONS_LEVEL, format_level};
 use crate::decide::directory::user::KnownUser;
 use crate::decision::Refusal;
-use crate::record::{EntryPoint, IndexKey, Key, Record, SessionV1, Stage};
+use crate::record::{EntryPoint, IndexKey, Key, Record, SessionStage, SessionV1};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
 use crate::user::Owner;
@@ -19,7 +19,7 @@ const SESSIONS_MAX: usize = 16;
 
 /// The kind of a session. Each kind has its own rules, so a secret is valid only for the kind it was issued for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Door {
+pub enum SessionKind {
     /// `/userservice`, for LinOTP's frontends.
     Userservice,
     /// The built-in portal.
@@ -28,7 +28,7 @@ pub enum Door {
     Link,
 }
 
-impl Door {
+impl SessionKind {
     pub(crate) const fn entry(self) -> EntryPoint {
         match self {
             Self::Userservice => EntryPoint::Userservice,
@@ -50,14 +50,14 @@ impl Door {
 
 /// The secret of a new session, for a cookie or a link.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Issued {
+pub struct IssuedSession {
     /// 64 hexadecimal digits.
     pub secret: SecretText,
     pub expires_at: UnixMillis,
 }
 
 /// Creates a session record with no verified factor and no pending challenge.
-pub(crate) fn new(cx: &Context<'_>, user: &KnownUser, stage: Stage, seconds: u64) -> SessionV1 {
+pub(crate) fn new(cx: &Context<'_>, user: &KnownUser, stage: SessionStage, seconds: u64) -> SessionV1 {
     SessionV1 {
         owner: user.owner.clone(),
         login: user.login.as_str().into(),
@@ -66,7 +66,7 @@ pub(crate) fn new(cx: &Context<'_>, user: &KnownUser, stage: Stage, seconds: u64
         expires_at: cx.facts.now.plus_seconds(seconds),
         stage,
         confirmed_at: None,
-        asked: None,
+        pending_challenge: None,
         setting_up: None,
     }
 }
@@ -74,13 +74,19 @@ pub(crate) fn new(cx: &Context<'_>, user: &KnownUser, stage: Stage, seconds: u64
 /// Fails unless every cluster member can read session records.
 pub(crate) fn require_level(cx: &mut Context<'_>) -> Result<(), Refusal> {
     if format_level(cx) < SESSIONS_LEVEL {
-        return Err(Refusal::Other("self-service will be available once all nodes run this version".to_owned()));
+        return Err(Refusal::Other(
+            "self-service will be available once all nodes run this version".to_owned(),
+        ));
     }
     Ok(())
 }
 
 /// Stores a session under a new secret.
-pub(crate) fn issue(cx: &mut Context<'_>, door: Door, session: SessionV1) -> Result<Issued, Refusal> {
+pub(crate) fn issue(
+    cx: &mut Context<'_>,
+    kind: SessionKind,
+    session: SessionV1,
+) -> Result<IssuedSession, Refusal> {
     require_level(cx)?;
     let mut others = of_owner(cx, &session.owner);
     others.retain(|(_, other)| other.stage == session.stage);
@@ -90,8 +96,8 @@ pub(crate) fn issue(cx: &mut Context<'_>, door: Door, session: SessionV1) -> Res
     }
     let secret = SecretText::new(HEXLOWER.encode(&cx.random.bytes::<32>()));
     let expires_at = session.expires_at;
-    cx.view.put(door.key(&secret), Record::Session(Arc::new(session)));
-    Ok(Issued { secret, expires_at })
+    cx.view.put(kind.key(&secret), Record::Session(Arc::new(session)));
+    Ok(IssuedSession { secret, expires_at })
 }
 
 /// Returns the session unless it has expired.

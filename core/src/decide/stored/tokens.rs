@@ -29,7 +29,7 @@ pub(crate) fn change_token(cx: &mut Context<'_>, serial: &Serial, change: impl F
 /// Resets a token's fail counter and lockout history.
 pub(crate) fn clear_failures(cx: &mut Context<'_>, serial: &Serial) {
     let stored = cx.view.usage(serial);
-    if lock::has_failed(&stored) {
+    if lock::has_failures(&stored) {
         let mut usage = crate::record::UsageV1::clone(&stored);
         lock::clear(&mut usage);
         cx.view.put_usage(serial, usage);

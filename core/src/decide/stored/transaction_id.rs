@@ -13,14 +13,14 @@ const TRIES_MAX: u32 = 100;
 ///
 /// # Errors
 /// Fails if the configured length is not between 12 and 17.
-pub(crate) fn fresh_id(cx: &mut Context<'_>, shorter: u32) -> Result<TransactionId, Refusal> {
+pub(crate) fn fresh_id(cx: &mut Context<'_>, suffix_len: u32) -> Result<TransactionId, Refusal> {
     let configured = cx.view.configuration().settings.transaction_id_length();
     if !(12..=17).contains(&configured) {
         let text = format!("TransactionIdLength is {configured}, but must be between 12 and 17");
         return Err(Refusal::Other(text));
     }
     for _ in 0..TRIES_MAX {
-        let id = digits(&mut cx.random, configured - shorter);
+        let id = digits(&mut cx.random, configured - suffix_len);
         let unused = cx.view.get(&Key::Challenge(id.clone())).is_none()
             && cx.view.index(&IndexKey::ChallengesOfTransaction(id.clone())).is_empty();
         if unused {

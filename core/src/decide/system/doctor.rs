@@ -44,14 +44,14 @@ pub struct CheckConfiguration;
 impl Request for CheckConfiguration {
     type Reply = Vec<Finding>;
     const AUDITED: bool = false;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
     /// Slow because it lists the users of every resolver in the admin realm.
     const SLOW: bool = true;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
         let configuration = cx.view.configuration();
-        let mut findings = open_settings(&configuration);
+        let mut findings = permissive_settings(&configuration);
         findings.extend(policies::risky_actions(&configuration));
         findings.extend(administrators::without_second_factor(cx)?);
         findings.extend(policies::missing_defaults(&configuration));
@@ -60,7 +60,7 @@ impl Request for CheckConfiguration {
     }
 }
 
-fn open_settings(Configuration { settings, .. }: &Configuration) -> Vec<Finding> {
+fn permissive_settings(Configuration { settings, .. }: &Configuration) -> Vec<Finding> {
     let unknown = settings.passes_unknown_users().then_some(Finding::PassOnUserNotFound);
     let without_token = settings.passes_users_without_token().then_some(Finding::PassOnUserNoToken);
     unknown.into_iter().chain(without_token).collect()
@@ -68,7 +68,7 @@ fn open_settings(Configuration { settings, .. }: &Configuration) -> Vec<Finding>
 
 /// Skips TLS clients, because TLS authenticates every packet anyway.
 fn unsigned_radius_clients(configuration: &Configuration) -> impl Iterator<Item = Finding> {
-    let clients = configuration.gateways.iter();
+    let clients = configuration.radius_clients.iter();
     clients
         .filter(|client| client.record.allows_unsigned && client.certificate().is_none())
         .map(|client| Finding::UnsignedRadius(client.name.clone()))

@@ -22,18 +22,18 @@ impl Request for TrimHistory {
     type Reply = bool;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        let known = match cx.view.get(&Key::HistoryAnchor) {
+        let trimmed_to = match cx.view.get(&Key::HistoryAnchor) {
             Some(Record::HistoryAnchor(anchor)) => anchor.number,
             _ => 0,
         };
         cx.audit.success = true;
-        if self.number <= known {
+        if self.number <= trimmed_to {
             cx.note("nothing to remove");
             return Ok(false);
         }
         let anchor = HistoryAnchorV1 { number: self.number, hash: self.hash, at: cx.facts.now };
         cx.view.put(Key::HistoryAnchor, Record::HistoryAnchor(anchor));
-        cx.note(&format!("rows {} to {} removed", known + 1, self.number));
+        cx.note(&format!("rows {} to {} removed", trimmed_to + 1, self.number));
         Ok(true)
     }
 }
@@ -51,9 +51,10 @@ impl Request for RaiseFormatLevel {
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let active = format_level(cx);
         if self.level <= active {
-            return Err(
-                Refusal::Other(format!("the format level is already {active} and can only be raised")).into()
-            );
+            return Err(Refusal::Other(format!(
+                "the format level is already {active} and can only be raised"
+            ))
+            .into());
         }
         cx.view.put(Key::FormatLevel, Record::FormatLevel(self.level));
         cx.audit.success = true;
@@ -79,8 +80,8 @@ impl Request for SetLogLevel {
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let sane = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | ':' | '.' | '-');
-        if !self.logger.chars().all(sane) {
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | ':' | '.' | '-');
+        if !self.logger.chars().all(is_allowed) {
             let problem = "only letters, digits, '_', ':', '.' and '-' are allowed".to_owned();
             return Err(Refusal::InvalidParameter { name: "loggerName".to_owned(), problem }.into());
         }
@@ -128,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn the_level_only_rises() {
+    fn format_level_can_only_be_raised() {
         let mut state = TestState::new();
         assert!(state.run(&RaiseFormatLevel { level: 1 }).is_err(), "every cluster begins with level 1");
         assert_eq!(state.run(&RaiseFormatLevel { level: 3 }), Ok(()));

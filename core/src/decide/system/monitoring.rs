@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::settings::listing;
-use super::support::{installed, problem};
+use super::settings::flat_config;
+use super::support::{installed, licence_problem};
 use crate::context::{Context, Request};
 use crate::decide::directory::search_users;
-use crate::decide::reports::count::{Counts, Tally, TokenStatus, belongs, each_token, each_token_of};
-use crate::decide::rights::{require, shown_realms};
+use crate::decide::reports::count::{Counts, Tally, TokenStatus, each_token, each_token_of, is_in_realm};
+use crate::decide::rights::{require, visible_realms};
 use crate::decision::{Refusal, Stop};
 use crate::licence::{Volume, used};
 use crate::policy::catalogue::access::{ACTIVE_USERS, CONFIG, LICENSE, STORAGE_ENCRYPTION, TOKENS, USERINFO};
@@ -27,14 +27,14 @@ pub struct CountTokens {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct TokenNumbers {
+pub struct TokenStats {
     /// All realms together; a token in several of them counts once.
     pub summary: Counts,
     pub realms: Vec<(RealmName, Counts)>,
 }
 
 /// Parses a comma-separated list of statuses, skipping contradictory ones.
-pub fn statuses(text: &str) -> Result<BTreeSet<TokenStatus>, Refusal> {
+pub fn parse_statuses(text: &str) -> Result<BTreeSet<TokenStatus>, Refusal> {
     let words = text.split(',').map(str::trim).filter(|word| !word.is_empty());
     words
         .filter(|word| !TokenStatus::is_contradiction(word))
@@ -51,31 +51,31 @@ pub fn statuses(text: &str) -> Result<BTreeSet<TokenStatus>, Refusal> {
 }
 
 impl Request for CountTokens {
-    type Reply = TokenNumbers;
-    const LISTS: bool = true;
+    type Reply = TokenStats;
+    const NEEDS_READ_BARRIER: bool = true;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<TokenNumbers, Stop> {
-        let realms = shown_realms(cx, &TOKENS, &self.realms)?;
-        let mut wanted = statuses(&self.status)?;
-        wanted.extend([TokenStatus::TOTAL, TokenStatus::USERS]);
+    fn decide(&self, cx: &mut Context<'_>) -> Result<TokenStats, Stop> {
+        let realms = visible_realms(cx, &TOKENS, &self.realms)?;
+        let mut requested = parse_statuses(&self.status)?;
+        requested.extend([TokenStatus::TOTAL, TokenStatus::USERS]);
         let mut summary = Tally::default();
         let mut tallies: Vec<(RealmName, Tally)> =
             realms.into_iter().map(|realm| (realm, Tally::default())).collect();
         each_token(cx.view.unrecorded(), &mut |_, token| {
             let mut counted = false;
             for (realm, tally) in &mut tallies {
-                if belongs(token, realm) {
-                    tally.add(&wanted, token);
+                if is_in_realm(token, realm) {
+                    tally.add(&requested, token);
                     counted = true;
                 }
             }
             if counted {
-                summary.add(&wanted, token);
+                summary.add(&requested, token);
             }
         });
         cx.audit.success = true;
-        let realms = tallies.into_iter().map(|(realm, tally)| (realm, tally.counts(&wanted))).collect();
-        Ok(TokenNumbers { summary: summary.counts(&wanted), realms })
+        let realms = tallies.into_iter().map(|(realm, tally)| (realm, tally.counts(&requested))).collect();
+        Ok(TokenStats { summary: summary.counts(&requested), realms })
     }
 }
 
@@ -84,7 +84,7 @@ impl Request for CountTokens {
 pub struct CountConfig;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ConfigNumbers {
+pub struct ConfigStats {
     pub now: UnixMillis,
     /// Entries that `system/getConfig` lists.
     pub total: usize,
@@ -95,27 +95,28 @@ pub struct ConfigNumbers {
     pub policies: usize,
     pub realms: usize,
     /// Entries that are not part of a resolver, policy or realm. LinOTP calls this `netto`.
-    pub netto: usize,
+    pub settings: usize,
 }
 
 impl Request for CountConfig {
-    type Reply = ConfigNumbers;
-    const LISTS: bool = true;
+    type Reply = ConfigStats;
+    const NEEDS_READ_BARRIER: bool = true;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<ConfigNumbers, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<ConfigStats, Stop> {
         require(cx, &CONFIG)?;
         let configuration = cx.view.configuration();
-        let of = |kind| configuration.resolvers.values().filter(|resolver| resolver.kind == kind).count();
+        let count_of =
+            |kind| configuration.resolvers.values().filter(|resolver| resolver.kind == kind).count();
         cx.audit.success = true;
-        Ok(ConfigNumbers {
+        Ok(ConfigStats {
             now: cx.facts.now,
-            total: listing(&configuration).len(),
-            ldap: of(ResolverKind::Ldap),
-            sql: of(ResolverKind::Sql),
-            passwd: of(ResolverKind::Passwd),
+            total: flat_config(&configuration).len(),
+            ldap: count_of(ResolverKind::Ldap),
+            sql: count_of(ResolverKind::Sql),
+            passwd: count_of(ResolverKind::Passwd),
             policies: configuration.policies.iter().count(),
             realms: configuration.realms.len(),
-            netto: configuration.settings.iter().count(),
+            settings: configuration.settings.iter().count(),
         })
     }
 }
@@ -126,7 +127,7 @@ pub struct CheckEncryption;
 
 impl Request for CheckEncryption {
     type Reply = bool;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     /// Encrypts a test value twice in memory, and checks that the ciphertexts differ and that decryption works.
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
@@ -149,7 +150,7 @@ pub struct CheckLicense;
 
 /// The state of the subscription.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum LicenseUse {
+pub enum LicenseUsage {
     /// No licence is installed, and none is required.
     None,
     /// The licence is invalid for the given reason.
@@ -159,24 +160,24 @@ pub enum LicenseUse {
 }
 
 impl Request for CheckLicense {
-    type Reply = LicenseUse;
-    const LISTS: bool = true;
+    type Reply = LicenseUsage;
+    const NEEDS_READ_BARRIER: bool = true;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<LicenseUse, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<LicenseUsage, Stop> {
         require(cx, &LICENSE)?;
         cx.audit.success = true;
         let configuration = cx.view.configuration();
-        let Some(licence) = installed(&configuration.settings) else { return Ok(LicenseUse::None) };
-        if let Some(problem) = problem(cx, &licence)? {
-            return Ok(LicenseUse::Invalid(problem));
+        let Some(licence) = installed(&configuration.settings) else { return Ok(LicenseUsage::None) };
+        if let Some(problem) = licence_problem(cx, &licence)? {
+            return Ok(LicenseUsage::Invalid(problem));
         }
         let state = cx.view.unrecorded();
-        Ok(LicenseUse::Valid(licence.volume().map(|volume| (volume, used(state, volume)))))
+        Ok(LicenseUsage::Valid(licence.volume().map(|volume| (volume, used(state, volume)))))
     }
 }
 
 /// User counts by realm and resolver.
-pub type UserNumbers = Vec<(RealmName, BTreeMap<String, u64>)>;
+pub type UserCounts = Vec<(RealmName, BTreeMap<String, u64>)>;
 
 /// `monitoring/userinfo`: counts the users of each realm's resolvers. An unavailable resolver counts as 0 and is named
 /// in the audit row.
@@ -187,24 +188,24 @@ pub struct CountUsers {
 }
 
 impl Request for CountUsers {
-    type Reply = UserNumbers;
-    const LISTS: bool = true;
+    type Reply = UserCounts;
+    const NEEDS_READ_BARRIER: bool = true;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<UserNumbers, Stop> {
-        let shown = shown_realms(cx, &USERINFO, &self.realms)?;
+    fn decide(&self, cx: &mut Context<'_>) -> Result<UserCounts, Stop> {
+        let visible = visible_realms(cx, &USERINFO, &self.realms)?;
         let configuration = cx.view.configuration();
-        let mut numbers = UserNumbers::new();
-        for name in shown {
+        let mut counts = UserCounts::new();
+        for name in visible {
             let Some(realm) = configuration.realms.get(&name) else { continue };
             let mut resolvers = BTreeMap::new();
             for spec in &realm.resolvers {
                 let users = search_users(cx, spec, &[])?.unwrap_or_default();
                 resolvers.insert(name_of(spec).to_owned(), u64::try_from(users.len()).unwrap_or(u64::MAX));
             }
-            numbers.push((name, resolvers));
+            counts.push((name, resolvers));
         }
         cx.audit.success = true;
-        Ok(numbers)
+        Ok(counts)
     }
 }
 
@@ -217,15 +218,15 @@ pub struct CountActiveUsers {
 
 impl Request for CountActiveUsers {
     /// Counts by realm and resolver, and the total number of distinct users.
-    type Reply = (UserNumbers, u64);
-    const LISTS: bool = true;
+    type Reply = (UserCounts, u64);
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let shown = shown_realms(cx, &ACTIVE_USERS, &self.realms)?;
+        let visible = visible_realms(cx, &ACTIVE_USERS, &self.realms)?;
         let state = cx.view.unrecorded();
-        let mut everybody: BTreeSet<Owner> = BTreeSet::new();
-        let mut numbers = UserNumbers::new();
-        for realm in shown {
+        let mut all_owners: BTreeSet<Owner> = BTreeSet::new();
+        let mut counts = UserCounts::new();
+        for realm in visible {
             let mut owners: BTreeSet<Owner> = BTreeSet::new();
             each_token_of(state, &realm, &mut |_, token| {
                 owners.extend(token.owner.filter(|_| token.active).map(OwnerHead::to_owner));
@@ -234,11 +235,11 @@ impl Request for CountActiveUsers {
             for owner in &owners {
                 *resolvers.entry(name_of(&owner.resolver).to_owned()).or_default() += 1;
             }
-            numbers.push((realm, resolvers));
-            everybody.append(&mut owners);
+            counts.push((realm, resolvers));
+            all_owners.append(&mut owners);
         }
         cx.audit.success = true;
-        Ok((numbers, u64::try_from(everybody.len()).unwrap_or(u64::MAX)))
+        Ok((counts, u64::try_from(all_owners.len()).unwrap_or(u64::MAX)))
     }
 }
 
@@ -288,7 +289,7 @@ mod tests {
 
     /// LinOTP combines the conditions with AND, so no token matches.
     #[test]
-    fn states_that_exclude_each_other_are_counted_as_none() {
+    fn contradictory_statuses_are_ignored() {
         for status in ["assigned&unassigned", "active & inactive&assigned"] {
             assert!(TokenStatus::is_contradiction(status), "{status}");
             let request = CountTokens { realms: "corp".to_owned(), status: status.to_owned() };

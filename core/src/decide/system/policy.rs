@@ -4,12 +4,12 @@
 //! precondition of the transaction, so if two changes would together lock out all administrators, the second is retried
 //! and rejected.
 
-mod applying;
+mod effective;
 mod explain;
-mod faults;
-mod revise;
+mod preview;
 mod show;
-mod trial;
+mod update;
+mod validation;
 mod writers;
 
 use std::sync::Arc;
@@ -20,20 +20,20 @@ use crate::context::{Context, Request};
 use crate::decide::stored::settings::stamp;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::policy::forward::{ForwardError, SEALED_IN, seal_secrets};
-use crate::policy::validate::{InvalidAction, check_actions, lockout, written};
-use crate::policy::{Changes, Policy, Scope, exchange};
+use crate::policy::forward::{ForwardError, SEAL_CONTEXT, seal_secrets};
+use crate::policy::validate::{InvalidAction, check_actions, lockout_risk, normalize_policy};
+use crate::policy::{Policy, PolicyChanges, Scope, import_export};
 use crate::record::{Key, PolicyV1, Record};
 use crate::secret::{Purpose, SealError};
 use crate::user::PolicyName;
 
-pub use applying::{Rule, RulesFor};
-pub use explain::{ExplainPolicy, Explained};
-pub use faults::{Problem, Text};
-pub use revise::{RevisePolicy, Revised};
-pub use show::{CheckPolicy, Checked, GetPolicy, GetPolicyDef, ListPolicies, SortBy};
-pub use trial::{Effect, Reach, Trial, TryPolicy};
-pub use writers::Writers;
+pub use effective::{EffectiveRule, GetEffectiveRules};
+pub use explain::{ExplainPolicy, PolicyExplanation};
+pub use preview::{ActionEffect, PolicyImpact, PolicyPreview, PreviewPolicy};
+pub use show::{CheckPolicy, GetPolicy, GetPolicyDef, ListPolicies, PolicyCheckResult, SortBy};
+pub use update::{PolicyUpdateOutcome, UpdatePolicy};
+pub use validation::{PolicyField, PolicyFieldError};
+pub use writers::PolicyWriters;
 
 /// Maximum length of a policy field.
 const FIELD_BYTES_MAX: usize = 64 * 1024;
@@ -89,7 +89,7 @@ pub struct ImportedPolicies {
     /// The file in its stored form, with secrets encrypted.
     pub stored: String,
     /// The administrators who could edit policies after the import. Set only for a dry run.
-    pub writers: Option<Writers>,
+    pub writers: Option<PolicyWriters>,
 }
 
 impl ImportedPolicies {
@@ -103,12 +103,12 @@ impl ImportedPolicies {
 /// Writes policies, checking each one against the earlier changes in the same request.
 struct Writer {
     configuration: Arc<Configuration>,
-    changed: Changes,
+    changed: PolicyChanges,
 }
 
 impl Writer {
     fn new(cx: &mut Context<'_>) -> Self {
-        Self { configuration: cx.view.configuration(), changed: Changes::new() }
+        Self { configuration: cx.view.configuration(), changed: PolicyChanges::new() }
     }
 
     fn get(&self, name: &PolicyName) -> Option<&Arc<Policy>> {
@@ -138,22 +138,23 @@ impl Writer {
         record: PolicyV1,
         enforce: bool,
     ) -> Result<(), Stop> {
-        check_texts(name, &record)?;
-        let record = written(record).map_err(|error| Refusal::Other(format!("policy {name}: {error}")))?;
+        validate_fields(name, &record)?;
+        let record =
+            normalize_policy(record).map_err(|error| Refusal::Other(format!("policy {name}: {error}")))?;
         let name = PolicyName::from(name);
         let policy = Policy::compile(name.clone(), Arc::new(record));
-        let was_system = self.get(&name).is_some_and(|earlier| earlier.scope == Some(Scope::System));
+        let was_system = self.get(&name).is_some_and(|existing| existing.scope == Some(Scope::System));
         if !enforce && (was_system || policy.scope == Some(Scope::System)) {
-            self.refuse_lockout(&name, &policy, true)?;
+            self.check_lockout(&name, &policy, true)?;
         }
-        let wrong = |problem: String| Refusal::Other(format!("policy {name}: {problem}"));
-        if let Some(fault) = policy.fault() {
-            return Err(wrong(fault.to_string()).into());
+        let invalid = |problem: String| Refusal::Other(format!("policy {name}: {problem}"));
+        if let Some(fault) = policy.first_error() {
+            return Err(invalid(fault.to_string()).into());
         }
-        let completely = self.configuration.settings.validates_policy_actions();
+        let strict = self.configuration.settings.validates_policy_actions();
         if let Ok(items) = policy.items() {
-            check_actions(&policy.fields.scope, items, completely)
-                .map_err(|error| wrong(shown(&error, &policy.record.action)))?;
+            check_actions(&policy.fields.scope, items, strict)
+                .map_err(|error| invalid(redacted_error(&error, &policy.record.action)))?;
         }
         let action = seal(cx, &policy.record.action)?;
         cx.note(&format!("name: {name}, scope: {}, action: {action}", policy.fields.scope));
@@ -168,15 +169,15 @@ impl Writer {
         let name = PolicyName::from(name);
         let Some(policy) = self.get(&name).cloned() else { return Ok(false) };
         if !enforce && policy.scope == Some(Scope::System) {
-            self.refuse_lockout(&name, &policy, false)?;
+            self.check_lockout(&name, &policy, false)?;
         }
         cx.view.delete(Key::Policy(name.clone()));
         self.changed.insert(name, None);
         Ok(true)
     }
 
-    fn refuse_lockout(&self, name: &PolicyName, policy: &Policy, remains: bool) -> Result<(), Refusal> {
-        match lockout(self.others(name), policy, remains) {
+    fn check_lockout(&self, name: &PolicyName, policy: &Policy, remains: bool) -> Result<(), Refusal> {
+        match lockout_risk(self.others(name), policy, remains) {
             None => Ok(()),
             Some(reason) => Err(Refusal::Other(format!(
                 "policy {name}: administrators might lock themselves out: {reason}; send enforce=true to apply the \
@@ -187,42 +188,40 @@ impl Writer {
 }
 
 /// Formats an error without leaking secrets: the part of a secret after a comma would be parsed as an action name.
-fn shown(error: &InvalidAction, action: &str) -> String {
-    let names_user = action.contains("://") && action.contains('@');
+fn redacted_error(error: &InvalidAction, action: &str) -> String {
+    let has_userinfo = action.contains("://") && action.contains('@');
     match error {
-        InvalidAction::Unknown { scope, .. } if action.contains("secret") || names_user => {
-            format!(
-                "unknown action in scope {scope}; if a secret contains a comma, encode it as %2C"
-            )
+        InvalidAction::Unknown { scope, .. } if action.contains("secret") || has_userinfo => {
+            format!("unknown action in scope {scope}; if a secret contains a comma, encode it as %2C")
         }
         InvalidAction::Unknown { .. }
         | InvalidAction::Scope(_)
-        | InvalidAction::Bare(_)
+        | InvalidAction::MissingValue(_)
         | InvalidAction::Value { .. } => error.to_string(),
     }
 }
 
-fn is_name(name: &str) -> bool {
+fn is_valid_name(name: &str) -> bool {
     name.len() <= NAME_BYTES_MAX && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
 }
 
-fn check_texts(name: &str, record: &PolicyV1) -> Result<(), Refusal> {
-    let wrong = |problem: String| Err(Refusal::Other(problem));
+fn validate_fields(name: &str, record: &PolicyV1) -> Result<(), Refusal> {
+    let invalid = |problem: String| Err(Refusal::Other(problem));
     if name.is_empty() {
-        return wrong("the name of a policy must not be empty".to_owned());
+        return invalid("the name of a policy must not be empty".to_owned());
     }
     if record.action.trim().is_empty() {
-        return wrong("both the name and the action of a policy are required".to_owned());
+        return invalid("both the name and the action of a policy are required".to_owned());
     }
-    if !is_name(name) {
-        return wrong("the name of a policy may only contain letters, digits and '_'".to_owned());
+    if !is_valid_name(name) {
+        return invalid("the name of a policy may only contain letters, digits and '_'".to_owned());
     }
     for (field, text) in [("scope", &record.scope), ("realm", &record.realm)] {
         if text.trim().is_empty() {
-            return wrong(format!("policy {name} has no {field}"));
+            return invalid(format!("policy {name} has no {field}"));
         }
     }
-    let texts = [
+    let values = [
         &record.active,
         &record.scope,
         &record.action,
@@ -231,8 +230,8 @@ fn check_texts(name: &str, record: &PolicyV1) -> Result<(), Refusal> {
         &record.client,
         &record.time,
     ];
-    if texts.iter().any(|text| text.len() > FIELD_BYTES_MAX) {
-        return wrong(format!("policy {name}: a field must not exceed {FIELD_BYTES_MAX} bytes"));
+    if values.iter().any(|text| text.len() > FIELD_BYTES_MAX) {
+        return invalid(format!("policy {name}: a field must not exceed {FIELD_BYTES_MAX} bytes"));
     }
     Ok(())
 }
@@ -243,7 +242,7 @@ pub(crate) fn seal(cx: &mut Context<'_>, action: &str) -> Result<String, Stop> {
     let keyring = cx.facts.keyring;
     let random = &mut cx.random;
     let sealed = seal_secrets(action, passwords, |clear| -> Result<String, SealError> {
-        let sealed = keyring.seal(Purpose::Policy, SEALED_IN, clear.as_bytes(), random.bytes())?;
+        let sealed = keyring.seal(Purpose::Policy, SEAL_CONTEXT, clear.as_bytes(), random.bytes())?;
         Ok(sealed.to_text())
     });
     sealed.map_err(|error| match error {
@@ -298,8 +297,8 @@ impl Request for DelPolicy {
         let missing = || Refusal::Other("the parameter 'name' is missing".to_owned());
         let names = self.name.as_deref().filter(|names| !names.trim().is_empty()).ok_or_else(missing)?;
         let names: Vec<&str> = names.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
-        if let Some(wrong) = names.iter().find(|name| !is_name(name)) {
-            return Err(Refusal::PolicyName(wrong.chars().take(NAME_BYTES_MAX).collect()).into());
+        if let Some(invalid) = names.iter().find(|name| !is_valid_name(name)) {
+            return Err(Refusal::PolicyName(invalid.chars().take(NAME_BYTES_MAX).collect()).into());
         }
         cx.note(&names.join(", "));
         let mut writer = Writer::new(cx);
@@ -323,16 +322,16 @@ impl Request for ImportPolicy {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ImportedPolicies, Stop> {
         let file = self.file.as_deref().ok_or(Refusal::MissingParameter("file"))?;
-        let policies = exchange::import(file).map_err(|error| Refusal::Other(error.to_string()))?;
+        let policies = import_export::import(file).map_err(|error| Refusal::Other(error.to_string()))?;
         let mut writer = Writer::new(cx);
         let mut imported = ImportedPolicies::default();
         for (name, record) in policies {
-            let record = renamed(record);
+            let record = rename_legacy_actions(record);
             let policy = PolicyName::from(name.as_str());
             let is_system = |scope: &str| scope == Scope::System.name();
             let enforce = is_system(&record.scope)
-                || writer.get(&policy).is_some_and(|earlier| is_system(&earlier.fields.scope));
-            let before = writer.get(&policy).map(|earlier| earlier.fields.clone());
+                || writer.get(&policy).is_some_and(|existing| is_system(&existing.fields.scope));
+            let before = writer.get(&policy).map(|existing| existing.fields.clone());
             writer.write(cx, &name, record, enforce)?;
             let after = writer.get(&policy).map(|policy| policy.fields.clone());
             let group = match before {
@@ -342,10 +341,11 @@ impl Request for ImportPolicy {
             };
             group.push(policy);
         }
-        imported.stored = exchange::export(writer.changed.values().flatten().map(Arc::as_ref));
+        imported.stored = import_export::export(writer.changed.values().flatten().map(Arc::as_ref));
         if self.dry_run {
             cx.view.discard_writes();
-            cx.view.suppose(Arc::new(writer.configuration.supposing(&writer.changed)));
+            cx.view
+                .override_configuration(Arc::new(writer.configuration.with_policy_changes(&writer.changed)));
             imported.writers = Some(writers::writers(cx)?);
             cx.audit.info = format!("dry run: {} policies would be imported", imported.count()).into();
         } else {
@@ -357,11 +357,11 @@ impl Request for ImportPolicy {
 }
 
 /// Replaces legacy action names with the current ones.
-fn renamed(record: PolicyV1) -> PolicyV1 {
+fn rename_legacy_actions(record: PolicyV1) -> PolicyV1 {
     if &*record.scope != Scope::Selfservice.name() {
         return record;
     }
-    match crate::policy::items::with_present_names(&record.action) {
+    match crate::policy::items::replace_legacy_names(&record.action) {
         Some(action) => PolicyV1 { action: action.into(), ..record },
         None => record,
     }

@@ -1,19 +1,19 @@
 //! Message providers: `system/setProvider` and related calls.
 
-mod imported;
-mod listed;
-mod trial;
+mod connection_test;
+mod legacy;
+mod list;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde_json::Value;
 
-pub(crate) use self::imported::{Imported, is_imported};
-pub use self::listed::{ListProviders, ListedProvider, Need};
-pub use self::trial::{TestProvider, TryProvider};
+pub use self::connection_test::{TestProvider, TestProviderDraft};
+pub(crate) use self::legacy::{LegacyProviderKey, is_legacy_provider};
+pub use self::list::{ListProviders, ListedProvider, ProviderUsage};
 use crate::context::{Context, Request};
-use crate::decide::messages::wording::policies_naming;
+use crate::decide::messages::compose::policies_using_provider;
 use crate::decide::stored::settings::{set_plain, stamp};
 use crate::decision::{Refusal, Stop};
 use crate::message::class::ProviderClass;
@@ -21,8 +21,8 @@ use crate::message::mask::{mask, unmask};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::Channel;
 use crate::record::{Key, ProviderV1, Record, SettingV1, SettingValue};
-use crate::sealed_places::{managed_place, provider_place};
-use crate::secret::{Purpose, Sealed, SecretText, equal};
+use crate::sealed_fields::{managed_context, provider_context};
+use crate::secret::{Purpose, Sealed, SecretText, constant_time_eq};
 use crate::user::{ProviderName, SettingKey};
 
 /// Maximum length of a provider name in bytes.
@@ -32,7 +32,7 @@ const CONFIG_MAX: usize = 64 * 1024;
 
 /// The request parameters that identify a provider.
 #[derive(Clone, Debug, Default)]
-pub struct Named {
+pub struct ProviderParams {
     /// `type`.
     pub channel: Option<String>,
     /// `name`.
@@ -45,7 +45,7 @@ pub struct Named {
 #[derive(Clone, Debug, Default)]
 pub struct SetProvider {
     /// `type`, `name` and `managed`.
-    pub named: Named,
+    pub params: ProviderParams,
     /// `class`: which kind of provider it is.
     pub class: Option<String>,
     /// `timeout` in seconds, or two numbers for connection and reply.
@@ -58,7 +58,7 @@ pub struct SetProvider {
 
 /// `system/getProvider`: the providers of a type, or one of them.
 #[derive(Clone, Debug, Default)]
-pub struct GetProvider(pub Named);
+pub struct GetProvider(pub ProviderParams);
 
 /// A provider as administrators see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,20 +75,20 @@ pub struct ProviderView {
 
 /// `system/delProvider`: deletes a provider that nothing refers to.
 #[derive(Clone, Debug, Default)]
-pub struct DelProvider(pub Named);
+pub struct DelProvider(pub ProviderParams);
 
 /// `system/setDefaultProvider`: sets the provider that is used if no policy names one.
 #[derive(Clone, Debug, Default)]
-pub struct SetDefaultProvider(pub Named);
+pub struct SetDefaultProvider(pub ProviderParams);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Changed {
-    Yes,
+pub enum ProviderChangeOutcome {
+    Applied,
     /// Contains the reason.
-    No(String),
+    Rejected(String),
 }
 
-impl Named {
+impl ProviderParams {
     fn channel(&self) -> Result<Channel, Refusal> {
         let name = self.channel.as_deref().ok_or(Refusal::MissingParameter("type"))?;
         Channel::find(name).ok_or_else(|| Refusal::InvalidParameter {
@@ -99,8 +99,8 @@ impl Named {
 
     fn name(&self) -> Result<ProviderName, Refusal> {
         let name = self.name.as_deref().ok_or(Refusal::MissingParameter("name"))?;
-        let legal = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-');
-        if name.is_empty() || name.len() > NAME_MAX || !name.bytes().all(legal) {
+        let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-');
+        if name.is_empty() || name.len() > NAME_MAX || !name.bytes().all(is_allowed) {
             let problem = "only letters, digits, '_' and '-' are allowed".to_owned();
             return Err(Refusal::InvalidParameter { name: "name".to_owned(), problem });
         }
@@ -114,10 +114,10 @@ impl Named {
             return Ok(None);
         };
         if let Some(password) = &stored.managed {
-            let place = managed_place(&provider_place(channel, &name));
-            let opened = cx.facts.keyring.open(Purpose::Provider, &place, password)?;
+            let seal_context = managed_context(&provider_context(channel, &name));
+            let opened = cx.facts.keyring.open(Purpose::Provider, &seal_context, password)?;
             let sent = self.managed.as_ref().map(|sent| sent.expose().as_bytes()).unwrap_or_default();
-            if !equal(sent, &opened) {
+            if !constant_time_eq(sent, &opened) {
                 let text = format!("provider {name} is managed; pass its password in 'managed'");
                 return Err(Refusal::Other(text).into());
             }
@@ -131,18 +131,18 @@ impl Request for SetProvider {
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let (name, channel) = (self.named.name()?, self.named.channel()?);
+        let (name, channel) = (self.params.name()?, self.params.channel()?);
         let definition = Arc::new(self.definition(cx)?);
-        if is_imported(channel, &name) {
+        if is_legacy_provider(channel, &name) {
             set_plain(cx, channel.config_key(), &definition.class);
         }
         cx.view.put(Key::Provider(channel, name.clone()), Record::Provider(definition));
         // The first provider of a type becomes its default.
         if self.default || cx.view.configuration().providers_of(channel).names.is_empty() {
-            choose(cx, channel, &name);
+            set_default(cx, channel, &name);
         }
         stamp(cx);
-        finish(cx, channel, &name);
+        audit_success(cx, channel, &name);
         Ok(())
     }
 }
@@ -150,21 +150,21 @@ impl Request for SetProvider {
 impl SetProvider {
     /// Validates and encrypts the definition.
     fn definition(&self, cx: &mut Context<'_>) -> Result<ProviderV1, Stop> {
-        let (name, channel) = (self.named.name()?, self.named.channel()?);
+        let (name, channel) = (self.params.name()?, self.params.channel()?);
         let class = self.class.as_deref().ok_or(Refusal::MissingParameter("class"))?;
         let timeout = self.timeout.as_deref().ok_or(Refusal::MissingParameter("timeout"))?;
         check_class(channel, class)?;
         check_timeout(timeout)?;
-        let stored = self.named.stored(cx)?;
-        let place = provider_place(channel, &name);
+        let stored = self.params.stored(cx)?;
+        let seal_context = provider_context(channel, &name);
         let before = match &stored {
-            Some(stored) => Some(cx.facts.keyring.open(Purpose::Provider, &place, &stored.config)?),
+            Some(stored) => Some(cx.facts.keyring.open(Purpose::Provider, &seal_context, &stored.config)?),
             None => None,
         };
         let config = self.config(before.as_deref().map(Vec::as_slice))?;
-        let config = seal(cx, &place, config.expose())?;
-        let managed = match self.named.managed.as_ref().filter(|password| !password.expose().is_empty()) {
-            Some(password) => Some(seal(cx, &managed_place(&place), password.expose())?),
+        let config = seal(cx, &seal_context, config.expose())?;
+        let managed = match self.params.managed.as_ref().filter(|password| !password.expose().is_empty()) {
+            Some(password) => Some(seal(cx, &managed_context(&seal_context), password.expose())?),
             None => None,
         };
         Ok(ProviderV1 { class: class.into(), timeout: timeout.trim().into(), config, managed })
@@ -212,20 +212,20 @@ fn check_timeout(text: &str) -> Result<(), Refusal> {
     Err(Refusal::InvalidParameter { name: "timeout".to_owned(), problem })
 }
 
-fn seal(cx: &mut Context<'_>, place: &str, text: &str) -> Result<Sealed, Stop> {
+fn seal(cx: &mut Context<'_>, seal_context: &str, text: &str) -> Result<Sealed, Stop> {
     let nonce = cx.random.bytes();
-    Ok(cx.facts.keyring.seal(Purpose::Provider, place, text.as_bytes(), nonce)?)
+    Ok(cx.facts.keyring.seal(Purpose::Provider, seal_context, text.as_bytes(), nonce)?)
 }
 
-fn choose(cx: &mut Context<'_>, channel: Channel, name: &ProviderName) {
+fn set_default(cx: &mut Context<'_>, channel: Channel, name: &ProviderName) {
     let value = SettingValue::Plain(name.as_str().into());
     let setting = SettingV1 { value, kind: "".into(), description: "".into() };
     cx.view.put(Key::Setting(SettingKey::from(channel.default_key())), Record::Setting(Arc::new(setting)));
 }
 
-fn finish(cx: &mut Context<'_>, channel: Channel, name: &ProviderName) {
+fn audit_success(cx: &mut Context<'_>, channel: Channel, name: &ProviderName) {
     cx.audit.success = true;
-    cx.note(&provider_place(channel, name));
+    cx.note(&provider_context(channel, name));
 }
 
 impl Request for GetProvider {
@@ -234,22 +234,22 @@ impl Request for GetProvider {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let channel = self.0.channel()?;
-        let wanted = self.0.name.as_deref().filter(|name| !name.is_empty());
+        let requested = self.0.name.as_deref().filter(|name| !name.is_empty());
         let configuration = cx.view.configuration();
         let default = configuration.providers_of(channel).default_provider().cloned();
-        let mut shown = BTreeMap::new();
+        let mut views = BTreeMap::new();
         for ((of, name), provider) in &configuration.providers {
-            if *of != channel || wanted.is_some_and(|wanted| wanted != name.as_str()) {
+            if *of != channel || requested.is_some_and(|requested| requested != name.as_str()) {
                 continue;
             }
             let view = view(cx, channel, name, provider)?;
-            shown.insert(
+            views.insert(
                 name.to_string(),
                 ProviderView { is_default: default.as_ref() == Some(name), ..view },
             );
         }
         cx.audit.success = true;
-        Ok(shown)
+        Ok(views)
     }
 }
 
@@ -263,8 +263,8 @@ fn view(
     let config = match provider.managed {
         Some(_) => None,
         None => {
-            let place = provider_place(channel, name);
-            let opened = cx.facts.keyring.open(Purpose::Provider, &place, &provider.config)?;
+            let seal_context = provider_context(channel, name);
+            let opened = cx.facts.keyring.open(Purpose::Provider, &seal_context, &provider.config)?;
             let mut config: Value = serde_json::from_slice(&opened).unwrap_or_default();
             mask(&mut config);
             Some(config.to_string())
@@ -275,47 +275,56 @@ fn view(
 }
 
 impl Request for DelProvider {
-    type Reply = Changed;
+    type Reply = ProviderChangeOutcome;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Changed, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<ProviderChangeOutcome, Stop> {
         let (channel, name) = (self.0.channel()?, self.0.name()?);
         if self.0.stored(cx)?.is_none() {
-            return Ok(Changed::No(format!("there is no {} provider {name}", channel.name())));
+            return Ok(ProviderChangeOutcome::Rejected(format!(
+                "there is no {} provider {name}",
+                channel.name()
+            )));
         }
         let configuration = cx.view.configuration();
-        let policies = policies_naming(&configuration.policies, channel, name.as_str());
+        let policies = policies_using_provider(&configuration.policies, channel, name.as_str());
         if !policies.is_empty() {
             let names: Vec<&str> = policies.iter().map(|policy| policy.as_str()).collect();
-            return Ok(Changed::No(format!("provider {name} is used by the policies {}", names.join(", "))));
+            return Ok(ProviderChangeOutcome::Rejected(format!(
+                "provider {name} is used by the policies {}",
+                names.join(", ")
+            )));
         }
         let all = configuration.providers_of(channel);
         if all.default_provider() == Some(&name) {
             if all.names.len() > 1 {
                 let text = format!("provider {name} is the default; set another default first");
-                return Ok(Changed::No(text));
+                return Ok(ProviderChangeOutcome::Rejected(text));
             }
             cx.view.delete(Key::Setting(SettingKey::from(channel.default_key())));
         }
         cx.view.delete(Key::Provider(channel, name.clone()));
         stamp(cx);
-        finish(cx, channel, &name);
-        Ok(Changed::Yes)
+        audit_success(cx, channel, &name);
+        Ok(ProviderChangeOutcome::Applied)
     }
 }
 
 impl Request for SetDefaultProvider {
-    type Reply = Changed;
+    type Reply = ProviderChangeOutcome;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Changed, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<ProviderChangeOutcome, Stop> {
         let (channel, name) = (self.0.channel()?, self.0.name()?);
         if !cx.view.configuration().providers.contains_key(&(channel, name.clone())) {
-            return Ok(Changed::No(format!("there is no {} provider {name}", channel.name())));
+            return Ok(ProviderChangeOutcome::Rejected(format!(
+                "there is no {} provider {name}",
+                channel.name()
+            )));
         }
-        choose(cx, channel, &name);
+        set_default(cx, channel, &name);
         stamp(cx);
-        finish(cx, channel, &name);
-        Ok(Changed::Yes)
+        audit_success(cx, channel, &name);
+        Ok(ProviderChangeOutcome::Applied)
     }
 }

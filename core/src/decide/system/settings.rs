@@ -7,12 +7,12 @@ use crate::decide::stored::settings::{remove_setting, set_plain, stamp};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-pub use self::form::{Change, ChangeSettings, ListSettings, Listed};
-pub(crate) use self::listing::{cipher_text, listing};
-use self::listing::{shown_value, value};
-use super::provider::Imported;
+pub use self::form::{ChangeSettings, ListSettings, SettingChange, StoredSetting};
+pub(crate) use self::listing::{cipher_text, flat_config};
+use self::listing::{display_value, value};
+use super::provider::LegacyProviderKey;
 use crate::context::{Context, Request};
-use crate::decide::users::resolver::Field;
+use crate::decide::users::resolver::ResolverField;
 use crate::decision::required;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
@@ -20,7 +20,7 @@ use crate::record::{Key, Record, SettingV1, SettingValue};
 use crate::secret::Purpose;
 use crate::settings::{check, is_always_secret, stored_key, stored_value};
 use crate::user::SettingKey;
-use crate::zone::Moment;
+use crate::zone::WallTime;
 use crate::zone::Zone;
 
 const KEY_MAX: usize = 255;
@@ -77,11 +77,11 @@ pub enum SetConfig {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Configured {
+pub struct SetConfigReply {
     /// The keys of the reply object, whose values are all `true`.
     pub names: Vec<String>,
     /// The current local time if the policy time zone was set, so that a wrong zone is easy to spot.
-    pub policy_clock: Option<Moment>,
+    pub policy_clock: Option<WallTime>,
 }
 
 /// `system/setDefault`.
@@ -130,29 +130,29 @@ impl Entry<'_> {
     fn is_secret(&self) -> bool {
         matches!(self.kind, "password" | "encrypted_data")
             || is_always_secret(self.key)
-            || Field::of(self.key).is_some_and(|field| field.is_secret())
+            || ResolverField::of(self.key).is_some_and(|field| field.is_secret())
             || matches!(self.stored, Some(SettingValue::Secret(_)))
     }
 
     /// Returns the value, masked if it is a secret.
-    fn shown(&self) -> &str {
+    fn display_value(&self) -> &str {
         if self.is_secret() { MASK } else { self.value }
     }
 
     /// Returns true if a secret is set to an empty string or to its displayed form. Forms resubmit these values, so
     /// they leave the secret unchanged.
-    fn repeats(&self) -> bool {
+    fn is_unchanged_secret(&self) -> bool {
         let shown = |value: &SettingValue| {
-            matches!(value, SettingValue::Secret(_)) && self.value == shown_value(value)
+            matches!(value, SettingValue::Secret(_)) && self.value == display_value(value)
         };
         self.is_secret() && (self.value.is_empty() || self.stored.is_some_and(shown))
     }
 
     fn store(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        if let Some(field) = Field::of(self.key) {
+        if let Some(field) = ResolverField::of(self.key) {
             return field.set(cx, self.value);
         }
-        if let Some(part) = Imported::of(self.key) {
+        if let Some(part) = LegacyProviderKey::of(self.key) {
             return part.set(cx, self.value);
         }
         let key = writable_key(self.key)?;
@@ -161,7 +161,7 @@ impl Entry<'_> {
             name: self.key.to_owned(),
             problem: format!("expected {rule}"),
         })?;
-        if self.repeats() {
+        if self.is_unchanged_secret() {
             return Ok(());
         }
         let (value, kind) = if self.is_secret() {
@@ -180,14 +180,13 @@ impl Entry<'_> {
 /// Normalizes a key and checks that it is writable.
 fn writable_key(key: &str) -> Result<&str, Refusal> {
     let stored = stored_key(key);
-    let reserved =
-        RESERVED.iter().find(|(beginnings, _)| beginnings.iter().any(|text| stored.starts_with(text)));
+    let reserved = RESERVED.iter().find(|(prefixes, _)| prefixes.iter().any(|text| stored.starts_with(text)));
     let problem = if stored.is_empty() {
         "the key must not be empty"
     } else if stored.len() > KEY_MAX {
         "the key must not exceed 255 characters"
-    } else if let Some((_, instead)) = reserved {
-        instead
+    } else if let Some((_, hint)) = reserved {
+        hint
     } else {
         return Ok(stored);
     };
@@ -195,10 +194,10 @@ fn writable_key(key: &str) -> Result<&str, Refusal> {
 }
 
 impl Request for SetConfig {
-    type Reply = Configured;
+    type Reply = SetConfigReply;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Configured, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<SetConfigReply, Stop> {
         // Rejected requests are audited too, so only masked values are added to the audit row.
         let names = match self {
             Self::Single { key, value, kind, description } => {
@@ -210,7 +209,7 @@ impl Request for SetConfig {
                 let stored = configuration.settings.entry(key).map(|entry| &entry.value);
                 let entry = Entry { key, value, kind, description, stored };
                 entry.store(cx)?;
-                cx.note(&format!("{key}={}", entry.shown()));
+                cx.note(&format!("{key}={}", entry.display_value()));
                 vec![format!("setConfig {key}")]
             }
             Self::Bulk(parameters) => set_all(cx, parameters)?,
@@ -220,17 +219,17 @@ impl Request for SetConfig {
         }
         cx.audit.success = true;
         let zone = self.value_of(TIME_ZONE).and_then(|text| Zone::parse(&stored_value(TIME_ZONE, text)));
-        Ok(Configured { names, policy_clock: zone.map(|zone| zone.moment(cx.facts.now)) })
+        Ok(SetConfigReply { names, policy_clock: zone.map(|zone| zone.wall_time(cx.facts.now)) })
     }
 }
 
 impl SetConfig {
     /// Returns the value that this request sets for a key.
-    fn value_of(&self, wanted: &str) -> Option<&str> {
+    fn value_of(&self, requested: &str) -> Option<&str> {
         match self {
-            Self::Single { key, value, .. } => value.as_deref().filter(|_| stored_key(key) == wanted),
+            Self::Single { key, value, .. } => value.as_deref().filter(|_| stored_key(key) == requested),
             Self::Bulk(parameters) => {
-                let mut entries = parameters.iter().filter(|(key, _)| stored_key(key) == wanted);
+                let mut entries = parameters.iter().filter(|(key, _)| stored_key(key) == requested);
                 entries.next().map(|(_, value)| value.as_str())
             }
         }
@@ -241,25 +240,26 @@ fn set_all(cx: &mut Context<'_>, parameters: &BTreeMap<String, String>) -> Resul
     let configuration = cx.view.configuration();
     let mut names = Vec::new();
     // Changing a connection target clears the stored password, so set passwords last.
-    let is_secret = |name: &str| Field::of(name).is_some_and(|field| field.is_secret());
+    let is_secret = |name: &str| ResolverField::of(name).is_some_and(|field| field.is_secret());
     let (last, first): (Vec<_>, Vec<_>) = parameters.iter().partition(|(name, _)| is_secret(name));
     for (name, value) in first.into_iter().chain(last) {
         if CONTROL_PARAMETERS.contains(&name.as_str()) {
             continue;
         }
-        let belongs = [".type", ".desc"]
+        let is_metadata = [".type", ".desc"]
             .iter()
             .any(|suffix| name.strip_suffix(suffix).is_some_and(|key| parameters.contains_key(key)));
-        if belongs {
+        if is_metadata {
             names.push(format!("setConfig {name}:{value}"));
             continue;
         }
-        let beside = |suffix: &str| parameters.get(&format!("{name}{suffix}")).map_or("", String::as_str);
+        let metadata = |suffix: &str| parameters.get(&format!("{name}{suffix}")).map_or("", String::as_str);
         let stored = configuration.settings.entry(name).map(|entry| &entry.value);
-        let entry = Entry { key: name, value, kind: beside(".type"), description: beside(".desc"), stored };
+        let entry =
+            Entry { key: name, value, kind: metadata(".type"), description: metadata(".desc"), stored };
         entry.store(cx)?;
-        cx.note(&format!("{name}={}", entry.shown()));
-        names.push(format!("setConfig {name}:{}", entry.shown()));
+        cx.note(&format!("{name}={}", entry.display_value()));
+        names.push(format!("setConfig {name}:{}", entry.display_value()));
     }
     Ok(names)
 }
@@ -307,9 +307,9 @@ impl Request for DelConfig {
 
 /// Removes an entry if it exists.
 fn remove(cx: &mut Context<'_>, key: &str) -> Result<(), Stop> {
-    if let Some(field) = Field::of(key) {
+    if let Some(field) = ResolverField::of(key) {
         field.delete(cx)?;
-    } else if let Some(part) = Imported::of(key) {
+    } else if let Some(part) = LegacyProviderKey::of(key) {
         part.delete(cx)?;
     } else {
         remove_setting(cx, writable_key(key)?);
@@ -320,7 +320,7 @@ fn remove(cx: &mut Context<'_>, key: &str) -> Result<(), Stop> {
 impl Request for GetConfig {
     type Reply = ConfigView;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ConfigView, Stop> {
         let configuration = cx.view.configuration();
@@ -330,7 +330,7 @@ impl Request for GetConfig {
                 ConfigView::One(key.to_owned(), value(&configuration, key))
             }
             None if self.other_parameters => return Err(Refusal::MissingParameter("key").into()),
-            None => ConfigView::All(listing(&configuration)),
+            None => ConfigView::All(flat_config(&configuration)),
         };
         cx.audit.success = true;
         Ok(reply)
@@ -402,11 +402,11 @@ mod tests {
 
     /// Forms resubmit the displayed value.
     #[test]
-    fn what_is_shown_of_a_secret_does_not_replace_it() {
+    fn resubmitting_a_masked_secret_keeps_it() {
         let mut state = TestState::with_users();
         let opened = |state: &TestState| {
             let settings = Configuration::load(state).settings;
-            settings.opened("radius.secret", &state.keyring).unwrap().unwrap().expose().to_owned()
+            settings.decrypted("radius.secret", &state.keyring).unwrap().unwrap().expose().to_owned()
         };
         state.run(&single("radius.secret", "", "password")).unwrap();
         assert_eq!(get(&mut state, "radius.secret"), None, "an empty secret is not stored");
@@ -449,12 +449,12 @@ mod tests {
         assert_eq!(stored["lone.type"], "text");
         let description = Configuration::load(&state).settings.entry("pass").unwrap().description.clone();
         assert_eq!(&*description, "a password");
-        assert_eq!(state.run(&bulk(&[])), Ok(Configured::default()));
+        assert_eq!(state.run(&bulk(&[])), Ok(SetConfigReply::default()));
     }
 
     /// The test clock is at 20:30 UTC.
     #[test]
-    fn a_new_time_zone_tells_what_time_it_is() {
+    fn setting_the_time_zone_returns_the_local_time() {
         let mut state = TestState::new();
         for (request, hour) in [
             (single("policy_time_zone", "UTC+1", ""), 21),
@@ -466,7 +466,11 @@ mod tests {
         }
         assert_eq!(state.run(&single("other", "UTC+1", "")).unwrap().policy_clock, None);
         state.run(&single("policy_time_zone", "UTC+1", "")).unwrap();
-        assert_eq!(all(&mut state)["policy_time_zone"], "<+01>-1", "stored in a format that all versions can read");
+        assert_eq!(
+            all(&mut state)["policy_time_zone"],
+            "<+01>-1",
+            "stored in a format that all versions can read"
+        );
         let refusal = state.run(&single("policy_time_zone", "UTC+25", "")).unwrap_err().to_string();
         assert!(refusal.contains("a time zone such as UTC, UTC+1"), "{refusal}");
     }
@@ -492,7 +496,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_values_and_foreign_keys_store_nothing() {
+    fn invalid_values_and_reserved_keys_store_nothing() {
         let mut state = TestState::new();
         let long = "k".repeat(256);
         let table = [
@@ -521,7 +525,7 @@ mod tests {
     }
 
     #[test]
-    fn what_other_calls_change_is_refused_with_their_names() {
+    fn reserved_key_errors_name_the_call_to_use() {
         let mut state = TestState::new();
         state.set("sql_data_model_version", "4.0.0.0");
         for (key, named) in [
@@ -541,7 +545,7 @@ mod tests {
     }
 
     #[test]
-    fn defaults_are_set_by_names_in_any_case() {
+    fn default_names_are_case_insensitive() {
         let mut state = TestState::new();
         let set = |names: &[(&str, &str)]| SetDefault {
             parameters: names.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect(),

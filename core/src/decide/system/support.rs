@@ -22,7 +22,7 @@ const INSTALLED: &str = "license_duration";
 const PUBLIC_KEY: &str = "license.public_key";
 
 /// Length of the signature prefix that identifies a file.
-const SIGNATURE_PART: usize = 500;
+const SIGNATURE_PREFIX_LEN: usize = 500;
 
 /// Installs a subscription file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -64,7 +64,7 @@ pub fn installed(settings: &Settings) -> Option<Licence> {
 impl Request for GetSupportInfo {
     /// The entries of the file; empty without a file.
     type Reply = Vec<(String, String)>;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<(String, String)>, Stop> {
         cx.audit.success = true;
@@ -76,7 +76,7 @@ impl Request for GetSupportInfo {
 impl Request for IsSupportValid {
     /// The reason the subscription is invalid. `None` if it is valid or not installed.
     type Reply = Option<String>;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Option<String>, Stop> {
         let configuration = cx.view.configuration();
@@ -84,7 +84,7 @@ impl Request for IsSupportValid {
             cx.audit.success = true;
             return Ok(None);
         };
-        let problem = problem(cx, &licence)?;
+        let problem = licence_problem(cx, &licence)?;
         cx.audit.success = problem.is_none();
         if let Some(problem) = &problem {
             cx.note(problem);
@@ -96,14 +96,14 @@ impl Request for IsSupportValid {
 impl Request for ShowSubscription {
     /// `None` without a file.
     type Reply = Option<Subscription>;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Option<Subscription>, Stop> {
         let configuration = cx.view.configuration();
         cx.audit.success = true;
         let Some(licence) = installed(&configuration.settings) else { return Ok(None) };
-        let problem = problem(cx, &licence)?;
-        let last_day = licence.last_day(day(cx, &licence)?);
+        let problem = licence_problem(cx, &licence)?;
+        let last_day = licence.last_day(installation_date(cx, &licence)?);
         let used = licence.volume().map(|volume| (volume, used(cx.view.unrecorded(), volume)));
         Ok(Some(Subscription { licence, used, last_day, problem }))
     }
@@ -113,7 +113,7 @@ impl Request for SetSupport {
     type Reply = ();
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
     /// Validation scans the tokens.
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let text = self.licence.as_deref().filter(|text| !text.trim().is_empty());
@@ -121,12 +121,12 @@ impl Request for SetSupport {
         let refuse =
             |problem: &str| Refusal::Other(format!("the subscription file cannot be used: {problem}"));
         let licence = Licence::parse(text).map_err(|error| refuse(&error.to_string()))?;
-        let day = day(cx, &licence)?;
-        if let Some(problem) = problem(cx, &licence)? {
+        let day = installation_date(cx, &licence)?;
+        if let Some(problem) = licence_problem(cx, &licence)? {
             return Err(refuse(&problem).into());
         }
         set_plain(cx, LICENCE, &HEXLOWER_PERMISSIVE.encode(text.as_bytes()));
-        set_secret(cx, INSTALLED, &format!("{}:{}", part_of(&licence), written(day)))?;
+        set_secret(cx, INSTALLED, &format!("{}:{}", signature_prefix(&licence), format_date(day)))?;
         stamp(cx);
         cx.audit.success = true;
         Ok(())
@@ -134,7 +134,7 @@ impl Request for SetSupport {
 }
 
 /// Returns the reason a licence is currently invalid, if any.
-pub(crate) fn problem(cx: &mut Context<'_>, licence: &Licence) -> Result<Option<String>, Stop> {
+pub(crate) fn licence_problem(cx: &mut Context<'_>, licence: &Licence) -> Result<Option<String>, Stop> {
     let configuration = cx.view.configuration();
     if let Some(public_key) = configuration.settings.text(PUBLIC_KEY).filter(|key| !key.trim().is_empty()) {
         let question = Question::VerifySignature {
@@ -142,37 +142,37 @@ pub(crate) fn problem(cx: &mut Context<'_>, licence: &Licence) -> Result<Option<
             message: licence.signed.clone(),
             signature: licence.signature.clone(),
         };
-        if !cx.ask_verdict(question)? {
+        if !cx.ask_bool(question)? {
             return Ok(Some("its signature is not valid".to_owned()));
         }
     }
-    let day = day(cx, licence)?;
+    let day = installation_date(cx, licence)?;
     Ok(licence.problem(cx.view.unrecorded(), cx.facts.now, day))
 }
 
-fn part_of(licence: &Licence) -> String {
+fn signature_prefix(licence: &Licence) -> String {
     let mut signature = BASE64.encode(&licence.signature);
-    signature.truncate(SIGNATURE_PART);
+    signature.truncate(SIGNATURE_PREFIX_LEN);
     signature
 }
 
 /// Returns the day a file was installed: today, unless the same file was installed before.
-fn day(cx: &mut Context<'_>, licence: &Licence) -> Result<UnixMillis, Stop> {
+fn installation_date(cx: &mut Context<'_>, licence: &Licence) -> Result<UnixMillis, Stop> {
     let configuration = cx.view.configuration();
-    let known = configuration.settings.opened(INSTALLED, cx.facts.keyring)?;
+    let known = configuration.settings.decrypted(INSTALLED, cx.facts.keyring)?;
     let day = known.as_ref().and_then(|text| {
         let (signature, day) = text.expose().rsplit_once(':')?;
-        (signature == part_of(licence)).then(|| read(day)).flatten()
+        (signature == signature_prefix(licence)).then(|| parse_date(day)).flatten()
     });
     Ok(day.unwrap_or(cx.facts.now))
 }
 
 /// Formats a date as `DDMMYY`.
-fn written(day: UnixMillis) -> String {
+fn format_date(day: UnixMillis) -> String {
     day.format("%d%m%y")
 }
 
-fn read(text: &str) -> Option<UnixMillis> {
+fn parse_date(text: &str) -> Option<UnixMillis> {
     let part = |range: std::ops::Range<usize>| text.get(range)?.parse::<u64>().ok();
     let (day, month, year) = (part(0..2)?, part(2..4)?, 2000 + part(4..6)?);
     DateTime { year, month, day, hour: 0, minute: 0, second: 0 }.instant()
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_file_everything_is_in_order() {
+    fn missing_subscription_is_valid() {
         let mut state = TestState::with_users();
         assert_eq!(state.run(&GetSupportInfo), Ok(Vec::new()));
         assert_eq!(state.run(&IsSupportValid), Ok(None));
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn volume_and_end_are_watched() {
+    fn checks_volume_and_expiry() {
         let mut state = TestState::with_users();
         set(&mut state, "token-num=1\nexpire=10 days").unwrap();
         let entries = state.run(&GetSupportInfo).unwrap();

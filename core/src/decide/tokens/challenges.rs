@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::show::{TokenRow, bare_row};
+use super::show::{TokenRow, row_without_owner};
 use crate::context::{Context, Request};
 use crate::decide::challenge::{StoredChallenge, of_serial, of_transaction};
-use crate::decide::directory::user::{Identified, UserParams, identify, tokens_of};
-use crate::decide::rights::selection::note_tokens;
-use crate::decide::rights::{denied, granted, require_tokens, require_user};
+use crate::decide::directory::user::{UserParams, UserResolution, identify, tokens_of};
+use crate::decide::rights::selection::audit_tokens;
+use crate::decide::rights::{denied, granted_realms, require_tokens, require_user};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::ChallengeV1;
@@ -24,12 +24,12 @@ pub struct CheckStatus {
     /// `user`: the open challenges of all tokens of a user.
     pub user: UserParams,
     /// Includes closed challenges. LinOTP misleadingly calls this parameter `open`.
-    pub closed: bool,
+    pub include_closed: bool,
 }
 
 /// A token with challenges.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Challenged {
+pub struct TokenChallenges {
     /// The token, without information about its owner.
     pub token: TokenRow,
     /// Its challenges, the newest first.
@@ -53,11 +53,11 @@ impl From<StoredChallenge> for ChallengeView {
 
 impl Request for CheckStatus {
     /// Sorted by serial. Tokens without a matching challenge are omitted.
-    type Reply = Vec<Challenged>;
+    type Reply = Vec<TokenChallenges>;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Challenged>, Stop> {
-        let filled = |text: &Option<String>| text.clone().filter(|text| !text.is_empty());
-        let (transaction, serial) = (filled(&self.transaction), filled(&self.serial));
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<TokenChallenges>, Stop> {
+        let non_empty = |text: &Option<String>| text.clone().filter(|text| !text.is_empty());
+        let (transaction, serial) = (non_empty(&self.transaction), non_empty(&self.serial));
         if transaction.is_none() && serial.is_none() && self.user.user.is_empty() {
             return Err(Refusal::Usage("transactionid, state, serial, user").into());
         }
@@ -69,9 +69,9 @@ impl Request for CheckStatus {
         if let Some(transaction) = &transaction {
             found.extend(self.of_transaction(cx, transaction)?);
         }
-        found.retain(|challenge| self.closed || challenge.record.open);
+        found.retain(|challenge| self.include_closed || challenge.record.open);
         found.extend(self.of_user(cx)?);
-        tell(cx, found)
+        group_by_token(cx, found)
     }
 }
 
@@ -79,7 +79,7 @@ impl CheckStatus {
     /// Returns a transaction's challenges. Requires permission in their tokens' realms; callers who have it in no realm
     /// cannot even learn whether the transaction exists.
     fn of_transaction(&self, cx: &mut Context<'_>, transaction: &str) -> Result<Vec<StoredChallenge>, Stop> {
-        if granted(cx, &[admin::CHECK_STATUS.name])?.is_nothing() {
+        if granted_realms(cx, &[admin::CHECK_STATUS.name])?.is_empty() {
             return Err(denied(admin::CHECK_STATUS.name, "any realm"));
         }
         let found = of_transaction(cx, transaction);
@@ -90,7 +90,7 @@ impl CheckStatus {
 
     fn of_user(&self, cx: &mut Context<'_>) -> Result<Vec<StoredChallenge>, Stop> {
         let user = identify(cx, &self.user)?;
-        if user == Identified::NoUser {
+        if user == UserResolution::NoUser {
             return Ok(Vec::new());
         }
         require_user(cx, &admin::CHECK_STATUS, &self.user, &user)?;
@@ -105,24 +105,24 @@ impl CheckStatus {
     }
 }
 
-fn tell(cx: &mut Context<'_>, found: Vec<StoredChallenge>) -> Result<Vec<Challenged>, Stop> {
+fn group_by_token(cx: &mut Context<'_>, found: Vec<StoredChallenge>) -> Result<Vec<TokenChallenges>, Stop> {
     let mut by_token: BTreeMap<Serial, Vec<ChallengeView>> = BTreeMap::new();
-    let mut known = BTreeSet::new();
+    let mut seen = BTreeSet::new();
     for challenge in found {
-        if known.insert(challenge.id.clone()) {
+        if seen.insert(challenge.id.clone()) {
             by_token.entry(challenge.record.serial.clone()).or_default().push(challenge.into());
         }
     }
     let serials: Vec<Serial> = by_token.keys().cloned().collect();
-    note_tokens(cx, &serials)?;
-    let mut told = Vec::with_capacity(by_token.len());
+    audit_tokens(cx, &serials)?;
+    let mut tokens = Vec::with_capacity(by_token.len());
     for (serial, challenges) in by_token {
-        if let Some(token) = bare_row(cx, &serial) {
-            told.push(Challenged { token, challenges });
+        if let Some(token) = row_without_owner(cx, &serial) {
+            tokens.push(TokenChallenges { token, challenges });
         }
     }
     cx.audit.success = true;
-    Ok(told)
+    Ok(tokens)
 }
 
 #[cfg(test)]
@@ -153,53 +153,55 @@ mod tests {
     }
 
     #[track_caller]
-    fn told(state: &mut TestState, request: &CheckStatus) -> Vec<(String, Vec<String>)> {
-        let told = state.run(request).unwrap().into_iter();
-        told.map(|one| {
-            let ids = one.challenges.iter().map(|challenge| challenge.transaction_id.to_string());
-            (one.token.serial.to_string(), ids.collect())
-        })
-        .collect()
+    fn list_challenges(state: &mut TestState, request: &CheckStatus) -> Vec<(String, Vec<String>)> {
+        let tokens = state.run(request).unwrap().into_iter();
+        tokens
+            .map(|one| {
+                let ids = one.challenges.iter().map(|challenge| challenge.transaction_id.to_string());
+                (one.token.serial.to_string(), ids.collect())
+            })
+            .collect()
     }
 
-    fn of(serial: &str, ids: &[&str]) -> (String, Vec<String>) {
+    fn entry(serial: &str, ids: &[&str]) -> (String, Vec<String>) {
         (serial.to_owned(), ids.iter().map(|id| (*id).to_owned()).collect())
     }
 
     #[test]
-    fn open_challenges_are_told_and_closed_ones_on_request() {
+    fn closed_challenges_are_listed_only_on_request() {
         let mut state = state();
         let a1 = CheckStatus { serial: Some("A1".into()), ..CheckStatus::default() };
-        assert_eq!(told(&mut state, &a1), [of("A1", &["10000000000001.01", TWO])]);
-        let all = CheckStatus { closed: true, ..a1 };
-        assert_eq!(told(&mut state, &all), [of("A1", &["10000000000001.01", TWO, ONE])]);
-        let alice = CheckStatus { user: UserParams::login("alice"), closed: true, ..CheckStatus::default() };
-        assert_eq!(told(&mut state, &alice), [of("A1", &["10000000000001.01", TWO])]);
+        assert_eq!(list_challenges(&mut state, &a1), [entry("A1", &["10000000000001.01", TWO])]);
+        let all = CheckStatus { include_closed: true, ..a1 };
+        assert_eq!(list_challenges(&mut state, &all), [entry("A1", &["10000000000001.01", TWO, ONE])]);
+        let alice =
+            CheckStatus { user: UserParams::login("alice"), include_closed: true, ..CheckStatus::default() };
+        assert_eq!(list_challenges(&mut state, &alice), [entry("A1", &["10000000000001.01", TWO])]);
         let several = CheckStatus { transaction: Some("10000000000001".into()), ..CheckStatus::default() };
         assert_eq!(
-            told(&mut state, &several),
-            [of("A1", &["10000000000001.01"]), of("C1", &["10000000000001.02"])]
+            list_challenges(&mut state, &several),
+            [entry("A1", &["10000000000001.01"]), entry("C1", &["10000000000001.02"])]
         );
         let unknown = CheckStatus { transaction: Some("1".into()), ..CheckStatus::default() };
-        assert_eq!(told(&mut state, &unknown), []);
+        assert_eq!(list_challenges(&mut state, &unknown), []);
         assert!(matches!(state.run(&CheckStatus::default()), Err(Refusal::Usage(_))));
     }
 
     #[test]
-    fn rights_are_those_in_the_realms_of_the_tokens() {
+    fn requires_permission_in_the_token_realms() {
         let mut state = state();
         state.caller.administrator = Some(root());
         add_policy(&mut state, "p", "admin", "checkstatus", "lab");
-        let asks = |serial: Option<&str>, transaction: Option<&str>| CheckStatus {
+        let request = |serial: Option<&str>, transaction: Option<&str>| CheckStatus {
             serial: serial.map(str::to_owned),
             transaction: transaction.map(str::to_owned),
             ..CheckStatus::default()
         };
         let is_denied = |result| matches!(result, Err(Refusal::NotAllowed(_)));
-        assert!(is_denied(state.run(&asks(Some("A1"), None))));
-        assert!(is_denied(state.run(&asks(None, Some(TWO)))));
-        assert!(!is_denied(state.run(&asks(Some("C1"), None))));
+        assert!(is_denied(state.run(&request(Some("A1"), None))));
+        assert!(is_denied(state.run(&request(None, Some(TWO)))));
+        assert!(!is_denied(state.run(&request(Some("C1"), None))));
         add_policy(&mut state, "p", "admin", "enable", "lab");
-        assert!(is_denied(state.run(&asks(None, Some("1")))));
+        assert!(is_denied(state.run(&request(None, Some("1")))));
     }
 }

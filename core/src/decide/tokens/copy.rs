@@ -2,8 +2,8 @@
 
 use super::losttoken::copy_pin;
 use crate::context::{Context, Request};
-use crate::decide::rights::selection::note_tokens;
-use crate::decide::rights::{granted, require_tokens};
+use crate::decide::rights::selection::audit_tokens;
+use crate::decide::rights::{granted_realms, require_tokens};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::required;
 use crate::decision::{Refusal, Stop};
@@ -12,7 +12,7 @@ use crate::user::Serial;
 
 /// The source and the target token.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct FromTo {
+pub struct CopyParams {
     /// `from`.
     pub from: Option<String>,
     /// `to`.
@@ -21,13 +21,13 @@ pub struct FromTo {
 
 /// Copies the PIN of one token to another.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct CopyPin(pub FromTo);
+pub struct CopyPin(pub CopyParams);
 
 /// Copies a token's owner and realms to another. Requires permission in every realm that the target leaves or enters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct CopyUser(pub FromTo);
+pub struct CopyUser(pub CopyParams);
 
-impl FromTo {
+impl CopyParams {
     /// Returns both serials after checking that the tokens exist and that the caller may manage them.
     fn serials(&self, cx: &mut Context<'_>, right: &Action<bool>) -> Result<[Serial; 2], Stop> {
         let from = required(self.from.as_deref(), "from")?;
@@ -40,7 +40,7 @@ impl FromTo {
                 return Err(Refusal::UnknownSerial(serial.to_string()).into());
             }
         }
-        note_tokens(cx, &serials)?;
+        audit_tokens(cx, &serials)?;
         Ok(serials)
     }
 }
@@ -66,10 +66,10 @@ impl Request for CopyUser {
         let [from, to] = self.0.serials(cx, &admin::COPY_TOKEN_USER)?;
         if let (Some(source), Some(target)) = (cx.view.token(&from), cx.view.token(&to)) {
             let action = admin::COPY_TOKEN_USER.name;
-            let granted = granted(cx, &[action])?;
-            granted.lets_move(action, &target, &source.realms)?;
+            let granted = granted_realms(cx, &[action])?;
+            granted.check_move(action, &target, &source.realms)?;
             // The target enters the realms that only the source is in.
-            granted.lets_move(action, &source, &target.realms)?;
+            granted.check_move(action, &source, &target.realms)?;
             change_token(cx, &to, |token| {
                 token.owner.clone_from(&source.owner);
                 token.realms.clone_from(&source.realms);
@@ -94,12 +94,12 @@ mod tests {
         state
     }
 
-    fn pair(from: &str, to: &str) -> FromTo {
-        FromTo { from: Some(from.to_owned()), to: Some(to.to_owned()) }
+    fn pair(from: &str, to: &str) -> CopyParams {
+        CopyParams { from: Some(from.to_owned()), to: Some(to.to_owned()) }
     }
 
     #[test]
-    fn a_token_gets_owner_and_realms() {
+    fn copies_owner_and_realms() {
         let mut state = state();
         state.run(&CopyUser(pair("H1", "H2"))).unwrap();
         let (from, to) = (state.token("H1"), state.token("H2"));
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_neither_leaves_nor_enters_a_foreign_realm() {
+    fn copy_requires_permission_in_all_affected_realms() {
         let mut state = state();
         state.caller.administrator = Some(root());
         add_token(&mut state, "BOTH", None, &["corp", "lab"]);
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_gets_the_pin() {
+    fn copies_the_pin() {
         let mut state = state();
         let pin = SecretText::from("1234");
         let set = super::super::lifecycle::Unassign { serial: Some("H1".to_owned()), pin: Some(pin) };
@@ -149,6 +149,6 @@ mod tests {
         assert_eq!(state().run(&CopyPin(pair("H9", "H2"))), unknown("H9"));
         assert_eq!(state().run(&CopyUser(pair("H1", "H9"))), unknown("H9"));
         assert_eq!(state().run(&CopyUser(pair("H1", ""))), Err(Refusal::MissingParameter("to")));
-        assert_eq!(state().run(&CopyPin(FromTo::default())), Err(Refusal::MissingParameter("from")));
+        assert_eq!(state().run(&CopyPin(CopyParams::default())), Err(Refusal::MissingParameter("from")));
     }
 }

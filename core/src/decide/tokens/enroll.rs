@@ -1,18 +1,18 @@
 //! `admin/init`: enrolls or re-enrolls a token.
 
-use crate::token::init::{Init, Shown};
+use crate::token::init::{EnrollmentDetail, Init};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::enrollment_policies::{
-    StoredAs, TokenPlace, limit_owned, limit_realms, names_in_apps, random_pin, stored_pin,
+    EnrollmentScope, PinStorage, app_labels, check_owner_limits, check_realm_limits, random_pin, stored_pin,
 };
-use super::first_code;
+use super::verify_enrollment;
 use crate::context::{Context, Request, format_level};
-use crate::decide::directory::user::lane;
-use crate::decide::directory::user::{Identified, KnownUser, identify};
+use crate::decide::directory::user::queue_key;
+use crate::decide::directory::user::{KnownUser, UserResolution, identify};
 use crate::decide::pin::store_device_pin;
-use crate::decide::rights::{Granted, require_init};
+use crate::decide::rights::{GrantedRealms, require_init};
 use crate::decide::usage::limits::scope_paths;
 use crate::decide::usage::lock;
 use crate::decision::{Refusal, Stop};
@@ -23,19 +23,19 @@ use crate::secret::{Purpose, SecretText};
 use crate::serial;
 use crate::settings::Settings;
 use crate::time::UnixMillis;
-use crate::token::{Draft, UriNames};
+use crate::token::{TokenDraft, UriNames};
 use crate::user::{RealmName, Serial};
 
 /// The reply to `admin/init`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Enrolled {
+pub struct EnrolledToken {
     pub serial: Serial,
     /// The seed as typed or generated (`seed://…`), for the types that show it.
     pub seed_text: Option<SecretText>,
     /// The `otpauth://` URI, which contains the seed, for the types that have one.
     pub otpauth_url: Option<SecretText>,
     /// Type-specific reply fields, by name.
-    pub detail: Vec<(&'static str, Shown)>,
+    pub detail: Vec<(&'static str, EnrollmentDetail)>,
 }
 
 /// Maximum description length in characters. Longer descriptions are truncated.
@@ -43,14 +43,14 @@ const DESCRIPTION_MAX: usize = 80;
 const ROLLOUT_SCOPE: &str = r#"{"path":["userservice"]}"#;
 
 impl Request for Init {
-    type Reply = Enrolled;
+    type Reply = EnrolledToken;
 
-    fn lane(&self) -> Option<String> {
-        Some(lane(&self.user, self.serial.as_deref()))
+    fn queue_key(&self) -> Option<String> {
+        Some(queue_key(&self.user, self.serial.as_deref()))
     }
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Enrolled, Stop> {
-        let token_type = self.possible_type(cx)?;
+    fn decide(&self, cx: &mut Context<'_>) -> Result<EnrolledToken, Stop> {
+        let token_type = self.supported_type(cx)?;
         let identified = identify(cx, &self.user)?;
         let serial = self.serial(cx, token_type)?;
         cx.audit.serial = serial.as_str().into();
@@ -61,32 +61,36 @@ impl Request for Init {
 }
 
 /// Stores a token and returns the data needed to provision its device.
-pub(crate) fn store_and_show(cx: &mut Context<'_>, mut draft: Draft) -> Result<Enrolled, Stop> {
+pub(crate) fn finish_enrollment(cx: &mut Context<'_>, mut draft: TokenDraft) -> Result<EnrolledToken, Stop> {
     let names = UriNames { issuer: &draft.issuer, account: &draft.account };
     let otpauth_url = match &draft.seed {
         Some(seed) => draft.token.token_type.rules().otpauth_uri(&draft.token, seed, names)?,
         None => None,
     };
-    let (serial, seed_text) = (draft.serial.clone(), draft.shown_seed.take());
+    let (serial, seed_text) = (draft.serial.clone(), draft.reply_seed.take());
     let detail = std::mem::take(&mut draft.detail);
     store(cx, draft)?;
-    Ok(Enrolled { serial, seed_text, otpauth_url, detail })
+    Ok(EnrolledToken { serial, seed_text, otpauth_url, detail })
 }
 
 impl Init {
     /// Enrolls a token for a user. The caller must check permissions and that any given serial is unused.
-    pub(crate) fn for_owner(&self, cx: &mut Context<'_>, user: &KnownUser) -> Result<Enrolled, Stop> {
-        let token_type = self.possible_type(cx)?;
+    pub(crate) fn enroll_for_user(
+        &self,
+        cx: &mut Context<'_>,
+        user: &KnownUser,
+    ) -> Result<EnrolledToken, Stop> {
+        let token_type = self.supported_type(cx)?;
         let serial = match self.serial.as_deref() {
             Some(given) => serial::parse(given)?,
             None => serial::generate(&mut cx.view, &mut cx.random, token_type, self.prefix.as_deref())?,
         };
         cx.audit.serial = serial.as_str().into();
-        self.enroll(cx, (&serial, token_type), Some(user), &Granted::Everywhere)
+        self.enroll(cx, (&serial, token_type), Some(user), &GrantedRealms::Everywhere)
     }
 
-    fn possible_type(&self, cx: &mut Context<'_>) -> Result<TokenType, Refusal> {
-        let token_type = self.wanted_type()?;
+    fn supported_type(&self, cx: &mut Context<'_>) -> Result<TokenType, Refusal> {
+        let token_type = self.requested_type()?;
         if format_level(cx) < token_type.rules().profile().format_level {
             let text =
                 format!("{} tokens can be enrolled once all nodes run this version", token_type.name());
@@ -101,53 +105,53 @@ impl Init {
         cx: &mut Context<'_>,
         (serial, token_type): (&Serial, TokenType),
         user: Option<&KnownUser>,
-        granted: &Granted,
-    ) -> Result<Enrolled, Stop> {
+        granted: &GrantedRealms,
+    ) -> Result<EnrolledToken, Stop> {
         let (configuration, existing, rules) =
             (cx.view.configuration(), cx.view.token(serial), token_type.rules());
         let mut draft = self.draft(cx, token_type, serial, &configuration.settings)?;
-        if existing.is_some() && rules.completes(self) {
+        if existing.is_some() && rules.completes_enrollment(self) {
             rules.enroll(cx, self, &mut draft)?;
         } else {
             self.set_up(cx, &mut draft, user, (granted, existing.as_deref()))?;
         }
         cx.audit.success = true;
-        store_and_show(cx, draft)
+        finish_enrollment(cx, draft)
     }
 
     /// Sets the owner, realms, PIN and type-specific data.
     fn set_up(
         &self,
         cx: &mut Context<'_>,
-        draft: &mut Draft,
+        draft: &mut TokenDraft,
         user: Option<&KnownUser>,
-        (granted, existing): (&Granted, Option<&TokenV1>),
+        (granted, existing): (&GrantedRealms, Option<&TokenV1>),
     ) -> Result<(), Stop> {
         let (serial, token_type) = (draft.serial.clone(), draft.token.token_type);
-        let place = TokenPlace::of(cx, user, &self.user);
+        let policy_scope = EnrollmentScope::of(cx, user, &self.user);
         self.set_common(&mut draft.token)?;
         draft.token.realms = self.realms(cx, user, granted);
         let action = admin::init(token_type.name());
-        granted.lets_place(&action, &draft.token.realms)?;
+        granted.check_realmless(&action, &draft.token.realms)?;
         if let Some(existing) = existing {
-            granted.lets_move(&action, existing, &draft.token.realms)?;
+            granted.check_move(&action, existing, &draft.token.realms)?;
         }
-        self.set_pin(cx, &place, &serial, &mut draft.token)?;
-        if self.awaits_code(cx, token_type, &place)? {
-            first_code::wait(&mut draft.token);
+        self.set_pin(cx, &policy_scope, &serial, &mut draft.token)?;
+        if self.needs_verification(cx, token_type, &policy_scope)? {
+            verify_enrollment::require_verification(&mut draft.token);
         }
-        limit_owned(cx, &place, &BTreeMap::from([(serial.clone(), token_type)]))?;
+        check_owner_limits(cx, &policy_scope, &BTreeMap::from([(serial.clone(), token_type)]))?;
         if draft.token.active {
-            limit_realms(cx, &place, &BTreeSet::from([serial.clone()]), &draft.token.realms)?;
+            check_realm_limits(cx, &policy_scope, &BTreeSet::from([serial.clone()]), &draft.token.realms)?;
         }
         if let Some(user) = user {
             draft.token.owner = Some(user.owner.clone());
         }
-        (draft.issuer, draft.account) = names_in_apps(cx, &place, &serial, &draft.token.description)?;
+        (draft.issuer, draft.account) = app_labels(cx, &policy_scope, &serial, &draft.token.description)?;
         token_type.rules().enroll(cx, self, draft)
     }
 
-    pub(crate) fn wanted_type(&self) -> Result<TokenType, Refusal> {
+    pub(crate) fn requested_type(&self) -> Result<TokenType, Refusal> {
         let name = self.token_type.as_deref().filter(|name| !name.is_empty()).unwrap_or("hmac");
         TokenType::find(name).ok_or_else(|| Refusal::UnknownTokenType(name.to_owned()))
     }
@@ -169,7 +173,7 @@ impl Init {
         token_type: TokenType,
         serial: &Serial,
         settings: &Settings,
-    ) -> Result<Draft, Refusal> {
+    ) -> Result<TokenDraft, Refusal> {
         let Some(stored) = cx.view.token(serial) else {
             return Ok(new_draft(serial, token_type, settings, cx.facts.now));
         };
@@ -186,30 +190,30 @@ impl Init {
 
     /// Returns true if the token stays disabled until its first valid OTP. This applies only to types that need no
     /// challenge.
-    fn awaits_code(
+    fn needs_verification(
         &self,
         cx: &mut Context<'_>,
         token_type: TokenType,
-        place: &TokenPlace,
+        policy_scope: &EnrollmentScope,
     ) -> Result<bool, Stop> {
-        if !token_type.rules().profile().is_found_by_otp {
+        if !token_type.rules().profile().supports_otp_lookup {
             return Ok(false);
         }
-        Ok(self.verify == Some(true) || place.first(cx, &VERIFY_ENROLLMENT)?.unwrap_or(false))
+        Ok(self.verify == Some(true) || policy_scope.first_value(cx, &VERIFY_ENROLLMENT)?.unwrap_or(false))
     }
 
     /// Sets the given PIN, or a random one if a policy requires it.
     fn set_pin(
         &self,
         cx: &mut Context<'_>,
-        place: &TokenPlace,
+        policy_scope: &EnrollmentScope,
         serial: &Serial,
         token: &mut TokenV1,
     ) -> Result<(), Stop> {
-        let random = random_pin(cx, place)?;
+        let random = random_pin(cx, policy_scope)?;
         if let Some(pin) = random.as_ref().or(self.pin.as_ref()) {
-            let stored_as = StoredAs { reversible: self.encrypt_pin, realms: &token.realms };
-            token.pin = stored_pin(cx, place, serial, pin, stored_as)?;
+            let stored_as = PinStorage { reversible: self.encrypt_pin, realms: &token.realms };
+            token.pin = stored_pin(cx, policy_scope, serial, pin, stored_as)?;
         }
         Ok(())
     }
@@ -217,14 +221,14 @@ impl Init {
     /// Sets the fields common to all types: description, scope and enabled state.
     pub(crate) fn set_common(&self, token: &mut TokenV1) -> Result<(), Stop> {
         if let Some(description) = &self.description {
-            token.description = cut(description);
+            token.description = truncate_description(description);
         }
         if let Some(active) = self.enable {
             token.active = active;
         }
         let given = self.scope.as_deref().filter(|scope| !scope.is_empty());
         if let Some(scope) = given.or_else(|| self.rollout.then_some(ROLLOUT_SCOPE)) {
-            let paths = scope_paths(scope).map_err(|fault| Refusal::Other(fault.to_string()))?;
+            let paths = scope_paths(scope).map_err(|error| Refusal::Other(error.to_string()))?;
             token.info.insert("scope".into(), InfoValue::Json(scope.into()));
             let for_rollout = paths.iter().any(|path| matches!(path.as_str(), "userservice" | "validate"));
             if for_rollout && self.description.is_none() {
@@ -239,30 +243,35 @@ impl Init {
     /// Other realms that share the resolver are excluded, so that the token does not affect their administrators,
     /// limits or logins. An unknown realm is ignored, as in `admin/tokenrealm`. A token with neither owner nor realm
     /// goes into the realms in which the administrator may enroll.
-    fn realms(&self, cx: &mut Context<'_>, user: Option<&KnownUser>, granted: &Granted) -> Vec<RealmName> {
+    fn realms(
+        &self,
+        cx: &mut Context<'_>,
+        user: Option<&KnownUser>,
+        granted: &GrantedRealms,
+    ) -> Vec<RealmName> {
         if let Some(user) = user {
             return vec![user.realm.clone()];
         }
         let configuration = cx.view.configuration();
-        let named = self.user.realm().map(RealmName::folded);
+        let named = self.user.realm().map(RealmName::normalized);
         if let Some(named) = named.filter(|named| configuration.realms.contains_key(named)) {
             return vec![named];
         }
-        let existing = configuration.realms.keys().filter(|_| *granted != Granted::Everywhere);
+        let existing = configuration.realms.keys().filter(|_| *granted != GrantedRealms::Everywhere);
         existing.filter(|realm| granted.has_realm(realm)).cloned().collect()
     }
 }
 
 /// Returns the token's new owner. Fails if the user is unknown or ambiguous.
-pub(super) fn owner(identified: Identified) -> Result<Option<KnownUser>, Stop> {
+pub(super) fn owner(identified: UserResolution) -> Result<Option<KnownUser>, Stop> {
     match identified {
-        Identified::NoUser => Ok(None),
-        Identified::Known(user) => Ok(Some(user)),
-        Identified::Unknown(user) => {
+        UserResolution::NoUser => Ok(None),
+        UserResolution::Known(user) => Ok(Some(user)),
+        UserResolution::Unknown(user) => {
             let realm = user.realm.map(|realm| realm.to_string()).unwrap_or_default();
             Err(Refusal::UnknownOwner { login: user.login, realm }.into())
         }
-        Identified::Ambiguous(user) => Err(Refusal::AmbiguousUser(user.login).into()),
+        UserResolution::Ambiguous(user) => Err(Refusal::AmbiguousUser(user.login).into()),
     }
 }
 
@@ -272,7 +281,7 @@ pub(crate) fn new_draft(
     token_type: TokenType,
     settings: &Settings,
     now: UnixMillis,
-) -> Draft {
+) -> TokenDraft {
     draft_of(serial, new_token(token_type, settings, now), UsageV1::default())
 }
 
@@ -295,14 +304,14 @@ fn new_token(token_type: TokenType, settings: &Settings, now: UnixMillis) -> Tok
     }
 }
 
-fn draft_of(serial: &Serial, token: TokenV1, usage: UsageV1) -> Draft {
-    Draft {
+fn draft_of(serial: &Serial, token: TokenV1, usage: UsageV1) -> TokenDraft {
+    TokenDraft {
         serial: serial.clone(),
         token,
         usage,
         seed: None,
         device_pin: None,
-        shown_seed: None,
+        reply_seed: None,
         detail: Vec::new(),
         issuer: String::new(),
         account: String::new(),
@@ -310,8 +319,8 @@ fn draft_of(serial: &Serial, token: TokenV1, usage: UsageV1) -> Draft {
 }
 
 /// Stores the token, encrypting any new seed or device PIN. A new seed also resets the counters.
-pub(crate) fn store(cx: &mut Context<'_>, draft: Draft) -> Result<Arc<TokenV1>, Stop> {
-    let Draft { serial, mut token, mut usage, seed, device_pin, .. } = draft;
+pub(crate) fn store(cx: &mut Context<'_>, draft: TokenDraft) -> Result<Arc<TokenV1>, Stop> {
+    let TokenDraft { serial, mut token, mut usage, seed, device_pin, .. } = draft;
     if let Some(seed) = seed {
         let nonce = cx.random.bytes();
         let sealed =
@@ -330,6 +339,6 @@ pub(crate) fn store(cx: &mut Context<'_>, draft: Draft) -> Result<Arc<TokenV1>, 
     Ok(token)
 }
 
-pub(crate) fn cut(description: &str) -> Box<str> {
+pub(crate) fn truncate_description(description: &str) -> Box<str> {
     description.chars().take(DESCRIPTION_MAX).collect::<String>().into()
 }

@@ -6,7 +6,7 @@ use crate::algo::otpauth::Placeholders;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::pin::store_pin;
-use crate::decide::policies::{Who, known_owner, named_value, value};
+use crate::decide::policies::{PolicyTarget, named_value, resolve_owner, value};
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::catalogue::Action;
@@ -38,18 +38,18 @@ const MAILED_PIN_LENGTH: i64 = 6;
 /// The realms are the first available of: the user's realm, the requested realm, the realms of the requested resolver,
 /// the default realm.
 #[derive(Clone, Debug)]
-pub(crate) struct TokenPlace {
+pub(crate) struct EnrollmentScope {
     user: Option<KnownUser>,
     realms: Vec<RealmName>,
 }
 
-impl TokenPlace {
+impl EnrollmentScope {
     /// Derives the scope from request parameters.
     pub(crate) fn of(cx: &mut Context<'_>, user: Option<&KnownUser>, params: &UserParams) -> Self {
         let configuration = cx.view.configuration();
         let realms = match (user, params.realm(), params.resolver()) {
             (Some(user), _, _) => vec![user.realm.clone()],
-            (None, Some(realm), _) => vec![RealmName::folded(realm)],
+            (None, Some(realm), _) => vec![RealmName::normalized(realm)],
             (None, None, Some(resolver)) => {
                 let contains = |spec| name_of(spec).eq_ignore_ascii_case(resolver);
                 let all = configuration.realms.iter();
@@ -69,25 +69,25 @@ impl TokenPlace {
             [] => configuration.settings.default_realm().into_iter().collect(),
             realms => realms.to_vec(),
         };
-        let asks = configuration.policies.has_active(Scope::Enrollment);
-        let user = if asks { known_owner(cx, token)? } else { None };
+        let needs_owner = configuration.policies.has_active(Scope::Enrollment);
+        let user = if needs_owner { resolve_owner(cx, token)? } else { None };
         Ok(Self { user, realms })
     }
 
-    fn moved(&self, realms: &[RealmName]) -> Self {
+    fn with_realms(&self, realms: &[RealmName]) -> Self {
         Self { user: self.user.clone(), realms: realms.to_vec() }
     }
 
     /// Returns the subject for policy lookups in `realm`.
-    pub(crate) fn who<'w>(&'w self, realm: &'w RealmName) -> Who<'w> {
+    pub(crate) fn subject<'w>(&'w self, realm: &'w RealmName) -> PolicyTarget<'w> {
         match &self.user {
-            Some(user) => Who { realm: Some(realm), ..Who::user(user) },
-            None => Who::realm(realm),
+            Some(user) => PolicyTarget { realm: Some(realm), ..PolicyTarget::user(user) },
+            None => PolicyTarget::realm(realm),
         }
     }
 
     /// Returns the action's value in the first realm that sets it.
-    pub(crate) fn first<T: ActionValue>(
+    pub(crate) fn first_value<T: ActionValue>(
         &self,
         cx: &mut Context<'_>,
         action: &Action<T>,
@@ -99,23 +99,23 @@ impl TokenPlace {
     fn values<T: ActionValue>(&self, cx: &mut Context<'_>, action: &Action<T>) -> Result<Vec<T>, Stop> {
         let mut values = Vec::new();
         for realm in &self.realms {
-            values.extend(value(cx, action, self.who(realm))?);
+            values.extend(value(cx, action, self.subject(realm))?);
         }
         Ok(values)
     }
 }
 
 /// Checks `maxtoken` and `maxtoken<TYPE>` for the owner of the incoming tokens. Tokens already owned are counted once.
-pub(crate) fn limit_owned(
+pub(crate) fn check_owner_limits(
     cx: &mut Context<'_>,
-    place: &TokenPlace,
-    coming: &BTreeMap<Serial, TokenType>,
+    policy_scope: &EnrollmentScope,
+    incoming: &BTreeMap<Serial, TokenType>,
 ) -> Result<(), Stop> {
-    let Some(user) = &place.user else { return Ok(()) };
+    let Some(user) = &policy_scope.user else { return Ok(()) };
     if !cx.view.configuration().policies.has_active(Scope::Enrollment) {
         return Ok(());
     }
-    let mut all = coming.clone();
+    let mut all = incoming.clone();
     for key in cx.view.index(&IndexKey::TokensOfOwner(user.owner.clone())) {
         let Key::Token(serial) = key else { continue };
         if let Some(token) = cx.view.token(&serial) {
@@ -124,24 +124,24 @@ pub(crate) fn limit_owned(
     }
     let of_type = |token_type: &TokenType| all.values().filter(|other| *other == token_type).count();
     let types: BTreeMap<TokenType, usize> =
-        coming.values().map(|token_type| (*token_type, of_type(token_type))).collect();
-    check_owned(cx, place, all.len(), types)
+        incoming.values().map(|token_type| (*token_type, of_type(token_type))).collect();
+    check_owner_counts(cx, policy_scope, all.len(), types)
 }
 
 /// Checks an owner's total and per-type token counts against the limits.
-pub(crate) fn check_owned(
+pub(crate) fn check_owner_counts(
     cx: &mut Context<'_>,
-    place: &TokenPlace,
+    policy_scope: &EnrollmentScope,
     total: usize,
     of_types: impl IntoIterator<Item = (TokenType, usize)>,
 ) -> Result<(), Stop> {
-    let login = place.user.as_ref().map_or("", |user| &user.login);
-    if exceeds(cx, place, MAXTOKEN.name, total)? {
+    let login = policy_scope.user.as_ref().map_or("", |user| &user.login);
+    if exceeds(cx, policy_scope, MAXTOKEN.name, total)? {
         return Err(Refusal::TooManyTokens(format!("user {login} has reached the token limit")).into());
     }
     for (token_type, count) in of_types {
         let name = token_type.name();
-        if exceeds(cx, place, &max_token_of_type(name), count)? {
+        if exceeds(cx, policy_scope, &max_token_of_type(name), count)? {
             let text = format!("user {login} has reached the limit for {name} tokens");
             return Err(Refusal::TooManyTokensOfType(text).into());
         }
@@ -150,28 +150,33 @@ pub(crate) fn check_owned(
 }
 
 /// Returns true if `count` exceeds the lowest limit among the realms. A negative limit means unlimited.
-fn exceeds(cx: &mut Context<'_>, place: &TokenPlace, action: &str, count: usize) -> Result<bool, Stop> {
+fn exceeds(
+    cx: &mut Context<'_>,
+    policy_scope: &EnrollmentScope,
+    action: &str,
+    count: usize,
+) -> Result<bool, Stop> {
     let mut limit: Option<i64> = None;
-    for realm in &place.realms {
-        let found = named_value::<i64>(cx, Scope::Enrollment, action, place.who(realm))?;
-        limit = [limit, found.filter(|most| *most >= 0)].into_iter().flatten().min();
+    for realm in &policy_scope.realms {
+        let found = named_value::<i64>(cx, Scope::Enrollment, action, policy_scope.subject(realm))?;
+        limit = [limit, found.filter(|max| *max >= 0)].into_iter().flatten().min();
     }
-    Ok(limit.is_some_and(|most| i64::try_from(count).unwrap_or(i64::MAX) > most))
+    Ok(limit.is_some_and(|max| i64::try_from(count).unwrap_or(i64::MAX) > max))
 }
 
 /// Checks `tokencount` in each realm for the incoming active tokens. Tokens already in the realm are counted once.
-pub(crate) fn limit_realms(
+pub(crate) fn check_realm_limits(
     cx: &mut Context<'_>,
-    place: &TokenPlace,
-    coming: &BTreeSet<Serial>,
+    policy_scope: &EnrollmentScope,
+    incoming: &BTreeSet<Serial>,
     realms: &[RealmName],
 ) -> Result<(), Stop> {
-    let place = place.moved(realms);
-    for realm in &place.realms {
-        let Some(most) = value(cx, &TOKENCOUNT, place.who(realm))? else { continue };
-        let count = active_tokens(cx, realm, coming).saturating_add(coming.len());
-        if i64::try_from(count).unwrap_or(i64::MAX) > most {
-            let refusal = realm_is_full(realm, most);
+    let policy_scope = policy_scope.with_realms(realms);
+    for realm in &policy_scope.realms {
+        let Some(max) = value(cx, &TOKENCOUNT, policy_scope.subject(realm))? else { continue };
+        let count = active_tokens(cx, realm, incoming).saturating_add(incoming.len());
+        if i64::try_from(count).unwrap_or(i64::MAX) > max {
+            let refusal = realm_full_error(realm, max);
             return Err(
                 if cx.session.is_some() { Refusal::RealmFull(refusal.to_string()) } else { refusal }.into()
             );
@@ -180,18 +185,18 @@ pub(crate) fn limit_realms(
     Ok(())
 }
 
-pub(crate) fn realm_is_full(realm: &RealmName, most: i64) -> Refusal {
-    Refusal::NotAllowed(format!("no more active tokens are allowed in realm {realm}: the limit is {most}"))
+pub(crate) fn realm_full_error(realm: &RealmName, max: i64) -> Refusal {
+    Refusal::NotAllowed(format!("no more active tokens are allowed in realm {realm}: the limit is {max}"))
 }
 
 /// Counts the active tokens in a realm that are not in `excluded`.
-pub(crate) fn active_tokens(cx: &mut Context<'_>, realm: &RealmName, beside: &BTreeSet<Serial>) -> usize {
+pub(crate) fn active_tokens(cx: &mut Context<'_>, realm: &RealmName, excluded: &BTreeSet<Serial>) -> usize {
     let members = cx.view.index(&IndexKey::TokensInRealm(realm.clone()));
     let exact = members.len() <= EXACT_COUNT_MAX;
     let mut count = 0;
     for key in members {
         let Key::Token(serial) = &key else { continue };
-        if beside.contains(serial) {
+        if excluded.contains(serial) {
             continue;
         }
         let active = if exact {
@@ -209,61 +214,73 @@ fn is_active(state: &dyn StateRead, key: &Key) -> bool {
 }
 
 /// Returns a random PIN if a policy requires one. It overrides any PIN in the request.
-pub(crate) fn random_pin(cx: &mut Context<'_>, place: &TokenPlace) -> Result<Option<SecretText>, Stop> {
-    let length = place.values(cx, &OTP_PIN_RANDOM)?.into_iter().max().unwrap_or(0);
-    if length > 0 { drawn_pin(cx, place, length).map(Some) } else { Ok(None) }
+pub(crate) fn random_pin(
+    cx: &mut Context<'_>,
+    policy_scope: &EnrollmentScope,
+) -> Result<Option<SecretText>, Stop> {
+    let length = policy_scope.values(cx, &OTP_PIN_RANDOM)?.into_iter().max().unwrap_or(0);
+    if length > 0 { generate_pin(cx, policy_scope, length).map(Some) } else { Ok(None) }
 }
 
 /// Generates a random PIN to be emailed to the user.
-pub(crate) fn mailed_pin(cx: &mut Context<'_>, place: &TokenPlace) -> Result<SecretText, Stop> {
-    let length = place.values(cx, &OTP_PIN_RANDOM)?.into_iter().max().unwrap_or(0);
-    drawn_pin(cx, place, length.max(MAILED_PIN_LENGTH))
+pub(crate) fn mailed_pin(cx: &mut Context<'_>, policy_scope: &EnrollmentScope) -> Result<SecretText, Stop> {
+    let length = policy_scope.values(cx, &OTP_PIN_RANDOM)?.into_iter().max().unwrap_or(0);
+    generate_pin(cx, policy_scope, length.max(MAILED_PIN_LENGTH))
 }
 
-fn drawn_pin(cx: &mut Context<'_>, place: &TokenPlace, length: i64) -> Result<SecretText, Stop> {
+fn generate_pin(
+    cx: &mut Context<'_>,
+    policy_scope: &EnrollmentScope,
+    length: i64,
+) -> Result<SecretText, Stop> {
     let length = u32::try_from(length.min(PIN_LENGTH_MAX)).unwrap_or(0);
-    let content = place.values(cx, &OTP_PIN_RANDOM_CONTENT)?.into_iter().find(|content| !content.is_empty());
+    let content =
+        policy_scope.values(cx, &OTP_PIN_RANDOM_CONTENT)?.into_iter().find(|content| !content.is_empty());
     let alphabet = random_text::alphabet(content.as_deref().unwrap_or_default());
-    Ok(random_text::make(&mut cx.random, length, &alphabet))
+    Ok(random_text::generate(&mut cx.random, length, &alphabet))
 }
 
 /// Hashes a PIN, or encrypts it if the request or a policy asks for that. Uses the policies of the token's realms,
 /// falling back to `policy_scope`.
 pub(crate) fn stored_pin(
     cx: &mut Context<'_>,
-    place: &TokenPlace,
+    policy_scope: &EnrollmentScope,
     serial: &Serial,
     pin: &SecretText,
-    stored_as: StoredAs<'_>,
+    storage: PinStorage<'_>,
 ) -> Result<Pin, Stop> {
-    let elsewhere = if stored_as.realms.is_empty() { place.clone() } else { place.moved(stored_as.realms) };
-    let by_policy = elsewhere.values(cx, &OTP_PIN_ENCRYPT)?.contains(&1);
-    Ok(store_pin(cx, serial, pin.expose(), stored_as.reversible || by_policy)?)
+    let effective_scope = if storage.realms.is_empty() {
+        policy_scope.clone()
+    } else {
+        policy_scope.with_realms(storage.realms)
+    };
+    let by_policy = effective_scope.values(cx, &OTP_PIN_ENCRYPT)?.contains(&1);
+    Ok(store_pin(cx, serial, pin.expose(), storage.reversible || by_policy)?)
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct StoredAs<'a> {
+pub(crate) struct PinStorage<'a> {
     /// The request asks for the reversible form.
     pub(crate) reversible: bool,
     pub(crate) realms: &'a [RealmName],
 }
 
 /// Returns the issuer and account name shown in authenticator apps.
-pub(crate) fn names_in_apps(
+pub(crate) fn app_labels(
     cx: &mut Context<'_>,
-    place: &TokenPlace,
+    policy_scope: &EnrollmentScope,
     serial: &Serial,
     description: &str,
 ) -> Result<(String, String), Stop> {
-    let login = place.user.as_ref().map_or("", |user| user.login.as_str());
-    let realm = place.user.as_ref().map_or("", |user| user.realm_typed.as_str());
+    let login = policy_scope.user.as_ref().map_or("", |user| user.login.as_str());
+    let realm = policy_scope.user.as_ref().map_or("", |user| user.display_realm.as_str());
     let placeholders = Placeholders { login, realm, serial: serial.as_str(), description };
-    let given = |texts: Vec<Box<str>>| texts.into_iter().find(|text| !text.is_empty());
-    let issuer = match given(place.values(cx, &TOKENISSUER)?) {
+    let first_non_empty = |texts: Vec<Box<str>>| texts.into_iter().find(|text| !text.is_empty());
+    let issuer = match first_non_empty(policy_scope.values(cx, &TOKENISSUER)?) {
         Some(issuer) => placeholders.fill(&issuer),
         None => cx.view.configuration().settings.site_name().to_owned(),
     };
-    let account = match given(place.values(cx, &TOKENLABEL)?) {
+    let account = match first_non_empty(policy_scope.values(cx, &TOKENLABEL)?) {
         Some(label) => placeholders.fill(&label),
         None if login.is_empty() => serial.to_string(),
         None => login.to_owned(),

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::context::{Context, Request};
 use crate::decide::directory::{UserLookup, user_by_id};
-use crate::decide::rights::selection::note_tokens;
+use crate::decide::rights::selection::audit_tokens;
 use crate::decide::rights::{require_realm, require_tokens};
 use crate::decision::required;
 use crate::decision::{Refusal, Stop};
@@ -15,7 +15,7 @@ use crate::policy::catalogue::admin;
 use crate::record::{Key, Record, TokenType, TokenV1, UsageV1};
 use crate::secret::SecretText;
 use crate::settings::parse_duration;
-use crate::token::{Attempt, TokenFault, Verification};
+use crate::token::{Attempt, TokenError, Verification};
 use crate::user::{RealmName, ResolverSpec, Serial};
 
 /// Number of upcoming OTPs compared per token.
@@ -51,20 +51,20 @@ pub struct OtpOwner {
 impl Request for SerialByOtp {
     /// `None` if no token has this OTP.
     type Reply = Option<OtpOwner>;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Option<OtpOwner>, Stop> {
         let otp = self.otp.as_ref().filter(|otp| !otp.expose().is_empty());
         let otp = otp.ok_or(Refusal::MissingParameter("otp"))?;
-        let wanted = self.wanted_type()?;
-        let realm = self.realm.as_deref().filter(|realm| !realm.is_empty()).map(RealmName::folded);
+        let requested = self.requested_type()?;
+        let realm = self.realm.as_deref().filter(|realm| !realm.is_empty()).map(RealmName::normalized);
         let searched = realm.clone().or_else(|| cx.view.configuration().settings.default_realm());
         let granted = require_realm(cx, &admin::GET_SERIAL, searched.as_ref())?;
-        let mut hits = self.hits(cx, otp.expose(), wanted, realm.as_ref());
+        let mut hits = self.matching_tokens(cx, otp.expose(), requested, realm.as_ref());
         // Ignore tokens that the caller cannot access. An error would reveal their existence and serials.
         hits.retain(|(_, token)| granted.has_token(token));
         let serials: Vec<Serial> = hits.iter().map(|(serial, _)| serial.clone()).collect();
-        note_tokens(cx, &serials)?;
+        audit_tokens(cx, &serials)?;
         let (serial, token) = match hits.as_slice() {
             [] => return Ok(None),
             [hit] => hit.clone(),
@@ -85,28 +85,28 @@ impl Request for SerialByOtp {
 }
 
 impl SerialByOtp {
-    pub(crate) fn wanted_type(&self) -> Result<Option<TokenType>, Refusal> {
+    pub(crate) fn requested_type(&self) -> Result<Option<TokenType>, Refusal> {
         let Some(name) = self.token_type.as_deref().filter(|name| !name.is_empty()) else { return Ok(None) };
         TokenType::find(name).map(Some).ok_or_else(|| Refusal::UnknownTokenType(name.to_owned()))
     }
 
     /// Returns the tokens that accept `otp`. The scan is not recorded, because no write depends on it.
-    pub(crate) fn hits(
+    pub(crate) fn matching_tokens(
         &self,
         cx: &mut Context<'_>,
         otp: &str,
-        wanted: Option<TokenType>,
+        requested: Option<TokenType>,
         realm: Option<&RealmName>,
     ) -> Vec<(Serial, Arc<TokenV1>)> {
         let mut hits = Vec::new();
         let state = cx.view.unrecorded();
         let configuration = cx.view.configuration();
         state.tokens("", &mut |serial, _, token, usage| {
-            let fits = token.token_type.rules().profile().is_found_by_otp
-                && wanted.is_none_or(|wanted| token.token_type == wanted)
+            let is_candidate = token.token_type.rules().profile().supports_otp_lookup
+                && requested.is_none_or(|requested| token.token_type == requested)
                 && realm.is_none_or(|realm| token.realms.contains(&realm.as_str().into()))
                 && self.assigned.is_none_or(|assigned| token.owner.is_some() == assigned);
-            if !fits {
+            if !is_candidate {
                 return ControlFlow::Continue(());
             }
             let serial = Serial::from(serial);
@@ -115,8 +115,8 @@ impl SerialByOtp {
                 // The second OTP of an automatic resynchronisation does not count.
                 let usage = UsageV1 { auto_resync: None, ..usage() };
                 let searched = TokenV1 { count_window: WINDOW, ..TokenV1::clone(&token) };
-                let otp = token.token_type.rules().read_otp(otp);
-                let attempt = Attempt::alone(
+                let otp = token.token_type.rules().normalize_otp(otp);
+                let attempt = Attempt::standalone(
                     (&serial, &searched, &usage),
                     otp.expose(),
                     &cx.facts,
@@ -146,7 +146,7 @@ pub struct TotpLookup {
 
 /// The time step in which an OTP was generated.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct OtpMoment {
+pub struct OtpTimeStep {
     pub serial: Serial,
     /// The time step.
     pub counter: u64,
@@ -158,43 +158,43 @@ pub struct OtpMoment {
 
 impl Request for TotpLookup {
     /// `None` if the token is not time-based or the OTP is not found.
-    type Reply = Option<OtpMoment>;
+    type Reply = Option<OtpTimeStep>;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Option<OtpMoment>, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Option<OtpTimeStep>, Stop> {
         let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
         let otp = self.otp.as_ref().filter(|otp| !otp.expose().is_empty());
         let otp = otp.ok_or(Refusal::MissingParameter("otp"))?;
         let window = self.window.as_deref().filter(|window| !window.is_empty()).unwrap_or(LOOKUP_WINDOW);
-        let refuse = |problem: &str| Refusal::InvalidParameter {
+        let invalid = |problem: &str| Refusal::InvalidParameter {
             name: "window".to_owned(),
             problem: problem.to_owned(),
         };
-        let window = parse_duration(window).ok_or_else(|| refuse("expected a duration such as 2h"))?;
+        let window = parse_duration(window).ok_or_else(|| invalid("expected a duration such as 2h"))?;
         if window > LOOKUP_WINDOW_MAX {
-            return Err(refuse("at most 31 days can be searched").into());
+            return Err(invalid("at most 31 days can be searched").into());
         }
         require_tokens(cx, &admin::TOTP_LOOKUP, std::slice::from_ref(&serial))?;
         let Some(token) = cx.view.token(&serial) else {
             cx.audit.serial = serial.as_str().into();
             return Err(Refusal::UnknownSerial(serial.to_string()).into());
         };
-        note_tokens(cx, std::slice::from_ref(&serial))?;
+        audit_tokens(cx, std::slice::from_ref(&serial))?;
         let configuration = cx.view.configuration();
         let usage = cx.view.usage(&serial);
-        let otp = token.token_type.rules().read_otp(otp.expose());
+        let otp = token.token_type.rules().normalize_otp(otp.expose());
         let attempt =
-            Attempt::alone((&serial, &token, &usage), otp.expose(), &cx.facts, &configuration.settings);
-        match token.token_type.rules().shown_before(&attempt, window) {
+            Attempt::standalone((&serial, &token, &usage), otp.expose(), &cx.facts, &configuration.settings);
+        match token.token_type.rules().find_past_step(&attempt, window) {
             Ok(found) => {
                 cx.audit.success = found.is_some();
-                Ok(found.map(|(counter, span)| OtpMoment {
+                Ok(found.map(|(counter, span)| OtpTimeStep {
                     serial,
                     counter,
                     seconds: counter.saturating_mul(span),
                     span,
                 }))
             }
-            Err(TokenFault::Seal(error)) => Err(error.into()),
+            Err(TokenError::Seal(error)) => Err(error.into()),
             Err(fault) => Err(Refusal::Other(format!("token {serial}: {fault}")).into()),
         }
     }

@@ -5,19 +5,19 @@
 //!
 //! LinOTP's `curTime` parameter is not supported, because it would turn a limit of one OTP into access to all of them.
 
-use crate::token::Foretold;
+use crate::token::UpcomingOtps;
 use std::sync::Arc;
 
 use crate::context::{Context, Request};
-use crate::decide::policies::{Who, value};
-use crate::decide::rights::selection::{Selection, note_tokens};
+use crate::decide::policies::{PolicyTarget, value};
+use crate::decide::rights::selection::{Selection, audit_tokens};
 use crate::decide::rights::{require_selection, require_tokens};
 use crate::decision::required;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{Pin, TokenV1};
 use crate::secret::{Purpose, SecretText};
-use crate::token::{Attempt, TokenFault};
+use crate::token::{Attempt, TokenError};
 use crate::user::Serial;
 
 /// Maximum number of OTPs per request, regardless of policy.
@@ -31,8 +31,8 @@ pub struct GetOtp {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum OneOtp {
-    Told {
+pub enum GetOtpReply {
+    Otp {
         otp: SecretText,
         /// The PIN, if it is stored reversibly.
         pin: Option<SecretText>,
@@ -40,17 +40,17 @@ pub enum OneOtp {
         pass: SecretText,
     },
     /// The selection matched these tokens instead of exactly one.
-    NotOne(Vec<Serial>),
+    NotUnique(Vec<Serial>),
     /// No policy allows the caller to read any OTPs.
-    NoneAllowed,
+    NotAllowed,
 }
 
 impl Request for GetOtp {
-    type Reply = OneOtp;
+    type Reply = GetOtpReply;
     /// A wildcard requires a token scan.
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<OneOtp, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<GetOtpReply, Stop> {
         require_active(cx)?;
         let selected = self.selection.resolve(cx)?;
         require_selection(cx, &admin::GETOTP, &self.selection, &selected)?;
@@ -60,15 +60,15 @@ impl Request for GetOtp {
         let serial = match (serials.as_slice(), self.selection.exact_serial()) {
             ([serial], _) => serial.clone(),
             ([], Some(serial)) => return Err(Refusal::UnknownSerial(serial.to_owned()).into()),
-            _ => return Ok(OneOtp::NotOne(serials)),
+            _ => return Ok(GetOtpReply::NotUnique(serials)),
         };
-        let Some(token) = cx.view.token(&serial) else { return Ok(OneOtp::NotOne(Vec::new())) };
-        if allowed(cx, &token)? <= 0 {
+        let Some(token) = cx.view.token(&serial) else { return Ok(GetOtpReply::NotUnique(Vec::new())) };
+        if otp_limit(cx, &token)? <= 0 {
             cx.note("no policy of scope gettoken allows it");
-            return Ok(OneOtp::NoneAllowed);
+            return Ok(GetOtpReply::NotAllowed);
         }
-        let values = foretell(cx, &serial, &token, 1)?;
-        let Some(otp) = values.first().cloned() else { return Ok(OneOtp::NoneAllowed) };
+        let values = future_otps(cx, &serial, &token, 1)?;
+        let Some(otp) = values.first().cloned() else { return Ok(GetOtpReply::NotAllowed) };
         let pin = match &token.pin {
             Pin::Reversible(sealed) => {
                 let opened = cx.facts.keyring.open(Purpose::UserPin, serial.as_str(), sealed)?;
@@ -76,14 +76,14 @@ impl Request for GetOtp {
             }
             Pin::Unset | Pin::Hashed(_) => None,
         };
-        let known = pin.as_ref().map_or("", SecretText::expose);
+        let pin_text = pin.as_ref().map_or("", SecretText::expose);
         let pass = if cx.view.configuration().settings.prepends_pin() {
-            format!("{known}{}", otp.expose())
+            format!("{pin_text}{}", otp.expose())
         } else {
-            format!("{}{known}", otp.expose())
+            format!("{}{pin_text}", otp.expose())
         };
         cx.audit.success = true;
-        Ok(OneOtp::Told { otp, pin, pass: SecretText::new(pass) })
+        Ok(GetOtpReply::Otp { otp, pin, pass: SecretText::new(pass) })
     }
 }
 
@@ -96,71 +96,71 @@ pub struct GetOtps {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ListedOtps {
+pub struct OtpList {
     pub serial: Serial,
     /// The type name used in the API.
     pub token_type: &'static str,
-    pub values: Foretold,
+    pub values: UpcomingOtps,
 }
 
 impl Request for GetOtps {
-    type Reply = ListedOtps;
+    type Reply = OtpList;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<ListedOtps, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<OtpList, Stop> {
         require_active(cx)?;
         let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
-        let wanted = self.count.filter(|count| *count > 0);
-        let wanted = wanted.ok_or_else(|| Refusal::Other("No count specified".to_owned()))?;
+        let requested = self.count.filter(|count| *count > 0);
+        let requested = requested.ok_or_else(|| Refusal::Other("No count specified".to_owned()))?;
         require_tokens(cx, &admin::GETOTP, std::slice::from_ref(&serial))?;
         let Some(token) = cx.view.token(&serial) else {
             cx.audit.serial = serial.as_str().into();
             return Err(Refusal::UnknownSerial(serial.to_string()).into());
         };
-        note_tokens(cx, std::slice::from_ref(&serial))?;
-        let allowed = u32::try_from(allowed(cx, &token)?.max(0)).unwrap_or(u32::MAX);
-        let values = foretell(cx, &serial, &token, wanted.min(allowed))?;
+        audit_tokens(cx, std::slice::from_ref(&serial))?;
+        let allowed = u32::try_from(otp_limit(cx, &token)?.max(0)).unwrap_or(u32::MAX);
+        let values = future_otps(cx, &serial, &token, requested.min(allowed))?;
         cx.audit.success = true;
         cx.audit.action_detail = format!("{} values", values.len()).into();
-        Ok(ListedOtps { serial, token_type: token.token_type.stored_name(), values })
+        Ok(OtpList { serial, token_type: token.token_type.stored_name(), values })
     }
 }
 
 /// Requires the setting `linotpGetotp.active`, which is off by default.
 fn require_active(cx: &mut Context<'_>) -> Result<(), Refusal> {
-    if cx.view.configuration().settings.tells_otps() {
+    if cx.view.configuration().settings.allows_otp_retrieval() {
         return Ok(());
     }
     Err(Refusal::Other("getotp is not activated: linotpGetotp.active is not true".to_owned()))
 }
 
 /// Returns how many OTPs the caller may read: the lowest limit among the token's realms, or -1 if none sets one.
-fn allowed(cx: &mut Context<'_>, token: &TokenV1) -> Result<i64, Stop> {
+fn otp_limit(cx: &mut Context<'_>, token: &TokenV1) -> Result<i64, Stop> {
     let Some(action) = token.token_type.rules().profile().listing_limit else {
         let name = token.token_type.stored_name();
         return Err(Refusal::NotAllowed(format!("reading OTPs is not supported for {name} tokens")).into());
     };
     let facts = cx.facts;
-    let caller = facts.caller.administrator.as_ref().map(Who::administrator).unwrap_or_default();
-    let mut least = None;
+    let caller = facts.caller.administrator.as_ref().map(PolicyTarget::administrator).unwrap_or_default();
+    let mut lowest = None;
     for realm in &token.realms {
-        let said = value(cx, action, Who { realm: Some(realm), ..caller })?;
-        least = [least, said].into_iter().flatten().min();
+        let limit = value(cx, action, PolicyTarget { realm: Some(realm), ..caller })?;
+        lowest = [lowest, limit].into_iter().flatten().min();
     }
-    Ok(least.unwrap_or(-1))
+    Ok(lowest.unwrap_or(-1))
 }
 
-fn foretell(
+fn future_otps(
     cx: &mut Context<'_>,
     serial: &Serial,
     token: &Arc<TokenV1>,
     count: u32,
-) -> Result<Foretold, Stop> {
+) -> Result<UpcomingOtps, Stop> {
     let configuration = cx.view.configuration();
     let usage = cx.view.usage(serial);
-    let attempt = Attempt::alone((serial, token, &usage), "", &cx.facts, &configuration.settings);
-    match token.token_type.rules().foretell(&attempt, count.min(VALUES_MAX)) {
+    let attempt = Attempt::standalone((serial, token, &usage), "", &cx.facts, &configuration.settings);
+    match token.token_type.rules().upcoming_otps(&attempt, count.min(VALUES_MAX)) {
         Ok(values) => Ok(values),
-        Err(TokenFault::Seal(error)) => Err(error.into()),
+        Err(TokenError::Seal(error)) => Err(error.into()),
         Err(fault) => Err(Refusal::Other(format!("token {serial}: {fault}")).into()),
     }
 }

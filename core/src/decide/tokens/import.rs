@@ -3,33 +3,33 @@
 //! Batches are idempotent: a token that already has the file's seed keeps its counter, owner and PIN. An interrupted
 //! import can therefore be rerun in full without making any OTP valid again.
 
-mod coming;
-mod naming;
+mod limits;
 mod owners;
+mod serials;
 
 use std::sync::Arc;
 
 use super::enroll::store;
-use super::enrollment_policies::{StoredAs, TokenPlace, random_pin, stored_pin};
+use super::enrollment_policies::{EnrollmentScope, PinStorage, random_pin, stored_pin};
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::UserParams;
-use crate::decide::reports::reporting::{described, stored_tokens};
-use crate::decide::rights::{Granted, denied, granted};
+use crate::decide::reports::reporting::{format_token_count, token_count};
+use crate::decide::rights::{GrantedRealms, denied, granted_realms};
 use crate::decision::{Refusal, Stop};
 use crate::import::Row;
 use crate::policy::catalogue::admin;
 use crate::record::{Pin, TokenType, TokenV1};
-use crate::secret::{Purpose, SecretText, equal};
+use crate::secret::{Purpose, SecretText, constant_time_eq};
 use crate::seed::key_bytes;
 use crate::serial;
-use crate::token::Draft;
+use crate::token::TokenDraft;
 use crate::token::init::Init;
 use crate::user::{Owner, RealmName, Serial};
 
-pub use coming::Coming;
-use coming::{Arrival, Limits};
-use owners::{FoundOwners, Rights};
+pub use limits::AddedTokens;
+use limits::{IncomingToken, Limits};
+use owners::{ResolvedOwners, Rights};
 
 /// Token rows in file order.
 pub type Rows = Arc<[Row]>;
@@ -45,7 +45,7 @@ pub struct ImportBatch {
     /// Reports what would happen without changing anything.
     pub dry_run: bool,
     /// Tokens added by earlier batches of a dry run, which are not in the state.
-    pub before: Arc<Coming>,
+    pub before: Arc<AddedTokens>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -53,20 +53,20 @@ pub struct BatchReport {
     /// A row for each token.
     pub rows: Vec<RowReport>,
     /// Tokens added by this batch.
-    pub coming: Coming,
+    pub added: AddedTokens,
 }
 
 /// The target realm, owners and permissions for a batch.
 struct Target<'r> {
     /// The realm of tokens without an owner.
     realm: Option<RealmName>,
-    owners: FoundOwners<'r>,
-    import: Granted,
+    owners: ResolvedOwners<'r>,
+    import: GrantedRealms,
 }
 
 /// The outcome of importing one token.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum ImportOutcome {
     Created,
     /// A token with this serial and type had a different seed and was re-enrolled.
     Replaced,
@@ -79,9 +79,9 @@ pub enum Fate {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RowReport {
     /// The line number in the file.
-    pub place: usize,
+    pub line: usize,
     pub serial: String,
-    pub fate: Fate,
+    pub outcome: ImportOutcome,
 }
 
 impl Request for ImportBatch {
@@ -92,18 +92,18 @@ impl Request for ImportBatch {
     const QUESTIONS_MAX: usize = 100_000;
 
     /// Serializes imports on a node. With so many preconditions, concurrent imports would conflict.
-    fn lane(&self) -> Option<String> {
+    fn queue_key(&self) -> Option<String> {
         Some("import".to_owned())
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<BatchReport, Stop> {
-        let import = granted(cx, &[admin::IMPORT.name])?;
-        if import.is_nothing() {
+        let import = granted_realms(cx, &[admin::IMPORT.name])?;
+        if import.is_empty() {
             return Err(denied(admin::IMPORT.name, "any realm"));
         }
         let realm = self.target(cx, &import)?;
-        let rights = Rights { import: &import, assign: &granted(cx, &[admin::ASSIGN.name])? };
-        let owners = FoundOwners::all(cx, &self.rows, self.realm.as_ref(), &rights)?;
+        let rights = Rights { import: &import, assign: &granted_realms(cx, &[admin::ASSIGN.name])? };
+        let owners = ResolvedOwners::resolve(cx, &self.rows, self.realm.as_ref(), &rights)?;
         let target = Target { realm, owners, import };
         self.import(cx, &target)
     }
@@ -111,22 +111,22 @@ impl Request for ImportBatch {
 
 impl ImportBatch {
     fn import(&self, cx: &mut Context<'_>, target: &Target<'_>) -> Result<BatchReport, Stop> {
-        let mut limits = Limits::behind(cx, &self.before);
+        let mut limits = Limits::new(cx, &self.before);
         let mut reports = Vec::with_capacity(self.rows.len());
-        let mut stored = stored_tokens(cx);
+        let mut stored = token_count(cx);
         for row in self.rows.iter() {
-            let serial = naming::serial_of(cx, row)?;
-            let fate = match self.enroll(cx, target, (row, serial), &mut limits) {
-                Ok(fate) => fate,
-                Err(Stop::Refuse(refusal)) => Fate::Failed(refusal.to_string()),
+            let serial = serials::serial_of(cx, row)?;
+            let outcome = match self.enroll(cx, target, (row, serial), &mut limits) {
+                Ok(outcome) => outcome,
+                Err(Stop::Refuse(refusal)) => ImportOutcome::Failed(refusal.to_string()),
                 Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => return Err(stop),
             };
-            stored += usize::from(fate == Fate::Created);
+            stored += usize::from(outcome == ImportOutcome::Created);
             // Do not echo an invalid serial: if the columns are mixed up, it may be a seed.
-            let shown = serial::parse(serial).map_or("", |_| serial);
-            let report = RowReport { place: row.place, serial: shown.to_owned(), fate };
+            let safe_serial = serial::parse(serial).map_or("", |_| serial);
+            let report = RowReport { line: row.line_number, serial: safe_serial.to_owned(), outcome };
             if !self.dry_run {
-                let action_detail = described(stored).into();
+                let action_detail = format_token_count(stored).into();
                 cx.rows.push(AuditRowV1 { action_detail, ..audit_row(row, &report, target) });
             }
             reports.push(report);
@@ -134,16 +134,16 @@ impl ImportBatch {
         if self.dry_run {
             cx.view.discard_writes();
         }
-        Ok(BatchReport { rows: reports, coming: limits.coming() })
+        Ok(BatchReport { rows: reports, added: limits.into_added() })
     }
 
     /// Returns the target realm. For a restricted administrator, it defaults to the first realm they may import into.
-    fn target(&self, cx: &mut Context<'_>, granted: &Granted) -> Result<Option<RealmName>, Refusal> {
+    fn target(&self, cx: &mut Context<'_>, granted: &GrantedRealms) -> Result<Option<RealmName>, Refusal> {
         let refuse = |problem| Refusal::Other(format!("target realm could not be assigned: {problem}"));
         let configuration = cx.view.configuration();
         let mut realms = configuration.realms.keys();
         match &self.realm {
-            None if *granted == Granted::Everywhere => Ok(None),
+            None if *granted == GrantedRealms::Everywhere => Ok(None),
             None => match realms.find(|realm| granted.has_realm(realm)) {
                 Some(realm) => Ok(Some(realm.clone())),
                 None => Err(refuse("you do not have the right to import into any existing realm".to_owned())),
@@ -166,9 +166,9 @@ impl ImportBatch {
         target: &Target<'_>,
         (row, serial): (&Row, &str),
         limits: &mut Limits<'_>,
-    ) -> Result<Fate, Stop> {
-        let init = Init { enable: Some(self.enable), ..row.token.enrolment() };
-        let token_type = init.wanted_type()?;
+    ) -> Result<ImportOutcome, Stop> {
+        let init = Init { enable: Some(self.enable), ..row.token.enrollment() };
+        let token_type = init.requested_type()?;
         let serial = serial::parse(serial)?;
         let configuration = cx.view.configuration();
         let stored = cx.view.token(&serial);
@@ -179,30 +179,33 @@ impl ImportBatch {
         init.set_common(&mut draft.token)?;
         token_type.rules().enroll(cx, &init, &mut draft)?;
         check_seed(token_type, &draft)?;
-        crate::sizes::check_token(&draft.token, stored.as_deref())?;
+        crate::size_limits::check_token(&draft.token, stored.as_deref())?;
         if let (Some(stored), Some(seed)) = (&stored, &draft.seed)
             && has_seed(cx, &serial, stored, seed)?
         {
-            return Ok(Fate::Unchanged);
+            return Ok(ImportOutcome::Unchanged);
         }
-        let user = target.owners.of(row)?;
+        let user = target.owners.for_row(row)?;
         let realm = user.map(|user| &user.realm).or(target.realm.as_ref());
         draft.token.realms = realm.into_iter().cloned().collect();
         if let Some(stored) = &stored {
-            target.import.lets_move(admin::IMPORT.name, stored, &draft.token.realms)?;
+            target.import.check_move(admin::IMPORT.name, stored, &draft.token.realms)?;
         }
-        let named = UserParams { realm: realm.map(ToString::to_string), ..UserParams::default() };
-        let place = TokenPlace::of(cx, user, &named);
+        let params = UserParams { realm: realm.map(ToString::to_string), ..UserParams::default() };
+        let policy_scope = EnrollmentScope::of(cx, user, &params);
         let owner = user.map(|user| &user.owner);
         let active_in = realm.filter(|realm| self.enable && !is_counted(stored.as_deref(), realm));
-        limits.add(cx, &Arrival { serial: &serial, token_type, place: &place, owner, active_in })?;
-        set_pin(cx, &place, &init, owner, &mut draft)?;
+        limits.add(
+            cx,
+            &IncomingToken { serial: &serial, token_type, policy_scope: &policy_scope, owner, active_in },
+        )?;
+        set_pin(cx, &policy_scope, &init, owner, &mut draft)?;
         if let Some(owner) = owner {
             draft.token.owner = Some(owner.clone());
         }
         store(cx, draft)?;
-        start_at(cx, &serial, token_type, row.counter);
-        Ok(if stored.is_some() { Fate::Replaced } else { Fate::Created })
+        set_initial_counter(cx, &serial, token_type, row.counter);
+        Ok(if stored.is_some() { ImportOutcome::Replaced } else { ImportOutcome::Created })
     }
 }
 
@@ -212,17 +215,17 @@ impl ImportBatch {
 /// A token with a PIN or an owner keeps its PIN unless the file has another one, or a policy sets one for a new owner.
 fn set_pin(
     cx: &mut Context<'_>,
-    place: &TokenPlace,
+    policy_scope: &EnrollmentScope,
     init: &Init,
     owner: Option<&Owner>,
-    draft: &mut Draft,
+    draft: &mut TokenDraft,
 ) -> Result<(), Stop> {
     let stored = draft.token.owner.as_ref();
     let is_new = (draft.token.pin == Pin::Unset && stored.is_none()) || (owner.is_some() && owner != stored);
-    let random = if is_new { random_pin(cx, place)? } else { None };
+    let random = if is_new { random_pin(cx, policy_scope)? } else { None };
     if let Some(pin) = random.as_ref().or(init.pin.as_ref()) {
-        let stored_as = StoredAs { reversible: init.encrypt_pin, realms: &draft.token.realms };
-        draft.token.pin = stored_pin(cx, place, &draft.serial, pin, stored_as)?;
+        let storage = PinStorage { reversible: init.encrypt_pin, realms: &draft.token.realms };
+        draft.token.pin = stored_pin(cx, policy_scope, &draft.serial, pin, storage)?;
     }
     Ok(())
 }
@@ -234,17 +237,18 @@ fn is_counted(stored: Option<&TokenV1>, realm: &RealmName) -> bool {
 
 fn audit_row(row: &Row, report: &RowReport, target: &Target<'_>) -> AuditRowV1 {
     let token_type = TokenType::find(&row.token.token_type);
-    let info = match &report.fate {
-        Fate::Created => "imported".to_owned(),
-        Fate::Replaced => "imported, replacing the existing seed".to_owned(),
-        Fate::Unchanged => "already imported".to_owned(),
-        Fate::Failed(problem) => format!("line {}: {problem}", row.place),
+    let info = match &report.outcome {
+        ImportOutcome::Created => "imported".to_owned(),
+        ImportOutcome::Replaced => "imported, replacing the existing seed".to_owned(),
+        ImportOutcome::Unchanged => "already imported".to_owned(),
+        ImportOutcome::Failed(problem) => format!("line {}: {problem}", row.line_number),
     };
     // An existing token keeps its owner.
-    let user = target.owners.of(row).ok().flatten().filter(|_| report.fate != Fate::Unchanged);
+    let user =
+        target.owners.for_row(row).ok().flatten().filter(|_| report.outcome != ImportOutcome::Unchanged);
     let realm = user.map(|user| &user.realm).or(target.realm.as_ref());
     AuditRowV1 {
-        success: !matches!(report.fate, Fate::Failed(_)),
+        success: !matches!(report.outcome, ImportOutcome::Failed(_)),
         serial: report.serial.as_str().into(),
         token_type: token_type.map_or("", TokenType::stored_name).into(),
         user: user.map_or("", |user| &user.login).into(),
@@ -255,7 +259,7 @@ fn audit_row(row: &Row, report: &RowReport, target: &Target<'_>) -> AuditRowV1 {
 }
 
 /// Rejects an unusable seed. Single enrollments do the same check when they build the QR code.
-fn check_seed(token_type: TokenType, draft: &Draft) -> Result<(), Refusal> {
+fn check_seed(token_type: TokenType, draft: &TokenDraft) -> Result<(), Refusal> {
     let Some(seed) = &draft.seed else { return Ok(()) };
     if !matches!(token_type, TokenType::Hmac | TokenType::Totp | TokenType::Ocra2) {
         return Ok(());
@@ -267,11 +271,11 @@ fn check_seed(token_type: TokenType, draft: &Draft) -> Result<(), Refusal> {
 fn has_seed(cx: &Context<'_>, serial: &Serial, stored: &TokenV1, seed: &SecretText) -> Result<bool, Stop> {
     let Some(sealed) = &stored.seed else { return Ok(false) };
     let opened = cx.facts.keyring.open(Purpose::Seed, serial.as_str(), sealed)?;
-    Ok(equal(&opened, seed.expose().as_bytes()))
+    Ok(constant_time_eq(&opened, seed.expose().as_bytes()))
 }
 
 /// Sets the initial counter of an HOTP token. LinOTP parses this counter but ignores it.
-fn start_at(cx: &mut Context<'_>, serial: &Serial, token_type: TokenType, counter: Option<u64>) {
+fn set_initial_counter(cx: &mut Context<'_>, serial: &Serial, token_type: TokenType, counter: Option<u64>) {
     let Some(counter) = counter.filter(|counter| *counter > 0 && token_type == TokenType::Hmac) else {
         return;
     };

@@ -3,22 +3,22 @@
 use super::pending;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, identify};
-use crate::decide::messages::notice::with_link;
-use crate::decide::messages::outbox::{When, post};
+use crate::decide::messages::notice::link_email;
+use crate::decide::messages::outbox::{DeliveryMode, enqueue};
 use crate::decide::rights::require_init;
 use crate::decide::stored::sessions;
-use crate::decide::stored::sessions::{Door, Issued};
+use crate::decide::stored::sessions::{IssuedSession, SessionKind};
 use crate::decide::stored::transaction_id::fresh_id;
-use crate::decide::tokens::pending::Origin;
+use crate::decide::tokens::pending::EnrollmentOrigin;
 use crate::decision::{Refusal, Stop};
-use crate::record::{SessionV1, Stage, TokenType};
+use crate::record::{SessionStage, SessionV1, TokenType};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
 use crate::token::init::{Init, SeedSource};
 use crate::user::{Serial, TransactionId};
 
 /// Lifetime of an administrator's link, long enough to span a weekend.
-const HOURS: u64 = 72;
+const LIFETIME_HOURS: u64 = 72;
 /// Token types that users can set up themselves.
 const TYPES: [TokenType; 5] =
     [TokenType::Totp, TokenType::Hmac, TokenType::Fido2, TokenType::Push, TokenType::Qr];
@@ -29,7 +29,7 @@ pub struct Invite {
     /// The token to prepare. A user is required, the type defaults to `totp`, and serial and seed are always generated.
     pub token: Init,
     /// Whether to email the link to the user.
-    pub sends: bool,
+    pub send_email: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,11 +45,11 @@ pub struct Invitation {
 impl Request for Invite {
     type Reply = Invitation;
 
-    fn lane(&self) -> Option<String> {
-        self.token.lane()
+    fn queue_key(&self) -> Option<String> {
+        self.token.queue_key()
     }
 
-    fn undelivered(reply: Invitation, _: &TransactionId) -> Invitation {
+    fn on_delivery_failure(reply: Invitation, _: &TransactionId) -> Invitation {
         Invitation { sent_to: None, ..reply }
     }
 
@@ -57,45 +57,51 @@ impl Request for Invite {
         let mut token = Init { serial: None, ..self.token.clone() };
         token.token_type.get_or_insert_with(|| TokenType::Totp.name().to_owned());
         token.seed = SeedSource { given: None, generate: true };
-        let token_type = token.wanted_type()?;
+        let token_type = token.requested_type()?;
         let identified = identify(cx, &token.user)?;
         require_init(cx, token_type, &token.user, &identified, None)?;
         if !TYPES.contains(&token_type) {
             return Err(Refusal::Unsupported { operation: "invite", token_type: token_type.name() }.into());
         }
         let user = super::enroll::owner(identified)?.ok_or(Refusal::MissingParameter("user"))?;
-        pending::discard(cx, &user, &[Origin::Administrator, Origin::Portal, Origin::Login])?;
-        let serial = token.for_owner(cx, &user)?.serial;
-        pending::hold(cx, &serial, Origin::Administrator, None);
-        let mut invitation = link_to(cx, &user, serial, HOURS)?;
+        pending::discard(
+            cx,
+            &user,
+            &[EnrollmentOrigin::Administrator, EnrollmentOrigin::Portal, EnrollmentOrigin::Login],
+        )?;
+        let serial = token.enroll_for_user(cx, &user)?.serial;
+        pending::mark_pending(cx, &serial, EnrollmentOrigin::Administrator, None);
+        let mut invitation = create_link(cx, &user, serial, LIFETIME_HOURS)?;
         let id = fresh_id(cx, 0)?;
-        if self.sends
-            && let Some(parcel) = with_link(cx, &user, (&invitation.serial, &id), &invitation.link, HOURS)?
+        if self.send_email
+            && let Some(message) =
+                link_email(cx, &user, (&invitation.serial, &id), &invitation.link, LIFETIME_HOURS)?
         {
-            invitation.sent_to = Some(parcel.content.to.clone());
-            post(cx, parcel, When::WithReply)?;
+            invitation.sent_to = Some(message.content.to.clone());
+            enqueue(cx, message, DeliveryMode::BeforeReply)?;
         }
         Ok(invitation)
     }
 }
 
 /// Creates a link to a pending token. The base URL comes from a setting, because the request's host is untrusted.
-pub(crate) fn link_to(
+pub(crate) fn create_link(
     cx: &mut Context<'_>,
     user: &KnownUser,
     serial: Serial,
     hours: u64,
 ) -> Result<Invitation, Refusal> {
     let configuration = cx.view.configuration();
-    let Some(site) = configuration.settings.selfservice_site() else {
-        let text = "set selfservice.url to this cluster's public URL, such as https://otp.example.com, to use links";
+    let Some(site) = configuration.settings.selfservice_base_url() else {
+        let text =
+            "set selfservice.url to this cluster's public URL, such as https://otp.example.com, to use links";
         return Err(Refusal::Other(text.to_owned()));
     };
     let session = SessionV1 {
         setting_up: Some(serial.clone()),
-        ..sessions::new(cx, user, Stage::Invited, hours * 3600)
+        ..sessions::new(cx, user, SessionStage::Invited, hours * 3600)
     };
-    let Issued { secret, expires_at } = sessions::issue(cx, Door::Link, session)?;
+    let IssuedSession { secret, expires_at } = sessions::issue(cx, SessionKind::Link, session)?;
     let link = SecretText::new(format!("{site}/selfservice/link?key={}", secret.expose()));
     Ok(Invitation { serial, link, expires_at, sent_to: None })
 }

@@ -5,16 +5,18 @@ use crate::decide::stored::tokens::{change_token, clear_failures, remove_token};
 use crate::decision::required;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::enrollment_policies::{StoredAs, TokenPlace, limit_owned, limit_realms, random_pin, stored_pin};
-use super::first_code::begin;
+use super::enrollment_policies::{
+    EnrollmentScope, PinStorage, check_owner_limits, check_realm_limits, random_pin, stored_pin,
+};
 use super::revocation::user::block;
 use super::revocation::{allow_pairing, revoke_inactive};
+use super::verify_enrollment::activate;
 use crate::context::{Context, Request};
-use crate::decide::directory::user::lane;
-use crate::decide::directory::user::{Identified, KnownUser, UserParams, identify, tokens_of};
+use crate::decide::directory::user::queue_key;
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify, tokens_of};
 use crate::decide::pin::store_device_pin;
-use crate::decide::rights::selection::{ChangesTokens, Count, Selection, note_tokens};
-use crate::decide::rights::{granted, require_card, require_selection, require_tokens, require_user};
+use crate::decide::rights::selection::{ChangeCount, ChangesTokens, Selection, audit_tokens};
+use crate::decide::rights::{granted_realms, require_card, require_selection, require_tokens, require_user};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::{Action, admin};
 use crate::record::{Pin, TokenType, TokenV1};
@@ -75,20 +77,20 @@ pub struct SetPin {
 }
 
 impl Request for Remove {
-    type Reply = Count;
+    type Reply = ChangeCount;
 
-    fn lane(&self) -> Option<String> {
-        lane_of(&self.user, &self.serials)
+    fn queue_key(&self) -> Option<String> {
+        queue_key_for(&self.user, &self.serials)
     }
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Count, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<ChangeCount, Stop> {
         if self.serials.is_empty() && self.user.user.is_empty() {
             return Err(Refusal::MissingParameter("user or serial").into());
         }
-        require_tokens(cx, &admin::REMOVE, &named(&self.serials))?;
-        let mut serials = existing(cx, &self.serials)?;
+        require_tokens(cx, &admin::REMOVE, &to_serials(&self.serials))?;
+        let mut serials = existing_serials(cx, &self.serials)?;
         let user = identify(cx, &self.user)?;
-        if user != Identified::NoUser {
+        if user != UserResolution::NoUser {
             require_user(cx, &admin::REMOVE, &self.user, &user)?;
         }
         let user = user.known()?;
@@ -97,7 +99,7 @@ impl Request for Remove {
         }
         serials.sort_unstable();
         serials.dedup();
-        note_tokens(cx, &serials)?;
+        audit_tokens(cx, &serials)?;
         for serial in &serials {
             remove_token(cx, serial);
         }
@@ -111,24 +113,24 @@ impl Request for Remove {
 }
 
 /// Returns the queue key of the user, or of the token if there is exactly one.
-fn lane_of(user: &UserParams, serials: &[String]) -> Option<String> {
+fn queue_key_for(user: &UserParams, serials: &[String]) -> Option<String> {
     match serials {
-        [] => Some(lane(user, None)),
-        [serial] if user.user.is_empty() => Some(lane(user, Some(serial))),
+        [] => Some(queue_key(user, None)),
+        [serial] if user.user.is_empty() => Some(queue_key(user, Some(serial))),
         _ => None,
     }
 }
 
-fn named(serials: &[String]) -> Vec<Serial> {
+fn to_serials(serials: &[String]) -> Vec<Serial> {
     serials.iter().map(|serial| Serial::from(serial.as_str())).collect()
 }
 
 /// Checks that all serials exist and returns them.
-fn existing(cx: &mut Context<'_>, serials: &[String]) -> Result<Vec<Serial>, Refusal> {
-    serials.iter().map(|serial| existing_one(cx, serial).map(|_| Serial::from(serial.as_str()))).collect()
+fn existing_serials(cx: &mut Context<'_>, serials: &[String]) -> Result<Vec<Serial>, Refusal> {
+    serials.iter().map(|serial| existing_token(cx, serial).map(|_| Serial::from(serial.as_str()))).collect()
 }
 
-fn existing_one(cx: &mut Context<'_>, serial: &str) -> Result<TokenV1, Refusal> {
+fn existing_token(cx: &mut Context<'_>, serial: &str) -> Result<TokenV1, Refusal> {
     match cx.view.token(&Serial::from(serial)) {
         Some(token) => Ok(TokenV1::clone(&token)),
         None => {
@@ -151,26 +153,26 @@ impl ChangesTokens for Reset {
 }
 
 impl Request for SetActive {
-    type Reply = Count;
+    type Reply = ChangeCount;
     /// A wildcard requires a token scan.
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
-    fn lane(&self) -> Option<String> {
+    fn queue_key(&self) -> Option<String> {
         self.selection.lane()
     }
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Count, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<ChangeCount, Stop> {
         let action = if self.active { &admin::ENABLE } else { &admin::DISABLE };
         let selected = self.selection.resolve(cx)?;
         require_selection(cx, action, &self.selection, &selected)?;
         if let Some(serial) = self.selection.exact_serial()
             && self.active
         {
-            existing_one(cx, serial)?;
+            existing_token(cx, serial)?;
         }
         let serials = selected.serials;
         if self.active {
-            limit_enabled(cx, &serials)?;
+            check_enable_limits(cx, &serials)?;
         } else {
             revoke_inactive(cx, &serials)?;
         }
@@ -178,9 +180,9 @@ impl Request for SetActive {
             change_token(cx, serial, if self.active { enable } else { disable });
         }
         cx.audit.success = !serials.is_empty();
-        if let Identified::Known(user) = &selected.user
+        if let UserResolution::Known(user) = &selected.user
             && !self.active
-            && self.selection.wanted_serial().is_none()
+            && self.selection.serial_pattern().is_none()
         {
             block(cx, user)?;
         }
@@ -190,7 +192,7 @@ impl Request for SetActive {
 
 fn enable(token: &mut TokenV1) {
     allow_pairing(token);
-    begin(token);
+    activate(token);
 }
 
 fn disable(token: &mut TokenV1) {
@@ -207,8 +209,8 @@ impl Request for Assign {
     /// The number of serials; 0 if none was given and nothing was done.
     type Reply = u32;
 
-    fn lane(&self) -> Option<String> {
-        lane_of(&self.user, &self.serials)
+    fn queue_key(&self) -> Option<String> {
+        queue_key_for(&self.user, &self.serials)
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<u32, Stop> {
@@ -217,26 +219,26 @@ impl Request for Assign {
             return Ok(0);
         }
         let user = identify(cx, &self.user)?;
-        require_tokens(cx, &admin::ASSIGN, &named(&self.serials))?;
-        if user != Identified::NoUser {
+        require_tokens(cx, &admin::ASSIGN, &to_serials(&self.serials))?;
+        if user != UserResolution::NoUser {
             require_user(cx, &admin::ASSIGN, &self.user, &user)?;
         }
         let owner = new_owner(user)?;
-        let serials = existing(cx, &self.serials)?;
-        note_tokens(cx, &serials)?;
+        let serials = existing_serials(cx, &self.serials)?;
+        audit_tokens(cx, &serials)?;
         let realms: Vec<RealmName> = owner.iter().map(|user| user.realm.clone()).collect();
-        let granted = granted(cx, &[admin::ASSIGN.name])?;
+        let granted = granted_realms(cx, &[admin::ASSIGN.name])?;
         for serial in &serials {
             let Some(token) = cx.view.token(serial) else { continue };
-            granted.lets_move(admin::ASSIGN.name, &token, &realms)?;
+            granted.check_move(admin::ASSIGN.name, &token, &realms)?;
         }
-        let place = TokenPlace::of(cx, owner.as_ref(), &self.user);
-        limit_assigned(cx, &place, &serials, &realms)?;
+        let policy_scope = EnrollmentScope::of(cx, owner.as_ref(), &self.user);
+        check_assignment_limits(cx, &policy_scope, &serials, &realms)?;
         for serial in &serials {
-            let given = random_pin(cx, &place)?.or_else(|| self.pin.clone());
-            let stored_as = StoredAs { reversible: false, realms: &realms };
+            let given = random_pin(cx, &policy_scope)?.or_else(|| self.pin.clone());
+            let storage = PinStorage { reversible: false, realms: &realms };
             let pin = match given {
-                Some(pin) => Some(stored_pin(cx, &place, serial, &pin, stored_as)?),
+                Some(pin) => Some(stored_pin(cx, &policy_scope, serial, &pin, storage)?),
                 None => None,
             };
             change_token(cx, serial, |token| {
@@ -252,49 +254,49 @@ impl Request for Assign {
 }
 
 /// Checks the limits of the new owner and of the realms the tokens enter.
-pub(crate) fn limit_assigned(
+pub(crate) fn check_assignment_limits(
     cx: &mut Context<'_>,
-    place: &TokenPlace,
+    policy_scope: &EnrollmentScope,
     serials: &[Serial],
     realms: &[RealmName],
 ) -> Result<(), Stop> {
-    let mut coming = BTreeMap::new();
+    let mut incoming = BTreeMap::new();
     let mut active = BTreeSet::new();
     for serial in serials {
         let Some(token) = cx.view.token(serial) else { continue };
-        coming.insert(serial.clone(), token.token_type);
+        incoming.insert(serial.clone(), token.token_type);
         if token.active {
             active.insert(serial.clone());
         }
     }
-    limit_owned(cx, place, &coming)?;
-    limit_realms(cx, place, &active, realms)
+    check_owner_limits(cx, policy_scope, &incoming)?;
+    check_realm_limits(cx, policy_scope, &active, realms)
 }
 
 /// Checks realm limits for tokens about to be enabled. Tokens that are already enabled are skipped.
-pub(super) fn limit_enabled(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(), Stop> {
-    let mut coming: BTreeMap<RealmName, BTreeSet<Serial>> = BTreeMap::new();
+pub(super) fn check_enable_limits(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(), Stop> {
+    let mut incoming: BTreeMap<RealmName, BTreeSet<Serial>> = BTreeMap::new();
     for serial in serials {
         let Some(token) = cx.view.token(serial).filter(|token| !token.active) else { continue };
         for realm in &token.realms {
-            coming.entry(realm.clone()).or_default().insert(serial.clone());
+            incoming.entry(realm.clone()).or_default().insert(serial.clone());
         }
     }
-    for (realm, tokens) in &coming {
+    for (realm, tokens) in &incoming {
         let Some(token) = tokens.first().and_then(|serial| cx.view.token(serial)) else { continue };
-        let place = TokenPlace::of_token(cx, &token)?;
-        limit_realms(cx, &place, tokens, std::slice::from_ref(realm))?;
+        let policy_scope = EnrollmentScope::of_token(cx, &token)?;
+        check_realm_limits(cx, &policy_scope, tokens, std::slice::from_ref(realm))?;
     }
     Ok(())
 }
 
 /// Returns the new owner, or `None` if no user was given. An unknown user is LinOTP error 1112.
-fn new_owner(identified: Identified) -> Result<Option<KnownUser>, Refusal> {
+fn new_owner(identified: UserResolution) -> Result<Option<KnownUser>, Refusal> {
     match identified {
-        Identified::NoUser => Ok(None),
-        Identified::Known(user) => Ok(Some(user)),
-        Identified::Ambiguous(user) => Err(Refusal::AmbiguousUser(user.login)),
-        Identified::Unknown(user) => Err(Refusal::UnknownOwner {
+        UserResolution::NoUser => Ok(None),
+        UserResolution::Known(user) => Ok(Some(user)),
+        UserResolution::Ambiguous(user) => Err(Refusal::AmbiguousUser(user.login)),
+        UserResolution::Unknown(user) => Err(Refusal::UnknownOwner {
             login: user.login,
             realm: user.realm.map_or_else(String::new, |realm| realm.to_string()),
         }),
@@ -307,9 +309,9 @@ impl Request for Unassign {
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let serial = required(self.serial.as_deref(), "serial")?;
         require_tokens(cx, &admin::UNASSIGN, &[Serial::from(serial)])?;
-        existing_one(cx, serial)?;
+        existing_token(cx, serial)?;
         let serial = Serial::from(serial);
-        note_tokens(cx, std::slice::from_ref(&serial))?;
+        audit_tokens(cx, std::slice::from_ref(&serial))?;
         let pin = self.pin.as_ref().map(|pin| hashed_pin(cx, pin)).transpose()?;
         change_token(cx, &serial, |token| {
             token.owner = None;
@@ -322,15 +324,15 @@ impl Request for Unassign {
 }
 
 impl Request for Reset {
-    type Reply = Count;
+    type Reply = ChangeCount;
     /// A wildcard requires a token scan.
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
-    fn lane(&self) -> Option<String> {
+    fn queue_key(&self) -> Option<String> {
         self.selection.lane()
     }
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Count, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<ChangeCount, Stop> {
         let selected = self.selection.resolve(cx)?;
         require_selection(cx, &admin::RESET, &self.selection, &selected)?;
         let serials = selected.serials;
@@ -391,8 +393,8 @@ impl Request for SetPin {
                 None => require_card(cx, &serial, &token)?,
             }
         }
-        let mut token = existing_one(cx, serial.as_str())?;
-        note_tokens(cx, std::slice::from_ref(&serial))?;
+        let mut token = existing_token(cx, serial.as_str())?;
+        audit_tokens(cx, std::slice::from_ref(&serial))?;
         let user_pin = self.pins.user.as_ref();
         token.user_pin = Some(if token.token_type.rules().profile().has_device_pin {
             store_device_pin(cx, &serial, user_pin.ok_or(Refusal::MissingParameter("userpin"))?)?

@@ -1,17 +1,17 @@
 //! `admin/losttoken`: issues a temporary replacement for a lost token.
 
-use crate::decide::messages::wording::Recipient;
-use crate::decide::messages::wording::providers;
+use crate::decide::messages::compose::Recipient;
+use crate::decide::messages::compose::providers;
 use crate::record::Channel;
 use std::sync::Arc;
 
 use super::enroll::store;
-use super::enrollment_policies::TokenPlace;
+use super::enrollment_policies::EnrollmentScope;
 use super::revocation::revoke_inactive;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserLookup, user_by_id};
-use crate::decide::rights::selection::note_tokens;
-use crate::decide::rights::{granted, require_tokens};
+use crate::decide::rights::selection::audit_tokens;
+use crate::decide::rights::{granted_realms, require_tokens};
 use crate::decide::stored::tokens::{change_token, clear_failures};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
@@ -65,13 +65,14 @@ struct Rules {
 
 /// Looks up the settings for a lost token's owner and realms. Invalid numbers are ignored.
 fn rules(cx: &mut Context<'_>, lost: &TokenV1) -> Result<Rules, Stop> {
-    let place = TokenPlace::of_token(cx, lost)?;
-    let length = place.first(cx, &LOST_TOKEN_PW_LEN)?.and_then(|length| u32::try_from(length).ok());
+    let policy_scope = EnrollmentScope::of_token(cx, lost)?;
+    let length =
+        policy_scope.first_value(cx, &LOST_TOKEN_PW_LEN)?.and_then(|length| u32::try_from(length).ok());
     Ok(Rules {
         length: length.filter(|length| *length > 0).unwrap_or(LENGTH_DEFAULT),
-        contents: place.first(cx, &LOST_TOKEN_PW_CONTENTS)?.unwrap_or_default(),
+        contents: policy_scope.first_value(cx, &LOST_TOKEN_PW_CONTENTS)?.unwrap_or_default(),
         // A negative number of days means the default.
-        valid: place.first(cx, &LOST_TOKEN_VALID)?.unwrap_or(IntOrDuration::Int(-1)),
+        valid: policy_scope.first_value(cx, &LOST_TOKEN_VALID)?.unwrap_or(IntOrDuration::Int(-1)),
     })
 }
 
@@ -83,12 +84,12 @@ impl Request for LostToken {
     type Reply = Replacement;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Replacement, Stop> {
-        let wanted = self.serial.as_deref().filter(|serial| !serial.is_empty());
-        let lost_serial = Serial::from(wanted.ok_or(Refusal::Other("the serial is missing".to_owned()))?);
+        let requested = self.serial.as_deref().filter(|serial| !serial.is_empty());
+        let lost_serial = Serial::from(requested.ok_or(Refusal::Other("the serial is missing".to_owned()))?);
         require_tokens(cx, &admin::LOST_TOKEN, std::slice::from_ref(&lost_serial))?;
         let lost =
             cx.view.token(&lost_serial).ok_or_else(|| Refusal::UnknownSerial(lost_serial.to_string()))?;
-        note_tokens(cx, std::slice::from_ref(&lost_serial))?;
+        audit_tokens(cx, std::slice::from_ref(&lost_serial))?;
         let owner = owner_of(cx, &lost, &lost_serial)?;
         let Rules { length, contents, valid } = rules(cx, &lost)?;
         let serial = serial::parse(&format!("lost{lost_serial}"))?;
@@ -96,17 +97,17 @@ impl Request for LostToken {
             // An earlier replacement token may have been reassigned since.
             require_tokens(cx, &admin::LOST_TOKEN, std::slice::from_ref(&serial))?;
             let action = admin::LOST_TOKEN.name;
-            granted(cx, &[action])?.lets_move(action, &earlier, &lost.realms)?;
+            granted_realms(cx, &[action])?.check_move(action, &earlier, &lost.realms)?;
         }
-        let password = random_text::make(&mut cx.random, length, &random_text::alphabet(&contents));
-        let (token_type, init, shown) = self.stand_in(&owner, password);
+        let password = random_text::generate(&mut cx.random, length, &random_text::alphabet(&contents));
+        let (token_type, init, display_text) = self.choose_replacement(&owner, password);
         let channels = [(TokenType::Sms, Channel::Sms), (TokenType::Email, Channel::Email)];
         if let Some((_, channel)) = channels.into_iter().find(|(sent, _)| *sent == token_type) {
             // Check that a provider exists. Otherwise the owner would be locked out, waiting for a message.
             let recipient = Recipient::of(cx, None, &lost)?;
             providers(cx, channel, &recipient)?;
         }
-        let end = end_of(valid, cx.facts.now)
+        let end = expiry_time(valid, cx.facts.now)
             .ok_or_else(|| Refusal::Other("lostTokenValid is too large".to_owned()))?;
         let end_date = format_validity(end);
         let copies_pin = lost.token_type != TokenType::Spass;
@@ -120,28 +121,28 @@ impl Request for LostToken {
         change_token(cx, &lost_serial, |token| token.active = false);
         cx.audit.success = true;
         let token_type = token_type.stored_name();
-        Ok(Replacement { serial, token_type, password: shown, end_date, copies_pin })
+        Ok(Replacement { serial, token_type, password: display_text, end_date, copies_pin })
     }
 }
 
 impl LostToken {
     /// Chooses the replacement and returns it with the password or hint to display. Falls back to a password if there
     /// is no email address or mobile number.
-    fn stand_in(&self, owner: &UserEntry, password: SecretText) -> (TokenType, Init, SecretText) {
-        let reached = |given: &Option<String>, attribute: &str| {
+    fn choose_replacement(&self, owner: &UserEntry, password: SecretText) -> (TokenType, Init, SecretText) {
+        let contact = |given: &Option<String>, attribute: &str| {
             let known = owner.attributes.get(attribute);
             given.iter().chain(known).map(|text| text.trim()).find(|text| !text.is_empty()).map(str::to_owned)
         };
         let init = Init { enable: Some(true), ..Init::default() };
         let kind = self.kind.as_deref().unwrap_or_default();
         if kind == "email"
-            && let Some(address) = reached(&self.email, "email")
+            && let Some(address) = contact(&self.email, "email")
         {
             let init = Init { email_address: Some(address), ..init };
             return (TokenType::Email, init, "Please check your emails".into());
         }
         if kind == "sms"
-            && let Some(number) = reached(&self.mobile, "mobile")
+            && let Some(number) = contact(&self.mobile, "mobile")
         {
             return (TokenType::Sms, Init { phone: Some(number), ..init }, "Please check your phone".into());
         }
@@ -153,8 +154,10 @@ impl LostToken {
 /// Looks up the owner, who must exist because no other user could use the replacement.
 fn owner_of(cx: &mut Context<'_>, lost: &TokenV1, serial: &Serial) -> Result<Arc<UserEntry>, Stop> {
     let refuse = |problem: &str| Stop::from(Refusal::Other(format!("token {serial} {problem}")));
-    let owner =
-        lost.owner.as_ref().ok_or_else(|| refuse("has no owner; only assigned tokens can be reported as lost"))?;
+    let owner = lost
+        .owner
+        .as_ref()
+        .ok_or_else(|| refuse("has no owner; only assigned tokens can be reported as lost"))?;
     match user_by_id(cx, owner)? {
         UserLookup::Entry(entry) if !entry.login.is_empty() => Ok(entry),
         UserLookup::Entry(_) | UserLookup::Absent => Err(refuse("belongs to a user who does not exist")),
@@ -202,7 +205,7 @@ fn replace(
 }
 
 /// Returns the expiry time. A validity in days ends at 23:59, and a negative number means the default.
-fn end_of(valid: IntOrDuration, now: UnixMillis) -> Option<UnixMillis> {
+fn expiry_time(valid: IntOrDuration, now: UnixMillis) -> Option<UnixMillis> {
     let days = match valid {
         IntOrDuration::Seconds(seconds) => return Some(now.plus_seconds(seconds)),
         IntOrDuration::Int(days) => u64::try_from(days).unwrap_or(DAYS_DEFAULT),
@@ -217,9 +220,9 @@ mod tests {
 
     /// 2026-11-22T03:10:00Z; expected values by `date -u`.
     #[test]
-    fn end_is_a_day_or_a_moment() {
+    fn expiry_is_computed_from_days_or_duration() {
         let now = UnixMillis::from_seconds(1_795_317_000);
-        let end = |valid| end_of(valid, now).map(format_validity);
+        let end = |valid| expiry_time(valid, now).map(format_validity);
         let days = |days| end(IntOrDuration::Int(days));
         assert_eq!(days(-1).as_deref(), Some("02/12/26 23:59"));
         assert_eq!(days(0).as_deref(), Some("22/11/26 23:59"));

@@ -6,7 +6,7 @@ use super::show::NO_USER_INFO;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserLookup, user_by_id};
 use crate::decide::rights::require_tokens;
-use crate::decide::rights::selection::note_tokens;
+use crate::decide::rights::selection::audit_tokens;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::user::Serial;
@@ -29,7 +29,7 @@ impl Request for TokenOwner {
             cx.audit.serial = serial.as_str().into();
             return Err(Refusal::UnknownSerial(serial.to_string()).into());
         };
-        note_tokens(cx, std::slice::from_ref(&serial))?;
+        audit_tokens(cx, std::slice::from_ref(&serial))?;
         let attributes = match &token.owner {
             None => BTreeMap::new(),
             Some(owner) => match user_by_id(cx, owner)? {
@@ -40,8 +40,7 @@ impl Request for TokenOwner {
                     ("username".to_owned(), NO_USER_INFO.to_owned()),
                 ]),
                 UserLookup::Unavailable => {
-                    let problem =
-                        format!("token {serial} belongs to a user whose resolver is unavailable");
+                    let problem = format!("token {serial} belongs to a user whose resolver is unavailable");
                     return Err(Refusal::Other(problem).into());
                 }
             },
@@ -57,33 +56,33 @@ mod tests {
     use crate::decide::sample::{add_policy, add_token, root};
     use crate::test_state::TestState;
 
-    fn ask(state: &mut TestState, serial: &str) -> Result<Option<String>, Refusal> {
+    fn owner_name(state: &mut TestState, serial: &str) -> Result<Option<String>, Refusal> {
         let found = state.run(&TokenOwner { serial: Some(serial.to_owned()) })?;
         Ok(found.get("username").cloned())
     }
 
     #[test]
-    fn the_owner_is_told_with_all_attributes() {
+    fn returns_the_owner_attributes() {
         let mut state = TestState::with_users();
         add_token(&mut state, "A1", Some(("staff", "u1")), &["corp"]);
         add_token(&mut state, "E1", Some(("staff", "gone")), &["corp"]);
         add_token(&mut state, "N1", None, &[]);
-        assert_eq!(ask(&mut state, "A1"), Ok(Some("alice".to_owned())));
+        assert_eq!(owner_name(&mut state, "A1"), Ok(Some("alice".to_owned())));
         assert_eq!(&*state.last_audit().user, "alice");
-        assert_eq!(ask(&mut state, "E1"), Ok(Some("/:no user info:/".to_owned())));
-        assert_eq!(ask(&mut state, "N1"), Ok(None));
-        assert_eq!(ask(&mut state, "X"), Err(Refusal::UnknownSerial("X".to_owned())));
-        assert_eq!(ask(&mut state, ""), Err(Refusal::Other("the serial is missing".to_owned())));
+        assert_eq!(owner_name(&mut state, "E1"), Ok(Some("/:no user info:/".to_owned())));
+        assert_eq!(owner_name(&mut state, "N1"), Ok(None));
+        assert_eq!(owner_name(&mut state, "X"), Err(Refusal::UnknownSerial("X".to_owned())));
+        assert_eq!(owner_name(&mut state, ""), Err(Refusal::Other("the serial is missing".to_owned())));
     }
 
     #[test]
-    fn the_right_is_that_in_the_realms_of_the_token() {
+    fn requires_permission_in_the_token_realms() {
         let mut state = TestState::with_users();
         state.caller.administrator = Some(root());
         add_token(&mut state, "A1", Some(("staff", "u1")), &["corp"]);
         add_policy(&mut state, "p", "admin", "tokenowner", "lab");
-        assert!(matches!(ask(&mut state, "A1"), Err(Refusal::NotAllowed(_))));
+        assert!(matches!(owner_name(&mut state, "A1"), Err(Refusal::NotAllowed(_))));
         add_policy(&mut state, "p", "admin", "tokenowner", "corp");
-        assert_eq!(ask(&mut state, "A1"), Ok(Some("alice".to_owned())));
+        assert_eq!(owner_name(&mut state, "A1"), Ok(Some("alice".to_owned())));
     }
 }

@@ -5,14 +5,14 @@
 
 use std::collections::BTreeSet;
 
-use super::first_code;
+use super::verify_enrollment;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams, tokens_of};
-use crate::decide::messages::notice::{News, announce};
+use crate::decide::messages::notice::{TokenEvent, notify_owner};
 use crate::decide::stored::sessions;
 use crate::decide::stored::tokens::{change_token, remove_token};
-use crate::decide::tokens::enroll::{Enrolled, store_and_show};
-use crate::decide::tokens::enrollment_policies::{TokenPlace, limit_realms, names_in_apps};
+use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment};
+use crate::decide::tokens::enrollment_policies::{EnrollmentScope, app_labels, check_realm_limits};
 use crate::decision::{Refusal, Stop};
 use crate::record::{InfoValue, TokenType, TokenV1};
 use crate::token::init::Init;
@@ -21,22 +21,22 @@ use crate::user::Serial;
 use crate::{seed, token_info};
 
 /// Tessera's token info keys for who started the enrollment and which token it replaces.
-const BEGUN_BY: &str = "begun_by";
+const STARTED_BY: &str = "begun_by";
 const REPLACES: &str = "replaces";
 /// LinOTP's token info key for the challenge lifetime.
 const VALIDITY: &str = "challenge_validity_time";
 /// Long enough to install an app.
-const PATIENCE: i64 = 600;
+const SETUP_TIMEOUT_SECONDS: i64 = 600;
 
 /// Where an enrollment was started. Callers can discard only enrollments with the origins that they specify.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Origin {
+pub(crate) enum EnrollmentOrigin {
     Portal,
     Login,
     Administrator,
 }
 
-impl Origin {
+impl EnrollmentOrigin {
     const fn name(self) -> &'static str {
         match self {
             Self::Portal => "portal",
@@ -45,26 +45,34 @@ impl Origin {
         }
     }
 
-    pub(crate) fn has_begun(self, token: &TokenV1) -> bool {
-        is_pending(token) && token_info::text(&token.info, BEGUN_BY) == Some(self.name())
+    pub(crate) fn is_origin_of(self, token: &TokenV1) -> bool {
+        is_pending(token) && token_info::text(&token.info, STARTED_BY) == Some(self.name())
     }
 }
 
 /// Returns true if the token's owner has yet to finish setting it up.
 pub(crate) fn is_pending(token: &TokenV1) -> bool {
-    first_code::is_awaited(&token.info) && token.info.contains_key(BEGUN_BY)
+    verify_enrollment::is_unverified(&token.info) && token.info.contains_key(STARTED_BY)
 }
 
 /// Removes a user's unfinished enrollments with the given origins, and their links.
-pub(crate) fn discard(cx: &mut Context<'_>, user: &KnownUser, origins: &[Origin]) -> Result<(), Stop> {
+pub(crate) fn discard(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    origins: &[EnrollmentOrigin],
+) -> Result<(), Stop> {
     for serial in tokens_of(cx, user)? {
-        if !cx.view.token(&serial).is_some_and(|token| origins.iter().any(|origin| origin.has_begun(&token)))
+        if !cx
+            .view
+            .token(&serial)
+            .is_some_and(|token| origins.iter().any(|origin| origin.is_origin_of(&token)))
         {
             continue;
         }
         remove_token(cx, &serial);
         for (key, session) in sessions::of_owner(cx, &user.owner) {
-            if session.stage == crate::record::Stage::Invited && session.setting_up.as_ref() == Some(&serial)
+            if session.stage == crate::record::SessionStage::Invited
+                && session.setting_up.as_ref() == Some(&serial)
             {
                 cx.view.delete(key);
             }
@@ -74,11 +82,16 @@ pub(crate) fn discard(cx: &mut Context<'_>, user: &KnownUser, origins: &[Origin]
 }
 
 /// Marks a new token as pending.
-pub(crate) fn hold(cx: &mut Context<'_>, serial: &Serial, origin: Origin, replaces: Option<&Serial>) {
+pub(crate) fn mark_pending(
+    cx: &mut Context<'_>,
+    serial: &Serial,
+    origin: EnrollmentOrigin,
+    replaces: Option<&Serial>,
+) {
     change_token(cx, serial, |token| {
-        first_code::wait(token);
-        token.info.insert(BEGUN_BY.into(), InfoValue::Text(origin.name().into()));
-        token.info.insert(VALIDITY.into(), InfoValue::Integer(PATIENCE));
+        verify_enrollment::require_verification(token);
+        token.info.insert(STARTED_BY.into(), InfoValue::Text(origin.name().into()));
+        token.info.insert(VALIDITY.into(), InfoValue::Integer(SETUP_TIMEOUT_SECONDS));
         token.info.extend(replaces.map(|old| (REPLACES.into(), InfoValue::Text(old.as_str().into()))));
     });
 }
@@ -91,33 +104,33 @@ pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) ->
     {
         remove_token(cx, &old);
         cx.note(&format!("replaces token {old}"));
-        announce(cx, user, News::Removed, &old)?;
+        notify_owner(cx, user, TokenEvent::Removed, &old)?;
     }
-    let place = TokenPlace::of(cx, Some(user), &UserParams::default());
-    limit_realms(cx, &place, &BTreeSet::from([serial.clone()]), &token.realms)?;
+    let policy_scope = EnrollmentScope::of(cx, Some(user), &UserParams::default());
+    check_realm_limits(cx, &policy_scope, &BTreeSet::from([serial.clone()]), &token.realms)?;
     change_token(cx, serial, |token| {
         if is_pending(token) {
-            token.info.retain(|key, _| ![BEGUN_BY, REPLACES, VALIDITY].contains(&&**key));
+            token.info.retain(|key, _| ![STARTED_BY, REPLACES, VALIDITY].contains(&&**key));
         }
-        first_code::begin(token);
+        verify_enrollment::activate(token);
     });
-    announce(cx, user, News::Added, serial)
+    notify_owner(cx, user, TokenEvent::Added, serial)
 }
 
 /// Issues a new seed or registration challenge for a pending token, invalidating the previous one.
-pub(crate) fn renew(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> Result<Enrolled, Stop> {
+pub(crate) fn renew(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> Result<EnrolledToken, Stop> {
     let token = cx.view.token(serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
     let (configuration, request) = (cx.view.configuration(), Init::default());
     let mut draft = request.draft(cx, token.token_type, serial, &configuration.settings)?;
-    let place = TokenPlace::of(cx, Some(user), &UserParams::default());
-    (draft.issuer, draft.account) = names_in_apps(cx, &place, serial, &token.description)?;
+    let policy_scope = EnrollmentScope::of(cx, Some(user), &UserParams::default());
+    (draft.issuer, draft.account) = app_labels(cx, &policy_scope, serial, &token.description)?;
     if matches!(token.token_type, TokenType::Totp | TokenType::Hmac) {
         let digits = seed_text(cx.facts.keyring, serial, &token)?.len();
-        draft.set_shown_seed(seed::generate(&mut cx.random, digits / 2));
+        draft.set_and_reveal_seed(seed::generate(&mut cx.random, digits / 2));
     } else {
         token.token_type.rules().enroll(cx, &request, &mut draft)?;
     }
-    store_and_show(cx, draft)
+    finish_enrollment(cx, draft)
 }
 
 /// Registers a passkey created by the browser and activates the token.
@@ -125,12 +138,12 @@ pub(crate) fn register(
     cx: &mut Context<'_>,
     user: &KnownUser,
     serial: &Serial,
-    made: &str,
+    credential: &str,
 ) -> Result<(), Stop> {
-    let request = Init { attestation: Some(made.to_owned()), ..Init::default() };
+    let request = Init { attestation: Some(credential.to_owned()), ..Init::default() };
     let configuration = cx.view.configuration();
     let mut draft = request.draft(cx, TokenType::Fido2, serial, &configuration.settings)?;
     TokenType::Fido2.rules().enroll(cx, &request, &mut draft)?;
-    store_and_show(cx, draft)?;
+    finish_enrollment(cx, draft)?;
     finish(cx, user, serial)
 }

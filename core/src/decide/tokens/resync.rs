@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::challenge;
-use crate::decide::directory::user::lane;
+use crate::decide::directory::user::queue_key;
 use crate::decide::rights::require_selection;
 use crate::decide::rights::selection::Selection;
 use crate::decide::usage::lock;
@@ -15,7 +15,7 @@ use crate::decision::Stop;
 use crate::policy::catalogue::admin;
 use crate::record::TokenV1;
 use crate::secret::{SealError, SecretText};
-use crate::token::{Attempt, OtpPair, TokenFault};
+use crate::token::{Attempt, OtpPair, TokenError};
 use crate::user::Serial;
 
 /// Resynchronizes the selected tokens. The reply is true if at least one succeeded.
@@ -32,30 +32,30 @@ pub struct Resync {
 impl Request for Resync {
     type Reply = bool;
 
-    fn lane(&self) -> Option<String> {
-        Some(lane(&self.selection.user, self.selection.serial.as_deref()))
+    fn queue_key(&self) -> Option<String> {
+        Some(queue_key(&self.selection.user, self.selection.serial.as_deref()))
     }
 
     /// Tries every selected token, so that tokens with the same seed are all resynchronized.
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let selected = self.selection.resolve(cx)?;
         require_selection(cx, &admin::RESYNC, &self.selection, &selected)?;
-        let mut in_step = false;
+        let mut resynced = false;
         for serial in selected.serials.iter().collect::<BTreeSet<_>>() {
-            in_step |= self.of_token(cx, serial)?;
+            resynced |= self.resync_token(cx, serial)?;
         }
-        cx.audit.success = in_step;
-        Ok(in_step)
+        cx.audit.success = resynced;
+        Ok(resynced)
     }
 }
 
 impl Resync {
     /// Resynchronizes one token and returns true on success. The caller must check permissions.
-    pub(crate) fn of_token(&self, cx: &mut Context<'_>, serial: &Serial) -> Result<bool, Stop> {
+    pub(crate) fn resync_token(&self, cx: &mut Context<'_>, serial: &Serial) -> Result<bool, Stop> {
         let configuration = cx.view.configuration();
         match self.resync(cx, &configuration, serial) {
-            Ok(moved) => Ok(moved),
-            Err(TokenFault::Seal(error @ SealError::UnknownKey(_))) => Err(error.into()),
+            Ok(updated) => Ok(updated),
+            Err(TokenError::Seal(error @ SealError::UnknownKey(_))) => Err(error.into()),
             Err(fault) => {
                 cx.note(&format!("token {serial}: {fault}"));
                 Ok(false)
@@ -64,7 +64,12 @@ impl Resync {
     }
 
     /// Returns the challenge data for both OTPs, from the request or else from the token's two most recent challenges.
-    fn answered(&self, cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) -> Option<(String, String)> {
+    fn challenge_data(
+        &self,
+        cx: &mut Context<'_>,
+        serial: &Serial,
+        token: &TokenV1,
+    ) -> Option<(String, String)> {
         if let Some((first, second)) = &self.challenges {
             let data = |challenge: &str| serde_json::json!({ "challenge": challenge }).to_string();
             return Some((data(first), data(second)));
@@ -79,27 +84,31 @@ impl Resync {
         cx: &mut Context<'_>,
         configuration: &Configuration,
         serial: &Serial,
-    ) -> Result<bool, TokenFault> {
+    ) -> Result<bool, TokenError> {
         let Some(token) = cx.view.token(serial) else { return Ok(false) };
         let mut usage = lock::current(&token, cx.view.usage(serial), cx.facts.now);
         let rules = token.token_type.rules();
-        let challenges =
-            if rules.profile().resync_answers_challenges { self.answered(cx, serial, &token) } else { None };
-        let attempt = Attempt::alone((serial, &token, &usage), "", &cx.facts, &configuration.settings);
-        let (first, second) = (rules.read_otp(self.otp1.expose()), rules.read_otp(self.otp2.expose()));
+        let challenges = if rules.profile().resync_needs_challenges {
+            self.challenge_data(cx, serial, &token)
+        } else {
+            None
+        };
+        let attempt = Attempt::standalone((serial, &token, &usage), "", &cx.facts, &configuration.settings);
+        let (first, second) =
+            (rules.normalize_otp(self.otp1.expose()), rules.normalize_otp(self.otp2.expose()));
         let pair = OtpPair {
             first: first.expose(),
             second: second.expose(),
             challenges: challenges.as_ref().map(|(first, second)| (first.as_str(), second.as_str())),
         };
         let Some(proof) = rules.resync(&attempt, pair)? else { return Ok(false) };
-        let is_open = Lock::of(token.fail_count_max, &usage, cx.facts.now) == Lock::Open;
+        let is_unlocked = Lock::of(token.fail_count_max, &usage, cx.facts.now) == Lock::Unlocked;
         let resets = configuration.settings.resets_fail_count();
-        let moved = Arc::make_mut(&mut usage);
-        if rules.profile().resync_resets_failures && resets && token.active && is_open {
-            lock::clear(moved);
+        let updated = Arc::make_mut(&mut usage);
+        if rules.profile().resync_resets_failures && resets && token.active && is_unlocked {
+            lock::clear(updated);
         }
-        rules.advance(moved, proof);
+        rules.advance(updated, proof);
         cx.view.put_usage(serial, Arc::unwrap_or_clone(usage));
         Ok(true)
     }

@@ -12,10 +12,10 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use self::change::{Loss, loss};
+use self::change::{RevocationKind, revocation_kind};
 use self::sessions::Links;
-use super::first_code;
 use super::pending::is_pending;
+use super::verify_enrollment;
 use crate::context::Context;
 use crate::decision::Stop;
 use crate::record::{IndexKey, InfoValue, Key, PAIRING, Record, TokenType, TokenV1};
@@ -29,7 +29,7 @@ const PAIRING_WITHDRAWN: &str = "pairing_withdrawn";
 
 /// The tokens that a decision revokes.
 #[derive(Default)]
-struct Revoked {
+struct RevokedTokens {
     /// Tokens that no longer authenticate their owners as before.
     serials: BTreeSet<Serial>,
     /// The previous owners of those tokens.
@@ -39,22 +39,22 @@ struct Revoked {
 }
 
 /// Ends the sessions, links and cached logins of the tokens that a decision revokes. Reads nothing if there are none.
-pub(crate) fn follow_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
-    let mut revoked = Revoked::default();
+pub(crate) fn revoke_changed_tokens(cx: &mut Context<'_>) -> Result<(), Stop> {
+    let mut revoked = RevokedTokens::default();
     for TokenChange { serial, before, after } in cx.view.token_changes() {
         let Some(before) = before else { continue };
         if is_pending(&before) && after.as_ref().is_none_or(|after| after.owner != before.owner) {
             sessions::withdraw_links(cx, &serial, &before);
         }
-        let Some(loss) = loss(cx, &serial, &before, after.as_deref()) else { continue };
-        if loss == Loss::Device {
+        let Some(loss) = revocation_kind(cx, &serial, &before, after.as_deref()) else { continue };
+        if loss == RevocationKind::Device {
             revoked.devices.insert(serial.clone());
         }
         if before.active {
             revoked.add(serial, &before);
         }
     }
-    revoked.carry_out(cx)
+    revoked.apply(cx)
 }
 
 /// Revokes inactive or unfinished tokens that an administrator disables or reports as lost. Call before changing them.
@@ -62,7 +62,7 @@ pub(crate) fn follow_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
 /// `revoke_changed_tokens` sees no change in such a token. However, an attacker's session may have disabled it, and an
 /// unfinished token would become active later.
 pub(crate) fn revoke_inactive(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(), Stop> {
-    let mut revoked = Revoked::default();
+    let mut revoked = RevokedTokens::default();
     for serial in serials {
         let Some(token) = cx.view.token(serial) else { continue };
         if !is_finished(&token) {
@@ -72,12 +72,13 @@ pub(crate) fn revoke_inactive(cx: &mut Context<'_>, serials: &[Serial]) -> Resul
             revoked.add(serial.clone(), &token);
         }
     }
-    revoked.carry_out(cx)
+    revoked.apply(cx)
 }
 
 /// Returns true if the token's enrollment is complete.
 fn is_finished(token: &TokenV1) -> bool {
-    !first_code::is_awaited(&token.info) && token.token_type.rules().unfinished(&token.info).is_none()
+    !verify_enrollment::is_unverified(&token.info)
+        && token.token_type.rules().pending_state(&token.info).is_none()
 }
 
 /// Prevents the owner from completing a token's enrollment.
@@ -86,7 +87,7 @@ fn stop_enrollment(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
         cx.view.delete(challenge);
     }
     let rules = token.token_type.rules();
-    let unpaired = rules.unfinished(&token.info).and_then(|_| rules.unpair(token));
+    let unpaired = rules.pending_state(&token.info).and_then(|_| rules.unpair(token));
     let mut stopped = unpaired.map_or_else(
         || token.clone(),
         |mut unpaired| {
@@ -97,7 +98,7 @@ fn stop_enrollment(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
     if is_pending(token) {
         sessions::withdraw_links(cx, serial, token);
     } else {
-        first_code::give_up(&mut stopped);
+        verify_enrollment::cancel_verification(&mut stopped);
     }
     if stopped != *token {
         cx.view.put_token(serial, stopped);
@@ -113,20 +114,20 @@ pub(super) fn allow_pairing(token: &mut TokenV1) {
     }
 }
 
-impl Revoked {
+impl RevokedTokens {
     fn add(&mut self, serial: Serial, token: &TokenV1) {
         self.owners.extend(token.owner.clone());
         self.serials.insert(serial);
     }
 
-    fn carry_out(mut self, cx: &mut Context<'_>) -> Result<(), Stop> {
+    fn apply(mut self, cx: &mut Context<'_>) -> Result<(), Stop> {
         for (serial, token) in forwarding_to(cx, &self.devices) {
             self.add(serial, &token);
         }
         forget_cached_logins(cx, &self.serials);
         if !self.owners.is_empty() {
-            let users = identities::of(cx, self.owners)?;
-            sessions::end(cx, &users, Links::OfUser);
+            let users = identities::with_aliases(cx, self.owners)?;
+            sessions::end(cx, &users, Links::UserCreated);
         }
         Ok(())
     }

@@ -1,6 +1,6 @@
 //! `admin/set`: changes individual token properties.
 
-use super::enrollment_policies::{StoredAs, TokenPlace, stored_pin};
+use super::enrollment_policies::{EnrollmentScope, PinStorage, stored_pin};
 use crate::context::{Context, Request};
 use crate::decide::rights::require_selection;
 use crate::decide::rights::selection::{ChangesTokens, Selection};
@@ -22,15 +22,15 @@ const DIGITS_MAX: u32 = 64;
 
 /// Changes properties of the selected tokens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Set {
+pub struct SetProperties {
     pub selection: Selection,
     /// Applied in the declaration order of `TokenProperty`.
-    pub changes: Vec<Change>,
+    pub changes: Vec<TokenProperty>,
 }
 
 /// A property and its new value. Variants are declared in processing order.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Change {
+pub enum TokenProperty {
     /// `pin`: the OTP PIN.
     Pin(SecretText),
     /// `MaxFailCount`.
@@ -88,18 +88,18 @@ const NAMES: [&str; 17] = [
     "phone",
 ];
 
-impl Change {
+impl TokenProperty {
     /// Parses a request parameter with a case-insensitive name. Returns `None` for unknown names.
     pub fn parse(name: &str, value: &str) -> Result<Option<Self>, Refusal> {
         let Some(name) = NAMES.iter().find(|known| known.eq_ignore_ascii_case(name)) else { return Ok(None) };
-        let number = || int(name, value, u32::MAX);
+        let number = || parse_int(name, value, u32::MAX);
         Ok(Some(match *name {
             "pin" => Self::Pin(SecretText::from(value)),
             "MaxFailCount" => Self::MaxFailCount(number()?),
-            "SyncWindow" => Self::SyncWindow(int(name, value, WINDOW_MAX)?),
+            "SyncWindow" => Self::SyncWindow(parse_int(name, value, WINDOW_MAX)?),
             "description" => Self::Description(value.chars().take(DESCRIPTION_MAX).collect()),
-            "CounterWindow" => Self::CounterWindow(int(name, value, WINDOW_MAX)?),
-            "OtpLen" => Self::OtpLen(int(name, value, DIGITS_MAX)?),
+            "CounterWindow" => Self::CounterWindow(parse_int(name, value, WINDOW_MAX)?),
+            "OtpLen" => Self::OtpLen(parse_int(name, value, DIGITS_MAX)?),
             "hashlib" => Self::Hashlib(hash_name(name, value)?),
             "timeWindow" => Self::TimeWindow(number()?),
             "timeStep" => Self::TimeStep(number()?),
@@ -107,14 +107,14 @@ impl Change {
                 value
                     .trim()
                     .parse()
-                    .map_err(|_| failed(name, &format!("'{value}' is not a whole number")))?,
+                    .map_err(|_| invalid_value(name, &format!("'{value}' is not a whole number")))?,
             ),
             "countAuth" => Self::CountAuth(number()?),
             "countAuthMax" => Self::CountAuthMax(number()?),
             "countAuthSuccess" => Self::CountAuthSuccess(number()?),
             "countAuthSuccessMax" => Self::CountAuthSuccessMax(number()?),
-            "validityPeriodStart" => Self::ValidityPeriodStart(date(name, value)?),
-            "validityPeriodEnd" => Self::ValidityPeriodEnd(date(name, value)?),
+            "validityPeriodStart" => Self::ValidityPeriodStart(parse_date(name, value)?),
+            "validityPeriodEnd" => Self::ValidityPeriodEnd(parse_date(name, value)?),
             _ => Self::Phone(value.to_owned()),
         }))
     }
@@ -149,7 +149,7 @@ impl Change {
 }
 
 /// Builds the error for an invalid value, replacing quotes and markup as LinOTP clients expect.
-fn failed(name: &str, problem: &str) -> Refusal {
+fn invalid_value(name: &str, problem: &str) -> Refusal {
     let text: String = format!("setting {name} failed: {problem}")
         .chars()
         .map(|c| match c {
@@ -164,10 +164,10 @@ fn failed(name: &str, problem: &str) -> Refusal {
     Refusal::Other(format!("[set] {text}"))
 }
 
-fn int(name: &str, value: &str, most: u32) -> Result<u32, Refusal> {
+fn parse_int(name: &str, value: &str, max: u32) -> Result<u32, Refusal> {
     match value.trim().parse::<u32>() {
-        Ok(number) if number <= most => Ok(number),
-        _ => Err(failed(name, &format!("'{value}' is not a whole number from 0 to {most}"))),
+        Ok(number) if number <= max => Ok(number),
+        _ => Err(invalid_value(name, &format!("'{value}' is not a whole number from 0 to {max}"))),
     }
 }
 
@@ -175,26 +175,26 @@ fn hash_name(name: &str, value: &str) -> Result<String, Refusal> {
     let hash = value.trim().to_ascii_lowercase();
     match hash.as_str() {
         "sha1" | "sha256" | "sha512" => Ok(hash),
-        _ => Err(failed(name, &format!("'{value}' is not one of sha1, sha256, sha512"))),
+        _ => Err(invalid_value(name, &format!("'{value}' is not one of sha1, sha256, sha512"))),
     }
 }
 
 /// Checks a date of the form `DD/MM/YY HH:MM`.
-fn date(name: &str, value: &str) -> Result<String, Refusal> {
+fn parse_date(name: &str, value: &str) -> Result<String, Refusal> {
     let text = value.trim();
     match parse_validity(text) {
         Some(_) => Ok(text.to_owned()),
-        None => Err(failed(name, &format!("'{value}' is not a date of the form DD/MM/YY HH:MM"))),
+        None => Err(invalid_value(name, &format!("'{value}' is not a date of the form DD/MM/YY HH:MM"))),
     }
 }
 
-impl Request for Set {
+impl Request for SetProperties {
     /// The properties in the order of processing, each with the number of tokens changed; the reply has `set <name>`.
     type Reply = Vec<(&'static str, u32)>;
     /// A wildcard requires a token scan.
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
-    fn lane(&self) -> Option<String> {
+    fn queue_key(&self) -> Option<String> {
         self.selection.lane()
     }
 
@@ -202,7 +202,7 @@ impl Request for Set {
         if self.changes.is_empty() {
             return Err(Refusal::Usage(USAGE).into());
         }
-        let mut changes: Vec<&Change> = self.changes.iter().collect();
+        let mut changes: Vec<&TokenProperty> = self.changes.iter().collect();
         changes.sort_by_key(|change| change.position());
         let selected = self.selection.resolve(cx)?;
         for action in self.actions() {
@@ -211,7 +211,7 @@ impl Request for Set {
         let serials = selected.serials;
         let mut done = Vec::with_capacity(changes.len());
         for change in changes {
-            if let Change::TimeStep(seconds) = change {
+            if let TokenProperty::TimeStep(seconds) = change {
                 done.push((change.name(), self.set_time_step(cx, *seconds)?));
                 continue;
             }
@@ -231,11 +231,11 @@ const USAGE: &str = "pin, MaxFailCount, SyncWindow, description, CounterWindow, 
                      timeShift, countAuth, countAuthMax, countAuthSuccess, countAuthSuccessMax, validityPeriodStart, \
                      validityPeriodEnd, phone";
 
-impl ChangesTokens for Set {
+impl ChangesTokens for SetProperties {
     /// The PIN has its own permission, and all other properties require `set`. None is harmless: the phone number, for
     /// example, determines where OTPs are sent.
     fn actions(&self) -> Vec<&'static Action<bool>> {
-        let is_pin = |change: &Change| matches!(change, Change::Pin(_));
+        let is_pin = |change: &TokenProperty| matches!(change, TokenProperty::Pin(_));
         let mut rights = Vec::new();
         if self.changes.iter().any(is_pin) {
             rights.push(&admin::SET_OTP_PIN);
@@ -247,23 +247,23 @@ impl ChangesTokens for Set {
     }
 }
 
-impl Set {
+impl SetProperties {
     /// Changes the time step and rescales the TOTP counter, so that no used OTP becomes valid again.
     fn set_time_step(&self, cx: &mut Context<'_>, seconds: u32) -> Result<u32, Stop> {
-        let wanted = self.selection.wanted_serial().unwrap_or_default();
-        if wanted.contains('*') {
-            return Err(Refusal::AmbiguousSerial(wanted.to_owned()).into());
+        let requested = self.selection.serial_pattern().unwrap_or_default();
+        if requested.contains('*') {
+            return Err(Refusal::AmbiguousSerial(requested.to_owned()).into());
         }
-        let serial = Serial::from(wanted);
+        let serial = Serial::from(requested);
         let Some(token) = cx.view.token(&serial) else {
-            return Err(Refusal::UnknownSerial(wanted.to_owned()).into());
+            return Err(Refusal::UnknownSerial(requested.to_owned()).into());
         };
         let (mut token, mut usage) = (TokenV1::clone(&token), UsageV1::clone(&cx.view.usage(&serial)));
         token
             .token_type
             .rules()
             .change_time_step(&mut token, &mut usage, u64::from(seconds))
-            .map_err(|refusal| failed("timeStep", &refusal.to_string()))?;
+            .map_err(|refusal| invalid_value("timeStep", &refusal.to_string()))?;
         cx.view.put_token(&serial, token);
         cx.view.put_usage(&serial, usage);
         Ok(1)
@@ -271,74 +271,78 @@ impl Set {
 }
 
 /// Applies one property to one token.
-fn apply(cx: &mut Context<'_>, serial: &Serial, change: &Change) -> Result<(), Stop> {
+fn apply(cx: &mut Context<'_>, serial: &Serial, change: &TokenProperty) -> Result<(), Stop> {
     match change {
-        Change::Pin(pin) => {
+        TokenProperty::Pin(pin) => {
             let Some(token) = cx.view.token(serial) else { return Ok(()) };
-            let place = TokenPlace::of_token(cx, &token)?;
-            let stored_as = StoredAs { reversible: false, realms: &token.realms };
-            let pin = stored_pin(cx, &place, serial, pin, stored_as)?;
+            let policy_scope = EnrollmentScope::of_token(cx, &token)?;
+            let storage = PinStorage { reversible: false, realms: &token.realms };
+            let pin = stored_pin(cx, &policy_scope, serial, pin, storage)?;
             change_token(cx, serial, |token| token.pin = pin);
         }
-        Change::TimeShift(seconds) => change_usage(cx, serial, |usage| usage.time_shift = *seconds),
-        Change::CountAuth(count) => change_usage(cx, serial, |usage| usage.count_auth = Some(*count)),
-        Change::CountAuthSuccess(count) => {
+        TokenProperty::TimeShift(seconds) => change_usage(cx, serial, |usage| usage.time_shift = *seconds),
+        TokenProperty::CountAuth(count) => change_usage(cx, serial, |usage| usage.count_auth = Some(*count)),
+        TokenProperty::CountAuthSuccess(count) => {
             change_usage(cx, serial, |usage| usage.count_auth_success = Some(*count));
         }
         // Done by the caller, which converts the counter and needs one exact serial.
-        Change::TimeStep(_) => {}
-        Change::MaxFailCount(_)
-        | Change::SyncWindow(_)
-        | Change::Description(_)
-        | Change::CounterWindow(_)
-        | Change::OtpLen(_)
-        | Change::Hashlib(_)
-        | Change::TimeWindow(_)
-        | Change::CountAuthMax(_)
-        | Change::CountAuthSuccessMax(_)
-        | Change::ValidityPeriodStart(_)
-        | Change::ValidityPeriodEnd(_)
-        | Change::Phone(_) => change_token(cx, serial, |token| change_definition(token, change)),
+        TokenProperty::TimeStep(_) => {}
+        TokenProperty::MaxFailCount(_)
+        | TokenProperty::SyncWindow(_)
+        | TokenProperty::Description(_)
+        | TokenProperty::CounterWindow(_)
+        | TokenProperty::OtpLen(_)
+        | TokenProperty::Hashlib(_)
+        | TokenProperty::TimeWindow(_)
+        | TokenProperty::CountAuthMax(_)
+        | TokenProperty::CountAuthSuccessMax(_)
+        | TokenProperty::ValidityPeriodStart(_)
+        | TokenProperty::ValidityPeriodEnd(_)
+        | TokenProperty::Phone(_) => change_token(cx, serial, |token| change_definition(token, change)),
     }
     Ok(())
 }
 
-fn change_definition(token: &mut TokenV1, change: &Change) {
+fn change_definition(token: &mut TokenV1, change: &TokenProperty) {
     let (key, value) = match change {
-        Change::MaxFailCount(number) => {
+        TokenProperty::MaxFailCount(number) => {
             token.fail_count_max = *number;
             return;
         }
-        Change::SyncWindow(number) => {
+        TokenProperty::SyncWindow(number) => {
             token.sync_window = *number;
             return;
         }
-        Change::CounterWindow(number) => {
+        TokenProperty::CounterWindow(number) => {
             token.count_window = *number;
             return;
         }
-        Change::OtpLen(number) => {
+        TokenProperty::OtpLen(number) => {
             token.digits = *number;
             return;
         }
-        Change::Description(text) => {
+        TokenProperty::Description(text) => {
             token.description = text.as_str().into();
             return;
         }
-        Change::Hashlib(text) => ("hashlib", InfoValue::Text(text.as_str().into())),
-        Change::TimeWindow(number) => ("timeWindow", InfoValue::Integer(i64::from(*number))),
-        Change::CountAuthMax(number) => ("count_auth_max", InfoValue::Integer(i64::from(*number))),
-        Change::CountAuthSuccessMax(number) => {
+        TokenProperty::Hashlib(text) => ("hashlib", InfoValue::Text(text.as_str().into())),
+        TokenProperty::TimeWindow(number) => ("timeWindow", InfoValue::Integer(i64::from(*number))),
+        TokenProperty::CountAuthMax(number) => ("count_auth_max", InfoValue::Integer(i64::from(*number))),
+        TokenProperty::CountAuthSuccessMax(number) => {
             ("count_auth_success_max", InfoValue::Integer(i64::from(*number)))
         }
-        Change::ValidityPeriodStart(text) => ("validity_period_start", InfoValue::Text(text.as_str().into())),
-        Change::ValidityPeriodEnd(text) => ("validity_period_end", InfoValue::Text(text.as_str().into())),
-        Change::Phone(text) => ("phone", InfoValue::Text(text.as_str().into())),
-        Change::Pin(_)
-        | Change::TimeStep(_)
-        | Change::TimeShift(_)
-        | Change::CountAuth(_)
-        | Change::CountAuthSuccess(_) => return,
+        TokenProperty::ValidityPeriodStart(text) => {
+            ("validity_period_start", InfoValue::Text(text.as_str().into()))
+        }
+        TokenProperty::ValidityPeriodEnd(text) => {
+            ("validity_period_end", InfoValue::Text(text.as_str().into()))
+        }
+        TokenProperty::Phone(text) => ("phone", InfoValue::Text(text.as_str().into())),
+        TokenProperty::Pin(_)
+        | TokenProperty::TimeStep(_)
+        | TokenProperty::TimeShift(_)
+        | TokenProperty::CountAuth(_)
+        | TokenProperty::CountAuthSuccess(_) => return,
     };
     token.info.insert(key.into(), value);
 }
@@ -372,10 +376,10 @@ mod tests {
         state
     }
 
-    fn set(serial: &str, changes: &[(&str, &str)]) -> Set {
+    fn set(serial: &str, changes: &[(&str, &str)]) -> SetProperties {
         let changes =
-            changes.iter().map(|(name, value)| Change::parse(name, value).unwrap().unwrap()).collect();
-        Set { selection: Selection::serial(serial), changes }
+            changes.iter().map(|(name, value)| TokenProperty::parse(name, value).unwrap().unwrap()).collect();
+        SetProperties { selection: Selection::serial(serial), changes }
     }
 
     fn text(token: &TokenV1, key: &str) -> Option<InfoValue> {
@@ -437,17 +441,17 @@ mod tests {
     }
 
     #[test]
-    fn counts_are_those_of_the_selection() {
+    fn reports_the_number_of_selected_tokens() {
         let mut state = state();
         assert_eq!(state.run(&set("H*", &[("otplen", "8")])), Ok(vec![("OtpLen", 2)]));
         assert_eq!(state.run(&set("H9", &[("otplen", "8")])), Ok(vec![("OtpLen", 0)]));
         assert!(!state.last_audit().success);
-        let of_user = Set {
+        let of_user = SetProperties {
             selection: Selection {
                 user: crate::decide::directory::user::UserParams::login("alice"),
                 ..Selection::default()
             },
-            changes: vec![Change::OtpLen(6)],
+            changes: vec![TokenProperty::OtpLen(6)],
         };
         assert_eq!(state.run(&of_user), Ok(vec![("OtpLen", 2)]));
         assert_eq!(state.run(&set("H1", &[])), Err(Refusal::Usage(USAGE)));
@@ -477,7 +481,7 @@ mod tests {
 
     /// As in LinOTP, which stores it for every type.
     #[test]
-    fn time_step_of_other_types_is_noted_without_effect() {
+    fn time_step_is_stored_for_other_token_types() {
         let mut state = state();
         assert_eq!(state.run(&set("H1", &[("timestep", "30")])), Ok(vec![("timeStep", 1)]));
         assert_eq!(text(&state.token("H1"), "timeStep"), Some(InfoValue::Integer(30)));
@@ -485,7 +489,7 @@ mod tests {
 
     /// Quotes and markup characters are replaced.
     #[test]
-    fn values_that_do_not_convert_are_refused() {
+    fn rejects_invalid_values() {
         let table = [
             ("otplen", "six"),
             ("OtpLen", "-1"),
@@ -499,12 +503,16 @@ mod tests {
             ("validityperiodend", "31/02/26 12:00"),
         ];
         for (name, value) in table {
-            let Err(Refusal::Other(message)) = Change::parse(name, value) else { panic!("{name}={value}") };
+            let Err(Refusal::Other(message)) = TokenProperty::parse(name, value) else {
+                panic!("{name}={value}")
+            };
             assert!(message.starts_with("[set] setting "), "{message}");
         }
-        let Err(Refusal::Other(message)) = Change::parse("otplen", "<\"&'>") else { panic!("accepted") };
+        let Err(Refusal::Other(message)) = TokenProperty::parse("otplen", "<\"&'>") else {
+            panic!("accepted")
+        };
         assert!(message.contains(":[|+:]:"), "{message}");
-        assert_eq!(Change::parse("serial", "H1"), Ok(None));
+        assert_eq!(TokenProperty::parse("serial", "H1"), Ok(None));
     }
 
     #[test]
@@ -534,8 +542,11 @@ mod tests {
     }
 
     #[test]
-    fn descriptions_are_cut_at_80_characters() {
+    fn descriptions_are_truncated_to_80_characters() {
         let long = "ä".repeat(81);
-        assert_eq!(Change::parse("description", &long), Ok(Some(Change::Description("ä".repeat(80)))));
+        assert_eq!(
+            TokenProperty::parse("description", &long),
+            Ok(Some(TokenProperty::Description("ä".repeat(80))))
+        );
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::context::{Context, Request};
 use crate::decide::rights::require_tokens;
-use crate::decide::rights::selection::note_tokens;
+use crate::decide::rights::selection::audit_tokens;
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
@@ -98,7 +98,7 @@ impl Request for SetValidity {
             self.serials.iter().map(|serial| Serial::from(serial.as_str())).collect();
         require_tokens(cx, &admin::SET, &serials)?;
         serials.retain(|serial| cx.view.token(serial).is_some());
-        note_tokens(cx, &serials)?;
+        audit_tokens(cx, &serials)?;
         for serial in &serials {
             change_token(cx, serial, |token| limits.iter().for_each(|limit| limit.apply(token)));
         }
@@ -115,7 +115,7 @@ mod tests {
     use crate::decide::sample::{add_policy, add_token, root};
     use crate::test_state::TestState;
 
-    fn sent(parameters: &[(&str, &str)]) -> BTreeMap<String, String> {
+    fn params(parameters: &[(&str, &str)]) -> BTreeMap<String, String> {
         parameters.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
     }
 
@@ -129,7 +129,7 @@ mod tests {
         add_token(&mut state, "A1", None, &[]);
         let set = SetValidity {
             serials: vec!["A1".into(), "NOPE".into()],
-            parameters: sent(&[
+            parameters: params(&[
                 ("countAuthMax", "7"),
                 // date -u -d '2026-12-01 23:59:30' +%s
                 ("validityPeriodEnd", "1796169570"),
@@ -141,14 +141,14 @@ mod tests {
         assert_eq!(text(&state, "validity_period_end"), Some(InfoValue::Text("01/12/26 23:59".into())));
         let row = state.last_audit();
         assert_eq!((&*row.serial, row.success), ("A1", true));
-        let remove = SetValidity { parameters: sent(&[("VALIDITYPERIODEND", "Unlimited")]), ..set };
+        let remove = SetValidity { parameters: params(&[("VALIDITYPERIODEND", "Unlimited")]), ..set };
         assert_eq!(state.run(&remove), Ok(()));
         assert_eq!(text(&state, "validity_period_end"), None);
         assert_eq!(text(&state, "count_auth_max"), Some(InfoValue::Integer(7)));
     }
 
     #[test]
-    fn one_token_out_of_reach_stops_all() {
+    fn one_forbidden_token_fails_the_whole_request() {
         let mut state = TestState::with_users();
         state.caller.administrator = Some(root());
         add_token(&mut state, "A1", None, &["corp"]);
@@ -156,10 +156,10 @@ mod tests {
         add_policy(&mut state, "p", "admin", "set", "corp");
         let limit = |serials: &[&str]| SetValidity {
             serials: serials.iter().map(|serial| (*serial).to_owned()).collect(),
-            parameters: sent(&[("countAuthMax", "7")]),
+            parameters: params(&[("countAuthMax", "7")]),
         };
-        for foreign in [&["A1", "L1"][..], &["L1"], &["A1", "NOPE"]] {
-            assert!(matches!(state.run(&limit(foreign)), Err(Refusal::NotAllowed(_))), "{foreign:?}");
+        for forbidden in [&["A1", "L1"][..], &["L1"], &["A1", "NOPE"]] {
+            assert!(matches!(state.run(&limit(forbidden)), Err(Refusal::NotAllowed(_))), "{forbidden:?}");
             assert_eq!(text(&state, "count_auth_max"), None);
         }
         assert_eq!(state.run(&limit(&["A1"])), Ok(()));
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_stored_is_refused() {
+    fn rejects_invalid_limits() {
         for (name, value) in [
             ("countAuthMax", "-1"),
             ("countAuthSuccessMax", ""),

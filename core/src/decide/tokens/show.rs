@@ -5,11 +5,11 @@
 
 mod filter;
 mod group;
-mod long;
-mod names;
 mod order;
+mod owner_names;
 mod page;
 mod row;
+mod streaming;
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
@@ -19,28 +19,28 @@ use std::sync::Arc;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::UserParams;
-use crate::decide::rights::{Granted, granted};
+use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{FoundPage, LongList, Question};
+use crate::facts::{LongList, Question, SerialPage};
 use crate::pattern::matches_pattern;
-use crate::record::{HeldText, Key, OwnerHead, TokenHead, UsageV1};
+use crate::record::{Key, OwnerHead, RawStr, TokenHead, UsageV1};
 use crate::resolver_name::name_in;
 use crate::state::ReadUsage;
 use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
 
-pub use group::{Group, Groups};
-pub use long::{Listing, LongPage, NextRows, ROWS_MAX, Rows};
+pub use group::{GroupCounts, TokenGroup};
 pub use row::{InfoView, RowUser, TokenRow};
+pub use streaming::{LargePage, NextRows, ROWS_MAX, Rows, StreamTokens};
 
 pub(crate) use filter::NO_USER_INFO;
-use filter::{Owners, Realms, Text};
-use names::Names;
+use filter::{OwnerFilter, RealmFilter, TextFilter};
 use order::SortBy;
+use owner_names::OwnerNames;
 
 /// Lists tokens. The fields are raw request parameters, and empty strings are treated as absent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Show {
+pub struct ShowTokens {
     /// `serial`, possibly with `*`.
     pub serial: Option<String>,
     /// `user` with `realm` and `resConf`; the user may be a pattern or one of the special values.
@@ -68,9 +68,9 @@ pub struct Show {
     /// Returns an empty page instead of an error if `page` is past the end.
     pub any_page: bool,
     /// If set, counts tokens by state and keeps only these states. An empty list keeps all.
-    pub groups: Option<Vec<Group>>,
+    pub groups: Option<Vec<TokenGroup>>,
     /// Owners whose names match the text filter. Their tokens match as well.
-    pub named: Vec<Owner>,
+    pub matching_owners: Vec<Owner>,
 }
 
 /// A page of tokens, with the pagination fields of `resultset`.
@@ -86,7 +86,7 @@ pub struct TokenPage<R = Vec<TokenRow>> {
     /// This page, counted from 1.
     pub page: u64,
     /// Token counts by state, if requested.
-    pub groups: Groups,
+    pub groups: GroupCounts,
 }
 
 /// A token's usage record, loaded lazily because most filters do not need it.
@@ -100,79 +100,80 @@ struct Candidate<'a> {
     /// The numeric sort key.
     rank: u64,
     /// Breaks ties in `rank` when sorting by a string.
-    text: Option<HeldText<'a>>,
+    text: Option<RawStr<'a>>,
 }
 
-impl Request for Show {
+impl Request for ShowTokens {
     type Reply = TokenPage;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<TokenPage, Stop> {
         let page = self.find(cx, false)?;
-        let rows = row::rows(cx, &page.serials, &self.user_fields, Some(&page), &Names::default())?;
+        let rows = row::rows(cx, &page.serials, &self.user_fields, Some(&page), &OwnerNames::default())?;
         Ok(TokenPage::of(&page, rows))
     }
 }
 
 impl<R> TokenPage<R> {
-    const fn of(page: &FoundPage, rows: R) -> Self {
+    const fn of(page: &SerialPage, rows: R) -> Self {
         Self {
             rows,
             pages: page.pages,
             page_size: page.size,
             tokens: page.tokens,
             page: page.number,
-            groups: Groups(page.groups),
+            groups: GroupCounts(page.groups),
         }
     }
 
     /// Converts the rows, keeping the pagination fields.
-    pub fn map<T>(self, form: impl FnOnce(R) -> T) -> TokenPage<T> {
+    pub fn map<T>(self, convert: impl FnOnce(R) -> T) -> TokenPage<T> {
         let Self { rows, pages, page_size, tokens, page, groups } = self;
-        TokenPage { rows: form(rows), pages, page_size, tokens, page, groups }
+        TokenPage { rows: convert(rows), pages, page_size, tokens, page, groups }
     }
 }
 
-impl Show {
+impl ShowTokens {
     /// Finds the tokens on the page. With `use_permits`, a large page waits for a permit first.
-    fn find(&self, cx: &mut Context<'_>, takes_turns: bool) -> Result<Arc<FoundPage>, Stop> {
+    fn find(&self, cx: &mut Context<'_>, use_permits: bool) -> Result<Arc<SerialPage>, Stop> {
         let sort_by = SortBy::parse(self.sort_by.as_deref())?;
         let realm = self.view_realm.as_deref().filter(|text| !text.is_empty()).or_else(|| self.user.realm());
         let text = self.filter.as_deref().filter(|text| !text.is_empty());
         cx.note(&format!("realm: {}, filter: {}", realm.unwrap_or("*"), text.unwrap_or_default()));
-        let granted = granted(cx, &[])?;
-        if granted.is_nothing() {
+        let granted = granted_realms(cx, &[])?;
+        if granted.is_empty() {
             return Err(Refusal::NotAllowed("you have no rights in scope admin".to_owned()).into());
         }
         let configuration = cx.view.configuration();
-        let realms = self.visible(Realms::parse(realm), &configuration, &granted)?;
-        let owners = Owners::parse(cx, &self.user)?;
-        let page = match known(cx) {
+        let realms = self.visible(RealmFilter::parse(realm), &configuration, &granted)?;
+        let owners = OwnerFilter::parse(cx, &self.user)?;
+        let page = match cached_page(cx) {
             Some(page) => page,
             None => {
-                let text = Text::parse(text, &configuration);
-                let named: BTreeSet<OwnerHead<'_>> = self.named.iter().map(OwnerHead::from).collect();
+                let text = TextFilter::parse(text, &configuration);
+                let named: BTreeSet<OwnerHead<'_>> =
+                    self.matching_owners.iter().map(OwnerHead::from).collect();
                 let passes = |serial: &str, token: &TokenHead<'_>| {
                     realms.passes(token)
                         && owners.may_pass(token)
-                        && self.is_owned_as_wanted(token)
+                        && self.matches_owner(token)
                         && (text.passes(serial, token)
                             || token.owner.is_some_and(|owner| named.contains(&owner)))
-                        && granted.has_listed(token)
+                        && granted.has_token_head(token)
                 };
-                let waits = takes_turns && self.may_be_long(cx) && !cx.has_turn(LongList::Tokens);
-                let limit = if waits { ROWS_MAX } else { usize::MAX };
-                let mut groups = Groups::default();
+                let needs_permit = use_permits && self.may_be_long(cx) && !cx.has_permit(LongList::Tokens);
+                let limit = if needs_permit { ROWS_MAX } else { usize::MAX };
+                let mut groups = GroupCounts::default();
                 let mut found = self.candidates(cx, &owners, (sort_by, limit), &passes, &mut groups);
                 if found.len() > limit {
-                    return Err(Stop::Ask(Question::Turn { list: LongList::Tokens, page: None }));
+                    return Err(Stop::Ask(Question::ListPermit { list: LongList::Tokens, page: None }));
                 }
-                owners.narrow(cx, &mut found)?;
+                owners.retain_matching(cx, &mut found)?;
                 let page = self.page(cx, found.len())?;
                 let range = page.range(found.len());
                 let order = (sort_by, self.descending);
-                order::cut(&configuration, &mut found, order, range.clone());
-                Arc::new(page.with(found.get(range).unwrap_or_default(), groups))
+                order::sort_page(&configuration, &mut found, order, range.clone());
+                Arc::new(page.with_tokens(found.get(range).unwrap_or_default(), groups))
             }
         };
         cx.audit.success = true;
@@ -183,66 +184,66 @@ impl Show {
 /// Returns the page computed before the owner lookup, if any.
 ///
 /// A decision restarts after every answer. Rescanning 100,000 tokens just to add names to 50 would double the cost.
-fn known(cx: &Context<'_>) -> Option<Arc<FoundPage>> {
+fn cached_page(cx: &Context<'_>) -> Option<Arc<SerialPage>> {
     cx.facts.answers.iter().find_map(|(question, _)| {
-        let (Question::UsersById { page, .. } | Question::Turn { page, .. }) = question else { return None };
+        let (Question::UsersById { page, .. } | Question::ListPermit { page, .. }) = question else {
+            return None;
+        };
         page.clone()
     })
 }
 
 /// Returns a token's row without looking up its owner, or `None` if the token does not exist.
-pub(crate) fn bare_row(cx: &mut Context<'_>, serial: &Serial) -> Option<TokenRow> {
+pub(crate) fn row_without_owner(cx: &mut Context<'_>, serial: &Serial) -> Option<TokenRow> {
     let slot = cx.view.read(&Key::Token(serial.clone()))?;
-    let shown = row::Shown::new(serial, slot)?;
-    Some(row::row(cx, &shown, None, &[]))
+    let token = row::PageToken::new(serial, slot)?;
+    Some(row::row(cx, &token, None, &[]))
 }
 
-impl Show {
+impl ShowTokens {
     /// Checks the realm filter against the administrator's permissions. If it matches no accessible realm, the filter
     /// is dropped, or rejected in strict mode.
     fn visible(
         &self,
-        realms: Realms,
+        realms: RealmFilter,
         configuration: &Configuration,
-        granted: &Granted,
-    ) -> Result<Realms, Refusal> {
-        let mut named = configuration.realms.keys().filter(|realm| realms.names(realm)).peekable();
+        granted: &GrantedRealms,
+    ) -> Result<RealmFilter, Refusal> {
+        let mut named = configuration.realms.keys().filter(|realm| realms.matches_realm(realm)).peekable();
         // In strict mode, treat unknown realms as forbidden, so that the reply does not reveal which realms exist.
-        let asks_in_vain = named.peek().is_none() && !(self.strict && realms.names_any());
-        if *granted == Granted::Everywhere || realms.is_everything() || asks_in_vain {
+        let matches_no_realm = named.peek().is_none() && !(self.strict && realms.has_realm_parts());
+        if *granted == GrantedRealms::Everywhere || realms.is_unfiltered() || matches_no_realm {
             return Ok(realms);
         }
         match named.any(|realm| granted.has_realm(realm)) {
             true => Ok(realms),
-            false if self.strict => {
-                Err(Refusal::NotAllowed("you have no rights in this realm".to_owned()))
-            }
-            false => Ok(Realms::everything()),
+            false if self.strict => Err(Refusal::NotAllowed("you have no rights in this realm".to_owned())),
+            false => Ok(RealmFilter::unfiltered()),
         }
     }
 
     /// Applies the `owner_id` and `resolver_name` filters.
-    fn is_owned_as_wanted<'a>(&self, token: &TokenHead<'a>) -> bool {
+    fn matches_owner<'a>(&self, token: &TokenHead<'a>) -> bool {
         let owner = token.owner.as_ref();
-        let fits = |wanted: &Option<String>, of: fn(&OwnerHead<'a>) -> &'a str| {
-            wanted.as_deref().is_none_or(|wanted| owner.is_some_and(|owner| of(owner) == wanted))
+        let is_match = |requested: &Option<String>, of: fn(&OwnerHead<'a>) -> &'a str| {
+            requested.as_deref().is_none_or(|requested| owner.is_some_and(|owner| of(owner) == requested))
         };
-        fits(&self.owner_id, |owner| owner.user_id.as_str())
-            && fits(&self.resolver_name, |owner| name_in(owner.resolver.as_str()))
+        is_match(&self.owner_id, |owner| owner.user_id.as_str())
+            && is_match(&self.resolver_name, |owner| name_in(owner.resolver.as_str()))
     }
 
     /// Counts the token's state and returns true if it passes the state filter.
-    fn has_wanted_group(
+    fn count_and_filter_state(
         &self,
         token: &TokenHead<'_>,
         usage: LazyUsage<'_>,
         now: UnixMillis,
-        groups: &mut Groups,
+        groups: &mut GroupCounts,
     ) -> bool {
-        let Some(wanted) = &self.groups else { return true };
-        let group = Group::of(token, usage, now);
+        let Some(requested) = &self.groups else { return true };
+        let group = TokenGroup::of(token, usage, now);
         groups.add(group);
-        wanted.is_empty() || wanted.contains(&group)
+        requested.is_empty() || requested.contains(&group)
     }
 
     /// Returns the tokens that match `serial`, the owner filter and `passes`, sorted by serial. Stops once `limit` is
@@ -250,27 +251,27 @@ impl Show {
     fn candidates<'a>(
         &self,
         cx: &Context<'a>,
-        owners: &Owners,
+        owners: &OwnerFilter,
         (sort_by, limit): (SortBy, usize),
         passes: &dyn Fn(&str, &TokenHead<'_>) -> bool,
-        groups: &mut Groups,
+        groups: &mut GroupCounts,
     ) -> Vec<Candidate<'a>> {
         let (state, now) = (cx.view.unrecorded(), cx.facts.now);
-        let wanted = self.serial.as_deref().filter(|serial| !serial.is_empty());
+        let requested = self.serial.as_deref().filter(|serial| !serial.is_empty());
         let mut found = Vec::new();
         let mut consider = |serial: &'a str, created: u64, token: &TokenHead<'a>, read: ReadUsage<'_>| {
             let usage = LazyCell::new(read);
             let usage: LazyUsage<'_> = &usage;
-            if wanted.is_none_or(|pattern| matches_pattern(pattern, serial))
+            if requested.is_none_or(|pattern| matches_pattern(pattern, serial))
                 && passes(serial, token)
-                && self.has_wanted_group(token, usage, now, groups)
+                && self.count_and_filter_state(token, usage, now, groups)
             {
-                let (rank, text) = sort_by.place(token, usage, now);
+                let (rank, text) = sort_by.sort_key(token, usage, now);
                 found.push(Candidate { serial, created, owner: token.owner, rank, text });
             }
             if found.len() > limit { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         };
-        let listed: Option<BTreeSet<&str>> = match (owners.serials(), wanted) {
+        let listed: Option<BTreeSet<&str>> = match (owners.serials(), requested) {
             (Some(serials), _) => Some(serials.iter().map(Serial::as_str).collect()),
             (None, Some(serial)) if !serial.contains('*') => Some(BTreeSet::from([serial])),
             (None, _) => None,
@@ -286,7 +287,7 @@ impl Show {
             }
             return found;
         }
-        let prefix = wanted.and_then(|pattern| pattern.split('*').next()).unwrap_or_default();
+        let prefix = requested.and_then(|pattern| pattern.split('*').next()).unwrap_or_default();
         state.tokens(prefix, &mut |serial, created, token, usage| {
             // Skip an empty prefix, because that comparison can dominate the scan.
             if !prefix.is_empty() && !serial.starts_with(prefix) {

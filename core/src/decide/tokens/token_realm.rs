@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use super::enrollment_policies::{TokenPlace, limit_realms};
+use super::enrollment_policies::{EnrollmentScope, check_realm_limits};
 use crate::context::{Context, Request};
 use crate::decide::directory::user::UserParams;
-use crate::decide::directory::user::lane;
-use crate::decide::rights::selection::note_tokens;
-use crate::decide::rights::{denied, granted, require_tokens};
+use crate::decide::directory::user::queue_key;
+use crate::decide::rights::selection::audit_tokens;
+use crate::decide::rights::{denied, granted_realms, require_tokens};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::required;
 use crate::decision::{Refusal, Stop};
@@ -26,17 +26,17 @@ pub struct SetTokenRealms {
 impl Request for SetTokenRealms {
     type Reply = ();
 
-    fn lane(&self) -> Option<String> {
-        Some(lane(&UserParams::default(), self.serial.as_deref()))
+    fn queue_key(&self) -> Option<String> {
+        Some(queue_key(&UserParams::default(), self.serial.as_deref()))
     }
 
     /// Requires permission in all of the token's old and new realms. A token without a realm is valid everywhere, so
     /// that case requires permission in all realms.
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
-        let wanted = self.realms.as_deref().ok_or(Refusal::MissingParameter("realms"))?;
+        let requested = self.realms.as_deref().ok_or(Refusal::MissingParameter("realms"))?;
         let configuration = cx.view.configuration();
-        let mut realms: Vec<RealmName> = wanted.split(',').map(RealmName::folded).collect();
+        let mut realms: Vec<RealmName> = requested.split(',').map(RealmName::normalized).collect();
         realms.retain(|realm| configuration.realms.contains_key(realm));
         realms.sort_unstable();
         realms.dedup();
@@ -45,19 +45,19 @@ impl Request for SetTokenRealms {
             cx.audit.serial = serial.as_str().into();
             return Err(Refusal::UnknownSerial(serial.to_string()).into());
         };
-        let granted = granted(cx, &[admin::MANAGE_TOKEN.name])?;
+        let granted = granted_realms(cx, &[admin::MANAGE_TOKEN.name])?;
         if let Some(realm) = token.realms.iter().chain(&realms).find(|realm| !granted.has_realm(realm)) {
             return Err(denied(admin::MANAGE_TOKEN.name, &format!("realm {realm}")));
         }
-        granted.lets_place(admin::MANAGE_TOKEN.name, &realms)?;
-        note_tokens(cx, std::slice::from_ref(&serial))?;
+        granted.check_realmless(admin::MANAGE_TOKEN.name, &realms)?;
+        audit_tokens(cx, std::slice::from_ref(&serial))?;
         let names: Vec<&str> = realms.iter().map(RealmName::as_str).collect();
         cx.audit.realm = names.join(",").into();
         if token.active {
             let entered: Vec<RealmName> =
                 realms.iter().filter(|realm| !token.realms.contains(realm)).cloned().collect();
-            let place = TokenPlace::of_token(cx, &token)?;
-            limit_realms(cx, &place, &BTreeSet::from([serial.clone()]), &entered)?;
+            let place = EnrollmentScope::of_token(cx, &token)?;
+            check_realm_limits(cx, &place, &BTreeSet::from([serial.clone()]), &entered)?;
         }
         change_token(cx, &serial, |token| token.realms = realms);
         cx.audit.success = true;
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn the_right_is_needed_for_old_and_new_realms() {
+    fn requires_permission_in_old_and_new_realms() {
         let mut state = state();
         state.caller.administrator = Some(root());
         add_policy(&mut state, "p", "admin", "manageToken", "corp");
@@ -112,6 +112,9 @@ mod tests {
         add_policy(&mut state, "p", "admin", "manageToken", "corp, lab");
         assert_eq!(state.run(&realms("A1", "lab")), Ok(()));
         add_token(&mut state, "A1", None, &[]);
-        assert!(is_denied(state.run(&realms("A1", "lab"))), "a token without a realm requires permission in all realms");
+        assert!(
+            is_denied(state.run(&realms("A1", "lab"))),
+            "a token without a realm requires permission in all realms"
+        );
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::context::{Context, Request};
 use crate::decide::rights::require_selection;
-use crate::decide::rights::selection::{Selection, note_tokens};
+use crate::decide::rights::selection::{Selection, audit_tokens};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 
@@ -15,7 +15,7 @@ pub struct Unpair {
 impl Request for Unpair {
     type Reply = ();
     /// A wildcard requires a token scan.
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let selected = self.selection.resolve(cx)?;
@@ -32,7 +32,7 @@ impl Request for Unpair {
         let Some(unpaired) = rules.unpair(&token) else {
             return Err(Refusal::Unsupported { operation: "unpair", token_type }.into());
         };
-        note_tokens(cx, std::slice::from_ref(serial))?;
+        audit_tokens(cx, std::slice::from_ref(serial))?;
         cx.view.put_token(serial, unpaired);
         cx.audit.success = true;
         Ok(())
@@ -46,7 +46,7 @@ mod tests {
     use crate::test_state::TestState;
 
     #[test]
-    fn exactly_one_token_that_is_paired_is_needed() {
+    fn requires_exactly_one_pairable_token() {
         let mut state = TestState::with_users();
         for serial in ["A1", "A2"] {
             add_token(&mut state, serial, None, &[]);

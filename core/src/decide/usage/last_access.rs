@@ -8,38 +8,38 @@ use crate::time::{DateTime, UnixMillis};
 /// The setting is a boolean or a strftime format. A format truncates the time, as if it had been formatted and parsed
 /// back. An invalid format, or one without the year, records nothing.
 #[must_use]
-pub(crate) fn stamp(settings: &Settings, now: UnixMillis) -> Option<UnixMillis> {
+pub(crate) fn timestamp(settings: &Settings, now: UnixMillis) -> Option<UnixMillis> {
     match settings.last_access() {
         LastAccess::Off => None,
         LastAccess::Exact => Some(UnixMillis::from_seconds(now.seconds())),
-        LastAccess::Coarse(format) => Shown::by(format)?.cut(DateTime::of(now)).instant(),
+        LastAccess::Coarse(format) => FormatFields::parse(format)?.truncate(DateTime::of(now)).instant(),
     }
 }
 
 /// The time fields that a format includes.
 #[derive(Clone, Copy, Default)]
-struct Shown {
+struct FormatFields {
     year: bool,
     month: bool,
     day: bool,
     hour: bool,
-    half_day: bool,
-    half: bool,
+    hour12: bool,
+    am_pm: bool,
     minute: bool,
     second: bool,
 }
 
-impl Shown {
+impl FormatFields {
     /// Returns `None` if the format contains an unsupported directive.
-    fn by(format: &str) -> Option<Self> {
-        let mut shown = Self::default();
+    fn parse(format: &str) -> Option<Self> {
+        let mut fields = Self::default();
         let mut rest = format.chars();
         while let Some(c) = rest.next() {
             if c == '%' {
-                shown.add(rest.next()?)?;
+                fields.add(rest.next()?)?;
             }
         }
-        Some(shown)
+        Some(fields)
     }
 
     fn add(&mut self, directive: char) -> Option<()> {
@@ -49,8 +49,8 @@ impl Shown {
             'd' => self.day = true,
             'j' => (self.month, self.day) = (true, true),
             'H' => self.hour = true,
-            'I' => self.half_day = true,
-            'p' => self.half = true,
+            'I' => self.hour12 = true,
+            'p' => self.am_pm = true,
             'M' => self.minute = true,
             'S' => self.second = true,
             'x' => self.add_date(),
@@ -74,9 +74,9 @@ impl Shown {
         (self.hour, self.minute, self.second) = (true, true, true);
     }
 
-    fn cut(self, time: DateTime) -> DateTime {
-        let keep = |shown: bool, value: u64, otherwise: u64| if shown { value } else { otherwise };
-        let hour = match (self.hour, self.half_day, self.half) {
+    fn truncate(self, time: DateTime) -> DateTime {
+        let keep = |included: bool, value: u64, otherwise: u64| if included { value } else { otherwise };
+        let hour = match (self.hour, self.hour12, self.am_pm) {
             (true, ..) | (_, true, true) => time.hour,
             (false, true, false) => time.hour % 12,
             (false, false, _) => 0,
@@ -108,23 +108,23 @@ mod tests {
         let value = SettingValue::Plain(setting.into());
         let entry = SettingV1 { value, kind: "".into(), description: "".into() };
         settings.insert(SettingKey::from("token.last_access"), Arc::new(entry));
-        let recorded = stamp(&settings, UnixMillis(1_795_293_016_789));
+        let recorded = timestamp(&settings, UnixMillis(1_795_293_016_789));
         assert_eq!(recorded, expected.map(UnixMillis::from_seconds), "{setting}");
     }
 
     #[test]
-    fn switch_records_whole_seconds() {
+    fn boolean_setting_records_whole_seconds() {
         for on in ["true", "True", "1", "yes", "on"] {
             check(on, Some(1_795_293_016));
         }
         for off in ["", "false", "False", "0", "no", "off"] {
             check(off, None);
         }
-        assert_eq!(stamp(&Settings::default(), UnixMillis(1)), None);
+        assert_eq!(timestamp(&Settings::default(), UnixMillis(1)), None);
     }
 
     #[test]
-    fn format_makes_the_time_coarser() {
+    fn format_truncates_the_time() {
         check("%Y-%m-%d %H:%M:%S", Some(1_795_293_016));
         check("%Y-%m-%d %H:%M", Some(1_795_293_000));
         check("%d.%m.%y %H Uhr", Some(1_795_291_200));
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn format_that_cannot_be_read_again_records_nothing() {
+    fn invalid_format_records_nothing() {
         check("%Y-%Q", None);
         check("%Y-%", None);
         check("%H:%M", None);

@@ -4,13 +4,13 @@ use super::lock::Lock;
 use crate::audit::reason::FailureReason;
 use crate::record::{EntryPoint, InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::time::UnixMillis;
-use crate::token_info::{self, InfoFault};
+use crate::token_info::{self, InvalidTokenInfo};
 use crate::user::RealmName;
 use crate::validity::parse_validity;
 
 /// The reason a token cannot be used for a login.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Obstacle {
+pub enum UnusableReason {
     /// The user's realm is not one of the token's.
     RealmMismatch,
     /// Disabled.
@@ -27,7 +27,7 @@ pub enum Obstacle {
     Expired,
 }
 
-impl Obstacle {
+impl UnusableReason {
     /// Returns the login's failure reason, or `None` for an out-of-scope token, which is treated as absent.
     #[must_use]
     pub const fn reason(self) -> Option<FailureReason> {
@@ -59,7 +59,7 @@ impl Obstacle {
 
 /// The login's time, realm and entry point, checked against the token's limits.
 #[derive(Clone, Copy, Debug)]
-pub struct Occasion<'a> {
+pub struct UsageContext<'a> {
     /// Cluster time.
     pub now: UnixMillis,
     /// The realm of the user, if there is one.
@@ -72,42 +72,46 @@ pub struct Occasion<'a> {
 ///
 /// # Errors
 /// Fails if the token info contains an invalid limit. The token must then be treated as unusable.
-pub fn find_obstacle(
+pub fn find_unusable_reason(
     token: &TokenV1,
     usage: &UsageV1,
-    occasion: Occasion<'_>,
-) -> Result<Option<Obstacle>, InfoFault> {
-    let elsewhere = |realm: &RealmName| !token.realms.is_empty() && !token.realms.contains(realm);
-    if occasion.realm.is_some_and(elsewhere) {
-        return Ok(Some(Obstacle::RealmMismatch));
+    context: UsageContext<'_>,
+) -> Result<Option<UnusableReason>, InvalidTokenInfo> {
+    let is_other_realm = |realm: &RealmName| !token.realms.is_empty() && !token.realms.contains(realm);
+    if context.realm.is_some_and(is_other_realm) {
+        return Ok(Some(UnusableReason::RealmMismatch));
     }
     if !token.is_usable() {
-        return Ok(Some(Obstacle::Inactive));
+        return Ok(Some(UnusableReason::Inactive));
     }
-    if Lock::of(token.fail_count_max, usage, occasion.now) != Lock::Open {
-        return Ok(Some(Obstacle::Locked));
+    if Lock::of(token.fail_count_max, usage, context.now) != Lock::Unlocked {
+        return Ok(Some(UnusableReason::Locked));
     }
-    if !is_in_scope(&token.info, occasion.entry.token_scope())? {
-        return Ok(Some(Obstacle::OutOfScope));
+    if !is_in_scope(&token.info, context.entry.token_scope())? {
+        return Ok(Some(UnusableReason::OutOfScope));
     }
-    if date(&token.info, "validity_period_start")?.is_some_and(|start| occasion.now < start) {
-        return Ok(Some(Obstacle::NotYetValid));
+    if date(&token.info, "validity_period_start")?.is_some_and(|start| context.now < start) {
+        return Ok(Some(UnusableReason::NotYetValid));
     }
-    exceeded(token, usage, occasion.now)
+    exceeded(token, usage, context.now)
 }
 
-fn exceeded(token: &TokenV1, usage: &UsageV1, now: UnixMillis) -> Result<Option<Obstacle>, InfoFault> {
+fn exceeded(
+    token: &TokenV1,
+    usage: &UsageV1,
+    now: UnixMillis,
+) -> Result<Option<UnusableReason>, InvalidTokenInfo> {
     let reached =
         |max: Option<u64>, count: Option<u32>| max.is_some_and(|max| u64::from(count.unwrap_or(0)) >= max);
     let limits = UsageLimits::of(&token.info)?;
     if reached(limits.attempts, usage.count_auth) {
-        return Ok(Some(Obstacle::CountExceeded));
+        return Ok(Some(UnusableReason::CountExceeded));
     }
     if reached(limits.successes, usage.count_auth_success) {
-        return Ok(Some(Obstacle::SuccessCountExceeded));
+        return Ok(Some(UnusableReason::SuccessCountExceeded));
     }
     let expired = date(&token.info, "validity_period_end")?.is_some_and(|end| now > end);
-    Ok(expired.then_some(Obstacle::Expired))
+    Ok(expired.then_some(UnusableReason::Expired))
 }
 
 /// How many times a token may be used.
@@ -121,7 +125,7 @@ pub struct UsageLimits {
 
 impl UsageLimits {
     /// Reads the limits from the token info. Fails if one is not a number.
-    pub fn of(info: &TokenInfo) -> Result<Self, InfoFault> {
+    pub fn of(info: &TokenInfo) -> Result<Self, InvalidTokenInfo> {
         Ok(Self {
             attempts: token_info::limit(info, "count_auth_max")?,
             successes: token_info::limit(info, "count_auth_success_max")?,
@@ -149,8 +153,8 @@ pub fn count(counter: &mut Option<u32>) {
     *counter = Some(counter.unwrap_or(0).saturating_add(1));
 }
 
-fn date(info: &TokenInfo, key: &'static str) -> Result<Option<UnixMillis>, InfoFault> {
-    let fault = InfoFault { key, expected: "a date in the form DD/MM/YY HH:MM" };
+fn date(info: &TokenInfo, key: &'static str) -> Result<Option<UnixMillis>, InvalidTokenInfo> {
+    let fault = InvalidTokenInfo { key, expected: "a date in the form DD/MM/YY HH:MM" };
     match info.get(key) {
         None => Ok(None),
         Some(InfoValue::Text(text)) if text.trim().is_empty() => Ok(None),
@@ -170,13 +174,13 @@ struct Scope {
 ///
 /// # Errors
 /// Fails if `json` is not an object or `path` is not a list of strings.
-pub fn scope_paths(json: &str) -> Result<Vec<String>, InfoFault> {
-    serde_json::from_str::<Scope>(json)
-        .map(|scope| scope.path.unwrap_or_default())
-        .map_err(|_| InfoFault { key: "scope", expected: "a JSON object whose 'path' is a list of strings" })
+pub fn scope_paths(json: &str) -> Result<Vec<String>, InvalidTokenInfo> {
+    serde_json::from_str::<Scope>(json).map(|scope| scope.path.unwrap_or_default()).map_err(|_| {
+        InvalidTokenInfo { key: "scope", expected: "a JSON object whose 'path' is a list of strings" }
+    })
 }
 
-fn is_in_scope(info: &TokenInfo, area: &str) -> Result<bool, InfoFault> {
+fn is_in_scope(info: &TokenInfo, area: &str) -> Result<bool, InvalidTokenInfo> {
     let paths = match info.get("scope") {
         Some(InfoValue::Json(json) | InfoValue::Text(json)) if !json.is_empty() => scope_paths(json)?,
         _ => return Ok(true),
@@ -189,7 +193,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn scopes_name_path_segments() {
+    fn scope_restricts_entry_points() {
         let info = |json: &str| TokenInfo::from([("scope".into(), InfoValue::Json(json.into()))]);
         for (json, area, expected) in [
             (r#"{"path":["userservice"]}"#, "userservice", Some(true)),

@@ -7,13 +7,13 @@
 //!
 //! The lock state lives in the usage record's `info` map. Older nodes preserve these entries and keep the token locked.
 
-use crate::policy::value::LockEnds;
+use crate::policy::value::LockDuration;
 use std::sync::Arc;
 
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::pin::realms_concerned;
-use crate::decide::policies::{Who, known_owner, value};
+use crate::decide::pin::policy_realms;
+use crate::decide::policies::{PolicyTarget, resolve_owner, value};
 use crate::decision::Stop;
 use crate::policy::NO_REALM;
 use crate::policy::catalogue::authentication::LOCK_ENDS;
@@ -28,15 +28,15 @@ const COUNT: &str = "lock.count";
 
 /// Attempts allowed after a lock expires. Users who mistype an OTP, or enter one that has just expired, need a second
 /// attempt and sometimes a third.
-pub const TRIES: u32 = 3;
+pub const TRIES_AFTER_LOCK: u32 = 3;
 
 /// Maximum lock duration, unless a policy sets a longer initial one. A user attacked overnight can log in the next day.
-pub const LONGEST: u64 = 86_400;
+pub const LOCK_SECONDS_MAX: u64 = 86_400;
 
 /// Whether a token is locked, and until when.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lock {
-    Open,
+    Unlocked,
     /// Locked until this time.
     Until(UnixMillis),
     /// Locked until the fail counter is reset, or until a later login applies a policy that sets an expiry.
@@ -47,8 +47,8 @@ impl Lock {
     /// Returns the lock state of a token whose failure limit is `limit`.
     #[must_use]
     pub fn of(limit: u32, usage: &UsageV1, now: UnixMillis) -> Self {
-        if failures(limit, usage, now) < limit {
-            return Self::Open;
+        if effective_fail_count(limit, usage, now) < limit {
+            return Self::Unlocked;
         }
         match end(limit, usage) {
             Some(end) => Self::Until(end),
@@ -61,16 +61,16 @@ impl Lock {
     pub const fn end(self) -> Option<UnixMillis> {
         match self {
             Self::Until(end) => Some(end),
-            Self::Open | Self::UntilReset => None,
+            Self::Unlocked | Self::UntilReset => None,
         }
     }
 }
 
 /// Returns the effective fail counter. Once a lock has expired, it is a few attempts below the limit.
 #[must_use]
-pub fn failures(limit: u32, usage: &UsageV1, now: UnixMillis) -> u32 {
+pub fn effective_fail_count(limit: u32, usage: &UsageV1, now: UnixMillis) -> u32 {
     let has_ended = usage.fail_count >= limit && end(limit, usage).is_some_and(|end| end <= now);
-    if has_ended { limit.saturating_sub(TRIES) } else { usage.fail_count }
+    if has_ended { limit.saturating_sub(TRIES_AFTER_LOCK) } else { usage.fail_count }
 }
 
 /// Returns the stored expiry. A limit of zero locks the token permanently, regardless of any earlier expiry.
@@ -91,26 +91,26 @@ fn put_number(info: &mut TokenInfo, key: &str, number: u64) {
 
 /// Returns true if a usage info key holds lock state, which token lists display separately.
 #[must_use]
-pub fn is_memory(key: &str) -> bool {
+pub fn is_state_key(key: &str) -> bool {
     matches!(key, UNTIL | COUNT)
 }
 
 /// Returns the usage record with its effective fail counter. Every update must start from this.
 #[must_use]
 pub(crate) fn current(token: &TokenV1, mut usage: Arc<UsageV1>, now: UnixMillis) -> Arc<UsageV1> {
-    let failures = failures(token.fail_count_max, &usage, now);
+    let failures = effective_fail_count(token.fail_count_max, &usage, now);
     if failures != usage.fail_count {
-        let opened = Arc::make_mut(&mut usage);
-        opened.fail_count = failures;
-        opened.info.remove(UNTIL);
+        let unlocked = Arc::make_mut(&mut usage);
+        unlocked.fail_count = failures;
+        unlocked.info.remove(UNTIL);
     }
     usage
 }
 
 /// Returns true if [`clear`] would change anything.
 #[must_use]
-pub(crate) fn has_failed(usage: &UsageV1) -> bool {
-    usage.fail_count != 0 || usage.info.keys().any(|key| is_memory(key))
+pub(crate) fn has_failures(usage: &UsageV1) -> bool {
+    usage.fail_count != 0 || usage.info.keys().any(|key| is_state_key(key))
 }
 
 /// Clears all failures and locks. Called after a success, a manual reset or a new seed.
@@ -122,7 +122,7 @@ pub(crate) fn clear(usage: &mut UsageV1) {
 
 /// Records a failed attempt. `user` is the token's owner, if known. Policies are consulted only if this failure locks
 /// the token or its lock has no expiry.
-pub(crate) fn fail(
+pub(crate) fn record_failure(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
     (serial, token): (&Serial, &TokenV1),
@@ -142,34 +142,34 @@ pub(crate) fn fail(
     if end(limit, failed).is_some() {
         return Ok(());
     }
-    let Some(seconds) = first_lock(cx, user, (serial, token))? else { return Ok(()) };
+    let Some(seconds) = first_lock_seconds(cx, user, (serial, token))? else { return Ok(()) };
     let before = number(&failed.info, COUNT).unwrap_or(0);
-    let until = cx.facts.now.plus_seconds(length(seconds, before));
+    let until = cx.facts.now.plus_seconds(lock_seconds(seconds, before));
     put_number(&mut failed.info, UNTIL, until.0);
     put_number(&mut failed.info, COUNT, before.saturating_add(1));
-    cx.note(&format!("token {serial} is locked until {}", shown(until)));
+    cx.note(&format!("token {serial} is locked until {}", format_time(until)));
     Ok(())
 }
 
 /// Returns the lock duration in seconds, doubled for each of the `before` consecutive earlier locks.
-fn length(first: u64, before: u64) -> u64 {
+fn lock_seconds(first: u64, before: u64) -> u64 {
     let factor = 2_u64.saturating_pow(u32::try_from(before).unwrap_or(u32::MAX));
-    first.saturating_mul(factor).min(LONGEST.max(first))
+    first.saturating_mul(factor).min(LOCK_SECONDS_MAX.max(first))
 }
 
 /// Returns the duration of a token's first lock, from policies or else from the settings.
-fn first_lock(
+fn first_lock_seconds(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
     token: (&Serial, &TokenV1),
 ) -> Result<Option<u64>, Stop> {
     let configuration = cx.view.configuration();
-    let usual = configuration.settings.lock_ends();
-    if !configuration.policies.may_say(LOCK_ENDS.scope, LOCK_ENDS.name) {
-        return Ok(usual);
+    let configured = configuration.settings.lock_duration();
+    if !configuration.policies.may_set(LOCK_ENDS.scope, LOCK_ENDS.name) {
+        return Ok(configured);
     }
     match by_policy(cx, user, token) {
-        Ok(found) => Ok(found.map_or(usual, |LockEnds(seconds)| seconds)),
+        Ok(found) => Ok(found.map_or(configured, |LockDuration(seconds)| seconds)),
         // Failing the request would discard the recorded failure and allow unlimited guesses.
         Err(Stop::Refuse(refusal)) => {
             cx.note(&refusal.to_string());
@@ -187,22 +187,22 @@ fn by_policy(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
     (serial, token): (&Serial, &TokenV1),
-) -> Result<Option<LockEnds>, Stop> {
+) -> Result<Option<LockDuration>, Stop> {
     if let Some(user) = user {
-        return value(cx, &LOCK_ENDS, Who::user(user));
+        return value(cx, &LOCK_ENDS, PolicyTarget::user(user));
     }
     if token.owner.is_some() {
-        return match known_owner(cx, token)? {
-            Some(owner) => value(cx, &LOCK_ENDS, Who::user(&owner)),
-            None => Ok(Some(LockEnds(None))),
+        return match resolve_owner(cx, token)? {
+            Some(owner) => value(cx, &LOCK_ENDS, PolicyTarget::user(&owner)),
+            None => Ok(Some(LockDuration(None))),
         };
     }
-    let mut realms = realms_concerned(cx, std::slice::from_ref(serial));
+    let mut realms = policy_realms(cx, std::slice::from_ref(serial));
     if realms.is_empty() {
         realms.push(RealmName::from(NO_REALM));
     }
     for realm in &realms {
-        if let Some(found) = value(cx, &LOCK_ENDS, Who::realm(realm))? {
+        if let Some(found) = value(cx, &LOCK_ENDS, PolicyTarget::realm(realm))? {
             return Ok(Some(found));
         }
     }
@@ -210,6 +210,6 @@ fn by_policy(
 }
 
 /// Formats a time for the audit log.
-fn shown(at: UnixMillis) -> String {
+fn format_time(at: UnixMillis) -> String {
     at.format("%F %T UTC")
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::resolver::load;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
-use crate::decide::rights::granted;
+use crate::decide::rights::granted_realms;
 use crate::decide::stored::settings::{remove_setting, set_plain, stamp};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::required;
@@ -79,8 +79,8 @@ fn views(configuration: &Configuration) -> Vec<RealmView> {
 }
 
 /// Returns the matching realm, or all realms if there is none, as LinOTP does.
-fn fitting_or_all(all: Vec<RealmView>, fits: impl Fn(&RealmView) -> bool) -> Vec<RealmView> {
-    match all.iter().find(|realm| fits(realm)) {
+fn matching_or_all(all: Vec<RealmView>, predicate: impl Fn(&RealmView) -> bool) -> Vec<RealmView> {
+    match all.iter().find(|realm| predicate(realm)) {
         Some(one) => vec![one.clone()],
         None => all,
     }
@@ -89,25 +89,25 @@ fn fitting_or_all(all: Vec<RealmView>, fits: impl Fn(&RealmView) -> bool) -> Vec
 impl Request for GetRealms {
     type Reply = Vec<RealmView>;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<RealmView>, Stop> {
         cx.audit.success = true;
-        let wanted = self.realm.as_deref().map(RealmName::folded);
+        let requested = self.realm.as_deref().map(RealmName::normalized);
         let all = views(&cx.view.configuration());
-        Ok(fitting_or_all(all, |realm| wanted.as_ref() == Some(&realm.name)))
+        Ok(matching_or_all(all, |realm| requested.as_ref() == Some(&realm.name)))
     }
 }
 
 impl Request for GetDefaultRealm {
     type Reply = Vec<RealmView>;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<RealmView>, Stop> {
         cx.audit.success = true;
         let all = views(&cx.view.configuration());
-        Ok(fitting_or_all(all, |realm| realm.default))
+        Ok(matching_or_all(all, |realm| realm.default))
     }
 }
 
@@ -126,7 +126,7 @@ impl Request for SetRealm {
         cx.audit.info = list.into();
         let configuration = cx.view.configuration();
         let resolvers = resolvers(&configuration, list)?;
-        refuse_lock_out(cx, &name, &resolvers)?;
+        check_lockout(cx, &name, &resolvers)?;
         for spec in resolvers.iter().filter(|spec| !is_local_admins(spec)) {
             if let Some(source) = configuration.sources.get(spec) {
                 load(cx, source.clone())?;
@@ -167,7 +167,7 @@ fn resolvers(configuration: &Configuration, list: &str) -> Result<Vec<ResolverSp
 ///
 /// The admin realm must keep the local administrators, who can log in even if every other resolver is down or empty.
 /// Administrators also cannot remove the resolver that authenticated them from their own realm.
-fn refuse_lock_out(cx: &Context<'_>, name: &RealmName, resolvers: &[ResolverSpec]) -> Result<(), Refusal> {
+fn check_lockout(cx: &Context<'_>, name: &RealmName, resolvers: &[ResolverSpec]) -> Result<(), Refusal> {
     if name.as_str() == ADMIN_REALM && !resolvers.iter().any(is_local_admins) {
         return Err(Refusal::Other(format!(
             "realm {name} must include the resolver {LOCAL_ADMIN_RESOLVER}; otherwise you would lock yourself out \
@@ -178,9 +178,9 @@ fn refuse_lock_out(cx: &Context<'_>, name: &RealmName, resolvers: &[ResolverSpec
     if admin.realm != name.as_str() || resolvers.contains(&admin.resolver) {
         return Ok(());
     }
-    let own = name_of(&admin.resolver);
+    let own_resolver = name_of(&admin.resolver);
     Err(Refusal::Other(format!(
-        "the resolver {own} cannot be removed from {name}: you would lock yourself out"
+        "the resolver {own_resolver} cannot be removed from {name}: you would lock yourself out"
     )))
 }
 
@@ -190,7 +190,7 @@ impl Request for DelRealm {
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        let name = RealmName::folded(required(self.realm.as_deref(), "realm")?);
+        let name = RealmName::normalized(required(self.realm.as_deref(), "realm")?);
         cx.audit.realm = name.as_str().into();
         if name.as_str() == ADMIN_REALM {
             return Err(Refusal::Other(format!("the admin realm {name} cannot be deleted")).into());
@@ -199,12 +199,12 @@ impl Request for DelRealm {
         if !configuration.realms.contains_key(&name) {
             return Ok(false);
         }
-        let granted = granted(cx, &[MANAGE_TOKEN.name])?;
+        let granted = granted_realms(cx, &[MANAGE_TOKEN.name])?;
         for key in cx.view.index(&IndexKey::TokensInRealm(name.clone())) {
             let Key::Token(serial) = key else { continue };
             change_token(cx, &serial, |token| token.realms.retain(|realm| *realm != name));
             if let Some(token) = cx.view.token(&serial) {
-                granted.lets_place(MANAGE_TOKEN.name, &token.realms)?;
+                granted.check_realmless(MANAGE_TOKEN.name, &token.realms)?;
             }
         }
         if configuration.settings.default_realm().as_ref() == Some(&name) {
@@ -223,7 +223,7 @@ impl Request for SetDefaultRealm {
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        let name = RealmName::folded(self.realm.as_deref().unwrap_or_default());
+        let name = RealmName::normalized(self.realm.as_deref().unwrap_or_default());
         cx.audit.realm = name.as_str().into();
         if name.as_str().is_empty() {
             remove_setting(cx, DEFAULT_REALM);
@@ -305,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn realms_that_cannot_work_are_refused() {
+    fn rejects_invalid_realms() {
         let mut state = TestState::with_users();
         state.unavailable.insert(TestState::spec("guests"));
         let table = [
@@ -369,7 +369,7 @@ mod tests {
     }
 
     #[test]
-    fn a_deleted_realm_leaves_tokens_and_default() {
+    fn deleting_a_realm_updates_tokens_and_the_default() {
         let mut state = TestState::with_users();
         add_admins(&mut state);
         add_token(&mut state, "H1", Some(("staff", "u1")), &["corp", "lab"]);

@@ -1,12 +1,12 @@
 //! Resolver definitions.
 
 mod change;
+mod connection_test;
 mod draft;
 mod field;
 mod import;
-mod owners;
+mod migrate;
 mod parameters;
-mod test;
 
 use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, spec, type_name};
 use std::collections::BTreeMap;
@@ -21,15 +21,15 @@ use crate::user::{ResolverName, ResolverSpec};
 
 pub use self::change::SetResolver;
 pub(crate) use self::change::load;
-pub use self::draft::{Draft, Sample};
-pub(crate) use self::field::Field;
+pub use self::connection_test::{TestResolver, TestResolverReply};
+pub use self::draft::{TestResolverDraft, UserSample};
+pub(crate) use self::field::ResolverField;
 pub use self::import::{ImportUsers, stored_users};
-pub use self::owners::{MigrateResolver, Migrated};
-pub use self::test::{TestResolver, Tested};
+pub use self::migrate::{MigrateResolver, MigrationSummary};
 
-fn is_name(text: &str) -> bool {
-    let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-');
-    text.chars().count() >= 4 && text.chars().all(legal)
+fn is_valid_name(text: &str) -> bool {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-');
+    text.chars().count() >= 4 && text.chars().all(is_allowed)
 }
 
 /// `system/getResolvers`: all definitions by name.
@@ -73,7 +73,10 @@ impl ResolverView {
         let kind = type_name(resolver.kind);
         let admin = name.as_str() == LOCAL_ADMIN_RESOLVER;
         let first = resolver.parameters.keys().next().map_or("readonly", |key| key);
-        let shown = resolver.parameters.iter().map(|(key, parameter)| (key.to_string(), shown(parameter)));
+        let shown = resolver
+            .parameters
+            .iter()
+            .map(|(key, parameter)| (key.to_string(), display_parameter(parameter)));
         Self {
             name: name.to_string(),
             kind,
@@ -88,7 +91,7 @@ impl ResolverView {
 }
 
 /// Formats a parameter for display. Secrets become empty strings.
-pub(crate) fn shown(parameter: &Parameter) -> String {
+pub(crate) fn display_parameter(parameter: &Parameter) -> String {
     match parameter {
         Parameter::Plain(text) => text.to_string(),
         Parameter::Secret(_) => String::new(),
@@ -98,7 +101,7 @@ pub(crate) fn shown(parameter: &Parameter) -> String {
 impl Request for GetResolvers {
     type Reply = Vec<ResolverView>;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<ResolverView>, Stop> {
         cx.audit.success = true;
@@ -111,7 +114,7 @@ impl Request for GetResolver {
     /// `None` for an unknown name, which is not an error.
     type Reply = Option<ResolverView>;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Option<ResolverView>, Stop> {
         let Some(name) = self.resolver.as_deref() else {

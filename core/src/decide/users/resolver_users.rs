@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::resolver::{GetResolvers, ResolverView};
 use super::userlist::ListedUser;
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{Identified, UserLookup, UserParams, search_users, user_by_id};
+use crate::decide::directory::user::{UserLookup, UserParams, UserResolution, search_users, user_by_id};
 use crate::decide::rights::require_user;
 use crate::decision::{Refusal, Stop};
 use crate::facts::SearchTerm;
@@ -36,10 +36,10 @@ pub struct ResolverUser {
 pub struct ListResolvers;
 
 /// Returns a resolver's spec after checking that the caller may list its users.
-fn visible(cx: &mut Context<'_>, resolver: &str) -> Result<ResolverSpec, Stop> {
+fn authorized_spec(cx: &mut Context<'_>, resolver: &str) -> Result<ResolverSpec, Stop> {
     cx.audit.info = resolver.into();
     let named = UserParams { res_conf: Some(resolver.to_owned()), ..UserParams::default() };
-    require_user(cx, &admin::USERLIST, &named, &Identified::NoUser)?;
+    require_user(cx, &admin::USERLIST, &named, &UserResolution::NoUser)?;
     let configuration = cx.view.configuration();
     match configuration.resolvers.get(&ResolverName::from(resolver)) {
         Some(record) => Ok(spec(record.kind, resolver)),
@@ -47,7 +47,7 @@ fn visible(cx: &mut Context<'_>, resolver: &str) -> Result<ResolverSpec, Stop> {
     }
 }
 
-fn silent(resolver: &str) -> Refusal {
+fn unavailable_error(resolver: &str) -> Refusal {
     Refusal::Other(format!("resolver {resolver} is unavailable"))
 }
 
@@ -56,9 +56,9 @@ impl Request for ResolverUsers {
     type Reply = Vec<ListedUser>;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<ListedUser>, Stop> {
-        let spec = visible(cx, &self.resolver)?;
+        let spec = authorized_spec(cx, &self.resolver)?;
         let found = search_users(cx, &spec, &self.terms)?;
-        let found = found.ok_or_else(|| silent(&self.resolver))?;
+        let found = found.ok_or_else(|| unavailable_error(&self.resolver))?;
         cx.audit.success = true;
         Ok(found.into_iter().map(|entry| ListedUser { resolver: spec.clone(), entry }).collect())
     }
@@ -68,7 +68,7 @@ impl Request for ResolverUser {
     type Reply = ListedUser;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ListedUser, Stop> {
-        let spec = visible(cx, &self.resolver)?;
+        let spec = authorized_spec(cx, &self.resolver)?;
         let owner = Owner { resolver: spec.clone(), user_id: UserId::from(self.user_id.as_str()) };
         match user_by_id(cx, &owner)? {
             UserLookup::Entry(entry) => {
@@ -77,7 +77,7 @@ impl Request for ResolverUser {
                 Ok(ListedUser { resolver: spec, entry: Arc::clone(&entry) })
             }
             UserLookup::Absent => Err(Refusal::UnknownUser(self.user_id.clone()).into()),
-            UserLookup::Unavailable => Err(silent(&self.resolver).into()),
+            UserLookup::Unavailable => Err(unavailable_error(&self.resolver).into()),
         }
     }
 }
@@ -85,7 +85,7 @@ impl Request for ResolverUser {
 impl Request for ListResolvers {
     type Reply = Vec<(ResolverView, Vec<RealmName>)>;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let resolvers = GetResolvers.decide(cx)?;
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn the_right_is_that_in_a_realm_with_the_resolver() {
+    fn requires_permission_in_a_realm_of_the_resolver() {
         let mut state = TestState::with_users();
         state.caller.administrator = Some(root());
         add_policy(&mut state, "p", "admin", "userlist", "lab");

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{Identified, UserParams, search_users};
+use crate::decide::directory::user::{UserParams, UserResolution, search_users};
 use crate::decide::rights::require_user;
 use crate::decision::Stop;
 use crate::facts::SearchTerm;
@@ -37,7 +37,7 @@ impl Request for UserList {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<ListedUser>, Stop> {
         let configuration = cx.view.configuration();
-        require_user(cx, &admin::USERLIST, &self.user, &Identified::NoUser)?;
+        require_user(cx, &admin::USERLIST, &self.user, &UserResolution::NoUser)?;
         let mut listed = Vec::new();
         for spec in self.resolvers(cx, &configuration) {
             let users = search_users(cx, &spec, &self.terms)?.unwrap_or_default();
@@ -54,7 +54,7 @@ impl UserList {
         let named = self.user.realm().or_else(|| parsed.and_then(|parsed| parsed.realm));
         let resolver = self.user.resolver();
         let realm = match named {
-            Some(name) => Some(RealmName::folded(name)),
+            Some(name) => Some(RealmName::normalized(name)),
             None => configuration.settings.default_realm(),
         };
         cx.audit.user = parsed.map_or("", |parsed| parsed.login).into();
@@ -71,16 +71,17 @@ impl UserList {
                 continue;
             }
             for spec in &realm.resolvers {
-                let wanted = resolver.is_none_or(|wanted| wanted.eq_ignore_ascii_case(name_of(spec)));
-                if wanted && !chosen.contains(spec) {
+                let requested =
+                    resolver.is_none_or(|requested| requested.eq_ignore_ascii_case(name_of(spec)));
+                if requested && !chosen.contains(spec) {
                     chosen.push(spec.clone());
                 }
             }
         }
         // Allow inspecting a new resolver before it is added to a realm.
-        if let (true, None, Some(wanted)) = (chosen.is_empty(), named, resolver) {
+        if let (true, None, Some(requested)) = (chosen.is_empty(), named, resolver) {
             let all = configuration.resolvers.iter();
-            let named = all.filter(|(name, _)| wanted.eq_ignore_ascii_case(name.as_str()));
+            let named = all.filter(|(name, _)| requested.eq_ignore_ascii_case(name.as_str()));
             chosen.extend(named.map(|(name, record)| spec(record.kind, name.as_str())));
         }
         chosen
@@ -146,7 +147,7 @@ mod tests {
 
     /// `ü` is either U+00FC or U+0075 U+0308 (Unicode Standard Annex 15), and databases do not normalize.
     #[test]
-    fn letters_are_searched_in_both_spellings() {
+    fn searches_both_unicode_normal_forms() {
         let (one, two) = ("m\u{fc}*", "mu\u{308}*");
         for typed in [one, two] {
             let mut state = TestState::with_users();
@@ -161,7 +162,7 @@ mod tests {
                 })
                 .collect();
             assert_eq!(asked, [term(one), term(two)]);
-            assert_eq!((state.asked_at_once, listed.len()), (2, 2), "duplicates are removed");
+            assert_eq!((state.max_concurrent_questions, listed.len()), (2, 2), "duplicates are removed");
         }
     }
 
@@ -183,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn a_dead_resolver_ends_only_its_own_part() {
+    fn unavailable_resolver_does_not_fail_the_list() {
         let mut state = TestState::with_users();
         state.unavailable.insert(TestState::spec("guests"));
         let listed = state.run(&list("", "*", "")).unwrap();

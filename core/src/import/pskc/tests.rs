@@ -1,6 +1,6 @@
 //! The examples of RFC 6030, figures 2, 6 and 7.
 
-use super::super::shown;
+use super::super::summarize;
 use data_encoding::BASE64;
 
 use super::*;
@@ -91,7 +91,7 @@ fn key() -> Protection {
 }
 
 #[track_caller]
-fn problem(text: &str, protection: &Protection) -> String {
+fn first_error(text: &str, protection: &Protection) -> String {
     match parse(text, protection, false) {
         Err(problem) => problem.to_string(),
         Ok(parsed) => parsed.failed.first().unwrap().to_string(),
@@ -101,41 +101,41 @@ fn problem(text: &str, protection: &Protection) -> String {
 #[test]
 fn plain_secrets_are_read() {
     let parsed = parse(PLAIN, &Protection::Plain, false).unwrap();
-    assert_eq!(shown(&parsed), [format!("3 hmac 987654321 {SEED} len=8 count=42 desc=imported")]);
+    assert_eq!(summarize(&parsed), [format!("3 hmac 987654321 {SEED} len=8 count=42 desc=imported")]);
     let without_device = PLAIN
         .replace("<SerialNo>987654321</SerialNo>", "")
         .replace("<Manufacturer>Manufacturer</Manufacturer>", "");
     let parsed = parse(&without_device, &Protection::Plain, false).unwrap();
-    assert!(shown(&parsed)[0].contains("hmac 12345678 "), "{:?}", shown(&parsed));
+    assert!(summarize(&parsed)[0].contains("hmac 12345678 "), "{:?}", summarize(&parsed));
 }
 
 #[test]
 fn secrets_encrypted_with_a_key_are_read() {
     let expected = [format!("11 totp 987654321 {SEED} len=8 hash=sha256 step=60 desc=imported")];
-    assert_eq!(shown(&parse(&by_key(), &key(), false).unwrap()), expected);
+    assert_eq!(summarize(&parse(&by_key(), &key(), false).unwrap()), expected);
     let wrong = Protection::Key(SecretText::from("12345678901234567890123456789013"));
-    assert!(problem(&by_key(), &wrong).contains("The MAC value for 987654321 does not fit"));
-    assert!(problem(&by_key(), &Protection::Plain).contains("is encrypted"));
-    assert!(problem(&by_key(), &Protection::Key(SecretText::from("xyz"))).contains("not hexadecimal"));
-    assert!(problem(&by_key(), &Protection::Key(SecretText::from("1234"))).contains("16, 24 or 32"));
-    assert!(problem(&by_key(), &Protection::Password(SecretText::from("qwerty"))).contains("with a key"));
+    assert!(first_error(&by_key(), &wrong).contains("The MAC value for 987654321 does not fit"));
+    assert!(first_error(&by_key(), &Protection::Plain).contains("is encrypted"));
+    assert!(first_error(&by_key(), &Protection::Key(SecretText::from("xyz"))).contains("not hexadecimal"));
+    assert!(first_error(&by_key(), &Protection::Key(SecretText::from("1234"))).contains("16, 24 or 32"));
+    assert!(first_error(&by_key(), &Protection::Password(SecretText::from("qwerty"))).contains("with a key"));
 }
 
 #[test]
 fn secrets_encrypted_with_a_password_are_read() {
     let qwerty = Protection::Password(SecretText::from("qwerty"));
-    assert!(shown(&parse(&by_password(), &qwerty, false).unwrap())[0].contains(SEED));
+    assert!(summarize(&parse(&by_password(), &qwerty, false).unwrap())[0].contains(SEED));
     let wrong = Protection::Password(SecretText::from("qwertz"));
-    assert!(problem(&by_password(), &wrong).contains("does not fit"));
+    assert!(first_error(&by_password(), &wrong).contains("does not fit"));
     for bad in ["short", &"x".repeat(65), "passwörd"] {
         let bad = Protection::Password(SecretText::from(bad));
-        assert!(problem(&by_password(), &bad).contains("6 to 64 ASCII"));
+        assert!(first_error(&by_password(), &bad).contains("6 to 64 ASCII"));
     }
-    assert!(problem(&by_password(), &key()).contains("with a password"));
+    assert!(first_error(&by_password(), &key()).contains("with a password"));
     let slow = by_password().replace(">1000<", ">1000000000<");
-    assert!(problem(&slow, &qwerty).contains("out of bounds"));
+    assert!(first_error(&slow, &qwerty).contains("out of bounds"));
     let other = by_password().replace("#pbkdf2", "#scrypt");
-    assert!(problem(&other, &qwerty).contains("not pbkdf2"));
+    assert!(first_error(&other, &qwerty).contains("not pbkdf2"));
 }
 
 /// Generated with Python's `hashlib.pbkdf2_hmac("sha256", …)` and `openssl enc -aes-256-cbc`.
@@ -156,9 +156,9 @@ fn longer_keys_and_other_hashes_are_read() {
         )
         .replace("LP6xMvjtypbfT9PdkJhBZ+D6O4w=", "HAa8vfTNL244oZlBgvZoiLJ/eaQ=");
     let qwerty = Protection::Password(SecretText::from("qwerty"));
-    assert!(shown(&parse(&text, &qwerty, false).unwrap())[0].contains(SEED));
+    assert!(summarize(&parse(&text, &qwerty, false).unwrap())[0].contains(SEED));
     let unknown = text.replace("hmac-sha256\"/>", "hmac-md5\"/>");
-    assert!(problem(&unknown, &qwerty).contains("'hmac-md5' is not supported"));
+    assert!(first_error(&unknown, &qwerty).contains("'hmac-md5' is not supported"));
 }
 
 /// As in the first example of RFC 6030.
@@ -167,12 +167,12 @@ fn a_key_without_parameters_has_six_digits() {
     let parameters =
         "<AlgorithmParameters><ResponseFormat Length=\"8\" Encoding=\"DECIMAL\"/></AlgorithmParameters>";
     let parsed = parse(&PLAIN.replace(parameters, ""), &Protection::Plain, false).unwrap();
-    assert_eq!(shown(&parsed), [format!("3 hmac 987654321 {SEED} len=6 count=42 desc=imported")]);
+    assert_eq!(summarize(&parsed), [format!("3 hmac 987654321 {SEED} len=6 count=42 desc=imported")]);
 }
 
 /// Checks the intermediate keys, which do not appear in the parsed rows.
 #[test]
-fn derived_keys_and_mac_keys_are_right() {
+fn derived_and_mac_keys_match_vectors() {
     let hex = |text: &str| HEXLOWER.decode(text.as_bytes()).unwrap();
     let derived = pbkdf2::with_sha1(b"qwerty", &hex("123eff3c4a72129c"), 1000, 16);
     assert_eq!(HEXLOWER.encode(&derived), "651e63cd57008476af1ff6422cd02e41");
@@ -194,7 +194,7 @@ fn derived_keys_and_mac_keys_are_right() {
         ),
     ] {
         let plain = decrypt(&key, &BASE64.decode(cipher.as_bytes()).unwrap()).unwrap();
-        assert_eq!(HEXLOWER.encode(unpadded(&plain)), mac_key);
+        assert_eq!(HEXLOWER.encode(strip_padding(&plain)), mac_key);
     }
 }
 
@@ -212,11 +212,11 @@ fn card_with_a_suite_is_read() {
     let key = Protection::Key(SecretText::from("4A057F6AB6FCB57AB5408E46A9835E68"));
     let expected = "11 ocra2 987654321 ec63936268e7e86637e72c81d0a54e3b649754c8 suite=OCRA-1:HOTP-SHA1-6:QN08 \
                     desc=imported";
-    assert_eq!(shown(&parse(&text, &key, false).unwrap()), [expected]);
+    assert_eq!(summarize(&parse(&text, &key, false).unwrap()), [expected]);
 }
 
 #[test]
-fn what_is_not_supported_is_named() {
+fn errors_name_the_unsupported_feature() {
     let changed = |from: &str, to: &str| by_key().replace(from, to);
     for (text, expected) in [
         (changed("#hmac-sha1", "#hmac-sha256"), "not hmac-sha1"),
@@ -230,7 +230,7 @@ fn what_is_not_supported_is_named() {
         (changed("pskc:KeyPackage", "pskc:Other"), "no KeyPackage"),
         (changed("pskc:KeyContainer", "pskc:Other"), "not KeyContainer"),
     ] {
-        let message = problem(&text, &key());
+        let message = first_error(&text, &key());
         assert!(message.contains(expected), "{message}");
     }
     let both = PLAIN.replace(
@@ -240,7 +240,7 @@ fn what_is_not_supported_is_named() {
     );
     assert_eq!(parse(&both, &Protection::Plain, false).unwrap().skipped.len(), 1);
     let broken = PLAIN.replace("MTIz", "M!Iz");
-    assert_eq!(problem(&broken, &Protection::Plain), "line 6: Data/Secret/PlainValue is not base64");
+    assert_eq!(first_error(&broken, &Protection::Plain), "line 6: Data/Secret/PlainValue is not base64");
 }
 
 #[test]
@@ -254,7 +254,7 @@ fn serials_are_checked_on_request() {
 }
 
 #[test]
-fn feitian_has_its_own_names() {
+fn parses_feitian_element_names() {
     let text = PLAIN
         .replace("KeyPackage", "Device")
         .replace("<Key Id=", "<Key KeyId=")
@@ -264,5 +264,5 @@ fn feitian_has_its_own_names() {
         )
         .replace("KeyContainer", "keyContainer");
     let parsed = parse_feitian(&text).unwrap();
-    assert_eq!(shown(&parsed), [format!("3 totp 987654321 {SEED} len=8 count=42 desc=imported")]);
+    assert_eq!(summarize(&parsed), [format!("3 totp 987654321 {SEED} len=8 count=42 desc=imported")]);
 }

@@ -1,12 +1,12 @@
 //! Scope `authentication`: how users are authenticated.
 
-use super::Values::{OneOf, Parts, Within};
+use super::AllowedValues::{ListOf, OneOf, Within};
 use super::actions;
 use crate::policy::scope::Scope::Authentication;
 use crate::policy::value::AuthCache;
-use crate::policy::value::LockEnds;
+use crate::policy::value::LockDuration;
 use crate::policy::value::OtpPinMode;
-use crate::policy::value::Words;
+use crate::policy::value::WordList;
 
 type Text = Box<str>;
 
@@ -34,7 +34,7 @@ actions! { DEFINITIONS in Authentication;
     /// The URL that receives rollout confirmations from OCRA2 apps. Add more URLs as `qrtanurl_init.<id>`.
     QRTANURL_INIT: Text = "qrtanurl_init";
     /// Space-separated token types for which clients receive offline authentication data.
-    SUPPORT_OFFLINE: Words = "support_offline", Parts(&["qr", "u2f", "forward", "fido2", "hmac"]);
+    SUPPORT_OFFLINE: WordList = "support_offline", ListOf(&["qr", "u2f", "forward", "fido2", "hmac"]);
     /// How long and how many times a client may reuse the PIN and OTP of a successful login, such as 10s/2. The maximum
     /// is one day.
     AUTH_CACHE: AuthCache = "auth_cache";
@@ -42,7 +42,7 @@ actions! { DEFINITIONS in Authentication;
     /// unlocking.
     ///
     /// The duration doubles with each consecutive lock, up to one day.
-    LOCK_ENDS: LockEnds = "lock_ends";
+    LOCK_ENDS: LockDuration = "lock_ends";
     /// A token that has reached its usage limit or the end of its validity is disabled at the next attempt.
     DISABLE_ON_AUTHENTICATION_EXCEED: bool = "disable_on_authentication_exceed";
     /// A token that has reached its usage limit or the end of its validity is deleted at the next attempt.
@@ -50,7 +50,7 @@ actions! { DEFINITIONS in Authentication;
     /// Forward tokens do not change their target's fail counter.
     NO_FAILCOUNTER_FORWARDING: bool = "forwardtoken:no_failcounter_forwarding";
     /// Whether FIDO2 authenticators verify their user at login: required, preferred or discouraged.
-    FIDO2_USER_VERIFICATION: Words = "fido2_user_verification_requirement",
+    FIDO2_USER_VERIFICATION: WordList = "fido2_user_verification_requirement",
         OneOf(&["required", "preferred", "discouraged"]);
 }
 
@@ -105,7 +105,7 @@ actions! { APPS in Authentication;
     PUSHTOKEN_CHALLENGE_URL: Text = "pushtoken_challenge_callback_url";
     /// How users confirm a login in the privacyIDEA Authenticator: by picking one of three buttons (presence), with a
     /// single tap (plain), or by typing a code from the phone (code), which suits VPNs.
-    PUSH_CONFIRMATION: Words = "push_confirmation", OneOf(&["presence", "plain", "code"]);
+    PUSH_CONFIRMATION: WordList = "push_confirmation", OneOf(&["presence", "plain", "code"]);
     /// How many seconds a login waits for confirmation, for clients that cannot poll.
     PUSH_WAIT: i64 = "push_wait", Within(0, 60);
     /// A push token is disabled when its owner reports a login attempt as fraudulent.

@@ -1,9 +1,9 @@
 //! Scope `enrollment`: properties of new tokens and limits on their number.
 
-use super::Values::{OneOf, Parts, Within};
+use super::AllowedValues::{ListOf, OneOf, Within};
 use super::{Action, actions, family};
 use crate::policy::scope::Scope::Enrollment;
-use crate::policy::value::{IntOrDuration, Words};
+use crate::policy::value::{IntOrDuration, WordList};
 
 type Text = Box<str>;
 
@@ -51,7 +51,7 @@ actions! { DEFINITIONS in Enrollment;
 
 actions! { AUTHENTICATORS in Enrollment;
     /// The app for new push tokens: linotp, which requires a push provider, or privacyidea, which does not.
-    PUSH_APP: Words = "push_app", OneOf(&["linotp", "privacyidea"]);
+    PUSH_APP: WordList = "push_app", OneOf(&["linotp", "privacyidea"]);
     /// The app id of U2F tokens.
     U2F_APP_ID: Text = "u2f_app_id";
     /// The origins that may use the app id, separated by semicolons.
@@ -63,15 +63,15 @@ actions! { AUTHENTICATORS in Enrollment;
     FIDO2_RP_NAME: Text = "fido2_rp_name";
     /// The attestation requested from FIDO2 authenticators. Defaults to direct if the allowed models are restricted,
     /// otherwise none.
-    FIDO2_ATTESTATION: Words = "fido2_attestation_conveyance", OneOf(&["direct", "indirect", "none", "enterprise"]);
+    FIDO2_ATTESTATION: WordList = "fido2_attestation_conveyance", OneOf(&["direct", "indirect", "none", "enterprise"]);
     /// Whether FIDO2 authenticators verify their user at enrollment.
-    FIDO2_USER_VERIFICATION: Words = "fido2_user_verification_requirement",
+    FIDO2_USER_VERIFICATION: WordList = "fido2_user_verification_requirement",
         OneOf(&["required", "preferred", "discouraged"]);
     /// Whether the credential is kept on the FIDO2 authenticator.
-    FIDO2_RESIDENT_KEY: Words = "fido2_resident_key_requirement", OneOf(&["required", "preferred", "discouraged"]);
+    FIDO2_RESIDENT_KEY: WordList = "fido2_resident_key_requirement", OneOf(&["required", "preferred", "discouraged"]);
     /// Space-separated types of FIDO2 authenticator that browsers offer first.
-    FIDO2_AUTHENTICATOR_TYPES: Words = "fido2_authenticator_types",
-        Parts(&["client-device", "security-key", "hybrid"]);
+    FIDO2_AUTHENTICATOR_TYPES: WordList = "fido2_authenticator_types",
+        ListOf(&["client-device", "security-key", "hybrid"]);
     /// Space-separated additional origins where passkeys may be used, such as `https://portal.example.net`.
     FIDO2_ORIGINS: Text = "fido2_origins";
     /// Space-separated AAGUIDs of FIDO2 authenticators that may be enrolled. AAGUIDs are not verified, so this prevents

@@ -1,6 +1,6 @@
 //! Scope `selfservice`: what users may do with their own tokens. Everything is denied unless a policy allows it.
 
-use super::Values::{OneOf, Within};
+use super::AllowedValues::{OneOf, Within};
 use super::{actions, family};
 use crate::policy::scope::Scope::Selfservice;
 use crate::policy::value::IntOrDuration;

@@ -4,13 +4,13 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use ipnet::IpNet;
 
-use super::{Class, entries, negation};
+use super::{Specificity, entries, split_negation};
 
 /// Addresses and networks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClientCondition {
-    everywhere: bool,
-    nowhere: bool,
+    matches_all: bool,
+    excludes_all: bool,
     networks: Vec<(bool, IpNet)>,
 }
 
@@ -40,10 +40,10 @@ impl ClientCondition {
     pub fn parse(text: &str) -> Result<Self, InvalidClient> {
         let mut condition = Self::default();
         for entry in entries(text, ',') {
-            let (negated, text) = negation(entry);
+            let (negated, text) = split_negation(entry);
             match (negated, text) {
-                (false, "*") => condition.everywhere = true,
-                (true, "*") => condition.nowhere = true,
+                (false, "*") => condition.matches_all = true,
+                (true, "*") => condition.excludes_all = true,
                 (_, text) => {
                     let network = network(text).ok_or_else(|| InvalidClient(entry.into()))?;
                     condition.networks.push((negated, network));
@@ -55,11 +55,11 @@ impl ClientCondition {
 
     /// Matches a client address. A `*` takes priority over exclusions, and all networks are equally specific.
     #[must_use]
-    pub fn class(&self, client: IpAddr) -> Option<Class> {
-        if self.everywhere {
-            return Some(Class::Wildcard);
+    pub fn specificity(&self, client: IpAddr) -> Option<Specificity> {
+        if self.matches_all {
+            return Some(Specificity::Wildcard);
         }
-        if self.nowhere {
+        if self.excludes_all {
             return None;
         }
         let mut class = None;
@@ -70,7 +70,7 @@ impl ClientCondition {
             if *negated {
                 return None;
             }
-            class = Some(Class::Exact);
+            class = Some(Specificity::Exact);
         }
         class
     }
@@ -81,14 +81,14 @@ mod tests {
     use super::*;
 
     #[track_caller]
-    fn check(text: &str, client: &str, expected: Option<Class>) {
+    fn check(text: &str, client: &str, expected: Option<Specificity>) {
         let condition = ClientCondition::parse(text).unwrap();
-        assert_eq!(condition.class(client.parse().unwrap()), expected, "{text} on {client}");
+        assert_eq!(condition.specificity(client.parse().unwrap()), expected, "{text} on {client}");
     }
 
     #[test]
     fn clients_match_by_address_or_network_unless_excluded() {
-        let (exact, wildcard) = (Some(Class::Exact), Some(Class::Wildcard));
+        let (exact, wildcard) = (Some(Specificity::Exact), Some(Specificity::Wildcard));
         let networks = "192.168.0.0/16, -192.168.17.15, !192.168.16.0/24";
         check(networks, "192.168.12.13", exact);
         check(networks, "192.168.17.15", None);
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_network_is_refused() {
+    fn rejects_invalid_networks() {
         for text in [
             "10.1",
             "10.*",

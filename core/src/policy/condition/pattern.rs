@@ -24,17 +24,17 @@ pub struct InvalidPattern {
 pub struct Pattern {
     /// The pattern always matches its own text, even if that contains regex metacharacters.
     literal: Box<str>,
-    form: Form,
+    matcher: Matcher,
 }
 
 #[derive(Clone, Debug)]
-enum Form {
+enum Matcher {
     Literal,
     /// The literal parts between wildcards.
-    Pieces(Vec<Box<str>>),
+    Glob(Vec<Box<str>>),
     Expression {
         expression: Regex,
-        ends: Ends,
+        ends: Affixes,
     },
 }
 
@@ -42,19 +42,19 @@ enum Form {
 ///
 /// This prefilter rules out most users about ten times faster than the regex engine.
 #[derive(Clone, Debug)]
-struct Ends {
-    first: Vec<Box<[u8]>>,
-    last: Vec<Box<[u8]>>,
+struct Affixes {
+    prefixes: Vec<Box<[u8]>>,
+    suffixes: Vec<Box<[u8]>>,
 }
 
-impl Ends {
+impl Affixes {
     fn of(expression: &Hir) -> Self {
         let literals = |kind: ExtractKind| -> Vec<Box<[u8]>> {
             let found = Extractor::new().kind(kind).extract(expression);
             let found = found.literals().unwrap_or_default().iter().map(|literal| literal.as_bytes().into());
             found.collect()
         };
-        Self { first: literals(ExtractKind::Prefix), last: literals(ExtractKind::Suffix) }
+        Self { prefixes: literals(ExtractKind::Prefix), suffixes: literals(ExtractKind::Suffix) }
     }
 
     fn rule_out(&self, text: &str) -> bool {
@@ -62,41 +62,41 @@ impl Ends {
         let differ = |ends: &[Box<[u8]>], is_end: fn(&[u8], &[u8]) -> bool| {
             !ends.is_empty() && !ends.iter().any(|end| is_end(text, end))
         };
-        differ(&self.last, <[u8]>::ends_with) || differ(&self.first, <[u8]>::starts_with)
+        differ(&self.suffixes, <[u8]>::ends_with) || differ(&self.prefixes, <[u8]>::starts_with)
     }
 }
 
 impl Pattern {
     /// Compiles a pattern. With `ignore_case`, callers must lowercase the text that they match.
-    pub fn parse(text: &str, folded: bool) -> Result<Self, InvalidPattern> {
-        let literal: Box<str> = if folded { text.to_lowercase().into() } else { text.into() };
+    pub fn parse(text: &str, ignore_case: bool) -> Result<Self, InvalidPattern> {
+        let literal: Box<str> = if ignore_case { text.to_lowercase().into() } else { text.into() };
         let form = if text.contains(['.', '+', '?', '(', ')', '[', ']', '{', '}', '|', '^', '$', '\\']) {
             let inner = expand_stars(text);
-            let expression = compile(&format!(r"\A(?:{inner})\z"), folded, text)?;
-            let syntax = ParserBuilder::new().case_insensitive(folded).build().parse(&inner);
-            let ends = Ends::of(&syntax.map_err(|error| invalid(text, &error))?);
-            Form::Expression { expression, ends }
+            let expression = compile(&format!(r"\A(?:{inner})\z"), ignore_case, text)?;
+            let syntax = ParserBuilder::new().case_insensitive(ignore_case).build().parse(&inner);
+            let ends = Affixes::of(&syntax.map_err(|error| invalid(text, &error))?);
+            Matcher::Expression { expression, ends }
         } else if text.contains('*') {
-            Form::Pieces(literal.split('*').map(Box::from).collect())
+            Matcher::Glob(literal.split('*').map(Box::from).collect())
         } else {
-            Form::Literal
+            Matcher::Literal
         };
-        Ok(Self { literal, form })
+        Ok(Self { literal, matcher: form })
     }
 
     #[must_use]
     pub const fn is_literal(&self) -> bool {
-        matches!(self.form, Form::Literal)
+        matches!(self.matcher, Matcher::Literal)
     }
 
     /// Returns true if a cheap check shows that `text` cannot match. False is inconclusive.
     #[must_use]
     pub fn rules_out(&self, text: &str) -> bool {
         *self.literal != *text
-            && match &self.form {
-                Form::Literal => true,
-                Form::Pieces(pieces) => pieces.first().is_some_and(|first| !text.starts_with(&**first)),
-                Form::Expression { ends, .. } => ends.rule_out(text),
+            && match &self.matcher {
+                Matcher::Literal => true,
+                Matcher::Glob(pieces) => pieces.first().is_some_and(|first| !text.starts_with(&**first)),
+                Matcher::Expression { ends, .. } => ends.rule_out(text),
             }
     }
 
@@ -106,42 +106,42 @@ impl Pattern {
         if *self.literal == *text {
             return true;
         }
-        match &self.form {
-            Form::Literal => false,
-            Form::Pieces(pieces) => contains_in_order(pieces, text),
-            Form::Expression { expression, ends } => !ends.rule_out(text) && expression.is_match(text),
+        match &self.matcher {
+            Matcher::Literal => false,
+            Matcher::Glob(pieces) => contains_in_order(pieces, text),
+            Matcher::Expression { expression, ends } => !ends.rule_out(text) && expression.is_match(text),
         }
     }
 }
 
 /// An unanchored regex.
 #[derive(Clone, Debug)]
-pub struct Search(Regex);
+pub struct UnanchoredRegex(Regex);
 
-impl Search {
+impl UnanchoredRegex {
     /// Compiles the regex. Here, `*` has its usual regex meaning.
     pub fn parse(text: &str) -> Result<Self, InvalidPattern> {
         compile(text, false, text).map(Self)
     }
 
     /// Like [`Self::parse`], but case-insensitive.
-    pub fn parse_folded(text: &str) -> Result<Self, InvalidPattern> {
+    pub fn parse_ignore_case(text: &str) -> Result<Self, InvalidPattern> {
         compile(text, true, text).map(Self)
     }
 
     #[must_use]
-    pub fn is_in(&self, text: &str) -> bool {
+    pub fn is_match(&self, text: &str) -> bool {
         self.0.is_match(text)
     }
 }
 
-fn compile(expression: &str, folded: bool, shown: &str) -> Result<Regex, InvalidPattern> {
+fn compile(expression: &str, ignore_case: bool, source: &str) -> Result<Regex, InvalidPattern> {
     RegexBuilder::new(expression)
-        .case_insensitive(folded)
+        .case_insensitive(ignore_case)
         .size_limit(EXPRESSION_BYTES_MAX)
         .dfa_size_limit(EXPRESSION_BYTES_MAX)
         .build()
-        .map_err(|error| invalid(shown, &error))
+        .map_err(|error| invalid(source, &error))
 }
 
 fn invalid(expression: &str, error: &impl std::fmt::Display) -> InvalidPattern {
@@ -186,8 +186,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whole_texts_are_matched() {
-        for (pattern, text, folded, expected) in [
+    fn patterns_are_anchored() {
+        for (pattern, text, ignore_case, expected) in [
             ("hans", "hans", false, true),
             ("hans", "Hans", false, false),
             ("hans", "hansi", false, false),
@@ -213,7 +213,7 @@ mod tests {
             ("ü*", "über", false, true),
         ] {
             assert_eq!(
-                Pattern::parse(pattern, folded).unwrap().matches(text),
+                Pattern::parse(pattern, ignore_case).unwrap().matches(text),
                 expected,
                 "{pattern} on {text}"
             );
@@ -221,16 +221,16 @@ mod tests {
     }
 
     #[test]
-    fn what_the_engine_cannot_do_is_refused() {
+    fn rejects_unsupported_regexes() {
         for expression in ["han[s", "(a", "a(?=b)", r"(a)\1", "[a-", "a{1000000}"] {
             let error = Pattern::parse(expression, false).unwrap_err();
             assert!(error.to_string().contains(expression), "{error}");
         }
-        assert!(Search::parse("*").is_err());
+        assert!(UnanchoredRegex::parse("*").is_err());
     }
 
     #[test]
-    fn only_what_does_not_match_is_ruled_out() {
+    fn prefilter_agrees_with_regex_engine() {
         let texts = [
             "", "a", "hans", "Hans", "HANS", "eva", "a.name1", "a.name10", "über", "ÜBER", "ſ", "k",
             "\u{212a}",
@@ -255,15 +255,15 @@ mod tests {
             "*.name*0",
             "[^a]*",
         ] {
-            for folded in [false, true] {
-                let compiled = Pattern::parse(pattern, folded).unwrap();
+            for ignore_case in [false, true] {
+                let compiled = Pattern::parse(pattern, ignore_case).unwrap();
                 let engine =
-                    compile(&format!(r"\A(?:{})\z", expand_stars(pattern)), folded, pattern).unwrap();
+                    compile(&format!(r"\A(?:{})\z", expand_stars(pattern)), ignore_case, pattern).unwrap();
                 for text in texts {
                     assert_eq!(
                         compiled.matches(text),
                         engine.is_match(text),
-                        "{pattern} on {text}, {folded}"
+                        "{pattern} on {text}, {ignore_case}"
                     );
                     assert!(!(compiled.rules_out(text) && engine.is_match(text)), "{pattern} on {text}");
                 }
@@ -275,8 +275,8 @@ mod tests {
 
     #[test]
     fn searches_are_not_anchored() {
-        assert!(Search::parse("170").unwrap().is_in("+49 170 1"));
-        assert!(Search::parse(r"^\+49").unwrap().is_in("+49 170 1"));
-        assert!(!Search::parse("^49").unwrap().is_in("+49 170 1"));
+        assert!(UnanchoredRegex::parse("170").unwrap().is_match("+49 170 1"));
+        assert!(UnanchoredRegex::parse(r"^\+49").unwrap().is_match("+49 170 1"));
+        assert!(!UnanchoredRegex::parse("^49").unwrap().is_match("+49 170 1"));
     }
 }

@@ -1,15 +1,15 @@
 //! The realm column.
 
-use super::{Class, entries, negation};
+use super::{Specificity, entries, split_negation};
 
 /// Realm names, compared literally and case-insensitively.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RealmCondition {
-    everywhere: bool,
+    matches_all: bool,
     /// Lowercase names, with `true` for exclusions.
     names: Vec<(bool, Box<str>)>,
     /// Lowercase entries, including any negation sign.
-    written: Vec<Box<str>>,
+    raw_entries: Vec<Box<str>>,
 }
 
 impl RealmCondition {
@@ -18,20 +18,20 @@ impl RealmCondition {
     pub fn parse(text: &str) -> Self {
         let mut condition = Self::default();
         for entry in entries(text, ',') {
-            let folded = entry.to_lowercase();
-            let (negated, name) = negation(&folded);
-            condition.everywhere |= folded == "*";
+            let lowercase = entry.to_lowercase();
+            let (negated, name) = split_negation(&lowercase);
+            condition.matches_all |= lowercase == "*";
             condition.names.push((negated, name.into()));
-            condition.written.push(folded.into());
+            condition.raw_entries.push(lowercase.into());
         }
         condition
     }
 
     /// Matches a lowercase realm name. A `*` takes priority over exclusions.
     #[must_use]
-    pub fn class(&self, realm: &str) -> Option<Class> {
-        if self.everywhere {
-            return Some(Class::Wildcard);
+    pub fn specificity(&self, realm: &str) -> Option<Specificity> {
+        if self.matches_all {
+            return Some(Specificity::Wildcard);
         }
         let mut class = None;
         for (negated, name) in &self.names {
@@ -41,14 +41,14 @@ impl RealmCondition {
             if *negated {
                 return None;
             }
-            class = Some(Class::Exact);
+            class = Some(Specificity::Exact);
         }
         class
     }
 
     /// Returns the literal entries. An administrator's realms are the union of these across policies.
-    pub fn written(&self) -> impl Iterator<Item = &str> {
-        self.written.iter().map(|entry| &**entry)
+    pub fn raw_entries(&self) -> impl Iterator<Item = &str> {
+        self.raw_entries.iter().map(|entry| &**entry)
     }
 }
 
@@ -59,30 +59,30 @@ mod tests {
     #[test]
     fn realms_match_by_name_or_star() {
         for (text, realm, expected) in [
-            ("R1", "r1", Some(Class::Exact)),
-            ("r1,r2", "r2", Some(Class::Exact)),
-            ("*, -r1", "r1", Some(Class::Wildcard)),
-            ("-r1, *", "r1", Some(Class::Wildcard)),
-            ("r1, *", "r1", Some(Class::Wildcard)),
+            ("R1", "r1", Some(Specificity::Exact)),
+            ("r1,r2", "r2", Some(Specificity::Exact)),
+            ("*, -r1", "r1", Some(Specificity::Wildcard)),
+            ("-r1, *", "r1", Some(Specificity::Wildcard)),
+            ("r1, *", "r1", Some(Specificity::Wildcard)),
             ("-r1", "r2", None),
-            ("!r1, r2", "r2", Some(Class::Exact)),
+            ("!r1, r2", "r2", Some(Specificity::Exact)),
             ("r1, -r1", "r1", None),
             ("-r1, r1", "r1", None),
             ("r*", "r1", None),
-            ("r2, - r2", "r2", Some(Class::Exact)),
+            ("r2, - r2", "r2", Some(Specificity::Exact)),
             ("", "r1", None),
             (" , ,", "r1", None),
             ("r1", "r2", None),
-            ("*", "/:no realm:/", Some(Class::Wildcard)),
+            ("*", "/:no realm:/", Some(Specificity::Wildcard)),
             ("r1", "/:no realm:/", None),
         ] {
-            assert_eq!(RealmCondition::parse(text).class(realm), expected, "{text} on {realm}");
+            assert_eq!(RealmCondition::parse(text).specificity(realm), expected, "{text} on {realm}");
         }
     }
 
     #[test]
     fn entries_are_kept_with_their_signs() {
         let condition = RealmCondition::parse("R1, -r2,, *");
-        assert_eq!(condition.written().collect::<Vec<_>>(), ["r1", "-r2", "*"]);
+        assert_eq!(condition.raw_entries().collect::<Vec<_>>(), ["r1", "-r2", "*"]);
     }
 }

@@ -3,12 +3,12 @@
 //! This module parses the stored form, which all nodes interpret identically. [`normalize()`] validates user input and
 //! converts it to that form.
 
-mod written;
+mod normalize;
 
 use super::entries;
-use crate::zone::Moment;
+use crate::zone::WallTime;
 
-pub use written::{misread, written};
+pub use normalize::{never_matches_warning, normalize};
 
 /// Time windows, evaluated in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -126,10 +126,10 @@ impl TimeCondition {
 
     /// Returns true if the condition matches at `time`. The first `*` entry or matching exclusion ends the evaluation.
     #[must_use]
-    pub fn holds(&self, moment: Moment) -> bool {
-        let Moment { minute, hour, day, month, weekday, year } = moment;
+    pub fn matches(&self, time: WallTime) -> bool {
+        let WallTime { minute, hour, day, month, weekday, year } = time;
         let values = [minute, hour, day, month, weekday, year];
-        let mut holds = false;
+        let mut matched = false;
         for entry in &self.0 {
             let Entry::Window { negated, fields } = entry else { return true };
             if !fields.iter().zip(values).all(|(field, value)| field.matches(value)) {
@@ -138,9 +138,9 @@ impl TimeCondition {
             if *negated {
                 return false;
             }
-            holds = true;
+            matched = true;
         }
-        holds
+        matched
     }
 }
 
@@ -150,16 +150,16 @@ mod tests {
     use crate::time::UnixMillis;
 
     /// 2016-12-14 was a Wednesday; the other days differ only in their day of the week.
-    fn at(hour: u64, minute: u64, weekday: u64) -> Moment {
-        Moment { minute, hour, day: 14, month: 12, weekday, year: 2016 }
+    fn at(hour: u64, minute: u64, weekday: u64) -> WallTime {
+        WallTime { minute, hour, day: 14, month: 12, weekday, year: 2016 }
     }
 
     const WEDNESDAY: u64 = 3;
 
     #[test]
-    fn windows_hold_at_their_times_only() {
+    fn windows_match_only_their_times() {
         let nights_off = "*   *    * * * *; -* 18-23 * * * *; !*  0-6  * * * *";
-        for (text, moment, expected) in [
+        for (text, time, expected) in [
             (nights_off, at(15, 30, WEDNESDAY), true),
             (nights_off, at(18, 0, WEDNESDAY), false),
             (nights_off, at(6, 0, WEDNESDAY), false),
@@ -187,25 +187,25 @@ mod tests {
             ("* * 14 * 1 *", at(10, 0, WEDNESDAY), false),
             ("", at(10, 0, 2), false),
         ] {
-            assert_eq!(TimeCondition::parse(text).unwrap().holds(moment), expected, "{text} {moment:?}");
+            assert_eq!(TimeCondition::parse(text).unwrap().matches(time), expected, "{text} {time:?}");
         }
     }
 
     /// Expected values from `date -u -d @<seconds> '+%M %H %d %m %w %Y'`.
     #[test]
-    fn instants_become_moments() {
+    fn converts_timestamps_to_wall_time() {
         for (seconds, minute, hour, day, month, weekday, year) in [
             (1_481_729_400, 30, 15, 14, 12, 3, 2016),
             (0, 0, 0, 1, 1, 4, 1970),
             (1_795_293_016, 30, 20, 21, 11, 6, 2026),
         ] {
-            let moment = Moment { minute, hour, day, month, weekday, year };
-            assert_eq!(Moment::of(UnixMillis::from_seconds(seconds)), moment);
+            let time = WallTime { minute, hour, day, month, weekday, year };
+            assert_eq!(WallTime::of(UnixMillis::from_seconds(seconds)), time);
         }
     }
 
     #[test]
-    fn what_has_no_meaning_is_refused() {
+    fn rejects_invalid_syntax() {
         for text in [
             "* * * * *",
             "* * * * * * *",

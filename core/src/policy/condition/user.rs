@@ -3,12 +3,12 @@
 //! Attributes such as groups can have several values. `==` and `~=` match if any value does, and `!=` matches if none
 //! is equal. If a resolver treats logins as case-insensitive, its attribute values are compared case-insensitively too.
 
-use super::pattern::{InvalidPattern, Pattern, Search};
-use super::{Class, negation};
+use super::pattern::{InvalidPattern, Pattern, UnanchoredRegex};
+use super::{Specificity, split_negation};
 use crate::decision::Stop;
-use crate::policy::query::{Directory, Identity, Name};
-use crate::typed::composed;
+use crate::policy::query::{Directory, Identity, LiteralName};
 use crate::user::UserEntry;
+use crate::user_input::composed;
 
 /// Conditions on users, tried in order.
 #[derive(Clone, Debug)]
@@ -35,27 +35,27 @@ pub enum InvalidUser {
 
 /// The set of users that a condition can match, as far as is known without querying a resolver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Extent {
-    Everybody,
+pub enum UserCoverage {
+    AllUsers,
     /// This many explicit logins. The same login may exist in several resolvers.
     Logins(usize),
     /// Cannot be determined without querying the resolvers.
-    Some,
+    Unknown,
 }
 
 #[derive(Clone, Debug)]
 struct Entry {
     negated: bool,
     /// The condition without its sign.
-    name: Name,
-    form: Form,
+    name: LiteralName,
+    form: Matcher,
 }
 
 /// The type of a condition, inferred from its syntax.
 #[derive(Clone, Debug)]
-enum Form {
+enum Matcher {
     Selector(Selector),
-    Attribute { selector: Option<Selector>, attribute: Box<str>, test: Test },
+    Attribute { selector: Option<Selector>, attribute: Box<str>, test: AttributeTest },
 }
 
 #[derive(Clone, Debug)]
@@ -65,7 +65,7 @@ enum Selector {
         login: LoginPart,
         realm: Pattern,
         /// The full string, because a login such as `eve@example.com` looks like `login@realm`.
-        whole: Name,
+        whole: LiteralName,
     },
     Resolver {
         login: LoginPart,
@@ -75,7 +75,7 @@ enum Selector {
 
 #[derive(Clone, Debug)]
 enum LoginPart {
-    Anybody,
+    Any,
     Like {
         written: Pattern,
         /// For case-insensitive resolvers. `None` if that version of the regex exceeds the size limit.
@@ -84,12 +84,12 @@ enum LoginPart {
 }
 
 #[derive(Clone, Debug)]
-enum Test {
+enum AttributeTest {
     Present,
     Equals(Value),
-    Differs(Value),
+    NotEquals(Value),
     /// The expression, and its case-insensitive form.
-    Contains(Search, Search),
+    Contains(UnanchoredRegex, UnanchoredRegex),
 }
 
 /// A value in its original and case-folded forms.
@@ -101,19 +101,19 @@ struct Value {
 
 impl Value {
     fn new(text: &str) -> Self {
-        Self { exact: text.into(), folded: folded(text) }
+        Self { exact: text.into(), folded: fold_case(text) }
     }
 
     fn is_one_of(&self, values: &[String], ignores_case: bool) -> bool {
         values
             .iter()
             .map(|value| composed(value.trim()))
-            .any(|value| *value == *self.exact || ignores_case && folded(&value) == self.folded)
+            .any(|value| *value == *self.exact || ignores_case && fold_case(&value) == self.folded)
     }
 }
 
 /// Lowercases a value. For a distinguished name, also removes insignificant spaces between its components.
-fn folded(value: &str) -> String {
+fn fold_case(value: &str) -> String {
     if !value.contains('=') {
         return value.to_lowercase();
     }
@@ -128,28 +128,30 @@ fn folded(value: &str) -> String {
 impl LoginPart {
     fn parse(text: &str) -> Result<Self, InvalidPattern> {
         if text == "*" {
-            return Ok(Self::Anybody);
+            return Ok(Self::Any);
         }
         let written = Pattern::parse(text, false)?;
         Ok(Self::Like { written, folded: Pattern::parse(text, true).ok().map(Box::new) })
     }
 
-    fn matches(&self, who: &Identity<'_>) -> bool {
+    fn matches(&self, identity: &Identity<'_>) -> bool {
         match self {
-            Self::Anybody => true,
+            Self::Any => true,
             Self::Like { written, folded } => {
-                let folded = folded.as_deref().zip(who.folded);
-                written.matches(who.login) || folded.is_some_and(|(pattern, login)| pattern.matches(login))
+                let folded = folded.as_deref().zip(identity.lowercase_login);
+                written.matches(identity.login)
+                    || folded.is_some_and(|(pattern, login)| pattern.matches(login))
             }
         }
     }
 
-    fn rules_out(&self, who: &Identity<'_>) -> bool {
+    fn rules_out(&self, identity: &Identity<'_>) -> bool {
         match self {
-            Self::Anybody => false,
+            Self::Any => false,
             Self::Like { written, folded } => {
-                let folded = folded.as_deref().zip(who.folded);
-                written.rules_out(who.login) && folded.is_none_or(|(pattern, login)| pattern.rules_out(login))
+                let folded = folded.as_deref().zip(identity.lowercase_login);
+                written.rules_out(identity.login)
+                    && folded.is_none_or(|(pattern, login)| pattern.rules_out(login))
             }
         }
     }
@@ -157,10 +159,10 @@ impl LoginPart {
 
 impl Selector {
     /// See [`UserCondition::rules_out`].
-    fn rules_out(&self, who: &Identity<'_>) -> bool {
+    fn rules_out(&self, identity: &Identity<'_>) -> bool {
         match self {
-            Self::Login(login) | Self::Resolver { login, .. } => login.rules_out(who),
-            Self::Domain { login, whole, .. } => login.rules_out(who) && !who.is_named_by(whole),
+            Self::Login(login) | Self::Resolver { login, .. } => login.rules_out(identity),
+            Self::Domain { login, whole, .. } => login.rules_out(identity) && !identity.is_named_by(whole),
         }
     }
 
@@ -168,7 +170,11 @@ impl Selector {
         if let Some((login, realm)) = text.rsplit_once('@') {
             // A `*` after the `@` used to be invalid and now matches any realm.
             let realm = Pattern::parse(realm, true)?;
-            return Ok(Self::Domain { login: LoginPart::parse(login)?, realm, whole: Name::new(text) });
+            return Ok(Self::Domain {
+                login: LoginPart::parse(login)?,
+                realm,
+                whole: LiteralName::new(text),
+            });
         }
         if text.contains(':') {
             let name = text.strip_suffix(':').filter(|name| !name.contains(':'));
@@ -177,27 +183,27 @@ impl Selector {
             if resolver.is_empty() {
                 return Err(InvalidUser::Resolver(text.into()));
             }
-            let login = if login.is_empty() { LoginPart::Anybody } else { LoginPart::parse(login)? };
+            let login = if login.is_empty() { LoginPart::Any } else { LoginPart::parse(login)? };
             return Ok(Self::Resolver { login, resolver: resolver.into() });
         }
         Ok(Self::Login(LoginPart::parse(text)?))
     }
 
-    fn matches(&self, who: &Identity<'_>, directory: &mut dyn Directory) -> Result<bool, Stop> {
+    fn matches(&self, identity: &Identity<'_>, directory: &mut dyn Directory) -> Result<bool, Stop> {
         Ok(match self {
-            Self::Login(login) => login.matches(who),
+            Self::Login(login) => login.matches(identity),
             Self::Domain { login, realm, whole } => {
-                who.realm.is_some_and(|name| realm.matches(name)) && login.matches(who)
-                    || who.is_named_by(whole)
+                identity.realm.is_some_and(|name| realm.matches(name)) && login.matches(identity)
+                    || identity.is_named_by(whole)
             }
             Self::Resolver { login, resolver } => {
-                login.matches(who) && who.in_resolver(resolver, directory)?
+                login.matches(identity) && identity.in_resolver(resolver, directory)?
             }
         })
     }
 }
 
-impl Form {
+impl Matcher {
     fn parse(text: &str) -> Result<Self, InvalidUser> {
         let Some((selector, rest)) = text.split_once('#') else {
             return Selector::parse(text).map(Self::Selector);
@@ -208,22 +214,22 @@ impl Form {
         Ok(Self::Attribute { selector, attribute, test })
     }
 
-    fn rules_out(&self, who: &Identity<'_>) -> bool {
+    fn rules_out(&self, identity: &Identity<'_>) -> bool {
         match self {
             Self::Selector(selector) | Self::Attribute { selector: Some(selector), .. } => {
-                selector.rules_out(who)
+                selector.rules_out(identity)
             }
             Self::Attribute { selector: None, .. } => false,
         }
     }
 
-    fn matches(&self, who: &Identity<'_>, directory: &mut dyn Directory) -> Result<bool, Stop> {
+    fn matches(&self, identity: &Identity<'_>, directory: &mut dyn Directory) -> Result<bool, Stop> {
         let (selector, attribute, test) = match self {
-            Self::Selector(selector) => return selector.matches(who, directory),
+            Self::Selector(selector) => return selector.matches(identity, directory),
             Self::Attribute { selector, attribute, test } => (selector, attribute, test),
         };
         if let Some(selector) = selector
-            && !selector.matches(who, directory)?
+            && !selector.matches(identity, directory)?
         {
             return Ok(false);
         }
@@ -231,22 +237,25 @@ impl Form {
             Some(Selector::Resolver { resolver, .. }) => Some(&**resolver),
             Some(Selector::Login(_) | Selector::Domain { .. }) | None => None,
         };
-        who.with_entry(elsewhere, directory, |entry| test.holds(entry, attribute))
+        identity.with_entry(elsewhere, directory, |entry| test.matches(entry, attribute))
     }
 }
 
-fn attribute_test(rest: &str, condition: &str) -> Result<(Box<str>, Test), InvalidUser> {
+fn attribute_test(rest: &str, condition: &str) -> Result<(Box<str>, AttributeTest), InvalidUser> {
     let operators: Vec<(usize, &str)> =
         ["==", "!=", "~="].into_iter().flat_map(|operator| rest.match_indices(operator)).collect();
     let (attribute, test) = match operators[..] {
-        [] => (rest.trim(), Test::Present),
+        [] => (rest.trim(), AttributeTest::Present),
         [(at, operator)] => {
             let (attribute, value) = rest.split_at_checked(at).unwrap_or_default();
             let value = value.strip_prefix(operator).unwrap_or_default().trim();
             let test = match operator {
-                "==" => Test::Equals(Value::new(value)),
-                "!=" => Test::Differs(Value::new(value)),
-                _ => Test::Contains(Search::parse(value)?, Search::parse_folded(value)?),
+                "==" => AttributeTest::Equals(Value::new(value)),
+                "!=" => AttributeTest::NotEquals(Value::new(value)),
+                _ => AttributeTest::Contains(
+                    UnanchoredRegex::parse(value)?,
+                    UnanchoredRegex::parse_ignore_case(value)?,
+                ),
             };
             (attribute.trim(), test)
         }
@@ -258,18 +267,18 @@ fn attribute_test(rest: &str, condition: &str) -> Result<(Box<str>, Test), Inval
     Ok((attribute.into(), test))
 }
 
-impl Test {
-    fn holds(&self, entry: &UserEntry, attribute: &str) -> bool {
+impl AttributeTest {
+    fn matches(&self, entry: &UserEntry, attribute: &str) -> bool {
         let values = entry.values(attribute);
-        let is = |wanted: &Value| wanted.is_one_of(values.unwrap_or_default(), entry.ignores_case);
+        let equals = |expected: &Value| expected.is_one_of(values.unwrap_or_default(), entry.ignores_case);
         match self {
             Self::Present => values.is_some(),
-            Self::Equals(wanted) => is(wanted),
-            Self::Differs(unwanted) => !is(unwanted),
+            Self::Equals(expected) => equals(expected),
+            Self::NotEquals(unwanted) => !equals(unwanted),
             Self::Contains(exact, folded) => {
                 let search = if entry.ignores_case { folded } else { exact };
                 let mut filled = values.unwrap_or_default().iter().map(|value| composed(value.trim()));
-                filled.any(|value| !value.is_empty() && search.is_in(&value))
+                filled.any(|value| !value.is_empty() && search.is_match(&value))
             }
         }
     }
@@ -280,8 +289,8 @@ impl UserCondition {
     pub fn parse(text: &str) -> Result<Self, InvalidUser> {
         let text = &*composed(text);
         let parse = |entry: &str| -> Result<Entry, InvalidUser> {
-            let (negated, text) = negation(entry);
-            Ok(Entry { negated, name: Name::new(text), form: Form::parse(text)? })
+            let (negated, text) = split_negation(entry);
+            Ok(Entry { negated, name: LiteralName::new(text), form: Matcher::parse(text)? })
         };
         Ok(Self { entries: conditions(text).into_iter().map(parse).collect::<Result<_, InvalidUser>>()? })
     }
@@ -289,50 +298,58 @@ impl UserCondition {
     /// Returns the attributes that the condition uses.
     pub fn attributes(&self) -> impl Iterator<Item = &str> {
         self.entries.iter().filter_map(|entry| match &entry.form {
-            Form::Attribute { attribute, .. } => Some(&**attribute),
-            Form::Selector(_) => None,
+            Matcher::Attribute { attribute, .. } => Some(&**attribute),
+            Matcher::Selector(_) => None,
         })
     }
 
     #[must_use]
-    pub fn extent(&self) -> Extent {
+    pub fn coverage(&self) -> UserCoverage {
         let is_login = |entry: &&Entry| match &entry.form {
-            Form::Selector(Selector::Login(LoginPart::Like { written, .. })) => written.is_literal(),
-            Form::Selector(_) | Form::Attribute { .. } => false,
+            Matcher::Selector(Selector::Login(LoginPart::Like { written, .. })) => written.is_literal(),
+            Matcher::Selector(_) | Matcher::Attribute { .. } => false,
         };
         let is_everybody =
-            |entry: &Entry| matches!(entry.form, Form::Selector(Selector::Login(LoginPart::Anybody)));
-        let wanted: Vec<&Entry> = self.entries.iter().filter(|entry| !entry.negated).collect();
-        if wanted.iter().all(is_login) {
-            return Extent::Logins(wanted.len());
+            |entry: &Entry| matches!(entry.form, Matcher::Selector(Selector::Login(LoginPart::Any)));
+        let included: Vec<&Entry> = self.entries.iter().filter(|entry| !entry.negated).collect();
+        if included.iter().all(is_login) {
+            return UserCoverage::Logins(included.len());
         }
-        let excludes = wanted.len() < self.entries.len();
-        if !excludes && wanted.into_iter().any(is_everybody) { Extent::Everybody } else { Extent::Some }
+        let excludes = included.len() < self.entries.len();
+        if !excludes && included.into_iter().any(is_everybody) {
+            UserCoverage::AllUsers
+        } else {
+            UserCoverage::Unknown
+        }
     }
 
     /// Returns true if a cheap check shows that the user cannot match. False is inconclusive.
     #[must_use]
-    pub fn rules_out(&self, who: &Identity<'_>) -> bool {
-        self.entries.iter().all(|entry| entry.negated || entry.form.rules_out(who))
+    pub fn rules_out(&self, identity: &Identity<'_>) -> bool {
+        self.entries.iter().all(|entry| entry.negated || entry.form.rules_out(identity))
     }
 
     /// Matches a user. An exclusion overrides all other entries.
     ///
     /// May stop to query a resolver. If the resolver does not respond, the entry does not match.
-    pub fn class(&self, who: &Identity<'_>, directory: &mut dyn Directory) -> Result<Option<Class>, Stop> {
+    pub fn specificity(
+        &self,
+        identity: &Identity<'_>,
+        directory: &mut dyn Directory,
+    ) -> Result<Option<Specificity>, Stop> {
         let mut best = None;
         for entry in &self.entries {
             // Skip what can no longer change the result.
-            if !entry.negated && best == Some(Class::Exact) {
+            if !entry.negated && best == Some(Specificity::Exact) {
                 continue;
             }
-            if !entry.form.matches(who, directory)? {
+            if !entry.form.matches(identity, directory)? {
                 continue;
             }
             if entry.negated {
                 return Ok(None);
             }
-            best = best.max(Some(entry.class(who)));
+            best = best.max(Some(entry.specificity(identity)));
         }
         Ok(best)
     }
@@ -345,16 +362,16 @@ impl UserCondition {
 fn conditions(list: &str) -> Vec<&str> {
     let mut found = Vec::new();
     let (mut rest, mut end, mut piece) = (list, 0, "");
-    let mut names_entry = false;
+    let mut in_dn = false;
     for next in list.split(',') {
-        let goes_on = names_entry && (is_part_of_name(next) || piece.ends_with('\\'));
-        if end > 0 && !goes_on {
-            let (condition, behind) = rest.split_at_checked(end - 1).unwrap_or((rest, ""));
+        let continues_dn = in_dn && (is_dn_component(next) || piece.ends_with('\\'));
+        if end > 0 && !continues_dn {
+            let (condition, remaining) = rest.split_at_checked(end - 1).unwrap_or((rest, ""));
             found.push(condition.trim());
-            (rest, end) = (behind.strip_prefix(',').unwrap_or_default(), 0);
+            (rest, end) = (remaining.strip_prefix(',').unwrap_or_default(), 0);
         }
         if end == 0 {
-            names_entry = is_about_name(next);
+            in_dn = compares_with_dn(next);
         }
         (end, piece) = (end + next.len() + 1, next);
     }
@@ -364,7 +381,7 @@ fn conditions(list: &str) -> Vec<&str> {
 }
 
 /// Returns true if a condition compares an attribute with something like `cn=vpn`.
-fn is_about_name(condition: &str) -> bool {
+fn compares_with_dn(condition: &str) -> bool {
     let test = condition.split_once('#').map_or("", |(_, test)| test);
     ["==", "!=", "~="]
         .iter()
@@ -373,7 +390,7 @@ fn is_about_name(condition: &str) -> bool {
 }
 
 /// Returns true if `text` looks like `ou=groups`.
-fn is_part_of_name(text: &str) -> bool {
+fn is_dn_component(text: &str) -> bool {
     text.split_once('=').is_some_and(|(kind, _)| {
         let kind = kind.trim();
         !kind.is_empty()
@@ -383,13 +400,13 @@ fn is_part_of_name(text: &str) -> bool {
 
 impl Entry {
     /// Returns the specificity of an entry that is known to match.
-    fn class(&self, who: &Identity<'_>) -> Class {
-        if who.is_named_by(&self.name) {
-            return Class::Exact;
+    fn specificity(&self, identity: &Identity<'_>) -> Specificity {
+        if identity.is_named_by(&self.name) {
+            return Specificity::Exact;
         }
         match self.form {
-            Form::Selector(Selector::Login(LoginPart::Anybody)) => Class::Wildcard,
-            Form::Selector(_) | Form::Attribute { .. } => Class::Pattern,
+            Matcher::Selector(Selector::Login(LoginPart::Any)) => Specificity::Wildcard,
+            Matcher::Selector(_) | Matcher::Attribute { .. } => Specificity::Pattern,
         }
     }
 }

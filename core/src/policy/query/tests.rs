@@ -6,13 +6,13 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::policy::catalogue::authentication::{AUTOSMS, OTPPIN, SMSTEXT};
-use crate::policy::sample::{People, identity};
+use crate::policy::fixtures::{FakeDirectory, identity};
 use crate::record::PolicyV1;
 
 /// Name, user, realm, client, action.
 type Row<'a> = (&'a str, &'a str, &'a str, &'a str, &'a str);
 
-fn set_in(scope: &str, rows: &[Row<'_>]) -> PolicySet {
+fn policy_set(scope: &str, rows: &[Row<'_>]) -> PolicySet {
     PolicySet::compile(rows.iter().map(|(name, user, realm, client, action)| {
         let record = PolicyV1 {
             scope: scope.into(),
@@ -26,11 +26,16 @@ fn set_in(scope: &str, rows: &[Row<'_>]) -> PolicySet {
     }))
 }
 
-fn subject<'a>(who: Identity<'a>, client: &str) -> Subject<'a> {
-    Subject { user: Some(who), realm: who.realm, client: client.parse().ok(), moment: None }
+fn subject<'a>(account: Identity<'a>, client: &str) -> Subject<'a> {
+    Subject { user: Some(account), realm: account.realm, client: client.parse().ok(), time: None }
 }
 
-fn names(set: &PolicySet, lookup: &Lookup<'_>, subject: &Subject<'_>, people: &mut People) -> Vec<String> {
+fn names(
+    set: &PolicySet,
+    lookup: &Lookup<'_>,
+    subject: &Subject<'_>,
+    people: &mut FakeDirectory,
+) -> Vec<String> {
     let matches = set.select(lookup, subject, people).unwrap();
     matches.iter().map(|found| found.policy.name.to_string()).collect()
 }
@@ -38,8 +43,8 @@ fn names(set: &PolicySet, lookup: &Lookup<'_>, subject: &Subject<'_>, people: &m
 const STRICT: Lookup<'static> = Lookup::strict(Scope::Authentication, "autosms");
 
 #[test]
-fn vectors_of_precedence_hold() {
-    let set = set_in(
+fn precedence_matches_reference() {
+    let set = policy_set(
         "authentication",
         &[
             ("P1", "hugo, *", "myrealm", "*", "autosms"),
@@ -50,13 +55,13 @@ fn vectors_of_precedence_hold() {
         ],
     );
     let hugo = subject(identity("hugo", "myrealm", "res"), "192.168.178.12");
-    assert_eq!(names(&set, &STRICT, &hugo, &mut People::nobody()), ["P1"]);
-    let set = set_in(
+    assert_eq!(names(&set, &STRICT, &hugo, &mut FakeDirectory::empty()), ["P1"]);
+    let set = policy_set(
         "authentication",
         &[("A", "x, *", "myrealm", "*", "autosms"), ("B", "x, *", "myrealm", "127.0.0.1", "autosms")],
     );
     let anton = subject(identity("anton", "myrealm", "res"), "127.0.0.1");
-    assert_eq!(names(&set, &STRICT, &anton, &mut People::nobody()), ["B"]);
+    assert_eq!(names(&set, &STRICT, &anton, &mut FakeDirectory::empty()), ["B"]);
 }
 
 #[test]
@@ -73,16 +78,16 @@ fn user_beats_realm_beats_client() {
             .iter()
             .map(|(name, user, realm, client)| (*name, *user, *realm, *client, "autosms"))
             .collect();
-        let set = set_in("authentication", &rows);
+        let set = policy_set("authentication", &rows);
         let hans = subject(identity("hans", "r1", "res1"), client);
-        assert_eq!(names(&set, &STRICT, &hans, &mut People::nobody()), expected, "{rows:?}");
+        assert_eq!(names(&set, &STRICT, &hans, &mut FakeDirectory::empty()), expected, "{rows:?}");
         let lazy = Lookup { selection: Precedence::Lazy, ..STRICT };
-        assert!(names(&set, &lazy, &hans, &mut People::nobody()).len() >= expected.len());
+        assert!(names(&set, &lazy, &hans, &mut FakeDirectory::empty()).len() >= expected.len());
     }
 }
 
 #[test]
-fn vectors_of_the_selfservice_set_hold() {
+fn selfservice_selection_matches_reference() {
     let fields = [
         ("self1", "*"),
         ("self2", "user1"),
@@ -94,8 +99,8 @@ fn vectors_of_the_selfservice_set_hold() {
         ("self8", "*, !user1@realm, user2@realm"),
     ];
     let rows: Vec<Row<'_>> = fields.iter().map(|(name, user)| (*name, *user, "*", "*", "reset")).collect();
-    let set = set_in("selfservice", &rows);
-    let mut people = People::nobody();
+    let set = policy_set("selfservice", &rows);
+    let mut people = FakeDirectory::empty();
     for login in ["user1", "user2", "user3"] {
         people.add("resolver", login, &[]);
     }
@@ -106,22 +111,22 @@ fn vectors_of_the_selfservice_set_hold() {
         ("user3", "realm", "resolver", vec!["self6"]),
         ("user3", "realmx", "resolver", vec!["self6", "self7"]),
     ] {
-        let who = subject(identity(login, realm, resolver), "10.1.1.1");
-        assert_eq!(names(&set, &lookup, &who, &mut people), expected, "{login}@{realm}");
+        let account = subject(identity(login, realm, resolver), "10.1.1.1");
+        assert_eq!(names(&set, &lookup, &account, &mut people), expected, "{login}@{realm}");
     }
     let elsewhere = subject(identity("user3", "realmx", "resolverZ"), "10.1.1.1");
-    let selected = names(&set, &lookup, &elsewhere, &mut People::nobody());
+    let selected = names(&set, &lookup, &elsewhere, &mut FakeDirectory::empty());
     assert_eq!(selected, ["self1", "self4", "self5", "self8"]);
 }
 
 fn value<T: ActionValue>(set: &PolicySet, action: &Action<T>, subject: &Subject<'_>) -> Option<T> {
-    set.value(action, subject, &mut People::nobody()).unwrap().map(|found| found.value)
+    set.value(action, subject, &mut FakeDirectory::empty()).unwrap().map(|found| found.value)
 }
 
 #[test]
 fn values_come_from_the_first_policy_that_has_the_key() {
     use crate::policy::value::OtpPinMode;
-    let set = set_in(
+    let set = policy_set(
         "authentication",
         &[
             ("A", "*", "*", "*", "*"),
@@ -131,30 +136,30 @@ fn values_come_from_the_first_policy_that_has_the_key() {
         ],
     );
     let hans = subject(identity("hans", "r1", "res1"), "10.1.1.1");
-    let found = set.value(&OTPPIN, &hans, &mut People::nobody()).unwrap().unwrap();
+    let found = set.value(&OTPPIN, &hans, &mut FakeDirectory::empty()).unwrap().unwrap();
     assert_eq!((found.value, found.policy.as_str()), (OtpPinMode::OnlyOtp, "B"));
     assert_eq!(found.contradicted_by, Some(PolicyName::from("C")));
     assert_eq!(value(&set, &SMSTEXT, &hans), None, "a wildcard supplies no value");
     assert_eq!(value(&set, &AUTOSMS, &hans), Some(false));
-    let star = set.is_set(Scope::Authentication, "autosms", &hans, &mut People::nobody()).unwrap();
+    let star = set.is_set(Scope::Authentication, "autosms", &hans, &mut FakeDirectory::empty()).unwrap();
     assert!(star, "a wildcard enables flag actions");
     let eva = subject(identity("eva", "r1", "res1"), "10.1.1.1");
     assert_eq!(value(&set, &OTPPIN, &eva), Some(OtpPinMode::IgnorePin));
     let set =
-        set_in("authentication", &[("A", "*", "*", "*", "autosms=0"), ("B", "*", "r2", "*", "autosms")]);
-    assert!(!set.is_set(Scope::Authentication, "autosms", &hans, &mut People::nobody()).unwrap());
+        policy_set("authentication", &[("A", "*", "*", "*", "autosms=0"), ("B", "*", "r2", "*", "autosms")]);
+    assert!(!set.is_set(Scope::Authentication, "autosms", &hans, &mut FakeDirectory::empty()).unwrap());
     assert!(set.mentions(Scope::Authentication, "autosms"));
     assert!(!set.mentions(Scope::Authentication, "passthru"));
     let whole = subject(Identity { realm: None, ..identity("hans", "", "res1") }, "");
-    assert!(set.is_set(Scope::Authentication, "autosms", &whole, &mut People::nobody()).unwrap());
+    assert!(set.is_set(Scope::Authentication, "autosms", &whole, &mut FakeDirectory::empty()).unwrap());
 }
 
 /// A policy that cannot be parsed fails every request that reaches it, and no other.
 #[test]
-fn a_broken_policy_is_never_passed_over() {
+fn invalid_policy_is_never_skipped() {
     let hans = subject(identity("hans", "r1", "res1"), "10.1.1.1");
     let lookup = |row: Row<'_>| {
-        set_in("authentication", &[row]).select(&STRICT, &hans, &mut People::nobody()).is_err()
+        policy_set("authentication", &[row]).select(&STRICT, &hans, &mut FakeDirectory::empty()).is_err()
     };
     assert!(lookup(("A", "*", "*", "*", "smstext=It's")));
     assert!(lookup(("A", "*", "r2", "*", "smstext=It's")));
@@ -162,9 +167,9 @@ fn a_broken_policy_is_never_passed_over() {
     assert!(!lookup(("A", "*", "r2", "10.1", "autosms")));
     assert!(!lookup(("A", "*", "r1", "10.1", "passthru")));
     assert!(lookup(("A", "han[s", "r1", "*", "autosms")));
-    let set = set_in("enrollment", &[("A", "*", "*", "*", "maxtoken=many")]);
+    let set = policy_set("enrollment", &[("A", "*", "*", "*", "maxtoken=many")]);
     let maxtoken = &crate::policy::catalogue::enrollment::MAXTOKEN;
-    let Err(Stop::Refuse(refusal)) = set.value(maxtoken, &hans, &mut People::nobody()) else {
+    let Err(Stop::Refuse(refusal)) = set.value(maxtoken, &hans, &mut FakeDirectory::empty()) else {
         panic!("a value of the wrong type was read");
     };
     assert_eq!(refusal.to_string(), "policy A: the value of maxtoken is many, but int is expected");
@@ -172,11 +177,11 @@ fn a_broken_policy_is_never_passed_over() {
 
 proptest! {
     #[test]
-    fn what_applies_does_not_depend_on_order_or_inactive_policies(
+    fn selection_ignores_order_and_inactive_policies(
         rows in prop::collection::vec(("[ABCDE]", "[-!]?(\\*|hans|h\\*|eva|r1:|@r1|#mobile)(, ?(\\*|hans|!eva))?",
             "(\\*|r1|r2|-r1)(,(\\*|r1|-r2))?", "(\\*|10\\.1\\.1\\.1|10\\.0\\.0\\.0/8|-10\\.1\\.1\\.1)",
             "(autosms|!autosms|\\*|passthru)(, autosms=1)?"), 0..8),
-        sleeping in "[ABCDE][1-9]",
+        inactive_name in "[ABCDE][1-9]",
     ) {
         let mut records: Vec<(PolicyName, Arc<PolicyV1>)> = Vec::new();
         for (name, user, realm, client, action) in &rows {
@@ -191,7 +196,7 @@ proptest! {
         }
         let hans = subject(identity("hans", "r1", "res1"), "10.1.1.1");
         let outcome = |set: &PolicySet| {
-            set.select(&STRICT, &hans, &mut People::of_the_reference())
+            set.select(&STRICT, &hans, &mut FakeDirectory::with_sample_users())
                 .map(|found| found.iter().map(|found| found.policy.name.clone()).collect::<Vec<_>>())
                 .map_err(|stop| format!("{stop:?}"))
         };
@@ -201,12 +206,12 @@ proptest! {
         let inactive = PolicyV1 {
             active: "False".into(), scope: "authentication".into(), action: "autosms='".into(), ..PolicyV1::default()
         };
-        records.push((PolicyName::from(sleeping.as_str()), Arc::new(inactive)));
+        records.push((PolicyName::from(inactive_name.as_str()), Arc::new(inactive)));
         prop_assert_eq!(outcome(&forward), outcome(&PolicySet::compile(records)));
     }
 
     #[test]
-    fn no_text_makes_a_policy_panic(texts in prop::array::uniform6("\\PC{0,24}"), scope in prop::sample::select(&Scope::ALL[..])) {
+    fn arbitrary_input_does_not_panic(texts in prop::array::uniform6("\\PC{0,24}"), scope in prop::sample::select(&Scope::ALL[..])) {
         let [action, user, realm, client, time, file] = texts;
         let record = PolicyV1 {
             active: "".into(), scope: scope.name().into(), action: action.into(), realm: realm.into(),
@@ -216,8 +221,8 @@ proptest! {
         let hans = subject(identity("hans", "r1", "res1"), "10.1.1.1");
         for action in [None, Some("autosms"), Some("read")] {
             let lookup = Lookup { scope, action, ..STRICT };
-            let _ = set.select(&lookup, &hans, &mut People::of_the_reference());
+            let _ = set.select(&lookup, &hans, &mut FakeDirectory::with_sample_users());
         }
-        let _ = crate::policy::exchange::import(&file);
+        let _ = crate::policy::import_export::import(&file);
     }
 }

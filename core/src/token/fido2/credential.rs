@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::base64url;
 use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::time::UnixMillis;
-use crate::token::TokenFault;
+use crate::token::TokenError;
 use crate::token_info;
 
 /// LinOTP's token info keys.
@@ -23,7 +23,7 @@ pub(super) const USER_HANDLE: &str = "user_handle";
 /// record.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Stored {
+pub(super) struct StoredCredential {
     pub(super) credential_id: String,
     /// The CBOR-encoded key, as received.
     pub(super) public_key: String,
@@ -45,22 +45,22 @@ pub(super) struct Stored {
     pub(super) origin: Option<String>,
 }
 
-impl Stored {
+impl StoredCredential {
     /// Fails if the credential is not registered yet or is corrupt.
-    pub(super) fn of(token: &TokenV1) -> Result<Self, TokenFault> {
+    pub(super) fn from_token(token: &TokenV1) -> Result<Self, TokenError> {
         let text = token_info::text(&token.info, CREDENTIAL);
-        let text = text.ok_or(TokenFault::Unusable("the passkey is not registered yet"))?;
-        let stored: Self = serde_json::from_str(text).map_err(|_| DAMAGED)?;
-        if stored.credential_id.is_empty() || stored.rp_id.is_empty() { Err(DAMAGED) } else { Ok(stored) }
+        let text = text.ok_or(TokenError::Unusable("the passkey is not registered yet"))?;
+        let stored: Self = serde_json::from_str(text).map_err(|_| CORRUPT)?;
+        if stored.credential_id.is_empty() || stored.rp_id.is_empty() { Err(CORRUPT) } else { Ok(stored) }
     }
 
     /// Decodes the public key.
-    pub(super) fn key(&self) -> Result<Vec<u8>, TokenFault> {
-        base64url::decode(&self.public_key).ok_or(DAMAGED)
+    pub(super) fn key(&self) -> Result<Vec<u8>, TokenError> {
+        base64url::decode(&self.public_key).ok_or(CORRUPT)
     }
 }
 
-const DAMAGED: TokenFault = TokenFault::Unusable("the stored passkey is corrupt");
+const CORRUPT: TokenError = TokenError::Unusable("the stored passkey is corrupt");
 
 /// Returns the last accepted signature counter, or 0 if the authenticator has none.
 pub(super) fn counter(usage: &UsageV1) -> u64 {
@@ -72,6 +72,6 @@ pub(super) fn set_text(info: &mut TokenInfo, key: &str, value: &str) {
 }
 
 /// Formats a timestamp as LinOTP does. The strings sort chronologically.
-pub(in crate::token) fn moment(at: UnixMillis) -> String {
+pub(in crate::token) fn format_timestamp(at: UnixMillis) -> String {
     at.format("%FT%T+00:00")
 }

@@ -3,23 +3,25 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::answer::Assertion;
-use super::credential::{COUNTER, LAST_AT, LAST_VERIFIED, Stored, USER_HANDLE, counter, moment};
-use super::options::Request;
+use super::credential::{
+    COUNTER, LAST_AT, LAST_VERIFIED, StoredCredential, USER_HANDLE, counter, format_timestamp,
+};
+use super::options::RequestOptions;
 use super::origins::Origins;
-use crate::algo::webauthn::{Expected, Report};
+use super::response::Assertion;
+use crate::algo::webauthn::{AuthenticatorStatus, Requirements};
 use crate::base64url;
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::policies::{Who, known_owner, united, value};
+use crate::decide::policies::{PolicyTarget, merged_list, resolve_owner, value};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::FIDO2_USER_VERIFICATION;
 use crate::policy::catalogue::authorization::FIDO2_ALLOWED_AUTHENTICATORS;
-use crate::policy::value::Words;
+use crate::policy::value::WordList;
 use crate::record::{InfoValue, TokenV1, transaction_root};
 use crate::secret::hmac_sha256;
 use crate::token::challenge::{Attribute, validity_seconds};
-use crate::token::{Answered, Attempt, Learned, Posed, Proof, TokenFault, Verification};
+use crate::token::{AnsweredChallenge, Attempt, InfoUpdate, NewChallenge, Proof, TokenError, Verification};
 use crate::token_info;
 
 /// The user verification requirement when a passkey is the only factor.
@@ -27,7 +29,7 @@ pub(crate) const FIRST_FACTOR: &str = "required";
 
 /// The stored challenge and its requirements, so that later policy changes do not affect verification.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Question {
+pub(crate) struct Fido2Challenge {
     pub(crate) challenge: String,
     pub(crate) user_verification: String,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -39,19 +41,19 @@ pub(crate) struct Question {
     pub(crate) refuses_subdomains: bool,
 }
 
-impl Question {
+impl Fido2Challenge {
     /// Builds a login challenge. All login paths use this function, so that policies always apply.
     ///
     /// Fails if the token has no passkey or its authenticator model is not allowed.
     pub(crate) fn for_login(
         cx: &mut Context<'_>,
-        (token, who): (&TokenV1, Who<'_>),
+        (token, subject): (&TokenV1, PolicyTarget<'_>),
         challenge: String,
         user_verification: String,
     ) -> Result<Self, Stop> {
-        let stored = stored_of(token)?;
-        require_model(cx, &stored, who)?;
-        let Origins { named, allows_subdomains } = Origins::for_login(cx, who, &stored)?;
+        let stored = load_credential(token)?;
+        require_model(cx, &stored, subject)?;
+        let Origins { listed: named, allows_subdomains } = Origins::for_login(cx, subject, &stored)?;
         let refuses_subdomains = !allows_subdomains;
         Ok(Self {
             challenge,
@@ -79,14 +81,14 @@ impl Question {
         json!({ "challenge": self.to_text(), "signrequest": request }).to_string()
     }
 
-    fn of_data(data: &str) -> Result<Self, TokenFault> {
+    fn from_data(data: &str) -> Result<Self, TokenError> {
         #[derive(Deserialize)]
         struct Data {
             challenge: String,
         }
         let data: Option<Data> = serde_json::from_str(data).ok();
         let question = data.and_then(|Data { challenge }| Self::read(&challenge));
-        question.ok_or(TokenFault::Unusable("the stored challenge is corrupt"))
+        question.ok_or(TokenError::Unusable("the stored challenge is corrupt"))
     }
 }
 
@@ -95,46 +97,59 @@ pub(super) fn is_allowed(models: &[Box<str>], model: &str) -> bool {
     models.is_empty() || models.iter().any(|allowed| allowed.eq_ignore_ascii_case(model))
 }
 
-fn stored_of(token: &TokenV1) -> Result<Stored, Refusal> {
-    Stored::of(token).map_err(|fault| Refusal::Other(fault.to_string()))
+fn load_credential(token: &TokenV1) -> Result<StoredCredential, Refusal> {
+    StoredCredential::from_token(token).map_err(|error| Refusal::Other(error.to_string()))
 }
 
 /// Refuses a login with a passkey whose model the policies of scope `authorization` do not allow.
-pub(crate) fn require_allowed_model(cx: &mut Context<'_>, token: &TokenV1, who: Who<'_>) -> Result<(), Stop> {
-    require_model(cx, &stored_of(token)?, who)
+pub(crate) fn require_allowed_model(
+    cx: &mut Context<'_>,
+    token: &TokenV1,
+    subject: PolicyTarget<'_>,
+) -> Result<(), Stop> {
+    require_model(cx, &load_credential(token)?, subject)
 }
 
-fn require_model(cx: &mut Context<'_>, stored: &Stored, who: Who<'_>) -> Result<(), Stop> {
-    if is_allowed(&united(cx, &FIDO2_ALLOWED_AUTHENTICATORS, who)?, &stored.aaguid) {
+fn require_model(
+    cx: &mut Context<'_>,
+    stored: &StoredCredential,
+    subject: PolicyTarget<'_>,
+) -> Result<(), Stop> {
+    if is_allowed(&merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, subject)?, &stored.aaguid) {
         return Ok(());
     }
     Err(Refusal::Other(format!("authenticators of model {} may not be used", stored.aaguid)).into())
 }
 
-pub(super) fn pose(cx: &mut Context<'_>, trigger: &Trigger<'_>, message: String) -> Result<Posed, Stop> {
-    let stored = stored_of(trigger.token)?;
+pub(super) fn issue_challenge(
+    cx: &mut Context<'_>,
+    trigger: &Trigger<'_>,
+    message: String,
+) -> Result<NewChallenge, Stop> {
+    let stored = load_credential(trigger.token)?;
     let owner = match trigger.auth.user {
         Some(user) => Some(user.clone()),
-        None => known_owner(cx, trigger.token)?,
+        None => resolve_owner(cx, trigger.token)?,
     };
-    let who = owner.as_ref().map_or_else(Who::default, Who::user);
-    let wished = value(cx, &FIDO2_USER_VERIFICATION, who)?.and_then(|Words(words)| words.into_iter().next());
+    let subject = owner.as_ref().map_or_else(PolicyTarget::default, PolicyTarget::user);
+    let configured =
+        value(cx, &FIDO2_USER_VERIFICATION, subject)?.and_then(|WordList(words)| words.into_iter().next());
     // All passkeys in a transaction share one challenge, so that a single browser prompt can offer any of them.
     let root = transaction_root(trigger.transaction_id);
     let challenge =
         base64url::encode(&hmac_sha256(cx.facts.entropy, &[b"passkeys ", root.as_str().as_bytes()]));
-    let verification = wished.map_or_else(|| "preferred".to_owned(), String::from);
-    let question = Question::for_login(cx, (trigger.token, who), challenge, verification)?;
+    let verification = configured.map_or_else(|| "preferred".to_owned(), String::from);
+    let question = Fido2Challenge::for_login(cx, (trigger.token, subject), challenge, verification)?;
     let seconds = validity_seconds(&cx.view.configuration().settings, trigger.token);
     let rp_id = stored.rp_id.clone();
-    let request = json!(Request {
+    let request = json!(RequestOptions {
         challenge: &question.challenge,
         timeout: seconds.saturating_mul(1000),
         rp_id: &rp_id,
         allow_credentials: [stored.into()],
         user_verification: &question.user_verification,
     });
-    Ok(Posed {
+    Ok(NewChallenge {
         message,
         data: question.to_data(&request),
         attributes: vec![("signrequest", Attribute::Json(request.to_string()))],
@@ -142,10 +157,13 @@ pub(super) fn pose(cx: &mut Context<'_>, trigger: &Trigger<'_>, message: String)
 }
 
 /// Checks the answer to a challenge.
-pub(super) fn verify(attempt: &Attempt<'_>, answered: Answered<'_>) -> Result<Verification, TokenFault> {
-    let rejected = |reason: &str| Ok(Verification::Rejected { reason: reason.to_owned(), is_copied: false });
-    let stored = Stored::of(attempt.token)?;
-    let question = Question::of_data(answered.data)?;
+pub(super) fn verify(
+    attempt: &Attempt<'_>,
+    answered: AnsweredChallenge<'_>,
+) -> Result<Verification, TokenError> {
+    let rejected = |reason: &str| Ok(Verification::Rejected { reason: reason.to_owned(), is_cloned: false });
+    let stored = StoredCredential::from_token(attempt.token)?;
+    let question = Fido2Challenge::from_data(answered.data)?;
     let Some(answer) = Assertion::read(attempt.otp) else {
         return rejected("what was sent is not the answer of a passkey");
     };
@@ -159,17 +177,17 @@ pub(super) fn verify(attempt: &Attempt<'_>, answered: Answered<'_>) -> Result<Ve
     }
     let challenge = base64url::decode(&question.challenge).unwrap_or_default();
     let origins: Vec<&str> = question.origins.iter().map(String::as_str).collect();
-    let expected = Expected {
+    let expected = Requirements {
         rp_id: &stored.rp_id,
         origins: &origins,
         allows_subdomains: !question.refuses_subdomains,
         challenge: &challenge,
-        is_verification_needed: question.needs_verification(),
+        requires_user_verification: question.needs_verification(),
     };
     let (client_data, data) = (&answer.client_data, &answer.authenticator_data);
-    match expected.login(&stored.key()?, client_data, data, &answer.signature) {
+    match expected.verify_assertion(&stored.key()?, client_data, data, &answer.signature) {
         Ok(report) => Ok(compare_counters(attempt, answered, report)),
-        Err(fault) => rejected(&fault.to_string()),
+        Err(error) => rejected(&error.to_string()),
     }
 }
 
@@ -177,22 +195,26 @@ pub(super) fn verify(attempt: &Attempt<'_>, answered: Answered<'_>) -> Result<Ve
 ///
 /// A stale counter indicates a cloned authenticator, unless responses arrived out of order or the authenticator has
 /// stopped counting, as password managers do.
-fn compare_counters(attempt: &Attempt<'_>, answered: Answered<'_>, report: Report) -> Verification {
+fn compare_counters(
+    attempt: &Attempt<'_>,
+    answered: AnsweredChallenge<'_>,
+    report: AuthenticatorStatus,
+) -> Verification {
     let (known, counter) = (counter(attempt.usage), u64::from(report.counter));
     if known > 0 && counter <= known {
         let last = token_info::text(&attempt.usage.info, LAST_AT).unwrap_or_default();
-        let is_copied = counter > 0 && *moment(answered.posed_at) > *last;
+        let is_copied = counter > 0 && *format_timestamp(answered.issued_at) > *last;
         let consequence = if is_copied { ": the passkey was cloned, so the token is disabled" } else { "" };
         let reason = format!("the passkey's counter went from {known} to {counter}{consequence}");
-        return Verification::Rejected { reason, is_copied };
+        return Verification::Rejected { reason, is_cloned: is_copied };
     }
     let flag = |is_set: bool| InfoValue::Json(is_set.to_string().into());
     let learned = [
         (COUNTER, InfoValue::Integer(report.counter.into())),
-        (LAST_AT, InfoValue::Text(moment(attempt.now).into())),
+        (LAST_AT, InfoValue::Text(format_timestamp(attempt.now).into())),
         (LAST_VERIFIED, flag(report.is_verified)),
         ("backed_up", flag(report.is_backed_up)),
     ];
-    let learned = learned.map(|(key, value)| Learned { key, value }).into();
-    Verification::Accepted(Proof { learned, ..Proof::at(counter) })
+    let learned = learned.map(|(key, value)| InfoUpdate { key, value }).into();
+    Verification::Accepted(Proof { info_updates: learned, ..Proof::at(counter) })
 }

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::credential::Stored;
+use super::credential::StoredCredential;
 use crate::algo::webauthn::Algorithm;
 
 /// The only credential type that the standard defines.
@@ -10,7 +10,7 @@ const PUBLIC_KEY: &str = "public-key";
 
 /// A credential to allow at login or to exclude at registration.
 #[derive(Serialize)]
-pub(super) struct Known {
+pub(super) struct CredentialDescriptor {
     #[serde(rename = "type")]
     kind: &'static str,
     id: String,
@@ -18,8 +18,8 @@ pub(super) struct Known {
     transports: Vec<String>,
 }
 
-impl From<Stored> for Known {
-    fn from(stored: Stored) -> Self {
+impl From<StoredCredential> for CredentialDescriptor {
+    fn from(stored: StoredCredential) -> Self {
         Self { kind: PUBLIC_KEY, id: stored.credential_id, transports: stored.transports }
     }
 }
@@ -32,27 +32,27 @@ pub(super) struct RelyingParty<'a> {
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Person<'a> {
+pub(super) struct UserEntity<'a> {
     pub(super) name: &'a str,
     pub(super) id: &'a str,
     pub(super) display_name: &'a str,
 }
 
 #[derive(Serialize)]
-pub(super) struct Parameter {
+pub(super) struct CredentialParameter {
     #[serde(rename = "type")]
     kind: &'static str,
     alg: i64,
 }
 
 /// Returns the supported algorithms in order of preference.
-pub(super) fn parameters() -> [Parameter; 3] {
-    Algorithm::ALL.map(|known| Parameter { kind: PUBLIC_KEY, alg: known.number() })
+pub(super) fn parameters() -> [CredentialParameter; 3] {
+    Algorithm::ALL.map(|known| CredentialParameter { kind: PUBLIC_KEY, alg: known.number() })
 }
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Selection<'a> {
+pub(super) struct AuthenticatorSelection<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     authenticator_attachment: Option<&'static str>,
     resident_key: &'a str,
@@ -60,7 +60,7 @@ pub(super) struct Selection<'a> {
     user_verification: &'a str,
 }
 
-impl<'a> Selection<'a> {
+impl<'a> AuthenticatorSelection<'a> {
     /// Builds the selection criteria. `kinds` are the authenticator types that browsers offer first.
     pub(super) fn new(kinds: &[Box<str>], resident_key: &'a str, user_verification: &'a str) -> Self {
         let devices = kinds.iter().filter(|kind| &***kind == "client-device").count();
@@ -85,15 +85,15 @@ pub(super) struct Extensions {
 /// Options for `navigator.credentials.create`.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Creation<'a> {
+pub(super) struct CreationOptions<'a> {
     pub(super) rp: RelyingParty<'a>,
-    pub(super) user: Person<'a>,
+    pub(super) user: UserEntity<'a>,
     pub(super) challenge: &'a str,
-    pub(super) pub_key_cred_params: [Parameter; 3],
+    pub(super) pub_key_cred_params: [CredentialParameter; 3],
     /// In milliseconds.
     pub(super) timeout: u64,
-    pub(super) exclude_credentials: Vec<Known>,
-    pub(super) authenticator_selection: Selection<'a>,
+    pub(super) exclude_credentials: Vec<CredentialDescriptor>,
+    pub(super) authenticator_selection: AuthenticatorSelection<'a>,
     pub(super) attestation: &'a str,
     pub(super) extensions: Extensions,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
@@ -103,11 +103,11 @@ pub(super) struct Creation<'a> {
 /// Options for `navigator.credentials.get`.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Request<'a> {
+pub(super) struct RequestOptions<'a> {
     pub(super) challenge: &'a str,
     /// In milliseconds.
     pub(super) timeout: u64,
     pub(super) rp_id: &'a str,
-    pub(super) allow_credentials: [Known; 1],
+    pub(super) allow_credentials: [CredentialDescriptor; 1],
     pub(super) user_verification: &'a str,
 }

@@ -3,40 +3,48 @@
 //! Browsers let any subdomain use a passkey, so a script on one could get a challenge signed and relay the response.
 //! With `security.passkey_origins`, only the configured origins are accepted.
 
-use super::credential::Stored;
+use super::credential::StoredCredential;
 use crate::algo::webauthn::origin;
 use crate::context::Context;
-use crate::decide::policies::{Who, united};
+use crate::decide::policies::{PolicyTarget, merged_list};
 use crate::decision::Stop;
 use crate::policy::catalogue::enrollment::FIDO2_ORIGINS;
 
 /// The origins accepted in addition to `https://<rp_id>`.
 pub(super) struct Origins {
-    pub(super) named: Vec<String>,
+    pub(super) listed: Vec<String>,
     pub(super) allows_subdomains: bool,
 }
 
 impl Origins {
     /// Any subdomain may register a passkey unless an origin within the domain is configured.
-    pub(super) fn for_registration(cx: &mut Context<'_>, who: Who<'_>, rp_id: &str) -> Result<Self, Stop> {
-        let written = united(cx, &FIDO2_ORIGINS, who)?.into_iter();
+    pub(super) fn for_registration(
+        cx: &mut Context<'_>,
+        subject: PolicyTarget<'_>,
+        rp_id: &str,
+    ) -> Result<Self, Stop> {
+        let configured = merged_list(cx, &FIDO2_ORIGINS, subject)?.into_iter();
         let mut named: Vec<String> =
-            written.map(|url| origin::of_url(&url).unwrap_or_else(|| url.into())).collect();
+            configured.map(|url| origin::from_url(&url).unwrap_or_else(|| url.into())).collect();
         let configuration = cx.view.configuration();
         let is_restricted = configuration.settings.restricts_passkey_origins();
         if is_restricted {
-            named.extend(configuration.settings.selfservice_site().and_then(origin::of_url));
+            named.extend(configuration.settings.selfservice_base_url().and_then(origin::from_url));
         }
         let allows_subdomains = !is_restricted || !named.iter().any(|site| origin::is_within(site, rp_id));
-        Ok(Self { named, allows_subdomains })
+        Ok(Self { listed: named, allows_subdomains })
     }
 
     /// If no origin within the domain is configured, a passkey works at the origin where it was registered.
-    pub(super) fn for_login(cx: &mut Context<'_>, who: Who<'_>, stored: &Stored) -> Result<Self, Stop> {
-        let mut origins = Self::for_registration(cx, who, &stored.rp_id)?;
+    pub(super) fn for_login(
+        cx: &mut Context<'_>,
+        subject: PolicyTarget<'_>,
+        stored: &StoredCredential,
+    ) -> Result<Self, Stop> {
+        let mut origins = Self::for_registration(cx, subject, &stored.rp_id)?;
         if origins.allows_subdomains && cx.view.configuration().settings.restricts_passkey_origins() {
             origins.allows_subdomains = false;
-            origins.named.extend(stored.origin.clone());
+            origins.listed.extend(stored.origin.clone());
         }
         Ok(origins)
     }

@@ -4,61 +4,67 @@ use std::net::IpAddr;
 
 use serde_json::json;
 
-use super::answer::Attestation;
-use super::credential::{COUNTER, CREDENTIAL, PHASE, RP_ID, RP_NAME, Stored, USER_HANDLE, moment, set_text};
-use super::login::{Question, is_allowed};
-use super::options::{Creation, Extensions, Known, Person, RelyingParty, Selection, parameters};
+use super::credential::{
+    COUNTER, CREDENTIAL, PHASE, RP_ID, RP_NAME, StoredCredential, USER_HANDLE, format_timestamp, set_text,
+};
+use super::login::{Fido2Challenge, is_allowed};
+use super::options::{
+    AuthenticatorSelection, CreationOptions, CredentialDescriptor, Extensions, RelyingParty, UserEntity,
+    parameters,
+};
 use super::origins::Origins;
-use crate::algo::webauthn::{Algorithm, Expected, origin};
+use super::response::Attestation;
+use crate::algo::webauthn::{Algorithm, Requirements, origin};
 use crate::base64url;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::policies::{Who, known_owner, united, value};
+use crate::decide::policies::{PolicyTarget, merged_list, resolve_owner, value};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::enrollment::{
     FIDO2_ALLOWED_AUTHENTICATORS, FIDO2_ATTESTATION, FIDO2_AUTHENTICATOR_TYPES, FIDO2_ORIGINS,
     FIDO2_RESIDENT_KEY, FIDO2_RP_ID, FIDO2_RP_NAME, FIDO2_USER_VERIFICATION,
 };
-use crate::policy::value::Words;
+use crate::policy::value::WordList;
 use crate::record::{CREDENTIAL_ID, IndexKey, InfoValue, Key};
-use crate::token::Draft;
+use crate::token::TokenDraft;
 use crate::token::challenge::validity_seconds;
-use crate::token::init::Shown;
+use crate::token::init::EnrollmentDetail;
 use crate::token_info;
 
 /// LinOTP's token info key for the pending challenge.
-const ASKED: &str = "registration_challenge";
-const ANSWER: &str = "attestationResponse";
+const CHALLENGE_KEY: &str = "registration_challenge";
+const RESPONSE_PARAM: &str = "attestationResponse";
 /// Length of challenges and user handles.
 const RANDOM_BYTES: usize = 32;
 
 /// Extracts the domain from a policy value, which may be a full URL.
-pub(crate) fn domain_of(written: &str) -> String {
-    let written = written.trim();
-    let place = written.split_once("://").map_or(written, |(_, place)| place);
-    let host = place.split(['/', ':', '?', '#']).next().unwrap_or_default();
+pub(crate) fn domain_of(configured: &str) -> String {
+    let configured = configured.trim();
+    let rest = configured.split_once("://").map_or(configured, |(_, rest)| rest);
+    let host = rest.split(['/', ':', '?', '#']).next().unwrap_or_default();
     host.trim_end_matches('.').to_lowercase()
 }
 
 /// Returns the first word of a policy value, or `fallback`.
-fn word(
+fn policy_word(
     cx: &mut Context<'_>,
-    action: &Action<Words>,
+    action: &Action<WordList>,
     owner: &KnownUser,
-    usual: &str,
+    fallback: &str,
 ) -> Result<String, Stop> {
-    let written = value(cx, action, Who::user(owner))?.and_then(|Words(words)| words.into_iter().next());
-    Ok(written.map_or_else(|| usual.to_owned(), String::from))
+    let configured =
+        value(cx, action, PolicyTarget::user(owner))?.and_then(|WordList(words)| words.into_iter().next());
+    Ok(configured.map_or_else(|| fallback.to_owned(), String::from))
 }
 
 /// Returns the token's owner, which is required because browsers display the user's name.
-fn owner_of(cx: &mut Context<'_>, draft: &Draft) -> Result<KnownUser, Stop> {
-    known_owner(cx, &draft.token)?.ok_or_else(|| Refusal::MissingParameter("user").into())
+fn owner_of(cx: &mut Context<'_>, draft: &TokenDraft) -> Result<KnownUser, Stop> {
+    resolve_owner(cx, &draft.token)?.ok_or_else(|| Refusal::MissingParameter("user").into())
 }
 
 /// The policy settings for a user's new passkeys.
-struct Wishes {
+struct RegistrationPolicy {
     rp_id: String,
     rp_name: String,
     verification: String,
@@ -68,10 +74,11 @@ struct Wishes {
     origins: Vec<String>,
 }
 
-impl Wishes {
+impl RegistrationPolicy {
     fn of(cx: &mut Context<'_>, owner: &KnownUser, issuer: &str) -> Result<Self, Stop> {
-        let who = Who::user(owner);
-        let rp_id = value(cx, &FIDO2_RP_ID, who)?.map(|written| domain_of(&written)).unwrap_or_default();
+        let subject = PolicyTarget::user(owner);
+        let rp_id =
+            value(cx, &FIDO2_RP_ID, subject)?.map(|configured| domain_of(&configured)).unwrap_or_default();
         if rp_id.is_empty() {
             return Err(Refusal::NoRelyingParty.into());
         }
@@ -79,61 +86,74 @@ impl Wishes {
             let text = format!("fido2_rp_id is the IP address {rp_id}, but passkeys require a domain name");
             return Err(Refusal::Other(text).into());
         }
-        let rp_name = value(cx, &FIDO2_RP_NAME, who)?.filter(|name| !name.trim().is_empty());
-        let Words(kinds) = value(cx, &FIDO2_AUTHENTICATOR_TYPES, who)?.unwrap_or_default();
+        let rp_name = value(cx, &FIDO2_RP_NAME, subject)?.filter(|name| !name.trim().is_empty());
+        let WordList(kinds) = value(cx, &FIDO2_AUTHENTICATOR_TYPES, subject)?.unwrap_or_default();
         // Requesting attestation causes an extra prompt in some browsers.
-        let is_limited = !united(cx, &FIDO2_ALLOWED_AUTHENTICATORS, who)?.is_empty();
+        let is_limited = !merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, subject)?.is_empty();
         Ok(Self {
             rp_id,
             rp_name: rp_name.map_or_else(|| issuer.to_owned(), String::from),
-            verification: word(cx, &FIDO2_USER_VERIFICATION, owner, "preferred")?,
-            resident: word(cx, &FIDO2_RESIDENT_KEY, owner, "preferred")?,
-            attestation: word(cx, &FIDO2_ATTESTATION, owner, if is_limited { "direct" } else { "none" })?,
+            verification: policy_word(cx, &FIDO2_USER_VERIFICATION, owner, "preferred")?,
+            resident: policy_word(cx, &FIDO2_RESIDENT_KEY, owner, "preferred")?,
+            attestation: policy_word(
+                cx,
+                &FIDO2_ATTESTATION,
+                owner,
+                if is_limited { "direct" } else { "none" },
+            )?,
             kinds,
-            origins: united(cx, &FIDO2_ORIGINS, who)?.into_iter().map(String::from).collect(),
+            origins: merged_list(cx, &FIDO2_ORIGINS, subject)?.into_iter().map(String::from).collect(),
         })
     }
 }
 
 /// Starts registration. May be repeated until `finish` succeeds.
-pub(super) fn begin(cx: &mut Context<'_>, draft: &mut Draft) -> Result<(), Stop> {
+pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), Stop> {
     if draft.token.info.contains_key(CREDENTIAL) {
         let text = format!("token {} already has a passkey: enroll another token", draft.serial);
         return Err(Refusal::Other(text).into());
     }
     let owner = owner_of(cx, draft)?;
-    let wishes = Wishes::of(cx, &owner, &draft.issuer)?;
-    let (handle, known) = credentials_of(cx, &owner, &wishes.rp_id);
+    let policy = RegistrationPolicy::of(cx, &owner, &draft.issuer)?;
+    let (handle, known) = credentials_of(cx, &owner, &policy.rp_id);
     let handle = handle.unwrap_or_else(|| base64url::encode(&cx.random.bytes::<RANDOM_BYTES>()));
-    let question = Question {
+    let question = Fido2Challenge {
         challenge: base64url::encode(&cx.random.bytes::<RANDOM_BYTES>()),
-        user_verification: wishes.verification.clone(),
+        user_verification: policy.verification.clone(),
         allowed_algorithms: Algorithm::ALL.map(Algorithm::number).into(),
-        origins: wishes.origins,
+        origins: policy.origins,
         refuses_subdomains: false,
     };
     let seconds = validity_seconds(&cx.view.configuration().settings, &draft.token);
-    let wished = Creation {
-        rp: RelyingParty { name: &wishes.rp_name, id: &wishes.rp_id },
-        user: Person { name: &draft.account, id: &handle, display_name: &full_name(&owner, &draft.account) },
+    let options = CreationOptions {
+        rp: RelyingParty { name: &policy.rp_name, id: &policy.rp_id },
+        user: UserEntity {
+            name: &draft.account,
+            id: &handle,
+            display_name: &full_name(&owner, &draft.account),
+        },
         challenge: &question.challenge,
         pub_key_cred_params: parameters(),
         timeout: seconds.saturating_mul(1000),
         exclude_credentials: known,
-        authenticator_selection: Selection::new(&wishes.kinds, &wishes.resident, &wishes.verification),
-        attestation: &wishes.attestation,
+        authenticator_selection: AuthenticatorSelection::new(
+            &policy.kinds,
+            &policy.resident,
+            &policy.verification,
+        ),
+        attestation: &policy.attestation,
         extensions: Extensions { cred_props: true },
-        hints: &wishes.kinds,
+        hints: &policy.kinds,
     };
-    draft.detail = vec![("registerrequest", Shown::Json(json!(wished).to_string()))];
+    draft.detail = vec![("registerrequest", EnrollmentDetail::Json(json!(options).to_string()))];
     for (key, text) in [
         (PHASE, "registration"),
-        (RP_ID, &wishes.rp_id),
-        (RP_NAME, &wishes.rp_name),
+        (RP_ID, &policy.rp_id),
+        (RP_NAME, &policy.rp_name),
         (USER_HANDLE, &handle),
-        (ASKED, &question.to_text()),
-        ("attestation_conveyance", &wishes.attestation),
-        ("resident_key_requirement", &wishes.resident),
+        (CHALLENGE_KEY, &question.to_text()),
+        ("attestation_conveyance", &policy.attestation),
+        ("resident_key_requirement", &policy.resident),
     ] {
         set_text(&mut draft.token.info, key, text);
     }
@@ -151,12 +171,16 @@ fn full_name(owner: &KnownUser, account: &str) -> String {
 /// Returns the owner's user handle and existing credentials for the domain.
 ///
 /// These stop an authenticator from overwriting a credential or confusing users who share a login across realms.
-fn credentials_of(cx: &mut Context<'_>, owner: &KnownUser, rp_id: &str) -> (Option<String>, Vec<Known>) {
+fn credentials_of(
+    cx: &mut Context<'_>,
+    owner: &KnownUser,
+    rp_id: &str,
+) -> (Option<String>, Vec<CredentialDescriptor>) {
     let (mut handle, mut known) = (None, Vec::new());
     for key in cx.view.index(&IndexKey::TokensOfOwner(owner.owner.clone())) {
         let Key::Token(serial) = key else { continue };
         let Some(token) = cx.view.token(&serial) else { continue };
-        let Ok(stored) = Stored::of(&token) else { continue };
+        let Ok(stored) = StoredCredential::from_token(&token) else { continue };
         if stored.rp_id != rp_id {
             continue;
         }
@@ -167,74 +191,76 @@ fn credentials_of(cx: &mut Context<'_>, owner: &KnownUser, rp_id: &str) -> (Opti
 }
 
 /// Verifies the browser's response and stores the credential.
-pub(super) fn finish(cx: &mut Context<'_>, draft: &mut Draft, answer: &str) -> Result<(), Stop> {
-    let refuse = |problem: String| Stop::from(Refusal::InvalidParameter { name: ANSWER.to_owned(), problem });
-    let asked = token_info::text(&draft.token.info, ASKED).and_then(Question::read);
-    let asked = asked.ok_or_else(|| {
+pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str) -> Result<(), Stop> {
+    let refuse =
+        |problem: String| Stop::from(Refusal::InvalidParameter { name: RESPONSE_PARAM.to_owned(), problem });
+    let pending = token_info::text(&draft.token.info, CHALLENGE_KEY).and_then(Fido2Challenge::read);
+    let pending = pending.ok_or_else(|| {
         let text = format!("no passkey registration is pending for token {}", draft.serial);
         Stop::from(Refusal::Other(text))
     })?;
     let rp_id = token_info::text(&draft.token.info, RP_ID).unwrap_or_default().to_owned();
     let answer = Attestation::read(answer)
         .ok_or_else(|| refuse("expected the browser's response as JSON".to_owned()))?;
-    let challenge = base64url::decode(&asked.challenge).unwrap_or_default();
+    let challenge = base64url::decode(&pending.challenge).unwrap_or_default();
     let owner = owner_of(cx, draft)?;
     // Reload the origins: the first step may be days old, and the configuration may have changed.
-    let Origins { named, allows_subdomains } = Origins::for_registration(cx, Who::user(&owner), &rp_id)?;
+    let Origins { listed: named, allows_subdomains } =
+        Origins::for_registration(cx, PolicyTarget::user(&owner), &rp_id)?;
     let origins: Vec<&str> = named.iter().map(String::as_str).collect();
-    let expected = Expected {
+    let expected = Requirements {
         rp_id: &rp_id,
         origins: &origins,
         allows_subdomains,
         challenge: &challenge,
-        is_verification_needed: asked.needs_verification(),
+        requires_user_verification: pending.needs_verification(),
     };
-    let made = expected.registration(&answer.client_data, &answer.object);
-    let made = made.map_err(|fault| refuse(fault.to_string()))?;
-    if made.id != answer.id {
+    let registered = expected.verify_registration(&answer.client_data, &answer.object);
+    let registered = registered.map_err(|fault| refuse(fault.to_string()))?;
+    if registered.id != answer.id {
         return Err(refuse("the credential ID does not match the attestation".to_owned()));
     }
-    let model = model_name(&made.model);
-    if !is_allowed(&united(cx, &FIDO2_ALLOWED_AUTHENTICATORS, Who::user(&owner))?, &model) {
+    let model = format_aaguid(&registered.model);
+    if !is_allowed(&merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, PolicyTarget::user(&owner))?, &model) {
         return Err(Refusal::Other(format!("authenticators of model {model} may not be enrolled")).into());
     }
-    let id = base64url::encode(made.id);
+    let id = base64url::encode(registered.id);
     if !cx.view.index(&IndexKey::TokensWithCredential(id.as_str().into())).is_empty() {
         return Err(Refusal::Other("this passkey is already registered to another token".to_owned()).into());
     }
     let info = &mut draft.token.info;
     let is_required = token_info::text(info, "resident_key_requirement") == Some("required");
-    let stored = Stored {
+    let stored = StoredCredential {
         credential_id: id.clone(),
-        public_key: base64url::encode(made.public_key),
-        sign_count: made.report.counter,
-        origin: Some(made.origin).filter(|site| origin::is_within(site, &rp_id)),
+        public_key: base64url::encode(registered.public_key),
+        sign_count: registered.status.counter,
+        origin: Some(registered.origin).filter(|site| origin::is_within(site, &rp_id)),
         rp_id,
         aaguid: model,
-        attestation_format: made.format.to_owned(),
-        public_key_algorithm: made.algorithm.number(),
-        auth_data_flags: made.flags,
-        backup_eligible: made.report.may_be_backed_up,
-        backed_up: made.report.is_backed_up,
-        user_verified_at_reg: made.report.is_verified,
-        attestation_cert_b64: made.certificate.map(|bytes| data_encoding::BASE64.encode(bytes)),
-        registered_at: moment(cx.facts.now),
+        attestation_format: registered.format.to_owned(),
+        public_key_algorithm: registered.algorithm.number(),
+        auth_data_flags: registered.flags,
+        backup_eligible: registered.status.may_be_backed_up,
+        backed_up: registered.status.is_backed_up,
+        user_verified_at_reg: registered.status.is_verified,
+        attestation_cert_b64: registered.certificate.map(|bytes| data_encoding::BASE64.encode(bytes)),
+        registered_at: format_timestamp(cx.facts.now),
         transports: answer.transports,
         resident_key: answer.is_resident.unwrap_or(is_required),
     };
     let text = serde_json::to_string(&stored).map_err(|error| refuse(error.to_string()))?;
-    info.remove(ASKED);
+    info.remove(CHALLENGE_KEY);
     set_text(info, PHASE, "authentication");
     set_text(info, CREDENTIAL, &text);
     set_text(info, CREDENTIAL_ID, &id);
-    info.insert(COUNTER.into(), InfoValue::Integer(made.report.counter.into()));
-    draft.usage.next_counter = u64::from(made.report.counter).saturating_add(1);
+    info.insert(COUNTER.into(), InfoValue::Integer(registered.status.counter.into()));
+    draft.usage.next_counter = u64::from(registered.status.counter).saturating_add(1);
     draft.token.active = true;
     Ok(())
 }
 
 /// Formats an AAGUID as a UUID.
-fn model_name(model: &[u8; 16]) -> String {
+fn format_aaguid(model: &[u8; 16]) -> String {
     let hex = data_encoding::HEXLOWER.encode(model);
     let parts = [0..8, 8..12, 12..16, 16..20, 20..32].map(|part| hex.get(part).unwrap_or_default());
     parts.join("-")

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
 use crate::context::Context;
-use crate::decide::policies::agreed;
+use crate::decide::policies::value_for_token;
 use crate::decision::Stop;
 use crate::policy::catalogue::Action;
 use crate::record::TokenV1;
@@ -13,7 +13,7 @@ use crate::secret::SecretText;
 use crate::user::Serial;
 
 #[derive(Clone, Debug, Default)]
-pub struct CallbackWish {
+pub struct CallbackParams {
     /// `no_callback` was present: there is no callback.
     pub suppressed: bool,
     /// `callback.id`: selects one of several configured URLs.
@@ -24,9 +24,9 @@ pub struct CallbackWish {
     pub password: Option<SecretText>,
 }
 
-impl CallbackWish {
+impl CallbackParams {
     #[must_use]
-    pub fn of(options: &BTreeMap<String, String>) -> Self {
+    pub fn from_options(options: &BTreeMap<String, String>) -> Self {
         let option = |name: &str| options.get(name).filter(|text| !text.is_empty());
         Self {
             suppressed: options.contains_key("no_callback"),
@@ -41,21 +41,21 @@ impl CallbackWish {
 pub(crate) fn url(
     cx: &mut Context<'_>,
     action: &Action<Box<str>>,
-    wish: &CallbackWish,
+    params: &CallbackParams,
     (serial, token): (&Serial, &TokenV1),
     transaction: &str,
 ) -> Result<Option<String>, Stop> {
-    if wish.suppressed {
+    if params.suppressed {
         return Ok(None);
     }
-    let name = match &wish.id {
+    let name = match &params.id {
         Some(id) => format!("{}.{id}", action.name),
         None => action.name.to_owned(),
     };
-    let Some(template) = agreed(cx, &name, token)? else { return Ok(None) };
+    let Some(template) = value_for_token(cx, &name, token)? else { return Ok(None) };
     let encoded = |text: &str| utf8_percent_encode(text, NON_ALPHANUMERIC).to_string();
-    let user = encoded(wish.user.as_deref().unwrap_or_default());
-    let password = encoded(wish.password.as_ref().map_or("", SecretText::expose));
+    let user = encoded(params.user.as_deref().unwrap_or_default());
+    let password = encoded(params.password.as_ref().map_or("", SecretText::expose));
     Ok(Some(
         template
             .replace("<serial>", serial.as_str())

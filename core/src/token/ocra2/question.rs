@@ -1,6 +1,6 @@
 //! Builds an OCRA challenge from the client's input.
 
-use crate::algo::ocra::{Format, Suite, digest_hex, hex_to_decimal};
+use crate::algo::ocra::{ChallengeFormat, Suite, digest_hex, hex_to_decimal};
 use crate::decision::Refusal;
 use crate::facts::Random;
 
@@ -8,7 +8,7 @@ use crate::facts::Random;
 const ZEROS: usize = 4;
 
 /// Builds a challenge for `suite`. Empty input yields a random challenge.
-pub(super) fn make(
+pub(super) fn generate(
     random: &mut Random,
     suite: &Suite,
     kind: Option<&str>,
@@ -19,7 +19,7 @@ pub(super) fn make(
         "raw" | "random" | "hash" if input.is_empty() => String::new(),
         "random" => String::new(),
         "raw" => {
-            let fitting = input.chars().filter(|c| fits(suite.format, *c));
+            let fitting = input.chars().filter(|c| is_displayable(suite.format, *c));
             fitting.chain(std::iter::repeat_n('0', ZEROS)).take(length).collect()
         }
         "hash" => return Ok(hashed(suite, input)),
@@ -35,11 +35,11 @@ pub(super) fn make(
 }
 
 /// Returns true for characters that every device can display.
-const fn fits(format: Format, c: char) -> bool {
+const fn is_displayable(format: ChallengeFormat, c: char) -> bool {
     match format {
-        Format::Alphanumeric => c.is_ascii_alphanumeric(),
-        Format::Numeric => c.is_ascii_digit(),
-        Format::Hexadecimal => c.is_ascii_hexdigit(),
+        ChallengeFormat::Alphanumeric => c.is_ascii_alphanumeric(),
+        ChallengeFormat::Numeric => c.is_ascii_digit(),
+        ChallengeFormat::Hexadecimal => c.is_ascii_hexdigit(),
     }
 }
 
@@ -49,8 +49,8 @@ fn hashed(suite: &Suite, input: &str) -> String {
     let hex = digest_hex(suite, input);
     let head: String = hex.chars().take(length).collect();
     match suite.format {
-        Format::Alphanumeric | Format::Hexadecimal => head,
-        Format::Numeric => hex_to_decimal(&head).chars().take(length).collect(),
+        ChallengeFormat::Alphanumeric | ChallengeFormat::Hexadecimal => head,
+        ChallengeFormat::Numeric => hex_to_decimal(&head).chars().take(length).collect(),
     }
 }
 
@@ -62,44 +62,47 @@ pub(super) fn invalid(name: &str, problem: &str) -> Refusal {
 mod tests {
     use super::*;
 
-    fn made(inputs: &str, kind: Option<&str>, input: &str) -> String {
+    fn challenge_for(inputs: &str, kind: Option<&str>, input: &str) -> String {
         let suite = Suite::parse(&format!("OCRA-1:HOTP-SHA1-6:{inputs}")).unwrap();
-        let challenge = make(&mut Random::new(&[5; 32]), &suite, kind, input).unwrap();
-        assert!(suite.fits(&challenge), "{challenge}");
+        let challenge = generate(&mut Random::new(&[5; 32]), &suite, kind, input).unwrap();
+        assert!(suite.accepts_challenge(&challenge), "{challenge}");
         challenge
     }
 
     #[test]
-    fn raw_input_is_cleaned_and_filled_up() {
-        let long = made("QA64", None, "abc def/g");
+    fn raw_input_is_filtered_and_padded() {
+        let long = challenge_for("QA64", None, "abc def/g");
         assert!(long.starts_with("abcdefg0000") && long.len() == 64, "{long}");
-        assert_eq!(made("QN08", Some("raw"), "12a34"), format!("12340000"));
-        assert_eq!(made("QN08", None, "123456789"), "12345678");
-        assert_eq!(made("QH08", None, "xyz1aF"), format!("1aF0000{}", &made("QH08", None, "xyz1aF")[7..]));
-        assert_eq!(made("QA08", None, "äöü").get(..4), Some("0000"));
+        assert_eq!(challenge_for("QN08", Some("raw"), "12a34"), format!("12340000"));
+        assert_eq!(challenge_for("QN08", None, "123456789"), "12345678");
+        assert_eq!(
+            challenge_for("QH08", None, "xyz1aF"),
+            format!("1aF0000{}", &challenge_for("QH08", None, "xyz1aF")[7..])
+        );
+        assert_eq!(challenge_for("QA08", None, "äöü").get(..4), Some("0000"));
     }
 
     #[test]
-    fn random_ones_are_of_full_length() {
+    fn random_challenges_have_full_length() {
         for (kind, input) in [(Some("random"), "abc"), (None, ""), (Some("hash"), "")] {
-            let challenge = made("QA64", kind, input);
+            let challenge = challenge_for("QA64", kind, input);
             assert!(challenge.len() == 64 && !challenge.starts_with("0000"), "{challenge}");
         }
-        assert_eq!(made("QN08", Some("random"), "12345678").len(), 8);
+        assert_eq!(challenge_for("QN08", Some("random"), "12345678").len(), 8);
     }
 
     /// The expected values come from `printf 'Transfer 10 EUR' | sha1sum` and `python3 -c 'print(int(hex, 16))'`.
     #[test]
-    fn hashed_input_is_cut() {
-        assert_eq!(made("QA40", Some("hash"), "Transfer 10 EUR"), SHA1);
-        assert_eq!(made("QH08", Some("hash"), "Transfer 10 EUR"), SHA1[..8]);
-        assert_eq!(made("QN08", Some("hash"), "Transfer 10 EUR"), DECIMAL);
+    fn hashed_input_is_truncated() {
+        assert_eq!(challenge_for("QA40", Some("hash"), "Transfer 10 EUR"), SHA1);
+        assert_eq!(challenge_for("QH08", Some("hash"), "Transfer 10 EUR"), SHA1[..8]);
+        assert_eq!(challenge_for("QN08", Some("hash"), "Transfer 10 EUR"), DECIMAL);
     }
 
     #[test]
     fn unknown_kinds_are_refused() {
         let suite = Suite::parse("OCRA-1:HOTP-SHA1-6:QN08").unwrap();
-        let refusal = make(&mut Random::new(&[5; 32]), &suite, Some("other"), "1");
+        let refusal = generate(&mut Random::new(&[5; 32]), &suite, Some("other"), "1");
         assert!(matches!(refusal, Err(Refusal::InvalidParameter { .. })));
     }
 

@@ -5,7 +5,7 @@ use data_encoding::{BASE32_NOPAD, HEXLOWER};
 use zeroize::Zeroizing;
 
 use super::callback;
-use super::{SEED_BYTES, form_url, question, signature, stored_question};
+use super::{SEED_BYTES, challenge_data, form_url, question, signature};
 use crate::algo::ocra::Suite;
 use crate::algo::pbkdf2;
 use crate::context::Context;
@@ -18,9 +18,9 @@ use crate::secret::{Purpose, Sealed, SecretText};
 use crate::seed;
 use crate::settings::Settings;
 use crate::token::challenge;
-use crate::token::hmac::typed_seed;
-use crate::token::init::{Init, Shown};
-use crate::token::{Draft, Posed};
+use crate::token::hmac::parse_seed;
+use crate::token::init::{EnrollmentDetail, Init};
+use crate::token::{NewChallenge, TokenDraft};
 use crate::token_info;
 use crate::user::Serial;
 
@@ -44,12 +44,12 @@ pub(super) fn phase(info: &TokenInfo) -> Option<&str> {
 }
 
 /// Returns true if the token has not been activated yet, so that no response is accepted.
-pub(super) fn is_unfinished(info: &TokenInfo) -> bool {
+pub(super) fn awaits_activation(info: &TokenInfo) -> bool {
     token_info::text(info, ROLLOUT) == Some("1")
 }
 
 /// Removes the rollout state.
-pub(super) fn forget(info: &mut TokenInfo) {
+pub(super) fn clear(info: &mut TokenInfo) {
     for key in [ROLLOUT, SHARED_SECRET, NONCE] {
         info.remove(key);
     }
@@ -61,7 +61,7 @@ pub(super) fn finish(token: &TokenV1) -> Option<TokenV1> {
         return None;
     }
     let mut token = token.clone();
-    forget(&mut token.info);
+    clear(&mut token.info);
     Some(token)
 }
 
@@ -94,7 +94,8 @@ pub(super) fn find(cx: &mut Context<'_>, request: &Init) -> Result<Serial, Stop>
     match <[Serial; 1]>::try_from(found) {
         Ok([serial]) => Ok(serial),
         Err(found) if found.is_empty() => {
-            Err(Refusal::Other(format!("user {} has no ocra2 token with a pending rollout", user.login)).into())
+            Err(Refusal::Other(format!("user {} has no ocra2 token with a pending rollout", user.login))
+                .into())
         }
         Err(_) => Err(Refusal::AmbiguousSerial(user.login).into()),
     }
@@ -104,37 +105,38 @@ pub(super) fn find(cx: &mut Context<'_>, request: &Init) -> Result<Serial, Stop>
 pub(super) fn begin(
     cx: &mut Context<'_>,
     request: &Init,
-    draft: &mut Draft,
+    draft: &mut TokenDraft,
     suite: &Suite,
 ) -> Result<(), Stop> {
     let secret = match &request.seed.given {
         Some(_) if request.seed.generate => return Err(Refusal::SeedGivenAndGenerated.into()),
-        Some(typed) => typed_seed(typed)?,
+        Some(input) => parse_seed(input)?,
         None if request.seed.generate => seed::generate(&mut cx.random, SEED_BYTES),
         None => return Err(question::invalid("genkey", "the roll-out needs genkey=1, or an otpkey").into()),
     };
     let sealed = cx.facts.keyring.seal(
         Purpose::Seed,
-        &shared_secret_place(draft.serial.as_str()),
+        &shared_secret_context(draft.serial.as_str()),
         secret.expose().as_bytes(),
         cx.random.bytes(),
     )?;
-    forget(&mut draft.token.info);
+    clear(&mut draft.token.info);
     set_text(&mut draft.token.info, ROLLOUT, "1");
     set_text(&mut draft.token.info, SHARED_SECRET, &sealed.to_text());
     draft.token.active = false;
-    let place = (&draft.serial, &draft.token);
-    let callback = callback::url(cx, &QRTANURL_INIT, &request.ocra.callback, place, "")?.unwrap_or_default();
+    let token_ref = (&draft.serial, &draft.token);
+    let callback =
+        callback::url(cx, &QRTANURL_INIT, &request.ocra.callback, token_ref, "")?.unwrap_or_default();
     let mut parameters = vec![("sh", secret.expose()), ("os", suite.text()), ("se", draft.serial.as_str())];
     if !callback.is_empty() {
         parameters.push(("u", callback.as_str()));
     }
     let import = SecretText::new(form_url("init", &parameters));
     draft.detail = vec![
-        ("sharedsecret", Shown::Text(secret.clone())),
-        ("url", Shown::Text(SecretText::new(callback))),
-        ("app_import", Shown::Text(import.clone())),
-        ("ocraurl", Shown::Code(import)),
+        ("sharedsecret", EnrollmentDetail::Text(secret.clone())),
+        ("url", EnrollmentDetail::Text(SecretText::new(callback))),
+        ("app_import", EnrollmentDetail::Text(import.clone())),
+        ("ocraurl", EnrollmentDetail::Code(import)),
     ];
     draft.seed = Some(secret);
     Ok(())
@@ -144,7 +146,7 @@ pub(super) fn begin(
 pub(super) fn activate(
     cx: &mut Context<'_>,
     request: &Init,
-    draft: &mut Draft,
+    draft: &mut TokenDraft,
     suite: &Suite,
     code: &SecretText,
 ) -> Result<(), Stop> {
@@ -159,11 +161,11 @@ pub(super) fn activate(
     draft.seed = Some(SecretText::new(HEXLOWER.encode(&key)));
 
     let message = request.ocra.message.as_deref().unwrap_or_default();
-    let challenge = question::make(&mut cx.random, suite, None, message)?;
+    let challenge = question::generate(&mut cx.random, suite, None, message)?;
     let id = fresh_id(cx, 0)?;
-    let place = (&draft.serial, &draft.token);
+    let token_ref = (&draft.serial, &draft.token);
     let callback =
-        callback::url(cx, &QRTANURL, &request.ocra.callback, place, id.as_str())?.unwrap_or_default();
+        callback::url(cx, &QRTANURL, &request.ocra.callback, token_ref, id.as_str())?.unwrap_or_default();
     let mut parameters = vec![
         ("se", draft.serial.as_str()),
         ("no", nonce.as_str()),
@@ -179,10 +181,10 @@ pub(super) fn activate(
     let url = form_url("nonce", &parameters);
     let signature = signature(suite, &key, &url);
     let import = format!("{url}&si={signature}");
-    let data = stored_question(&draft.serial, (&challenge, &callback), message, "");
-    let posed = Posed { message: import.clone(), data, attributes: Vec::new() };
-    challenge::store(cx, &draft.serial, &draft.token, &id, &posed);
-    let text = |value: String| Shown::Text(SecretText::new(value));
+    let data = challenge_data(&draft.serial, (&challenge, &callback), message, "");
+    let new_challenge = NewChallenge { message: import.clone(), data, attributes: Vec::new() };
+    challenge::store(cx, &draft.serial, &draft.token, &id, &new_challenge);
+    let text = |value: String| EnrollmentDetail::Text(SecretText::new(value));
     draft.detail = vec![
         ("nonce", text(nonce)),
         ("transactionid", text(id.to_string())),
@@ -190,7 +192,7 @@ pub(super) fn activate(
         ("url", text(callback)),
         ("signature", text(signature)),
         ("app_import", text(import.clone())),
-        ("ocraurl", Shown::Code(SecretText::new(import))),
+        ("ocraurl", EnrollmentDetail::Code(SecretText::new(import))),
     ];
     Ok(())
 }
@@ -206,13 +208,13 @@ fn derive_key(secret: &[u8], activation: &[u8], nonce: &[u8; NONCE_BYTES]) -> Ze
 /// are corrected according to position.
 fn activation_bytes(code: &SecretText) -> Result<Zeroizing<Vec<u8>>, Refusal> {
     let bad = |problem| question::invalid("activationcode", problem);
-    let typed: Zeroizing<String> =
+    let input: Zeroizing<String> =
         Zeroizing::new(code.expose().chars().filter(|c| !matches!(c, '-' | ' ' | '=')).collect());
-    let typed = Zeroizing::new(typed.to_ascii_uppercase());
-    let (text, check) = typed
+    let input = Zeroizing::new(input.to_ascii_uppercase());
+    let (text, check) = input
         .len()
         .checked_sub(2)
-        .and_then(|at| typed.split_at_checked(at))
+        .and_then(|at| input.split_at_checked(at))
         .ok_or_else(|| bad("too short"))?;
     let text = Zeroizing::new(text.replace('0', "O"));
     let bytes = BASE32_NOPAD.decode(text.as_bytes()).map(Zeroizing::new).map_err(|_| bad("not base32"))?;
@@ -224,12 +226,13 @@ fn activation_bytes(code: &SecretText) -> Result<Zeroizing<Vec<u8>>, Refusal> {
 }
 
 /// Decrypts the shared secret from phase 0. Fails unless a rollout is in progress.
-fn shared_secret(cx: &Context<'_>, draft: &Draft) -> Result<Zeroizing<Vec<u8>>, Stop> {
+fn shared_secret(cx: &Context<'_>, draft: &TokenDraft) -> Result<Zeroizing<Vec<u8>>, Stop> {
     let refuse = |problem: &str| Stop::from(Refusal::Other(format!("token {}: {problem}", draft.serial)));
     let stored = token_info::text(&draft.token.info, SHARED_SECRET)
         .ok_or_else(|| refuse("no rollout is in progress"))?;
     let sealed = Sealed::from_text(stored).ok_or_else(|| refuse("the shared secret is corrupt"))?;
-    let text = cx.facts.keyring.open(Purpose::Seed, &shared_secret_place(draft.serial.as_str()), &sealed)?;
+    let text =
+        cx.facts.keyring.open(Purpose::Seed, &shared_secret_context(draft.serial.as_str()), &sealed)?;
     seed::key_bytes(&text).map_err(|problem| refuse(&problem.to_string()))
 }
 
@@ -238,7 +241,7 @@ fn set_text(info: &mut TokenInfo, key: &str, value: &str) {
 }
 
 /// Returns the associated data for the encrypted shared secret.
-pub(crate) fn shared_secret_place(serial: &str) -> String {
+pub(crate) fn shared_secret_context(serial: &str) -> String {
     format!("{serial}/{SHARED_SECRET}")
 }
 
@@ -273,10 +276,10 @@ mod tests {
     }
 
     #[test]
-    fn activation_codes_are_read_as_people_type_them() {
-        for typed in ["gezd-gnbv-gy3t-qojq-o1", "GEZDGNBVGY3TQ0JQ01", "GEZDGNBVGY3TQOJQO1", CODE] {
-            let bytes = activation_bytes(&SecretText::from(typed)).unwrap();
-            assert_eq!(bytes.as_slice(), b"1234567890", "{typed}");
+    fn activation_code_parsing_is_lenient() {
+        for input in ["gezd-gnbv-gy3t-qojq-o1", "GEZDGNBVGY3TQ0JQ01", "GEZDGNBVGY3TQOJQO1", CODE] {
+            let bytes = activation_bytes(&SecretText::from(input)).unwrap();
+            assert_eq!(bytes.as_slice(), b"1234567890", "{input}");
         }
         for bad in [
             "",

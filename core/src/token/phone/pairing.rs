@@ -7,10 +7,10 @@
 use data_encoding::BASE64;
 use zeroize::Zeroizing;
 
-use super::unfit;
+use super::phone_refusal;
 use crate::algo::phone::ServerKey;
 use crate::context::{Context, GUARDS_LEVEL, format_level};
-use crate::decide::policies::{Who, known_owner, value};
+use crate::decide::policies::{PolicyTarget, resolve_owner, value};
 use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
 use crate::decide::stored::settings::set_secret;
 use crate::decision::{Refusal, Stop};
@@ -34,8 +34,8 @@ const ROOT_KEY: &str = "pairing-root-key";
 
 /// Opens a token for pairing, and returns its partition. Earlier pairing URLs of a private partition become invalid.
 pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Result<u32, Stop> {
-    let named = match known_owner(cx, token)? {
-        Some(owner) => value(cx, &PARTITION, Who::user(&owner))?,
+    let named = match resolve_owner(cx, token)? {
+        Some(owner) => value(cx, &PARTITION, PolicyTarget::user(&owner))?,
         None => None,
     };
     let partition = match named {
@@ -73,7 +73,7 @@ pub(crate) fn accepts(token: &TokenV1, partition: u32, now: UnixMillis) -> bool 
     };
     // A paired phone may report its new address at any time.
     partition == partition_of(token)
-        && (is_in_time || token.token_type.rules().unfinished(&token.info).is_none())
+        && (is_in_time || token.token_type.rules().pending_state(&token.info).is_none())
 }
 
 fn derived_key(cx: &mut Context<'_>, partition: u32) -> Result<Option<ServerKey>, Stop> {
@@ -82,7 +82,7 @@ fn derived_key(cx: &mut Context<'_>, partition: u32) -> Result<Option<ServerKey>
     }
     let Some(root) = cluster_secret(cx, ROOT_KEY)? else { return Ok(None) };
     let seed = Zeroizing::new(hmac_sha256(&root, &[&partition.to_be_bytes()]));
-    ServerKey::new(&seed).map(Some).map_err(unfit)
+    ServerKey::new(&seed).map(Some).map_err(phone_refusal)
 }
 
 /// Returns the number of the key pair that a token was paired with.
@@ -92,9 +92,9 @@ pub(in crate::token) fn partition_of(token: &TokenV1) -> u32 {
 }
 
 /// Returns a partition's key pair, if it exists. Shared partitions use LinOTP's setting, so that keys can be migrated.
-pub(crate) fn known_key(cx: &mut Context<'_>, partition: u32) -> Result<Option<ServerKey>, Stop> {
+pub(crate) fn existing_key(cx: &mut Context<'_>, partition: u32) -> Result<Option<ServerKey>, Stop> {
     let name = secret_name(partition);
-    let stored = cx.view.configuration().settings.opened(&name, cx.facts.keyring)?;
+    let stored = cx.view.configuration().settings.decrypted(&name, cx.facts.keyring)?;
     let Some(stored) = stored else { return derived_key(cx, partition) };
     let bytes = BASE64.decode(stored.expose().trim().as_bytes()).map(Zeroizing::new);
     // LinOTP stores the seed followed by the public key.
@@ -112,11 +112,11 @@ fn secret_name(partition: u32) -> String {
 
 /// Returns a partition's key pair, generating it on first use.
 pub(in crate::token) fn server_key(cx: &mut Context<'_>, partition: u32) -> Result<ServerKey, Stop> {
-    if let Some(key) = known_key(cx, partition)? {
+    if let Some(key) = existing_key(cx, partition)? {
         return Ok(key);
     }
     let seed = Zeroizing::new(cx.random.bytes::<32>());
-    let key = ServerKey::new(&seed).map_err(unfit)?;
+    let key = ServerKey::new(&seed).map_err(phone_refusal)?;
     let both = Zeroizing::new([&seed[..], key.public()].concat());
     set_secret(cx, &secret_name(partition), &BASE64.encode(&both))?;
     set_secret(cx, &format!("PublicKey.Partition.{partition}"), &BASE64.encode(key.public()))?;

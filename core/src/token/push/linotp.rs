@@ -2,23 +2,25 @@
 
 use data_encoding::BASE64;
 
-use super::{ACTIVE, Asked, UNPAIRED, Word, with_caller};
+use super::{ACTIVE, PushChallengeData, PushResponse, UNPAIRED, with_caller};
 use crate::algo::phone::{
-    Ask, Decision, Kind, MESSAGE_MAX, Paired, Pairing, Request, has_decided, transaction_number,
+    Decision, MESSAGE_MAX, Pairing, PairingResponse, PhoneTokenType, PushChallenge, PushContent,
+    transaction_number, verify_decision,
 };
 use crate::base64url;
 use crate::context::Context;
-use crate::decide::messages::outbox::{Sending, Trigger, When, send};
+use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
 use crate::decision::{Refusal, Stop};
-use crate::message::text::Wording;
+use crate::message::text::MessageBody;
 use crate::policy::catalogue::authentication::{PUSHTOKEN_CHALLENGE_URL, PUSHTOKEN_PAIRING_URL};
 use crate::record::{Channel, InfoValue, TokenInfo, TokenV1};
 use crate::secret::SecretText;
-use crate::token::Draft;
-use crate::token::init::Shown;
+use crate::token::TokenDraft;
+use crate::token::init::EnrollmentDetail;
 use crate::token::phone::pairing::{self, partition_of, server_key};
 use crate::token::phone::{
-    ASKED, Callback, KEY_RECEIVED, TOKEN_ID, client_text, scheme, set_state, set_text, state, unfit,
+    CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, client_text, phone_refusal, scheme, set_state,
+    set_text, state,
 };
 use crate::token_info;
 
@@ -29,15 +31,15 @@ const LOGIN: &str = "user_login";
 const ADDRESS: &str = "gda";
 
 /// Starts pairing and adds the pairing URL to the reply.
-pub(super) fn begin(cx: &mut Context<'_>, draft: &mut Draft) -> Result<(), Stop> {
-    let callback = Callback::of(cx, &draft.token, &PUSHTOKEN_PAIRING_URL, None)?;
+pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), Stop> {
+    let callback = Callback::from_policies(cx, &draft.token, &PUSHTOKEN_PAIRING_URL, None)?;
     // An already paired phone has pinned the server's key, so keep the partition.
     let partition = match state(&draft.token.info) {
         "" | UNPAIRED => pairing::begin(cx, &mut draft.token)?,
         _ => partition_of(&draft.token),
     };
     let pairing = Pairing {
-        kind: Kind::Push,
+        kind: PhoneTokenType::Push,
         partition,
         serial: draft.serial.as_str(),
         callback_url: callback.url.as_deref(),
@@ -46,10 +48,10 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut Draft) -> Result<(), Stop>
     };
     let key = server_key(cx, partition)?;
     let settings = cx.view.configuration();
-    let url = pairing.url(scheme(&settings.settings), &key, false).map_err(unfit)?;
+    let url = pairing.url(scheme(&settings.settings), &key, false).map_err(phone_refusal)?;
     draft.detail = vec![
-        ("pairing_url", Shown::Text(SecretText::new(url.clone()))),
-        ("lse_qr_url", Shown::Pairing(0, "Pairing URL", url)),
+        ("pairing_url", EnrollmentDetail::Text(SecretText::new(url.clone()))),
+        ("lse_qr_url", EnrollmentDetail::Pairing(0, "Pairing URL", url)),
     ];
     if state(&draft.token.info).is_empty() {
         draft.token.active = false;
@@ -59,7 +61,7 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut Draft) -> Result<(), Stop>
 }
 
 /// Stores a phone's key. An already paired phone may only update its address.
-pub(super) fn pair(token: &TokenV1, paired: &Paired) -> Result<TokenV1, Stop> {
+pub(super) fn pair(token: &TokenV1, paired: &PairingResponse) -> Result<TokenV1, Stop> {
     let refuse = |text: &str| Err(Refusal::Other(text.to_owned()).into());
     let mut token = token.clone();
     let known_address = token_info::text(&token.info, ADDRESS);
@@ -69,10 +71,10 @@ pub(super) fn pair(token: &TokenV1, paired: &Paired) -> Result<TokenV1, Stop> {
         ACTIVE if token_info::text(&token.info, PUBLIC_KEY) != Some(&key) => {
             return refuse("the token is already paired with another phone: unpair it first");
         }
-        KEY_RECEIVED | ASKED if known_address.is_some_and(|known| known != paired.address) => {
+        KEY_RECEIVED | CHALLENGE_SENT if known_address.is_some_and(|known| known != paired.address) => {
             return refuse("another phone is being paired with the token");
         }
-        ACTIVE | KEY_RECEIVED | ASKED => {}
+        ACTIVE | KEY_RECEIVED | CHALLENGE_SENT => {}
         _ => return refuse("the token is not awaiting pairing"),
     }
     set_text(&mut token.info, ADDRESS, &paired.address);
@@ -85,7 +87,7 @@ pub(super) fn pair(token: &TokenV1, paired: &Paired) -> Result<TokenV1, Stop> {
     Ok(token)
 }
 
-pub(super) fn forget(info: &mut TokenInfo) {
+pub(super) fn clear_pairing(info: &mut TokenInfo) {
     for key in [TOKEN_ID, PUBLIC_KEY, LOGIN, ADDRESS] {
         info.remove(key);
     }
@@ -97,29 +99,33 @@ fn key_of(token: &TokenV1) -> Option<[u8; 32]> {
 }
 
 /// Sends a request to the phone, and returns what the phone has to sign.
-pub(super) fn ask(cx: &mut Context<'_>, trigger: &Trigger<'_>, text: &str) -> Result<String, Stop> {
+pub(super) fn issue_challenge(
+    cx: &mut Context<'_>,
+    trigger: &Trigger<'_>,
+    text: &str,
+) -> Result<String, Stop> {
     let info = &trigger.token.info;
     let number = token_info::integer(info, TOKEN_ID).ok().flatten();
     let number = number.and_then(|number| u32::try_from(number).ok());
     let Some((number, key)) = number.zip(key_of(trigger.token)) else {
         return Err(Refusal::Other("the token is not paired with a phone".to_owned()).into());
     };
-    let callback = Callback::of(cx, trigger.token, &PUSHTOKEN_CHALLENGE_URL, None)?;
+    let callback = Callback::from_policies(cx, trigger.token, &PUSHTOKEN_CHALLENGE_URL, None)?;
     let is_login = trigger.options.get("content_type").is_some_and(|kind| kind == "2");
     // The app signs the text, so client-supplied transaction text must not be changed.
-    let is_clients = trigger.auth.entry.is_login() && client_text(trigger).is_some();
-    let mut shown = if is_clients { text.to_owned() } else { with_caller(text, trigger) };
-    shown.truncate(shown.floor_char_boundary(MESSAGE_MAX));
+    let is_client_text = trigger.auth.entry.is_login() && client_text(trigger).is_some();
+    let mut display = if is_client_text { text.to_owned() } else { with_caller(text, trigger) };
+    display.truncate(display.floor_char_boundary(MESSAGE_MAX));
     let request = match (state(info), text.rsplit_once('@')) {
-        (KEY_RECEIVED | ASKED, _) => Request::Pairing(trigger.serial.as_str()),
-        (_, Some((login, host))) if is_login => Request::Login { login, host },
+        (KEY_RECEIVED | CHALLENGE_SENT, _) => PushContent::Pairing(trigger.serial.as_str()),
+        (_, Some((login, host))) if is_login => PushContent::Login { login, host },
         (_, None) if is_login => {
             let problem = "a login is expected, such as alice@vpn.example.com".to_owned();
             return Err(Refusal::InvalidParameter { name: "data".to_owned(), problem }.into());
         }
-        _ => Request::Sign(&shown),
+        _ => PushContent::Sign(&display),
     };
-    let ask = Ask {
+    let ask = PushChallenge {
         request,
         transaction: transaction_number(trigger.transaction_id.as_str()).unwrap_or_default(),
         now: cx.facts.now.seconds(),
@@ -127,24 +133,26 @@ pub(super) fn ask(cx: &mut Context<'_>, trigger: &Trigger<'_>, text: &str) -> Re
     };
     let server = server_key(cx, partition_of(trigger.token))?;
     let settings = cx.view.configuration();
-    let (url, signed) =
-        ask.url(scheme(&settings.settings), &server, (number, &key), cx.random.bytes()).map_err(unfit)?;
-    let sending = Sending { channel: Channel::Push, trigger, otp: SecretText::new(url), address: ADDRESS };
-    send(cx, sending, When::WithReply, |_, _| Ok(Wording::Push))?;
+    let (url, signed) = ask
+        .url(scheme(&settings.settings), &server, (number, &key), cx.random.bytes())
+        .map_err(phone_refusal)?;
+    let sending =
+        OtpMessage { channel: Channel::Push, trigger, otp: SecretText::new(url), address_key: ADDRESS };
+    send(cx, sending, DeliveryMode::BeforeReply, |_, _| Ok(MessageBody::Push))?;
     Ok(BASE64.encode(&signed))
 }
 
 /// Verifies the signature on the phone's response.
-pub(super) fn has_signed(token: &TokenV1, asked: &Asked, word: &Word) -> bool {
-    let (decision, signature) = match (&word.accept, &word.reject) {
+pub(super) fn has_signed(token: &TokenV1, data: &PushChallengeData, response: &PushResponse) -> bool {
+    let (decision, signature) = match (&response.accept, &response.reject) {
         (Some(signature), None) => (Decision::Accept, signature),
         (None, Some(signature)) => (Decision::Deny, signature),
         _ => return false,
     };
-    let signed = asked.sig_base.as_ref().and_then(|text| BASE64.decode(text.as_bytes()).ok());
+    let signed = data.sig_base.as_ref().and_then(|text| BASE64.decode(text.as_bytes()).ok());
     let (Some(key), Some(signed), Some(signature)) = (key_of(token), signed, base64url::decode(signature))
     else {
         return false;
     };
-    has_decided(&key, &signed, decision, &signature)
+    verify_decision(&key, &signed, decision, &signature)
 }

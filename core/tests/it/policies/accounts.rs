@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use tessera_core::decide::admins::session::{AdminLogin, Membership, StillThere};
+use tessera_core::decide::admins::session::{AdminLogin, AdminStatus, RevalidateAdmin};
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::login::diagnosis::{Diagnose, Reason};
-use tessera_core::decide::login::plugin::refill::Refill;
-use tessera_core::decide::login::plugin::{Credential, PluginCheck, TriggerChallenge};
+use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosisReason};
+use tessera_core::decide::login::privacyidea::offline_refill::Refill;
+use tessera_core::decide::login::privacyidea::{Credential, PluginCheck, TriggerChallenge};
 use tessera_core::decide::login::transaction::{CheckStatus, CheckTransaction, TransactionVerdict};
-use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, Typed};
-use tessera_core::decide::stored::sessions::Door;
+use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFields};
+use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::tokens::lifecycle::Remove;
 use tessera_core::facts::Question;
 use tessera_core::record::{Key, Parameter, RealmV1, Record, ResolverKind, ResolverV1};
@@ -20,7 +20,7 @@ use tessera_core::user::{AccountStatus, ResolverSpec};
 use super::site::{O, Site, p, request};
 
 const DISABLED: AccountStatus = AccountStatus { is_disabled: true, expires_at: None };
-const SAYS_DISABLED: &str = "the account is disabled in the directory";
+const DISABLED_MESSAGE: &str = "the account is disabled in the directory";
 
 fn definition(kind: ResolverKind, parameter: &str, value: &str) -> ResolverV1 {
     ResolverV1 {
@@ -63,7 +63,7 @@ impl Site {
         }
     }
 
-    fn why(&mut self, login: &str) -> Reason {
+    fn diagnose(&mut self, login: &str) -> DiagnosisReason {
         self.state.run(&Diagnose { user: UserParams::login(login), client: None }).unwrap().reason
     }
 }
@@ -73,7 +73,7 @@ fn pass(number: usize) -> String {
 }
 
 #[test]
-fn active_directory_is_recognised_by_its_attributes() {
+fn active_directory_is_recognized_by_its_attributes() {
     for (kind, parameter, value, expected) in [
         (ResolverKind::Ldap, "UIDTYPE", "objectguid", true),
         (ResolverKind::Ldap, "LOGINNAMEATTRIBUTE", "userPrincipalName", true),
@@ -87,37 +87,37 @@ fn active_directory_is_recognised_by_its_attributes() {
 }
 
 #[test]
-fn a_rejected_login_says_why_and_uses_up_nothing() {
+fn blocked_login_is_audited_and_consumes_no_otp() {
     let now = Site::new().state.now;
     let until = |end| AccountStatus { is_disabled: false, expires_at: Some(end) };
-    for (account, says, reason) in [
-        (DISABLED, SAYS_DISABLED, Reason::AccountDisabled),
-        (until(now), "the account has expired in the directory", Reason::AccountExpired),
+    for (account, message, reason) in [
+        (DISABLED, DISABLED_MESSAGE, DiagnosisReason::AccountDisabled),
+        (until(now), "the account has expired in the directory", DiagnosisReason::AccountExpired),
     ] {
         let mut site = Site::with_directory();
         site.set_accounts(account);
-        assert_eq!(site.check("carl", &pass(0), false).reason(), says);
+        assert_eq!(site.check("carl", &pass(0), false).reason(), message);
         assert_eq!(site.check_s("C1", &pass(0)), Ok(false));
-        assert_eq!((site.reason(), &*site.state.last_audit().user), (says, "carl"));
-        assert_eq!((site.why("carl"), site.failures("C1")), (reason, 0));
+        assert_eq!((site.reason(), &*site.state.last_audit().user), (message, "carl"));
+        assert_eq!((site.diagnose("carl"), site.failures("C1")), (reason, 0));
         site.set_accounts(until(UnixMillis(now.0 + 1)));
-        assert_eq!(site.why("carl"), Reason::Ready);
+        assert_eq!(site.diagnose("carl"), DiagnosisReason::Ready);
         assert_eq!(site.check_s("C1", &pass(0)), Ok(true));
     }
 }
 
 #[test]
-fn no_rule_for_users_without_a_token_lets_them_in() {
+fn no_token_fallbacks_do_not_admit_disabled_accounts() {
     for action in ["passthru", "passOnNoToken"] {
         let mut site = Site::with_directory();
         site.policy(p(action)).state.set("PassOnUserNotFound", "True");
         site.check("dora", "pw-dora", true).set_accounts(DISABLED);
-        assert_eq!(site.check("dora", "pw-dora", false).reason(), SAYS_DISABLED);
+        assert_eq!(site.check("dora", "pw-dora", false).reason(), DISABLED_MESSAGE);
     }
 }
 
 #[test]
-fn a_cached_login_is_not_repeated() {
+fn auth_cache_rejects_disabled_accounts() {
     let mut site = Site::with_directory();
     site.policy(p("auth_cache=1h")).check("carl", &pass(0), true).check("carl", &pass(0), true);
     site.set_accounts(DISABLED);
@@ -125,7 +125,7 @@ fn a_cached_login_is_not_repeated() {
 }
 
 #[test]
-fn an_open_challenge_cannot_be_answered_or_watched() {
+fn open_challenge_cannot_be_answered_or_polled() {
     let mut site = Site::with_directory();
     site.policy(p("challenge_response=HMAC"));
     let transaction_id = Some(site.challenge(&request("carl", "1234")));
@@ -146,16 +146,17 @@ fn an_open_challenge_cannot_be_answered_or_watched() {
 }
 
 #[test]
-fn plug_ins_get_no_offline_codes_and_no_challenge_from_the_user_cache() {
+fn plugins_get_no_offline_codes_or_challenges() {
     let mut site = Site::with_directory();
     site.policy(p("support_offline=hmac"));
-    let login = PluginCheck { credential: Credential::Named(request("carl", &pass(0))), works_offline: true };
-    let supply = site.state.run(&login).unwrap().supply.unwrap();
+    let login =
+        PluginCheck { credential: Credential::Named(request("carl", &pass(0))), supports_offline: true };
+    let supply = site.state.run(&login).unwrap().offline.unwrap();
     let refill =
         Refill { serial: "C1".into(), refill_token: supply.refill_token, pass: pass(1).as_str().into() };
     site.set_accounts(DISABLED);
     assert!(site.state.run(&refill).unwrap().is_none());
-    assert_eq!(site.reason(), SAYS_DISABLED);
+    assert_eq!(site.reason(), DISABLED_MESSAGE);
 
     site.as_admin("superadmin").state.asked.clear();
     assert_eq!(site.state.run(&TriggerChallenge(request("carl", ""))).unwrap().challenge, None);
@@ -169,26 +170,28 @@ fn plug_ins_get_no_offline_codes_and_no_challenge_from_the_user_cache() {
 fn sessions_and_links_stop_working() {
     let mut site = Site::with_directory();
     let (link, _) = site.link("dora");
-    let sessions = [link, site.sign_in(Door::Portal, "dora"), site.sign_in(Door::Userservice, "dora")];
+    let sessions =
+        [link, site.sign_in(SessionKind::Portal, "dora"), site.sign_in(SessionKind::Userservice, "dora")];
     assert!(sessions.iter().all(|session| site.is_open(session)));
     site.set_accounts(DISABLED);
     assert!(!sessions.iter().any(|session| site.is_open(session)));
-    let typed = Typed { login: "dora".to_owned(), password: "pw-dora".into(), ..Typed::default() };
-    let sign_in = SignIn { door: Door::Portal, credentials: Credentials::Password(typed) };
+    let typed =
+        SignInFields { login: "dora".to_owned(), password: "pw-dora".into(), ..SignInFields::default() };
+    let sign_in = SignIn { kind: SessionKind::Portal, credentials: Credentials::Password(typed) };
     assert_eq!(site.state.run(&sign_in), Ok(None));
-    assert_eq!(site.reason(), SAYS_DISABLED);
+    assert_eq!(site.reason(), DISABLED_MESSAGE);
 }
 
 #[test]
-fn administrators_cannot_sign_in_or_stay() {
+fn administrators_cannot_sign_in_or_keep_their_session() {
     let mut site = Site::with_directory();
     let login = AdminLogin { login: "dora".to_owned(), password: "pw-dora".into() };
-    let stays = StillThere(site.state.run(&login).unwrap().unwrap().administrator);
-    assert!(matches!(site.state.run(&stays), Ok(Membership::Member(_))));
+    let recheck = RevalidateAdmin(site.state.run(&login).unwrap().unwrap().administrator);
+    assert!(matches!(site.state.run(&recheck), Ok(AdminStatus::Active(_))));
     site.set_accounts(DISABLED);
-    assert_eq!(site.state.run(&stays), Ok(Membership::Gone));
+    assert_eq!(site.state.run(&recheck), Ok(AdminStatus::Gone));
     assert_eq!(site.state.run(&login), Ok(None));
-    assert_eq!(site.reason(), SAYS_DISABLED);
+    assert_eq!(site.reason(), DISABLED_MESSAGE);
 }
 
 #[test]

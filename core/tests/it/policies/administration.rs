@@ -4,11 +4,11 @@ use std::fmt::Debug;
 use std::sync::Arc;
 
 use tessera_core::decide::system::policy::{
-    CheckPolicy, Checked, DelPolicy, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy, ListPolicies,
-    SetPolicy, SortBy,
+    CheckPolicy, DelPolicy, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy, ListPolicies,
+    PolicyCheckResult, SetPolicy, SortBy,
 };
 use tessera_core::decision::Refusal;
-use tessera_core::policy::exchange::export;
+use tessera_core::policy::import_export::export;
 use tessera_core::policy::query::{Applicability, Column};
 use tessera_core::policy::{Policy, Scope};
 use tessera_core::record::{Key, PolicyV1, Record};
@@ -54,24 +54,26 @@ fn check(site: &mut Site, [user, realm, scope, action, client]: [&str; 5]) -> Ve
         client: some(client),
     };
     match site.state.run(&request).unwrap() {
-        Checked::Policies(policies) => policies.iter().map(|policy| policy.name.to_string()).collect(),
-        Checked::Unrestricted(scope) => panic!("scope {scope} is not restricted"),
+        PolicyCheckResult::Policies(policies) => {
+            policies.iter().map(|policy| policy.name.to_string()).collect()
+        }
+        PolicyCheckResult::Unrestricted(scope) => panic!("scope {scope} is not restricted"),
     }
 }
 
-fn refused<T: Debug>(outcome: Result<T, Refusal>, contains: &str) {
+fn assert_rejected<T: Debug>(outcome: Result<T, Refusal>, contains: &str) {
     let text = outcome.unwrap_err().to_string();
     assert!(text.contains(contains), "{text}");
 }
 
 cases! {
-    a_policy_that_leaves_no_writer_must_be_enforced(site) {
+    policy_that_leaves_no_writer_requires_enforce(site) {
         let reader = READER.user("admin");
-        refused(site.set(reader), "lock");
+        assert_rejected(site.set(reader), "lock");
         assert_eq!(site.state.run(&SetPolicy { enforce: true, ..reader.request() }), Ok("R".to_owned()));
     }
 
-    deleting_the_last_writer_must_be_enforced(site) {
+    deleting_the_last_writer_requires_enforce(site) {
         site.policy(WRITER).policy(READER);
         assert!(delete(&mut site, "W", false).is_err());
         assert_eq!(delete(&mut site, "W", true), Ok(vec!["W".to_owned()]));
@@ -87,17 +89,17 @@ cases! {
 
     the_last_writer_cannot_be_switched_off_or_moved(site) {
         site.policy(WRITER).policy(READER);
-        refused(site.set(WRITER.inactive()), "lock");
-        refused(site.set(p("*").named("W").scope("admin")), "lock");
+        assert_rejected(site.set(WRITER.inactive()), "lock");
+        assert_rejected(site.set(p("*").named("W").scope("admin")), "lock");
     }
 
     a_system_policy_needs_a_user(site) {
-        refused(site.set(WRITER.user("")), "no user");
+        assert_rejected(site.set(WRITER.user("")), "no user");
         let absent = SetPolicy { user: None, ..WRITER.request() };
-        refused(site.state.run(&absent), "no user");
+        assert_rejected(site.state.run(&absent), "no user");
     }
 
-    names_with_dots_blanks_or_umlauts_are_refused(site) {
+    names_with_dots_spaces_or_umlauts_are_rejected(site) {
         for name in ["a.b", "a b", "", "ä"] {
             assert!(site.set(p("autosms").named(name)).is_err(), "{name}");
         }
@@ -111,7 +113,7 @@ cases! {
     }
 
     /// Covers new policies only. Stored ones are covered by the policy set's unit tests.
-    words_say_whether_a_policy_is_active(site) {
+    active_accepts_boolean_words(site) {
         let request = |active: &str| SetPolicy { active: Some(active.to_owned()), ..p("otppin=2").request() };
         let words = [("1", "755224", true), ("off", "287082", false), ("Yes", "287082", true), ("0", "359152", false)];
         for (active, otp, accepts) in words {
@@ -120,23 +122,23 @@ cases! {
             assert_eq!(get(&mut site, &GetPolicy::default()).len(), usize::from(accepts), "{active}");
             assert_eq!(names(&get(&mut site, &all())), ["P"]);
         }
-        refused(site.state.run(&request("nein")), "neither yes nor no");
+        assert_rejected(site.state.run(&request("nein")), "neither yes nor no");
     }
 
     /// The site's clock shows 20:30 on a Saturday.
-    windows_go_over_midnight_and_what_never_comes_is_refused(site) {
+    time_windows_span_midnight_and_invalid_ones_are_rejected(site) {
         site.policy(p("otppin=2").time("* 20-6 * * 6-7 *"));
         site.check("hans", "755224", true);
         assert_eq!(&*get(&mut site, &all())[0].fields.time, "* 20-23,0-6 * * 6,0 *");
         site.policy(p("otppin=2").time("* 21-6 * * * *"));
         site.check("hans", "287082", false);
-        refused(site.set(p("otppin=2").time("* 25 * * * *")), "time: there is no hour 25");
+        assert_rejected(site.set(p("otppin=2").time("* 25 * * * *")), "time: there is no hour 25");
         let file = "[a]\naction = otppin=2\nscope = authentication\ntime = * * 32 * * *\n";
-        refused(import(&mut site, file), "there is no day of the month 32");
+        assert_rejected(import(&mut site, file), "there is no day of the month 32");
     }
 
     /// Early versions stored windows like this. An upgrade must not activate them.
-    a_stored_window_that_never_holds_is_explained(site) {
+    stored_window_that_never_matches_is_explained(site) {
         site.policy(p("otppin=2"));
         let key = Key::Policy(PolicyName::from("P"));
         let Some(Record::Policy(policy)) = site.state.record(&key).map(|slot| slot.record) else { panic!() };
@@ -146,7 +148,7 @@ cases! {
         let some = |text: &str| Some(text.to_owned());
         let (scope, action) = (some("authentication"), some("otppin"));
         let explained = site.state.run(&ExplainPolicy { scope, action, ..ExplainPolicy::default() }).unwrap();
-        let Applicability::Never(reason) = &explained[0].verdict else { panic!("{explained:?}") };
+        let Applicability::NeverMatches(reason) = &explained[0].applicability else { panic!("{explained:?}") };
         assert!(reason.contains("it means '* 20-23,0-6 * * * *'"), "{reason}");
     }
 
@@ -161,7 +163,7 @@ cases! {
         assert_eq!((&*policies[0].fields.client, &*policies[1].fields.user), ("*", "local:, koelbel"));
     }
 
-    an_imported_policy_without_a_realm_holds_in_all(site) {
+    imported_policy_without_a_realm_applies_to_all(site) {
         let file = "[a]\naction = autosms\nscope = authentication\n\
                     [b]\naction = autosms\nscope = authentication\nrealm = \"\"\n";
         import(&mut site, file).unwrap();
@@ -170,7 +172,7 @@ cases! {
         }
     }
 
-    a_file_with_a_mistake_imports_nothing(site) {
+    invalid_file_imports_nothing(site) {
         let file = "[a]\naction = autosms\nscope = authentication\n[b]\nscope = authentication\n";
         assert!(import(&mut site, file).is_err());
         let file = "[a]\naction = autosms\nscope = authentication\n[b]\naction = nosuch\nscope = authentication\n";
@@ -265,8 +267,8 @@ cases! {
         ] {
             assert_eq!(site.state.run(&request), Err(Refusal::MissingParameter(missing)));
         }
-        refused(site.set(p("autosms").realm("")), "realm");
-        refused(site.set(p("autosms").scope("")), "scope");
+        assert_rejected(site.set(p("autosms").realm("")), "realm");
+        assert_rejected(site.set(p("autosms").scope("")), "scope");
         assert_eq!(delete(&mut site, "a b", false), Err(Refusal::PolicyName("a b".to_owned())));
         assert_eq!(delete(&mut site, "NOPE", false), Ok(vec![]));
         assert!(delete(&mut site, "", false).is_err());
@@ -300,7 +302,7 @@ cases! {
     }
 
     /// Two concurrent deletions must not both commit if together they would lock out all administrators.
-    two_halves_of_a_lockout_do_not_meet(site) {
+    concurrent_deletions_cannot_cause_a_lockout(site) {
         site.policy(WRITER).policy(WRITER.named("W2")).policy(READER);
         let one = site.state.decide(&DelPolicy { name: Some("W".to_owned()), enforce: false });
         let other = site.state.decide(&DelPolicy { name: Some("W2".to_owned()), enforce: false });
@@ -319,12 +321,12 @@ cases! {
         assert!(site.state.run(&GetPolicyDef { scope: Some("nosuch".to_owned()) }).is_err());
     }
 
-    an_open_scope_is_told_apart_from_a_denial(site) {
+    unrestricted_scope_is_distinguished_from_a_denial(site) {
         let some = |text: &str| Some(text.to_owned());
         let request = CheckPolicy {
             user: some("admin"), realm: some(""), scope: some("system"), action: some("write"), client: some(""),
         };
-        assert!(matches!(site.state.run(&request), Ok(Checked::Unrestricted(Scope::System))));
+        assert!(matches!(site.state.run(&request), Ok(PolicyCheckResult::Unrestricted(Scope::System))));
         site.policy(WRITER);
         assert!(check(&mut site, ["admin", "", "system", "write", ""]).is_empty());
         assert_eq!(check(&mut site, ["superadmin", "", "system", "write", ""]), ["W"]);
@@ -332,7 +334,7 @@ cases! {
     }
 
     /// `ü` is U+00FC, or U+0075 and U+0308 (Unicode Standard Annex 15).
-    users_are_found_however_their_letters_are_composed(site) {
+    users_match_in_any_unicode_normalization(site) {
         let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");
         site.policy(WRITER);
         for (stored, asked) in [(one, one), (one, two), (two, one), (two, two)] {
@@ -345,7 +347,7 @@ cases! {
     }
 
     /// As at login, a local administrator's name is never split at the `@`.
-    a_policy_is_checked_for_an_administrator_whose_login_is_an_address(site) {
+    check_policy_handles_an_admin_login_containing_an_at_sign(site) {
         site.policy(WRITER).policy(WRITER.named("M").user("root")).policy(WRITER.named("N").user("root@adomain"));
         let both = check(&mut site, ["root@adomain", "", "system", "write", ""]);
         assert_eq!(both, ["M", "N"], "no local administrator has this name, so it is split");
@@ -369,15 +371,15 @@ cases! {
         };
         let explained = site.state.run(&request).unwrap();
         let verdicts: Vec<_> =
-            explained.iter().map(|found| (found.policy.name.as_str(), found.verdict.clone())).collect();
+            explained.iter().map(|found| (found.policy.name.as_str(), found.applicability.clone())).collect();
         assert_eq!(
             verdicts,
             [
-                ("A", Applicability::Counts),
-                ("B", Applicability::Hidden(Column::Realm)),
-                ("C", Applicability::Differs(Column::Client)),
-                ("D", Applicability::Differs(Column::User)),
-                ("E", Applicability::Differs(Column::Time)),
+                ("A", Applicability::Applies),
+                ("B", Applicability::Overridden(Column::Realm)),
+                ("C", Applicability::Mismatch(Column::Client)),
+                ("D", Applicability::Mismatch(Column::User)),
+                ("E", Applicability::Mismatch(Column::Time)),
                 ("F", Applicability::Inactive),
             ]
         );

@@ -36,7 +36,7 @@ cases! {
         site.from("192.168.17.16").check("eva", &pin(O[0]), true);
     }
 
-    a_general_policy_also_serves_users_with_one_of_their_own(site) {
+    general_policy_also_applies_to_users_with_a_specific_one(site) {
         site.enroll("E1", "1234", "eva", "");
         site.policy(a("authorize").user("hans").client("192.168.17.15, 192.168.17.16"));
         let others = "192.168.0.0/16, -192.168.17.15, !192.168.17.16";
@@ -47,11 +47,11 @@ cases! {
         site.from("192.168.20.1").check("eva", &pin(O[0]), true);
     }
 
-    an_inactive_policy_restricts_nobody(site) {
+    inactive_policy_has_no_effect(site) {
         site.policy(a("authorize").user("nobody").inactive()).check("hans", &pin(O[0]), true);
     }
 
-    authorize_that_is_false_restricts_nobody(site) {
+    authorize_set_to_false_has_no_effect(site) {
         for (n, action) in ["authorize=0", "!authorize", "authorize=false"].into_iter().enumerate() {
             site.policy(a(action).user("nobody")).check("hans", &pin(O[n]), true);
         }
@@ -65,7 +65,7 @@ cases! {
         }
     }
 
-    serial_is_an_expression(site) {
+    serial_is_a_regex(site) {
         site.policy(a("serial=^X")).check("hans", &pin(O[0]), false);
         for (n, expression) in ["serial=^H", "serial=1$", "serial=", "serial=H[0-9]"].into_iter().enumerate() {
             site.policy(a(expression)).check("hans", &pin(O[n + 1]), true);
@@ -73,7 +73,7 @@ cases! {
         site.policy(a("serial=[")).check_fails("hans", &pin(O[6]));
     }
 
-    setrealm_is_one_step_and_ignores_itself(site) {
+    setrealm_is_applied_only_once(site) {
         site.enroll("M1", "1234", "max", "r2");
         site.policy(a("setrealm=R2").realm("r1")).policy(a("setrealm=r1").named("B").realm("r2"));
         site.check("max", &pin(O[0]), true);
@@ -82,7 +82,7 @@ cases! {
         site.policy(a("setrealm=").realm("r1")).check("hans", &pin(O[0]), true);
     }
 
-    details_are_told_where_policies_say_so(site) {
+    details_are_returned_only_if_a_policy_allows(site) {
         site.policy(a("detail_on_success, detail_on_fail").realm("r1"));
         let verdict = site.verdict("hans", &pin(O[0]));
         let Some(LoginDetail::Success(detail)) = verdict.detail else { panic!("{verdict:?}") };
@@ -99,7 +99,7 @@ cases! {
         assert_eq!(site.verdict("hans", "x").detail, None);
     }
 
-    details_name_the_realm_as_the_request_does(site) {
+    details_keep_the_submitted_realm_spelling(site) {
         site.policy(a("detail_on_success").realm("r2"));
         site.enroll("M1", "1234", "max", "r2");
         let verdict = site.verdict("max@R2", &pin(O[0]));
@@ -107,7 +107,7 @@ cases! {
         assert_eq!(detail.realm.as_deref(), Some("R2"));
     }
 
-    details_of_a_check_by_serial_are_about_the_owner(site) {
+    check_by_serial_returns_the_owners_details(site) {
         site.policy(a("detail_on_success").user("hans"));
         let pass = Some(SecretText::from("1234755224"));
         let check = CheckSerial(Check { serial: Some("H1".to_owned()), pass, ..Check::default() });
@@ -117,7 +117,7 @@ cases! {
     }
 
     /// Every call that answers in JSON includes details.
-    details_of_checks_by_transaction_are_about_the_owner(site) {
+    check_by_transaction_returns_the_owners_details(site) {
         site.policy(a("detail_on_success, detail_on_fail").user("hans"));
         site.policy(a("detail_on_fail").named("F")).policy(p("challenge_response=*").named("C"));
         let id = site.challenge(&request("hans", "1234"));
@@ -155,7 +155,7 @@ cases! {
         assert_eq!((detail.serial.as_deref(), detail.token_type.as_deref()), (Some("H1"), Some("HMAC")));
     }
 
-    details_of_a_yubikey_are_about_the_owner(site) {
+    check_yubikey_returns_the_owners_details(site) {
         let key = "9163508031b20d2fbb1868954e041729";
         let seed = SeedSource { given: Some(SecretText::from(key)), generate: false };
         let init = init_request("UBAM01382015", "1234", "hans", "");

@@ -17,7 +17,7 @@ const fn e(action: &str) -> P<'_> {
 }
 
 /// Adds an unassigned token with seed `SEED` to a realm.
-fn stock(site: &mut Site, serial: &str, realm: &str) {
+fn add_unassigned(site: &mut Site, serial: &str, realm: &str) {
     let mut request = init_request(serial, "", "", realm);
     request.seed.given = Some(SEED.into());
     site.init(&request).unwrap();
@@ -34,7 +34,7 @@ fn exists(site: &Site, serial: &str) -> bool {
 
 cases! {
     password_and_otp_assign_the_token(site) {
-        stock(&mut site, "S1", "r1");
+        add_unassigned(&mut site, "S1", "r1");
         site.check("eva", &format!("pw-eva{}", OTPS[3]), false);
         site.policy(e("autoassignment"));
         for (pass, why) in [
@@ -54,7 +54,7 @@ cases! {
     }
 
     /// The other server gets the login and the whole password as it was sent.
-    a_remote_token_is_assigned_by_what_its_server_says(site) {
+    remote_token_is_assigned_if_its_server_accepts(site) {
         site.policy(e("autoassignment"));
         for (serial, server) in [("R1", "https://one.example"), ("R2", "https://one.example"), ("R3", "https://two.example")] {
             let server = Some(server.to_owned());
@@ -70,7 +70,7 @@ cases! {
                 transaction: None,
                 parameters: vec![("realm".to_owned(), "theirs".to_owned())],
             };
-            Question::AskServer { servers: vec![RemoteServer::Http { url, verifies: true }], login }
+            Question::ForwardLogin { servers: vec![RemoteServer::Http { url, verify_tls: true }], login }
         };
         let yes = || Answer::Remote(RemoteReply::Http(r#"{"result": {"status": true, "value": true}}"#.to_owned()));
         site.state.answers.push((question("one", "pw-eva123456"), yes()));
@@ -80,7 +80,7 @@ cases! {
         site.policy(e("autoassignment, autoassignment_forward"));
         site.check("eva", "pw-eva654321", false).check("eva", "wrong123456", false);
         assert!(!site.state.asked.contains(&question("one", "wrong123456")), "a wrong password is not forwarded");
-        assert_eq!(site.state.asked_at_once, 2, "servers are queried concurrently");
+        assert_eq!(site.state.max_concurrent_questions, 2, "servers are queried concurrently");
         site.check("eva", "pw-eva123456", true);
         assert_eq!((owner(&site, "R1").as_deref(), owner(&site, "R2")), (Some("id-eva"), None));
         assert_eq!(site.state.asked.iter().filter(|asked| **asked == question("one", "pw-eva123456")).count(), 1);
@@ -92,21 +92,21 @@ cases! {
         assert!(site.state.last_audit().info.contains("several servers"), "{}", site.state.last_audit().info);
     }
 
-    a_wrong_otp_asks_for_no_password(site) {
-        stock(&mut site, "S1", "r1");
+    wrong_otp_skips_the_password_check(site) {
+        add_unassigned(&mut site, "S1", "r1");
         site.policy(e("autoassignment")).check("eva", "pw-eva000000", false);
-        assert_eq!(site.password_questions(), 0);
+        assert_eq!(site.password_checks(), 0);
     }
 
     the_password_becomes_the_pin_unless_a_policy_forbids_it(site) {
-        stock(&mut site, "S1", "r1");
+        add_unassigned(&mut site, "S1", "r1");
         site.policy(e("autoassignment, ignore_autoassignment_pin"));
         site.check("eva", &format!("pw-eva{}", OTPS[0]), true);
         site.check("eva", &format!("pw-eva{}", OTPS[1]), false).check("eva", OTPS[1], true);
     }
 
     only_users_without_token_get_one(site) {
-        stock(&mut site, "S1", "r1");
+        add_unassigned(&mut site, "S1", "r1");
         site.policy(e("autoassignment, autoassignment_without_password"));
         site.check("hans", &format!("pw-hans{}", OTPS[0]), false).check("hans", OTPS[0], false);
         assert_eq!(owner(&site, "S1"), None);
@@ -116,7 +116,7 @@ cases! {
     }
 
     the_otp_alone_assigns_the_token(site) {
-        stock(&mut site, "S1", "r1");
+        add_unassigned(&mut site, "S1", "r1");
         site.policy(e("autoassignment_without_password"));
         let of_type = |name: &str, otp: &str| Check { token_type: Some(name.to_owned()), ..request("eva", otp) };
         assert!(!site.state.run(&of_type("totp", OTPS[0])).unwrap().accepted);
@@ -125,21 +125,21 @@ cases! {
         assert_eq!(owner(&site, "S1"), None, "a check by serial assigns nothing");
         assert!(site.state.run(&of_type("hmac", OTPS[1])).unwrap().accepted);
         assert_eq!((owner(&site, "S1").as_deref(), &site.state.token("S1").pin), (Some("id-eva"), &Pin::Unset));
-        assert_eq!(site.password_questions(), 0);
+        assert_eq!(site.password_checks(), 0);
         site.check("eva", OTPS[1], false).check("eva", OTPS[2], true);
     }
 
-    tokens_come_from_the_users_realm_or_the_one_of_the_policy(site) {
-        stock(&mut site, "S2", "r2");
+    tokens_come_from_the_user_realm_or_the_policy_realm(site) {
+        add_unassigned(&mut site, "S2", "r2");
         site.policy(e("autoassignment_without_password")).check("eva", OTPS[0], false);
         site.policy(e("autoassignment_without_password, autoassignment_from_realm=R2")).check("eva", OTPS[0], true);
         let realms: Vec<String> = site.state.token("S2").realms.iter().map(ToString::to_string).collect();
         assert_eq!(realms, ["r1"]);
     }
 
-    an_otp_of_several_tokens_assigns_none(site) {
-        stock(&mut site, "S1", "r1");
-        stock(&mut site, "S2", "r1");
+    ambiguous_otp_assigns_nothing(site) {
+        add_unassigned(&mut site, "S1", "r1");
+        add_unassigned(&mut site, "S2", "r1");
         site.policy(e("autoassignment_without_password")).check("eva", OTPS[0], false);
         assert!(site.state.last_audit().info.contains("several tokens"));
         assert_eq!((owner(&site, "S1"), owner(&site, "S2")), (None, None));
@@ -148,16 +148,16 @@ cases! {
         site.check("eva", OTPS[0], true);
     }
 
-    limits_hold_for_assigned_tokens(site) {
-        stock(&mut site, "S1", "r1");
+    token_limits_apply_to_autoassignment(site) {
+        add_unassigned(&mut site, "S1", "r1");
         site.policy(e("autoassignment_without_password, maxtoken=0")).check("eva", OTPS[0], false);
         assert!(site.state.last_audit().info.contains("not assigned"), "{}", site.state.last_audit().info);
         assert_eq!(owner(&site, "S1"), None);
     }
 
     /// Two users on two nodes send the same OTP: the second decision does not commit.
-    a_token_is_given_away_once(site) {
-        stock(&mut site, "S1", "r1");
+    token_is_assigned_only_once(site) {
+        add_unassigned(&mut site, "S1", "r1");
         site.add_user("res1", "otto", &[]);
         site.policy(e("autoassignment_without_password"));
         let one = site.state.decide(&request("eva", OTPS[0]));
@@ -168,7 +168,7 @@ cases! {
         site.check("otto", OTPS[0], false);
     }
 
-    rollout_tokens_go_after_a_login_with_another_one(site) {
+    rollout_tokens_are_purged_after_a_regular_login(site) {
         let rollout = |serial: &str| Init { rollout: true, ..init_request(serial, "good", "hans", "") };
         site.init(&Init { token_type: Some("spass".to_owned()), ..rollout("R1") }).unwrap();
         site.check("hans", &format!("1234{}", O[0]), true);

@@ -4,8 +4,8 @@ use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::validate::{Check, CheckSerial, Verdict};
 use tessera_core::decision::Refusal;
 use tessera_core::token::challenge::Attribute;
-use tessera_core::token::init::{Init, OcraParams, SeedSource, Shown};
-use tessera_core::token::ocra2::callback::CallbackWish;
+use tessera_core::token::init::{EnrollmentDetail, Init, OcraParams, SeedSource};
+use tessera_core::token::ocra2::callback::CallbackParams;
 use tessera_core::user::RealmName;
 
 use super::cases;
@@ -51,10 +51,10 @@ fn callback(site: &mut Site, options: &[(&str, &str)]) -> String {
     challenge(site, options).2
 }
 
-fn shown(detail: &[(&'static str, Shown)], name: &str) -> String {
+fn detail_field(detail: &[(&'static str, EnrollmentDetail)], name: &str) -> String {
     match detail.iter().find(|(known, _)| *known == name) {
-        Some((_, Shown::Text(text) | Shown::Code(text))) => text.expose().to_owned(),
-        Some((_, Shown::Json(text) | Shown::Pairing(_, _, text))) => text.clone(),
+        Some((_, EnrollmentDetail::Text(text) | EnrollmentDetail::Code(text))) => text.expose().to_owned(),
+        Some((_, EnrollmentDetail::Json(text) | EnrollmentDetail::Pairing(_, _, text))) => text.clone(),
         None => panic!("{name} is missing"),
     }
 }
@@ -93,23 +93,23 @@ cases! {
         assert_eq!(callback(&mut site, &[("callback.id", "nope")]), "");
     }
 
-    enrolment_has_a_url_of_its_own(site) {
+    enrollment_has_its_own_url(site) {
         site.policy(p("qrtanurl_init=https://init/<serial>, qrtanurl=https://one/"));
         let ocra = OcraParams { shared_secret: true, ..OcraParams::default() };
         let seed = SeedSource { given: None, generate: true };
         let request = Init { token_type: Some("ocra2".to_owned()), seed, ocra, ..init_request("O1", "1234", "hans", "") };
         let detail = site.state.run(&request).unwrap().detail;
-        assert_eq!(shown(&detail, "url"), "https://init/O1");
-        assert!(shown(&detail, "app_import").ends_with("&u=https%3A%2F%2Finit%2FO1"));
-        let suppressed = CallbackWish { suppressed: true, ..CallbackWish::default() };
+        assert_eq!(detail_field(&detail, "url"), "https://init/O1");
+        assert!(detail_field(&detail, "app_import").ends_with("&u=https%3A%2F%2Finit%2FO1"));
+        let suppressed = CallbackParams { suppressed: true, ..CallbackParams::default() };
         let ocra = OcraParams { shared_secret: true, callback: suppressed, ..OcraParams::default() };
         let detail = site.state.run(&Init { ocra, ..request.clone() }).unwrap().detail;
-        assert_eq!(shown(&detail, "url"), "");
+        assert_eq!(detail_field(&detail, "url"), "");
         // The base32 form of "foobar" (RFC 4648 section 10), and 0x17, the XOR of its bytes.
         let code = OcraParams { activation_code: Some("MZXW6YTBOI17".into()), ..OcraParams::default() };
         let activated = site.state.run(&Init { ocra: code, ..request }).unwrap().detail;
-        assert_eq!(shown(&activated, "url"), "https://one/");
-        assert!(shown(&activated, "app_import").contains("&u=https%3A%2F%2Fone%2F&si="));
+        assert_eq!(detail_field(&activated, "url"), "https://one/");
+        assert!(detail_field(&activated, "app_import").contains("&u=https%3A%2F%2Fone%2F&si="));
     }
 
     a_policy_with_other_actions_does_not_hide_the_url(site) {

@@ -66,13 +66,13 @@ cases! {
         assert_eq!(site.failures("H1"), 1);
     }
 
-    types_match_in_any_case_and_by_wild_card(site) {
+    types_match_case_insensitively_and_by_wildcard(site) {
         for list in ["challenge_response=hmac", "challenge_response=*"] {
             site.policy(p(list)).challenge(&request("hans", "1234"));
         }
     }
 
-    types_behind_a_comma_are_refused_or_ignored(site) {
+    types_after_a_comma_are_rejected_or_ignored(site) {
         site.set(p("challenge_response=HMAC,TOTP")).unwrap_err();
         site.state.set("policy_action_validation", "False");
         site.policy(p("challenge_response=HMAC,TOTP")).challenge(&request("hans", "1234"));
@@ -81,7 +81,7 @@ cases! {
         site.no_challenge(&request("hans", "1234"));
     }
 
-    an_ocra2_token_is_challenged_by_its_pin_without_a_policy_cr_11(site) {
+    ocra2_token_is_challenged_by_its_pin_without_a_policy(site) {
         without_h1(&mut site);
         enroll(&mut site, "ocra2", "O1", crate::tokens::RFC_SEED);
         site.no_challenge(&request("hans", "4321"));
@@ -96,7 +96,7 @@ cases! {
         site.no_challenge(&request("hans", "12345"));
     }
 
-    a_password_of_the_day_is_asked_for_only_with_data(site) {
+    dpw_token_is_challenged_only_with_data(site) {
         without_h1(&mut site);
         enroll(&mut site, "dpw", "W1", "secret");
         site.policy(p("challenge_response=*")).no_challenge(&request("hans", "1234"));
@@ -142,7 +142,7 @@ cases! {
         assert_eq!(site.failures("H1"), 1);
     }
 
-    challenges_may_be_for_some_clients_only(site) {
+    challenges_can_be_restricted_by_client(site) {
         site.policy(p("challenge_response=*").client("10.1.0.0/16"));
         site.from("10.1.0.5").challenge(&request("hans", "1234"));
         site.from("10.2.0.5").no_challenge(&request("hans", "1234"));
@@ -162,7 +162,7 @@ cases! {
     }
 
     /// Without a user, the policies of the token's realms apply.
-    tokens_are_challenged_by_serial_as_their_realm_says(site) {
+    check_by_serial_follows_the_token_realm_policy(site) {
         let check = |pass: &str, transaction: Option<&str>| CheckSerial(Check {
             serial: Some("H1".to_owned()),
             pass: Some(SecretText::from(pass)),
@@ -178,7 +178,7 @@ cases! {
         assert!(site.state.run(&check(O[0], Some(id))).unwrap().accepted);
     }
 
-    a_challenge_is_watched_and_answered_by_its_transaction(site) {
+    challenge_is_polled_and_answered_by_transaction_id(site) {
         site.policy(p("challenge_response=hmac"));
         let id = site.challenge(&request("hans", "1234"));
         let status = |pin: &str| CheckStatus {

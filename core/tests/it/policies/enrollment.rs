@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rights::selection::Selection;
-use tessera_core::decide::tokens::import::{BatchReport, Fate, ImportBatch, RowReport, Rows};
+use tessera_core::decide::tokens::import::{BatchReport, ImportBatch, ImportOutcome, RowReport, Rows};
 use tessera_core::decide::tokens::lifecycle::{Assign, SetActive, Unassign};
-use tessera_core::decide::tokens::set::{Change, Set};
+use tessera_core::decide::tokens::set::{SetProperties, TokenProperty};
 use tessera_core::decision::Refusal;
 use tessera_core::import::format::{Format, Options, read};
 use tessera_core::record::Pin;
@@ -42,7 +42,7 @@ fn not_allowed<T>(outcome: &Result<T, Refusal>) -> bool {
     matches!(outcome, Err(Refusal::NotAllowed(_)))
 }
 
-type Belongs = fn(char) -> bool;
+type CharPredicate = fn(char) -> bool;
 
 /// Decrypts a token's reversible PIN.
 fn pin(site: &Site, serial: &str) -> String {
@@ -94,13 +94,13 @@ cases! {
         let realm = Some("r2".into());
         let all = ImportBatch { rows, realm, enable: true, ..ImportBatch::default() };
         let mut fates = |request: &ImportBatch| {
-            let BatchReport { rows, coming } = site.state.run(request).unwrap();
-            let letter = |row: &RowReport| match &row.fate {
-                Fate::Created => 'c',
-                Fate::Replaced => 'r',
-                Fate::Unchanged => 'u',
-                Fate::Failed(why) if why.contains("the limit is 3") => 'f',
-                Fate::Failed(why) => panic!("{why}"),
+            let BatchReport { rows, added: coming } = site.state.run(request).unwrap();
+            let letter = |row: &RowReport| match &row.outcome {
+                ImportOutcome::Created => 'c',
+                ImportOutcome::Replaced => 'r',
+                ImportOutcome::Unchanged => 'u',
+                ImportOutcome::Failed(why) if why.contains("the limit is 3") => 'f',
+                ImportOutcome::Failed(why) => panic!("{why}"),
             };
             let text = rows.iter().map(letter).collect::<String>();
             (text, coming.active_in(&"r2".into()), coming)
@@ -119,7 +119,7 @@ cases! {
     }
 
     /// The limit applies as if tokens were assigned one by one, even in a multi-batch dry run.
-    an_import_gives_nobody_more_tokens_than_they_may_have(site) {
+    import_respects_maxtoken(site) {
         // hans has one already.
         site.policy(e("maxtoken=3"));
         let lines = (0..4).map(|number| format!("N{number},{RFC_SEED},hans\n")).collect::<String>();
@@ -127,31 +127,31 @@ cases! {
         let text = format!("serial,key,user\n{lines}");
         let rows: Rows = read(Format::OathCsv, &text, &Options::default(), random).unwrap().rows.into();
         let all = ImportBatch { rows, enable: true, ..ImportBatch::default() };
-        let before = site.state.run(&ImportBatch { rows: all.rows[..1].into(), dry_run: true, ..all.clone() }).unwrap().coming;
+        let before = site.state.run(&ImportBatch { rows: all.rows[..1].into(), dry_run: true, ..all.clone() }).unwrap().added;
         let behind = ImportBatch { rows: all.rows[1..].into(), dry_run: true, before: Arc::new(before), ..all.clone() };
         for (request, possible) in [(behind, 1), (all, 2)] {
             let reports = site.state.run(&request).unwrap().rows;
-            let created = reports.iter().take_while(|row| row.fate == Fate::Created).count();
+            let created = reports.iter().take_while(|row| row.outcome == ImportOutcome::Created).count();
             assert_eq!(created, possible);
-            assert!(matches!(&reports[created].fate, Fate::Failed(why) if why.contains("hans may not have more tokens")));
+            assert!(matches!(&reports[created].outcome, ImportOutcome::Failed(why) if why.contains("hans may not have more tokens")));
         }
     }
 
     /// Importing a token and assigning one are separate rights, each granted for realms.
-    an_import_needs_the_right_to_assign_for_users(site) {
+    import_with_users_requires_the_assign_permission(site) {
         let random = &mut tessera_core::facts::Random::new(&[1; 32]);
         let text = format!("serial,key,user\nN1,{RFC_SEED},hans\nN2,{RFC_SEED},\n");
         let rows: Rows = read(Format::OathCsv, &text, &Options::default(), random).unwrap().rows.into();
         let all = ImportBatch { rows, realm: Some("r1".into()), enable: true, ..ImportBatch::default() };
         site.policy(p("import").named("I").scope("admin").realm("r1").user("superadmin"));
         let reports = site.state.run(&all).unwrap().rows;
-        assert!(matches!(&reports[0].fate, Fate::Failed(why) if why.contains("'assign' for user hans")), "{reports:?}");
-        assert_eq!(reports[1].fate, Fate::Created);
+        assert!(matches!(&reports[0].outcome, ImportOutcome::Failed(why) if why.contains("'assign' for user hans")), "{reports:?}");
+        assert_eq!(reports[1].outcome, ImportOutcome::Created);
         site.policy(p("import, assign").named("I").scope("admin").realm("r1").user("superadmin"));
-        assert_eq!(site.state.run(&all).unwrap().rows[0].fate, Fate::Created);
+        assert_eq!(site.state.run(&all).unwrap().rows[0].outcome, ImportOutcome::Created);
     }
 
-    an_import_reaches_the_tokens_and_realms_of_the_administrator(site) {
+    import_is_limited_to_the_administrators_realms(site) {
         let random = &mut tessera_core::facts::Random::new(&[1; 32]);
         let text = format!("H1,{RFC_SEED}\nN1,{RFC_SEED}\n");
         let rows: Rows =
@@ -160,8 +160,8 @@ cases! {
         let before = site.state.token("H1");
         site.policy(p("import").named("I").scope("admin").realm("r2").user("superadmin"));
         let BatchReport { rows, .. } = site.state.run(&all).unwrap();
-        assert!(matches!(&rows[0].fate, Fate::Failed(why) if why.contains("'import' for token H1")), "{rows:?}");
-        assert_eq!((&rows[1].fate, site.state.token("H1")), (&Fate::Created, before), "hans keeps his seed");
+        assert!(matches!(&rows[0].outcome, ImportOutcome::Failed(why) if why.contains("'import' for token H1")), "{rows:?}");
+        assert_eq!((&rows[1].outcome, site.state.token("H1")), (&ImportOutcome::Created, before), "hans keeps his seed");
         assert_eq!(site.state.token("N1").realms, ["r2".into()], "defaults to one of the administrator's realms");
         assert!(site.state.last_audit().action_detail.starts_with("tokennum = "));
         let elsewhere = ImportBatch { realm: Some("r1".into()), ..all.clone() };
@@ -206,7 +206,7 @@ cases! {
         assert!(matches!(site.state.apply(other.txn), tessera_core::txn::Outcome::Conflict(..)));
     }
 
-    random_pins_replace_the_one_of_an_enrolment(site) {
+    random_pin_overrides_the_enrollment_pin(site) {
         site.policy(e("otp_pin_random=12, otp_pin_random_content=n, otp_pin_encrypt=1"));
         site.enroll("R1", "mine", "eva", "");
         let first = pin(&site, "R1");
@@ -214,14 +214,14 @@ cases! {
         assign(&mut site, &["R1"], "hans").unwrap();
         let second = pin(&site, "R1");
         assert_ne!(first, second);
-        let change = Change::Pin(SecretText::from("mine"));
-        site.state.run(&Set { selection: Selection::serial("R1"), changes: vec![change] }).unwrap();
+        let change = TokenProperty::Pin(SecretText::from("mine"));
+        site.state.run(&SetProperties { selection: Selection::serial("R1"), changes: vec![change] }).unwrap();
         assert_eq!(pin(&site, "R1"), "mine", "an explicitly set PIN is not randomized");
         site.check("hans", "mine755224", true);
     }
 
-    random_pins_contain_the_groups_named(site) {
-        let groups: [(&str, Belongs); 5] = [
+    random_pins_use_the_configured_character_classes(site) {
+        let groups: [(&str, CharPredicate); 5] = [
             ("c", |c| c.is_ascii_lowercase()),
             ("C", |c| c.is_ascii_uppercase()),
             ("cn", |c| c.is_ascii_lowercase() || c.is_ascii_digit()),
@@ -261,7 +261,7 @@ cases! {
         assert!(url.expose().starts_with("otpauth://hotp/LinOTP:eva?"), "{}", url.expose());
     }
 
-    apps_show_the_name_of_the_site_unless_a_policy_has_another(site) {
+    issuer_defaults_to_the_site_name(site) {
         site.state.set("site_name", "Example Ltd");
         for (policy, issuer) in [("tokenlabel=<u>", "Example%20Ltd"), ("tokenissuer=VPN", "VPN")] {
             site.policy(e(policy));

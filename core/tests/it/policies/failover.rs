@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use tessera_core::backoff::Backoff;
-use tessera_core::message::route::{Handover, Next, Route};
+use tessera_core::message::route::{NextStep, Route, SendOutcome};
 use tessera_core::time::UnixMillis;
 use tessera_core::user::ProviderName;
 
@@ -23,15 +23,15 @@ impl Node {
     }
 
     /// Sends a message at this time; returns the providers tried and the outcome.
-    fn send(&mut self, providers: &str, seconds: u64) -> (String, Next) {
+    fn send(&mut self, providers: &str, seconds: u64) -> (String, NextStep) {
         let mut route = Route::new(providers.split(' ').map(ProviderName::from).collect());
         let mut next = route.begin(&self.backoff, AT(seconds));
         let mut tried = Vec::new();
-        while let Next::Try(provider) = next {
+        while let NextStep::Try(provider) = next {
             let handover = match provider.as_str() {
-                name if self.down.contains(name) => Handover::Unavailable,
-                name if self.refusing.contains(name) => Handover::Refused,
-                _ => Handover::Sent,
+                name if self.down.contains(name) => SendOutcome::Unavailable,
+                name if self.refusing.contains(name) => SendOutcome::Refused,
+                _ => SendOutcome::Sent,
             };
             tried.push(provider.to_string());
             next = route.report(handover, &mut self.backoff, AT(seconds));
@@ -41,7 +41,7 @@ impl Node {
 
     #[track_caller]
     fn sends(&mut self, seconds: u64, tried: &str) {
-        assert_eq!(self.send("pA pB pC", seconds), (tried.to_owned(), Next::Sent), "at {seconds} s");
+        assert_eq!(self.send("pA pB pC", seconds), (tried.to_owned(), NextStep::Sent), "at {seconds} s");
     }
 }
 
@@ -51,7 +51,7 @@ fn the_first_provider_sends_when_all_are_up() {
 }
 
 #[test]
-fn a_provider_that_keeps_failing_is_left_alone_for_longer() {
+fn failing_provider_is_retried_with_backoff() {
     let mut node = Node::without(&["pA"]);
     node.sends(0, "pA pB");
     node.sends(10, "pB");
@@ -69,7 +69,7 @@ fn a_provider_that_keeps_failing_is_left_alone_for_longer() {
 }
 
 #[test]
-fn the_wait_for_a_provider_grows_up_to_a_limit() {
+fn backoff_is_capped() {
     let mut node = Node::without(&["pA"]);
     let mut now = 0;
     for wait in [60, 90, 150, 270, 510, 990, 1950, 3870, 7710, 7710] {
@@ -82,8 +82,8 @@ fn the_wait_for_a_provider_grows_up_to_a_limit() {
 #[test]
 fn a_message_fails_while_no_provider_can_be_reached() {
     let mut node = Node::without(&["pA", "pB", "pC"]);
-    assert_eq!(node.send("pA pB pC", 0), ("pA pB pC".to_owned(), Next::NoneReachable));
-    assert_eq!(node.send("pA pB pC", 10), (String::new(), Next::NoneReachable));
+    assert_eq!(node.send("pA pB pC", 0), ("pA pB pC".to_owned(), NextStep::NoneReachable));
+    assert_eq!(node.send("pA pB pC", 10), (String::new(), NextStep::NoneReachable));
     node.down.clear();
     node.sends(60, "pA");
 }
@@ -92,20 +92,20 @@ fn a_message_fails_while_no_provider_can_be_reached() {
 fn a_refused_message_goes_to_no_other_provider() {
     let mut node = Node::default();
     node.refusing.insert("pA");
-    assert_eq!(node.send("pA pB", 0), ("pA".to_owned(), Next::Refused));
-    assert_eq!(node.send("pA pB", 1), ("pA".to_owned(), Next::Refused));
+    assert_eq!(node.send("pA pB", 0), ("pA".to_owned(), NextStep::Refused));
+    assert_eq!(node.send("pA pB", 1), ("pA".to_owned(), NextStep::Refused));
 }
 
 #[test]
 fn each_list_of_providers_has_its_own_order() {
     let mut node = Node::without(&["pA"]);
     node.sends(0, "pA pB");
-    assert_eq!(node.send("pB pA", 1), ("pB".to_owned(), Next::Sent));
+    assert_eq!(node.send("pB pA", 1), ("pB".to_owned(), NextStep::Sent));
 }
 
 /// Backoff state is per node, so the next leader tries pA again.
 #[test]
-fn another_node_tries_the_provider_itself() {
+fn backoff_is_per_node() {
     Node::without(&["pA"]).sends(0, "pA pB");
     Node::without(&["pA"]).sends(10, "pA pB");
 }
@@ -117,12 +117,12 @@ fn failures_at_the_same_time_count_once() {
     for (now, wait) in [(0, 60), (60, 90)] {
         let mut routes = vec![Route::new(["pA", "pB"].map(ProviderName::from).to_vec()); 20];
         for route in &mut routes {
-            assert_eq!(route.begin(&backoff, AT(now)), Next::Try("pA".into()));
+            assert_eq!(route.begin(&backoff, AT(now)), NextStep::Try("pA".into()));
         }
         for route in &mut routes {
-            let next = route.report(Handover::Unavailable, &mut backoff, AT(now));
-            assert_eq!(next, Next::Try("pB".into()));
-            assert_eq!(route.report(Handover::Sent, &mut backoff, AT(now)), Next::Sent);
+            let next = route.report(SendOutcome::Unavailable, &mut backoff, AT(now));
+            assert_eq!(next, NextStep::Try("pB".into()));
+            assert_eq!(route.report(SendOutcome::Sent, &mut backoff, AT(now)), NextStep::Sent);
         }
         assert_eq!(backoff.blocked_until("pA", AT(now)), Some(AT(now + wait)));
     }

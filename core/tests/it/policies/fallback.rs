@@ -15,7 +15,7 @@ const ELSEWHERE: &str = "in another realm";
 const LOCKED: &str = "locked";
 
 /// Makes H1 unusable by putting it into this state.
-fn spoil(site: &mut Site, state: &str) {
+fn make_unusable(site: &mut Site, state: &str) {
     use tessera_core::record::InfoValue;
     site.enroll("H1", "1234", "hans", "");
     site.state.change_usage("H1", |usage| usage.fail_count = if state == LOCKED { 10 } else { 0 });
@@ -39,7 +39,7 @@ cases! {
         site.check("eva", "", false);
     }
 
-    passthru_holds_only_for_its_users(site) {
+    passthru_applies_only_to_listed_users(site) {
         site.add_user("res1", "otto", &[]);
         site.policy(p("passthru").user("eva")).check("otto", "pw-otto", false).check("eva", "pw-eva", true);
     }
@@ -52,10 +52,10 @@ cases! {
     an_unusable_token_still_rules_out_passthru(site) {
         site.policy(p("passthru"));
         for state in [DISABLED, EXPIRED, ELSEWHERE] {
-            spoil(&mut site, state);
+            make_unusable(&mut site, state);
             site.check("hans", "pw-hans", false);
         }
-        assert_eq!(site.password_questions(), 0);
+        assert_eq!(site.password_checks(), 0);
     }
 
     passthru_ends_with_the_first_token(site) {
@@ -69,7 +69,7 @@ cases! {
         site.check("eva", "wrong", false).check("eva", "pw-eva", true);
     }
 
-    passthru_may_hold_for_some_clients_only(site) {
+    passthru_can_be_restricted_by_client(site) {
         site.policy(p("passOnNoToken").named("A")).policy(p("passthru").named("B").client("192.168.13.14"));
         site.check("eva", "anything", true);
         site.from("192.168.13.14").check("eva", "wrong", false).check("eva", "pw-eva", true);
@@ -86,7 +86,7 @@ cases! {
         site.check("nobody", "x", true);
     }
 
-    passthru_that_is_false_has_no_effect(site) {
+    passthru_set_to_false_has_no_effect(site) {
         for action in ["passthru=false", "!passthru", "passthru=0"] {
             site.policy(p(action)).check("eva", "pw-eva", false);
         }
@@ -122,7 +122,7 @@ cases! {
         assert!(!site.state.run(&Check { user, ..request("", "pw-eva") }).unwrap().accepted);
     }
 
-    passthru_refuses_while_the_user_store_is_down(site) {
+    passthru_fails_while_the_resolver_is_down(site) {
         site.policy(p("passthru"));
         site.state.unavailable.insert(TestState::spec("res1"));
         site.check("eva", "pw-eva", false);
@@ -146,7 +146,7 @@ cases! {
     }
 
     /// hans has a token for r1 and none for r12, which has the same users.
-    another_realm_is_no_way_round_the_token(site) {
+    another_realm_does_not_bypass_the_token(site) {
         let user = UserParams { user: "hans".to_owned(), realm: Some("r12".to_owned()), res_conf: None };
         let check = |site: &mut Site, pass| {
             site.state.run(&Check { user: user.clone(), ..request("", pass) }).unwrap().accepted
@@ -179,12 +179,12 @@ cases! {
     pass_on_no_token_is_not_for_users_with_a_token(site) {
         site.policy(p("passOnNoToken"));
         for state in ["active", DISABLED, LOCKED] {
-            spoil(&mut site, state);
+            make_unusable(&mut site, state);
             site.check("hans", "x", false);
         }
     }
 
-    pass_on_no_token_that_is_false_has_no_effect(site) {
+    pass_on_no_token_set_to_false_has_no_effect(site) {
         for action in ["passOnNoToken=0", "passOnNoToken=false", "!passOnNoToken"] {
             site.policy(p(action)).check("eva", "x", false);
         }
@@ -211,7 +211,7 @@ cases! {
 
     pass_on_no_token_lets_in_users_whose_token_was_deleted(site) {
         site.policy(p("passOnNoToken, delete_on_authentication_exceed"));
-        spoil(&mut site, EXPIRED);
+        make_unusable(&mut site, EXPIRED);
         site.check("hans", "1234755224", false).check("hans", "anything", true);
     }
 }

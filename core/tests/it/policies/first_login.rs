@@ -5,9 +5,9 @@ use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerd
 use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::selfservice::account::OpenHistory;
 use tessera_core::decide::selfservice::enroll::FollowLink;
-use tessera_core::decide::selfservice::session::Presented;
-use tessera_core::decide::stored::sessions::Door;
-use tessera_core::decide::tokens::enroll::Enrolled;
+use tessera_core::decide::selfservice::session::SessionCredential;
+use tessera_core::decide::stored::sessions::SessionKind;
+use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decide::tokens::invite::{Invitation, Invite};
 use tessera_core::decision::Refusal;
 use tessera_core::record::{Key, Record};
@@ -27,27 +27,28 @@ fn prepare(site: &mut Site, action: &str) {
     site.policy(p(action).scope("enrollment"));
 }
 
-fn follow(site: &mut Site, link: &str) -> Result<(Presented, Enrolled), Refusal> {
+fn follow(site: &mut Site, link: &str) -> Result<(SessionCredential, EnrolledToken), Refusal> {
     let secret = link.strip_prefix("https://otp.example.org/selfservice/link?key=").unwrap().into();
-    let (issued, enrolled) = site.errand(&Presented { door: Door::Link, secret }, FollowLink)?;
-    Ok((Presented { door: Door::Portal, secret: issued.secret }, enrolled))
+    let (issued, enrolled) =
+        site.run_action(&SessionCredential { kind: SessionKind::Link, secret }, FollowLink)?;
+    Ok((SessionCredential { kind: SessionKind::Portal, secret: issued.secret }, enrolled))
 }
 
 fn invite(site: &mut Site) -> Invitation {
     let token = Init { user: UserParams::login("hans"), pin: Some("4711".into()), ..Init::default() };
-    site.state.run(&Invite { token, sends: true }).unwrap()
+    site.state.run(&Invite { token, send_email: true }).unwrap()
 }
 
 cases! {
-    the_password_brings_a_code_to_scan_and_its_first_otp_is_the_login(site) {
+    totp_is_enrolled_at_login_and_its_first_otp_logs_in(site) {
         prepare(&mut site, "autoenrollment=totp, maxtoken=1");
         site.no_challenge(&request("hans", "wrong"));
-        let repeatable = Check { repeat_key: Some("key".to_owned()), ..request("hans", "pw-hans") };
+        let repeatable = Check { idempotency_key: Some("key".to_owned()), ..request("hans", "pw-hans") };
         let writes = site.state.decide(&repeatable).txn.writes;
         assert!(!format!("{writes:?}").contains("otpauth") && !writes.iter().any(|(_, record)| matches!(record, Some(Record::Reply(_)))));
         site.verdict("hans", "pw-hans");
         let verdict = site.verdict("hans", "pw-hans");
-        let (url, id) = (verdict.challenges()[0].seed().unwrap(), verdict.challenges()[0].transaction_id.as_str());
+        let (url, id) = (verdict.challenges()[0].enrollment_url().unwrap(), verdict.challenges()[0].transaction_id.as_str());
         site.wait(400);
         site.no_challenge(&answer("hans", "000000", id));
         let code = site.code(url);
@@ -58,7 +59,7 @@ cases! {
         site.check("hans", &format!("pw-hans{code}"), true);
     }
 
-    a_passkey_is_made_during_a_login(site) {
+    passkey_is_registered_at_login(site) {
         prepare(&mut site, "autoenrollment=fido2, fido2_rp_id=example.org");
         let mut key = Authenticator::new(1);
         for name in ["registerrequest", "signrequest"] {
@@ -77,11 +78,11 @@ cases! {
         }
     }
 
-    a_client_that_shows_only_text_has_one_link_sent(site) {
+    text_only_client_triggers_a_single_link_email(site) {
         prepare(&mut site, "autoenrollment=totp, autoenrollment_link");
-        site.state.silent.insert("mail");
+        site.state.failing_providers.insert("mail");
         site.no_challenge(&request("hans", "pw-hans"));
-        site.state.silent.clear();
+        site.state.failing_providers.clear();
         for _ in 0..2 {
             let verdict = site.verdict("hans", "pw-hans");
             assert!(verdict.challenges()[0].attributes.is_empty() && verdict.challenges()[0].message.contains("e-mail"));
@@ -94,7 +95,7 @@ cases! {
         site.check("hans", &format!("pw-hans{code}"), true);
     }
 
-    what_a_password_has_begun_is_void_once_there_is_a_second_factor(site) {
+    password_only_enrollment_is_void_once_a_second_factor_exists(site) {
         prepare(&mut site, "autoenrollment=totp");
         let mut text_only = request("hans", "pw-hans");
         text_only.source.is_text_only = true;
@@ -102,13 +103,13 @@ cases! {
         site.enroll("H1", "1234", "hans", "");
         let link = site.state.messages[0].content.otp.expose().to_owned();
         assert_eq!(follow(&mut site, &link).err(), Some(Refusal::NoSession));
-        let session = site.sign_in(Door::Portal, "eva");
+        let session = site.sign_in(SessionKind::Portal, "eva");
         let new = site.begin(&session, "totp", None).unwrap();
         site.enroll("H2", "1234", "eva", "");
         assert_eq!(site.finish(&session, &new, None), Err(Refusal::StaleFactor));
     }
 
-    the_link_of_the_helpdesk_works_once_for_one_token(site) {
+    helpdesk_link_works_once_for_one_token(site) {
         prepare(&mut site, "maxtoken=2");
         site.enroll("H1", "1234", "hans", "");
         let (former, made) = (invite(&mut site), invite(&mut site));
@@ -116,7 +117,7 @@ cases! {
         assert!(follow(&mut site, former.link.expose()).is_err());
         let (session, new) = follow(&mut site, made.link.expose()).unwrap();
         assert!(follow(&mut site, made.link.expose()).is_err());
-        assert_eq!(site.errand(&session, OpenHistory), Err(Refusal::NoSession));
+        assert_eq!(site.run_action(&session, OpenHistory), Err(Refusal::NoSession));
         assert_eq!(site.begin(&session, "totp", None), Err(Refusal::NoSession));
         assert_eq!(site.finish(&session, &new, None), Ok(true));
         assert_eq!(site.finish(&session, &new, None), Err(Refusal::NoSession));
@@ -125,9 +126,9 @@ cases! {
         assert!(site.has("H1") && !format!("{:?}", site.state.audit).contains("key="));
     }
 
-    a_link_ends_with_its_time_and_with_its_token(site) {
+    link_is_invalid_after_expiry_or_token_deletion(site) {
         prepare(&mut site, "maxtoken=1");
-        site.state.silent.insert("mail");
+        site.state.failing_providers.insert("mail");
         let made = invite(&mut site);
         assert_eq!((made.sent_to, site.has(made.serial.as_str())), (None, true));
         site.wait(72 * 3600);

@@ -5,7 +5,7 @@ use tessera_core::decide::login::authorize::LoginDetail;
 use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::system::policy::{GetPolicy, ImportPolicy};
 use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
-use tessera_core::policy::exchange::export;
+use tessera_core::policy::import_export::export;
 use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;
 use tessera_core::user::PolicyName;
@@ -20,8 +20,8 @@ fn login(user: &str, pass: &str) -> ForwardedLogin {
 }
 
 fn http(url: &str, login: ForwardedLogin) -> Question {
-    let servers = vec![RemoteServer::Http { url: url.to_owned(), verifies: true }];
-    Question::AskServer { servers, login }
+    let servers = vec![RemoteServer::Http { url: url.to_owned(), verify_tls: true }];
+    Question::ForwardLogin { servers, login }
 }
 
 fn radius(host: &str, secret: &str, login: ForwardedLogin) -> Question {
@@ -30,9 +30,9 @@ fn radius(host: &str, secret: &str, login: ForwardedLogin) -> Question {
         port: 1812,
         secret: secret.into(),
         nas_identifier: "LinOTP".to_owned(),
-        signs: false,
+        require_message_authenticator: false,
     };
-    Question::AskServer { servers: vec![server], login }
+    Question::ForwardLogin { servers: vec![server], login }
 }
 
 fn http_reply(body: &str) -> Answer {
@@ -46,13 +46,13 @@ fn answer(site: &mut Site, question: &Question, answer: Answer) {
 }
 
 /// Returns the action of a policy as administrators see it.
-fn shown(site: &mut Site, name: &str) -> String {
+fn displayed_action(site: &mut Site, name: &str) -> String {
     let request = GetPolicy { name: Some(name.to_owned()), ..GetPolicy::default() };
     site.state.run(&request).unwrap()[0].fields.action.to_string()
 }
 
 /// Returns everything that is stored, shown, exported or audited.
-fn everything(site: &mut Site) -> String {
+fn all_output(site: &mut Site) -> String {
     let policies = site.state.run(&GetPolicy::default()).unwrap();
     let file = export(policies.iter().map(AsRef::as_ref));
     let Some(Record::Policy(record)) =
@@ -66,47 +66,47 @@ fn everything(site: &mut Site) -> String {
 cases! {
     the_secret_is_stored_and_shown_encrypted(site) {
         site.policy(p("forward_server=radius://127.0.0.1:1812/?secret=geheim1"));
-        let all = everything(&mut site);
+        let all = all_output(&mut site);
         assert!(all.contains("encsecret="), "{all}");
         assert!(!all.contains("geheim1"), "{all}");
     }
 
     the_whole_secret_is_sealed(site) {
         site.policy(p("forward_server=radius://radius_server:1812/?secret=kjD28fSER9cW#SS1VlsCCE$#SAGH#$RRVE"));
-        let all = everything(&mut site);
+        let all = all_output(&mut site);
         assert!(!all.contains("kjD28f") && !all.contains("SAGH") && !all.contains("RRVE"), "{all}");
     }
 
-    blanks_do_not_keep_a_secret_from_being_sealed(site) {
+    secret_is_sealed_despite_spaces(site) {
         site.policy(p("forward_server = radius://h/?secret=abc"));
-        let action = shown(&mut site, "P");
+        let action = displayed_action(&mut site, "P");
         assert!(action.starts_with("forward_server=radius://h/?encsecret=1%3A"), "{action}");
     }
 
     sealing_a_secret_leaves_other_actions_alone(site) {
         site.policy(p("smstext=\"a,b <otp>\", forward_server=radius://h/?secret=x"));
-        assert!(shown(&mut site, "P").starts_with("smstext=\"a,b <otp>\", forward_server=radius://h/?encsecret="));
+        assert!(displayed_action(&mut site, "P").starts_with("smstext=\"a,b <otp>\", forward_server=radius://h/?encsecret="));
     }
 
-    a_shown_policy_can_be_saved_again(site) {
+    displayed_policy_can_be_saved_again(site) {
         site.policy(p("forward_server=radius://h/?secret=abc"));
-        let before = shown(&mut site, "P");
+        let before = displayed_action(&mut site, "P");
         site.policy(p(&before));
-        assert_eq!(shown(&mut site, "P"), before);
+        assert_eq!(displayed_action(&mut site, "P"), before);
         let file = export(site.state.run(&GetPolicy::default()).unwrap().iter().map(AsRef::as_ref));
         site.state.run(&ImportPolicy { file: Some(file), dry_run: false }).unwrap();
-        assert_eq!(shown(&mut site, "P"), before);
+        assert_eq!(displayed_action(&mut site, "P"), before);
     }
 
     /// The upstream password is stored only in the policy, encrypted.
     the_password_in_a_url_is_sealed_and_sent(site) {
         site.state.set_level(1);
         site.policy(p("forward_server=https://me:old@one/").realm("r1"));
-        let before = shown(&mut site, "P");
+        let before = displayed_action(&mut site, "P");
         assert_eq!(before, "forward_server=https://me:old@one/", "nodes on version 0.1.0 must be able to read it");
         site.state.put(Key::FormatLevel, Record::FormatLevel(UPGRADES_LEVEL));
         site.policy(p("forward_server=https://me:geheim%40@one/check?x=1").realm("r1"));
-        let all = everything(&mut site);
+        let all = all_output(&mut site);
         assert!(all.contains("https://me@one/check?x=1&encsecret=") && !all.contains("geheim"), "{all}");
         let question = http("https://me:geheim%40@one/check", login("hans", "x"));
         answer(&mut site, &question, http_reply(r#"{"result":{"status":true,"value":true}}"#));
@@ -116,7 +116,7 @@ cases! {
     }
 
     /// The setting applies to all servers, the URL parameter only to its own.
-    a_reply_without_message_authenticator_can_be_ruled_out(site) {
+    message_authenticator_can_be_required(site) {
         for (setting, parameter, expected) in
             [("auto", "", false), ("yes", "", true), ("auto", "&require_message_authenticator=yes", true)]
         {
@@ -125,8 +125,8 @@ cases! {
             site.state.asked.clear();
             site.check("hans", "x", false);
             let signs = site.state.asked.iter().find_map(|question| {
-                let Question::AskServer { servers, .. } = question else { return None };
-                let [RemoteServer::Radius { signs, .. }] = &servers[..] else { return None };
+                let Question::ForwardLogin { servers, .. } = question else { return None };
+                let [RemoteServer::Radius { require_message_authenticator: signs, .. }] = &servers[..] else { return None };
                 Some(*signs)
             });
             assert_eq!(signs, Some(expected), "{setting} {parameter}");
@@ -185,13 +185,13 @@ cases! {
 
     a_policy_that_was_saved_again_still_works(site) {
         site.policy(p("forward_server=radius://h/?secret=abc"));
-        let shown = shown(&mut site, "P");
+        let shown = displayed_action(&mut site, "P");
         site.policy(p(&shown));
         answer(&mut site, &radius("h", "abc", login("hans", "x")), Answer::Remote(RemoteReply::Accepted));
         site.check("hans", "x", true);
     }
 
-    a_server_for_the_user_beats_one_for_everybody(site) {
+    user_specific_server_takes_precedence(site) {
         site.policy(p("forward_server=https://one/").named("B"));
         site.policy(p("forward_server=https://two/").named("A").user("hans"));
         let yes = || http_reply(r#"{"result":{"status":true,"value":true}}"#);
@@ -253,8 +253,8 @@ cases! {
     certificates_are_verified_unless_the_policy_says_otherwise(site) {
         for (url, verifies) in [("https://one/", true), ("https://one/?verify_ssl_certificate=false", false)] {
             site.policy(p(&format!("forward_server={url}")));
-            let server = RemoteServer::Http { url: "https://one/".to_owned(), verifies };
-            let question = Question::AskServer { servers: vec![server], login: login("hans", "x") };
+            let server = RemoteServer::Http { url: "https://one/".to_owned(), verify_tls: verifies };
+            let question = Question::ForwardLogin { servers: vec![server], login: login("hans", "x") };
             site.check("hans", "x", false);
             assert_eq!(site.state.asked.last(), Some(&question), "the query itself is not sent");
         }
@@ -265,17 +265,17 @@ cases! {
         answer(&mut site, &http("https://one/", login("hans", "a b+c")),
             http_reply(r#"{"result":{"status":true,"value":true}}"#));
         site.check("hans", "a b+c", true);
-        assert_eq!(site.password_questions(), 0);
+        assert_eq!(site.password_checks(), 0);
     }
 
     forwarding_needs_a_password(site) {
         site.policy(p("forward_server=https://one/"));
         let check = Check { pass: None, ..request("hans", "") };
         assert!(!site.state.run(&check).unwrap().accepted);
-        assert!(!site.state.asked.iter().any(|asked| matches!(asked, Question::AskServer { .. })));
+        assert!(!site.state.asked.iter().any(|asked| matches!(asked, Question::ForwardLogin { .. })));
     }
 
-    servers_whose_secret_cannot_be_opened_are_left_out(site) {
+    servers_with_an_undecryptable_secret_are_skipped(site) {
         site.state.set("policy_action_validation", "False");
         let foreign = format!("1%3A{}%3A{}", "00".repeat(12), "00".repeat(20));
         let action = format!("forward_server=radius://one/?encsecret={foreign} radius://two https://three/");
@@ -292,7 +292,7 @@ cases! {
 
     forwarding_does_not_consult_passthru(site) {
         site.policy(p("forward_server=radius://h/?secret=x, passthru")).check("eva", "pw-eva", false);
-        assert_eq!(site.password_questions(), 0);
+        assert_eq!(site.password_checks(), 0);
     }
 
     a_server_with_an_unknown_scheme_refuses_the_login(site) {
@@ -317,20 +317,20 @@ cases! {
         site.check("eva", "x", true).check("eva", "y", false);
     }
 
-    forward_on_no_token_that_is_false_forwards_everybody(site) {
+    forward_on_no_token_set_to_false_forwards_all_users(site) {
         site.policy(p("forward_server=radius://h/?secret=x, forward_on_no_token=0"));
         answer(&mut site, &radius("h", "x", login("hans", "x")), Answer::Remote(RemoteReply::Accepted));
         site.check("hans", "x", true).check("hans", "1234755224", false);
     }
 
-    forward_on_no_token_may_hold_for_some_users_only(site) {
+    forward_on_no_token_can_be_restricted_by_user(site) {
         site.enroll("E1", "1234", "eva", "");
         site.policy(p("forward_server=radius://h/?secret=x")).policy(p("forward_on_no_token").named("B").user("hans"));
         answer(&mut site, &radius("h", "x", login("eva", "x")), Answer::Remote(RemoteReply::Accepted));
         site.check("hans", "1234755224", true).check("eva", "x", true).check("eva", "1234755224", false);
     }
 
-    server_and_condition_may_stand_in_two_policies(site) {
+    server_and_condition_can_be_in_separate_policies(site) {
         site.policy(p("forward_on_no_token=1")).policy(p("forward_server=radius://h/?secret=x").named("B"));
         answer(&mut site, &radius("h", "x", login("eva", "x")), Answer::Remote(RemoteReply::Accepted));
         site.check("hans", "1234755224", true).check("eva", "x", true);

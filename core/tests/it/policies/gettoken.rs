@@ -2,11 +2,11 @@
 
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rights::selection::Selection;
-use tessera_core::decide::tokens::gettoken::{GetOtp, GetOtps, OneOtp};
+use tessera_core::decide::tokens::gettoken::{GetOtp, GetOtpReply, GetOtps};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 use tessera_core::time::{DateTime, UnixMillis};
-use tessera_core::token::Foretold;
+use tessera_core::token::UpcomingOtps;
 
 use super::cases;
 use super::site::{O, P, Site, init_request, p};
@@ -16,80 +16,80 @@ fn g(action: &str) -> P<'_> {
     p(action).named("G").scope("gettoken")
 }
 
-fn one(site: &mut Site, serial: &str) -> Result<OneOtp, Refusal> {
+fn get_otp(site: &mut Site, serial: &str) -> Result<GetOtpReply, Refusal> {
     site.state.run(&GetOtp { selection: Selection::serial(serial) })
 }
 
-fn many(site: &mut Site, serial: &str, count: u32) -> Result<Foretold, Refusal> {
+fn get_otps(site: &mut Site, serial: &str, count: u32) -> Result<UpcomingOtps, Refusal> {
     let request = GetOtps { serial: Some(serial.to_owned()), count: Some(count) };
     site.state.run(&request).map(|listed| listed.values)
 }
 
-fn counters(values: &[(u64, &str)]) -> Foretold {
-    Foretold::Counters(values.iter().map(|(counter, otp)| (*counter, SecretText::from(*otp))).collect())
+fn counters(values: &[(u64, &str)]) -> UpcomingOtps {
+    UpcomingOtps::Counters(values.iter().map(|(counter, otp)| (*counter, SecretText::from(*otp))).collect())
 }
 
 cases! {
-    nothing_is_told_without_switch_policy_and_right(site) {
-        let Err(Refusal::Other(text)) = one(&mut site, "H1") else { panic!("expected an error") };
+    requires_the_setting_a_policy_and_the_permission(site) {
+        let Err(Refusal::Other(text)) = get_otp(&mut site, "H1") else { panic!("expected an error") };
         assert!(text.contains("linotpGetotp.active"), "{text}");
-        assert!(many(&mut site, "H1", 1).is_err());
+        assert!(get_otps(&mut site, "H1", 1).is_err());
         site.state.set("linotpGetotp.active", "True");
-        assert_eq!(one(&mut site, "H1"), Ok(OneOtp::NoneAllowed));
-        assert_eq!(many(&mut site, "H1", 5), Ok(counters(&[])));
+        assert_eq!(get_otp(&mut site, "H1"), Ok(GetOtpReply::NotAllowed));
+        assert_eq!(get_otps(&mut site, "H1", 5), Ok(counters(&[])));
         site.policy(g("max_count_totp=5, max_count_dpw=5"));
-        assert_eq!(one(&mut site, "H1"), Ok(OneOtp::NoneAllowed), "policy for another type");
+        assert_eq!(get_otp(&mut site, "H1"), Ok(GetOtpReply::NotAllowed), "policy for another type");
         site.policy(g("max_count_hotp=5").realm("r2"));
-        assert_eq!(one(&mut site, "H1"), Ok(OneOtp::NoneAllowed), "policy for another realm");
+        assert_eq!(get_otp(&mut site, "H1"), Ok(GetOtpReply::NotAllowed), "policy for another realm");
         site.policy(g("max_count_hotp=5").user("somebody"));
-        assert_eq!(one(&mut site, "H1"), Ok(OneOtp::NoneAllowed), "policy for another administrator");
+        assert_eq!(get_otp(&mut site, "H1"), Ok(GetOtpReply::NotAllowed), "policy for another administrator");
         site.policy(g("max_count_hotp=5").user("superadmin"));
-        assert!(matches!(one(&mut site, "H1"), Ok(OneOtp::Told { .. })));
+        assert!(matches!(get_otp(&mut site, "H1"), Ok(GetOtpReply::Otp { .. })));
         site.policy(p("enable").named("A").scope("admin"));
-        assert!(matches!(one(&mut site, "H1"), Err(Refusal::NotAllowed(_))));
-        assert!(matches!(many(&mut site, "H1", 1), Err(Refusal::NotAllowed(_))));
+        assert!(matches!(get_otp(&mut site, "H1"), Err(Refusal::NotAllowed(_))));
+        assert!(matches!(get_otps(&mut site, "H1", 1), Err(Refusal::NotAllowed(_))));
         site.policy(p("getotp").named("A").scope("admin"));
-        assert!(matches!(one(&mut site, "H1"), Ok(OneOtp::Told { .. })));
+        assert!(matches!(get_otp(&mut site, "H1"), Ok(GetOtpReply::Otp { .. })));
     }
 
     /// RFC 4226 appendix D.
-    values_are_the_next_ones_and_stay_good(site) {
+    returns_the_next_otps_without_consuming_them(site) {
         site.state.set("linotpGetotp.active", "True");
         site.policy(g("max_count_hotp=3"));
         site.check("hans", &format!("1234{}", O[0]), true);
-        assert_eq!(many(&mut site, "H1", 2), Ok(counters(&[(1, O[1]), (2, O[2])])));
+        assert_eq!(get_otps(&mut site, "H1", 2), Ok(counters(&[(1, O[1]), (2, O[2])])));
         let row = site.state.last_audit();
         assert!(row.success && &*row.serial == "H1" && &*row.action_detail == "2 values", "{row:?}");
-        assert_eq!(many(&mut site, "H1", 100), Ok(counters(&[(1, O[1]), (2, O[2]), (3, O[3])])));
+        assert_eq!(get_otps(&mut site, "H1", 100), Ok(counters(&[(1, O[1]), (2, O[2]), (3, O[3])])));
         assert_eq!(site.state.usage("H1").next_counter, 1);
         site.check("hans", &format!("1234{}", O[1]), true);
         for count in [None, Some(0)] {
             let request = GetOtps { serial: Some("H1".to_owned()), count };
             assert_eq!(site.state.run(&request).unwrap_err(), Refusal::Other("No count specified".to_owned()));
         }
-        assert_eq!(many(&mut site, "H9", 1), Err(Refusal::UnknownSerial("H9".to_owned())));
+        assert_eq!(get_otps(&mut site, "H9", 1), Err(Refusal::UnknownSerial("H9".to_owned())));
     }
 
-    the_pin_is_told_where_it_is_kept(site) {
+    pin_is_returned_only_if_reversible(site) {
         site.state.set("linotpGetotp.active", "True");
         site.policy(g("max_count_hotp=1"));
         let told = |otp: &str, pin: Option<&str>, pass: &str| {
-            Ok(OneOtp::Told { otp: otp.into(), pin: pin.map(SecretText::from), pass: pass.into() })
+            Ok(GetOtpReply::Otp { otp: otp.into(), pin: pin.map(SecretText::from), pass: pass.into() })
         };
-        assert_eq!(one(&mut site, "H1"), told(O[0], None, O[0]), "only the PIN's hash is stored");
+        assert_eq!(get_otp(&mut site, "H1"), told(O[0], None, O[0]), "only the PIN's hash is stored");
         let mut request = init_request("E1", "geheim", "eva", "");
         request.encrypt_pin = true;
         site.init(&request).unwrap();
-        assert_eq!(one(&mut site, "E1"), told(O[0], Some("geheim"), &format!("geheim{}", O[0])));
+        assert_eq!(get_otp(&mut site, "E1"), told(O[0], Some("geheim"), &format!("geheim{}", O[0])));
         site.state.set("PrependPin", "False");
         let of_eva = GetOtp { selection: Selection { user: UserParams::login("eva"), ..Selection::default() } };
         assert_eq!(site.state.run(&of_eva), told(O[0], Some("geheim"), &format!("{}geheim", O[0])));
         site.enroll("E2", "1234", "eva", "");
-        assert_eq!(site.state.run(&of_eva), Ok(OneOtp::NotOne(vec!["E1".into(), "E2".into()])));
+        assert_eq!(site.state.run(&of_eva), Ok(GetOtpReply::NotUnique(vec!["E1".into(), "E2".into()])));
     }
 
     /// The listed value is the one a login accepts, even if the device's clock is wrong.
-    steps_follow_the_clock_of_the_device(site) {
+    totp_values_account_for_clock_drift(site) {
         site.state.set("linotpGetotp.active", "True");
         site.policy(g("max_count_totp=2"));
         let mut request = init_request("T1", "1234", "eva", "");
@@ -99,7 +99,7 @@ cases! {
         site.init(&request).unwrap();
         // RFC 6238 appendix B for 1111111109 and 1111111111, a minute earlier by our clock.
         site.state.now = UnixMillis::from_seconds(1_111_111_109 - 60);
-        let Ok(Foretold::Steps { values, shift, length }) = many(&mut site, "T1", 9) else { panic!() };
+        let Ok(UpcomingOtps::Steps { values, shift, length }) = get_otps(&mut site, "T1", 9) else { panic!() };
         let expected = [(37_037_036, 1_111_111_020, "07081804"), (37_037_037, 1_111_111_050, "14050471")]
             .map(|(step, begins, otp)| (step, UnixMillis::from_seconds(begins), SecretText::from(otp)));
         assert_eq!((values, shift, length), (expected.to_vec(), 60, 30));
@@ -107,7 +107,7 @@ cases! {
     }
 
     /// See `types/dpw.rs` for the source of these values.
-    days_have_their_passwords(site) {
+    returns_daily_passwords(site) {
         site.state.set("linotpGetotp.active", "True");
         site.policy(g("max_count_dpw=3"));
         let mut request = init_request("W1", "", "eva", "");
@@ -118,7 +118,7 @@ cases! {
         site.state.now = noon.instant().unwrap();
         let days = [(19, "167074"), (20, "000006"), (21, "325819")]
             .map(|(day, password)| (DateTime { day, ..noon }, SecretText::from(password)));
-        assert_eq!(many(&mut site, "W1", 5), Ok(Foretold::Days(days.to_vec())));
+        assert_eq!(get_otps(&mut site, "W1", 5), Ok(UpcomingOtps::Days(days.to_vec())));
     }
 
     other_types_are_refused(site) {
@@ -130,8 +130,8 @@ cases! {
             request.token_type = Some(token_type.to_owned());
             request.seed.given = Some(seed.into());
             let serial = site.init(&request).unwrap();
-            assert!(matches!(one(&mut site, &serial), Err(Refusal::NotAllowed(_))), "{token_type}");
-            assert!(matches!(many(&mut site, &serial, 1), Err(Refusal::NotAllowed(_))), "{token_type}");
+            assert!(matches!(get_otp(&mut site, &serial), Err(Refusal::NotAllowed(_))), "{token_type}");
+            assert!(matches!(get_otps(&mut site, &serial, 1), Err(Refusal::NotAllowed(_))), "{token_type}");
         }
     }
 }

@@ -9,25 +9,25 @@ mod pairing;
 mod replay;
 mod waivers;
 
-use tessera_core::decide::authentication::{Source, Station};
+use tessera_core::decide::authentication::{LoginSource, Station};
 use tessera_core::decide::challenge::ChallengedToken;
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::login::phone::{DecideFreely, EnrolPhone};
-use tessera_core::decide::login::plugin::{Credential, PluginCheck};
+use tessera_core::decide::login::phone::{EnrollPhone, PrivacyideaPushResponse};
+use tessera_core::decide::login::privacyidea::{Credential, PluginCheck};
 use tessera_core::decide::login::radius::RadiusLogin;
-use tessera_core::decide::login::second_factor::{SecondFactor, SecondStep};
+use tessera_core::decide::login::second_factor::{SecondFactor, SecondFactorResult};
 use tessera_core::decide::login::validate::{Check, Verdict};
-use tessera_core::decide::selfservice::prove::{Aim, Move, Prove, Proven};
-use tessera_core::decide::selfservice::session::Presented;
-use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, Typed};
-use tessera_core::decide::stored::sessions::Door;
-use tessera_core::decide::system::gateway::SetGateway;
+use tessera_core::decide::selfservice::session::SessionCredential;
+use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFields};
+use tessera_core::decide::selfservice::verify::{VerifyFactor, VerifyOutcome, VerifyPurpose, VerifyStep};
+use tessera_core::decide::stored::sessions::SessionKind;
+use tessera_core::decide::system::radius_clients::SetRadiusClient;
 use tessera_core::decision::Refusal;
 use tessera_core::facts::Administrator;
-use tessera_core::record::{EntryPoint, Key, Record, Stage};
+use tessera_core::record::{EntryPoint, Key, Record, SessionStage};
 use tessera_core::settings::security;
 use tessera_core::state::StateRead as _;
-use tessera_core::token::init::{Init, SeedSource, Shown};
+use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
 
 use super::site::{Site, init_request, p};
 use crate::phone::{PUBLIC, signed};
@@ -39,7 +39,7 @@ const ADMINS: &str = "linotp_admins";
 const LOGINS: [EntryPoint; 3] = [EntryPoint::Validate, EntryPoint::Radius, EntryPoint::Plugin];
 
 /// The self-service policy that the manual recommends.
-const GOOD_START: &str =
+const RECOMMENDED_POLICY: &str =
     "mfa_login, mfa_passOnNoToken, enrollTOTP, enrollTAN, enrollSMS, verify, disable, delete";
 
 /// Creates a site with the settings of a new cluster, two RADIUS clients, and no administrator signed in.
@@ -49,10 +49,10 @@ fn site() -> Site {
         site.state.set(switch, "True");
     }
     for (name, address) in [("vpn", "192.0.2.1"), ("wlan", "192.0.2.2")] {
-        let gateway = SetGateway {
+        let gateway = SetRadiusClient {
             name: name.to_owned(),
             addresses: Some(address.to_owned()),
-            ..SetGateway::default()
+            ..SetRadiusClient::default()
         };
         site.state.run(&gateway).unwrap();
     }
@@ -64,7 +64,7 @@ fn site() -> Site {
 
 /// Sets the calling station of a check.
 fn at_station(check: Check, station: &str) -> Check {
-    Check { source: Source { station: Station::new(station), ..Source::default() }, ..check }
+    Check { source: LoginSource { station: Station::new(station), ..LoginSource::default() }, ..check }
 }
 
 /// Returns the id of the transaction that a check opened.
@@ -90,16 +90,16 @@ impl Site {
         let verdict = match entry {
             EntryPoint::Validate => self.state.run(&check),
             EntryPoint::Plugin => {
-                let request = PluginCheck { credential: Credential::Named(check), works_offline: false };
-                self.state.run(&request).map(|told| told.verdict)
+                let request = PluginCheck { credential: Credential::Named(check), supports_offline: false };
+                self.state.run(&request).map(|reply| reply.verdict)
             }
             EntryPoint::Radius => self.state.run(&RadiusLogin {
-                gateway: check.source.gateway.unwrap_or_else(|| "vpn".to_owned()),
+                radius_client: check.source.radius_client.unwrap_or_else(|| "vpn".to_owned()),
                 user: check.user.user,
                 password: check.pass,
                 state: check.transaction_id,
                 station: check.source.station.map(|station| station.as_str().to_owned()),
-                repeat_key: check.repeat_key,
+                idempotency_key: check.idempotency_key,
             }),
             EntryPoint::Portal | EntryPoint::Userservice | EntryPoint::Admin => {
                 panic!("{entry:?} is not a login entry point")
@@ -109,48 +109,55 @@ impl Site {
     }
 
     /// Runs the first self-service sign-in step with hans's password.
-    fn enter(&mut self, door: Door, login: &str, otp: &str, at_once: bool) -> Option<(Presented, Stage)> {
+    fn start_sign_in(
+        &mut self,
+        kind: SessionKind,
+        login: &str,
+        otp: &str,
+        single_step: bool,
+    ) -> Option<(SessionCredential, SessionStage)> {
         let typed =
-            Typed { login: login.to_owned(), realm: None, password: PASSWORD.into(), otp: otp.into() };
-        let credentials = if at_once { Credentials::AtOnce(typed) } else { Credentials::Password(typed) };
-        let (issued, stage) = self.state.run(&SignIn { door, credentials }).ok()??;
-        Some((Presented { door, secret: issued.secret }, stage))
+            SignInFields { login: login.to_owned(), realm: None, password: PASSWORD.into(), otp: otp.into() };
+        let credentials =
+            if single_step { Credentials::SingleStep(typed) } else { Credentials::Password(typed) };
+        let (issued, stage) = self.state.run(&SignIn { kind, credentials }).ok()??;
+        Some((SessionCredential { kind, secret: issued.secret }, stage))
     }
 
     /// Runs one sign-in step, and updates the session secret if it was rotated.
     fn step(
         &mut self,
-        session: &mut Presented,
-        step: Move,
+        session: &mut SessionCredential,
+        step: VerifyStep,
         serial: Option<&str>,
         transaction: Option<&str>,
-    ) -> Proven {
-        let prove = Prove::new(Aim::SignIn, step, serial.map(str::to_owned));
-        let proven = self
-            .errand(session, Prove { transaction: transaction.map(str::to_owned), ..prove })
+    ) -> VerifyOutcome {
+        let prove = VerifyFactor::new(VerifyPurpose::SignIn, step, serial.map(str::to_owned));
+        let outcome = self
+            .run_action(session, VerifyFactor { transaction: transaction.map(str::to_owned), ..prove })
             .unwrap_or_default();
-        if let Some(issued) = &proven.issued {
+        if let Some(issued) = &outcome.new_session {
             session.secret = issued.secret.clone();
         }
-        proven
+        outcome
     }
 
     /// Requests a challenge for one token in a session and returns its transaction id.
     #[track_caller]
-    fn ask(&mut self, session: &mut Presented, serial: &str) -> String {
-        let asked = self.step(session, Move::Ask, Some(serial), None).asked.unwrap();
+    fn request_challenge(&mut self, session: &mut SessionCredential, serial: &str) -> String {
+        let asked = self.step(session, VerifyStep::Challenge, Some(serial), None).prompt.unwrap();
         asked.challenge.unwrap().transaction_id().to_string()
     }
 
     /// Runs the second step of an admin sign-in, after `resolver` has accepted the password.
-    fn administer(&mut self, resolver: &str, otp: &str) -> SecondStep {
-        self.try_administer(resolver, otp).unwrap()
+    fn admin_sign_in(&mut self, resolver: &str, otp: &str) -> SecondFactorResult {
+        self.try_admin_sign_in(resolver, otp).unwrap()
     }
 
-    fn try_administer(&mut self, resolver: &str, otp: &str) -> Result<SecondStep, Refusal> {
+    fn try_admin_sign_in(&mut self, resolver: &str, otp: &str) -> Result<SecondFactorResult, Refusal> {
         let administrator = Administrator {
             login: "hans".to_owned(),
-            folded: None,
+            lowercase_login: None,
             realm: ADMINS.to_owned(),
             resolver: TestState::spec(resolver),
         };
@@ -164,10 +171,10 @@ impl Site {
         self.policy(p(action).named("phones"))
             .policy(p("push_app=privacyidea").named("app").scope("enrollment"));
         let enrolled = self.state.run(&device("push", "P1", realm)).unwrap();
-        let (_, Shown::Text(url)) = &enrolled.detail[0] else { panic!("no pairing URL") };
+        let (_, EnrollmentDetail::Text(url)) = &enrolled.detail[0] else { panic!("no pairing URL") };
         let credential =
             url.expose().split(['?', '&']).find_map(|pair| pair.strip_prefix("enrollment_credential="));
-        let phone = EnrolPhone {
+        let phone = EnrollPhone {
             serial: "P1".to_owned(),
             credential: credential.unwrap().into(),
             public_key: PUBLIC.to_owned(),
@@ -199,8 +206,13 @@ impl Site {
     fn tap(&mut self, challenges: &[ChallengedToken]) -> bool {
         let Some((nonce, _)) = self.prompt(challenges) else { return false };
         let signature = signed(&format!("{nonce}|P1"));
-        let decision = DecideFreely { serial: "P1".to_owned(), nonce, signature, ..DecideFreely::default() };
-        self.state.run(&decision).unwrap().is_taken
+        let decision = PrivacyideaPushResponse {
+            serial: "P1".to_owned(),
+            nonce,
+            signature,
+            ..PrivacyideaPushResponse::default()
+        };
+        self.state.run(&decision).unwrap().is_accepted
     }
 
     /// Returns the code in the newest message.

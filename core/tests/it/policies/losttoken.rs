@@ -10,17 +10,17 @@ const fn e(action: &str) -> P<'_> {
     p(action).named("E").scope("enrollment")
 }
 
-fn lose(site: &mut Site, serial: &str) -> Result<Replacement, Refusal> {
+fn report_lost(site: &mut Site, serial: &str) -> Result<Replacement, Refusal> {
     site.state.run(&LostToken { serial: Some(serial.to_owned()), ..LostToken::default() })
 }
 
 #[track_caller]
 fn password(site: &mut Site) -> String {
-    lose(site, "H1").unwrap().password.expose().to_owned()
+    report_lost(site, "H1").unwrap().password.expose().to_owned()
 }
 
 cases! {
-    passwords_are_made_as_the_policies_of_the_owner_say(site) {
+    passwords_follow_the_owners_policies(site) {
         site.policy(e("lostTokenPWLen=20, lostTokenPWContents=n").realm("r1"));
         let made = password(&mut site);
         assert!(made.len() == 20 && made.bytes().all(|byte| byte.is_ascii_digit()), "{made}");
@@ -36,7 +36,7 @@ cases! {
     }
 
     /// The fixture's clock is set to 2026-11-21T20:30:00Z.
-    replacements_end_when_the_policy_says(site) {
+    replacement_expiry_follows_the_policy(site) {
         for (action, end) in [
             ("lostTokenValid=0", "21/11/26 23:59"),
             ("lostTokenValid=3", "24/11/26 23:59"),
@@ -45,24 +45,24 @@ cases! {
             ("lostTokenValid=P1DT2H", "22/11/26 22:30"),
         ] {
             site.policy(e(action));
-            assert_eq!(lose(&mut site, "H1").unwrap().end_date, end, "{action}");
+            assert_eq!(report_lost(&mut site, "H1").unwrap().end_date, end, "{action}");
         }
         site.set(e("lostTokenValid=soon")).unwrap_err();
     }
 
-    a_replacement_that_has_come_to_others_is_out_of_reach(site) {
-        lose(&mut site, "H1").unwrap();
+    replacement_moved_to_another_realm_cannot_be_overwritten(site) {
+        report_lost(&mut site, "H1").unwrap();
         site.state.change_token("lostH1", |token| token.realms = vec!["r2".into()]);
         site.policy(p("losttoken").named("L").scope("admin").realm("r1").user("superadmin"));
-        assert!(matches!(lose(&mut site, "H1"), Err(Refusal::NotAllowed(_))));
+        assert!(matches!(report_lost(&mut site, "H1"), Err(Refusal::NotAllowed(_))));
     }
 
-    losing_a_token_needs_the_right(site) {
+    requires_the_losttoken_permission(site) {
         site.policy(p("losttoken").named("L").scope("admin").realm("r2").user("superadmin"));
-        assert!(matches!(lose(&mut site, "H1"), Err(Refusal::NotAllowed(_))));
+        assert!(matches!(report_lost(&mut site, "H1"), Err(Refusal::NotAllowed(_))));
         site.policy(p("losttoken").named("L").scope("admin").realm("r1").user("superadmin"));
-        lose(&mut site, "H1").unwrap();
+        report_lost(&mut site, "H1").unwrap();
         site.policy(p("show").named("L").scope("admin").realm("r1").user("superadmin"));
-        assert!(matches!(lose(&mut site, "H1"), Err(Refusal::NotAllowed(_))));
+        assert!(matches!(report_lost(&mut site, "H1"), Err(Refusal::NotAllowed(_))));
     }
 }

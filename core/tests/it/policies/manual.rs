@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use tessera_core::policy::Scope;
-use tessera_core::policy::catalogue::{Definition, Values, definitions};
-use tessera_core::policy::value::Kind;
+use tessera_core::policy::catalogue::{AllowedValues, Definition, definitions};
+use tessera_core::policy::value::ValueType;
 
 const BEGIN: &str =
     "<!-- actions: generated from the catalogue by `UPDATE_DOCS=1 cargo test -p tessera-core manual` -->\n";
@@ -14,13 +14,13 @@ const END: &str = "<!-- end of actions -->";
 fn values(definition: &Definition) -> String {
     let list = |texts: &[&str]| texts.iter().map(|text| format!("`{text}`")).collect::<Vec<_>>().join(", ");
     match (definition.values, definition.kind) {
-        (Values::OneOf(texts), _) => list(texts),
-        (Values::Parts(texts), _) => format!("some of {}", list(texts)),
-        (Values::Within(least, most), _) => format!("{least} to {most}"),
-        (Values::Any, Kind::Bool) => "on or off".to_owned(),
-        (Values::Any, Kind::Int) => "number".to_owned(),
-        (Values::Any, Kind::IntOrDuration) => "number or duration".to_owned(),
-        (Values::Any, Kind::Text | Kind::Set) => "text".to_owned(),
+        (AllowedValues::OneOf(texts), _) => list(texts),
+        (AllowedValues::ListOf(texts), _) => format!("some of {}", list(texts)),
+        (AllowedValues::Within(least, most), _) => format!("{least} to {most}"),
+        (AllowedValues::Any, ValueType::Bool) => "on or off".to_owned(),
+        (AllowedValues::Any, ValueType::Int) => "number".to_owned(),
+        (AllowedValues::Any, ValueType::IntOrDuration) => "number or duration".to_owned(),
+        (AllowedValues::Any, ValueType::Text | ValueType::Set) => "text".to_owned(),
     }
 }
 
@@ -35,7 +35,7 @@ fn table() -> String {
             .unwrap();
         for row in rows {
             let meaning = row.description().replace('|', "\\|").replace('<', "&lt;").replace('*', "\\*");
-            let waits = row.waits_for().map_or("", |feature| feature.name());
+            let waits = row.missing_feature().map_or("", |feature| feature.name());
             writeln!(text, "| `{}` | {} | {meaning} | {waits} |", row.name, values(row)).unwrap();
         }
     }

@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 
 use tessera_core::configuration::Configuration;
 use tessera_core::context::{Context, Request};
-use tessera_core::decide::directory::user::{Identified, UserParams, identify};
-use tessera_core::decide::messages::wording::{
-    Recipient, address, mail_text, may_trigger_sms, policies_naming, providers, sends_next_sms, sms_text,
+use tessera_core::decide::directory::user::{UserParams, UserResolution, identify};
+use tessera_core::decide::messages::compose::{
+    Recipient, address, mail_text, may_trigger_sms, policies_using_provider, providers, sends_next_sms,
+    sms_text,
 };
 use tessera_core::decision::{Refusal, Stop};
 use tessera_core::message::Providers;
-use tessera_core::message::text::{Carried, Mail};
+use tessera_core::message::text::{Mail, MessageValues};
 use tessera_core::record::Channel;
 use tessera_core::record::Key;
 use tessera_core::secret::SecretText;
@@ -36,22 +37,22 @@ impl<'a> Message<'a> {
 }
 
 #[derive(Debug)]
-struct Composed {
+struct ComposedMessage {
     providers: Result<Vec<String>, String>,
     to: String,
     sms: String,
     mail: Mail,
     may_be_triggered: bool,
-    next_follows: bool,
+    sends_next: bool,
 }
 
 impl Request for Message<'_> {
-    type Reply = Composed;
+    type Reply = ComposedMessage;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Composed, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<ComposedMessage, Stop> {
         let user = match identify(cx, &UserParams::login(self.user))? {
-            Identified::Known(user) => Some(user),
-            Identified::NoUser | Identified::Unknown(_) | Identified::Ambiguous(_) => None,
+            UserResolution::Known(user) => Some(user),
+            UserResolution::NoUser | UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => None,
         };
         let token = cx.view.token(&Serial::from(self.serial)).ok_or(Refusal::NoSelection)?;
         let recipient = Recipient::of(cx, user.as_ref(), &token)?;
@@ -61,30 +62,30 @@ impl Request for Message<'_> {
             Err(stop) => return Err(stop),
         };
         let otp = SecretText::from(O[1]);
-        let carried = Carried { otp: &otp, serial: self.serial, transaction: "12345" };
+        let carried = MessageValues { otp: &otp, serial: self.serial, transaction: "12345" };
         let options: BTreeMap<String, String> =
             self.options.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned())).collect();
-        Ok(Composed {
+        Ok(ComposedMessage {
             providers: chosen,
             to: address(cx, self.channel, &recipient, self.stored)?,
             sms: sms_text(cx, &recipient, &options)?.fill(carried).expose().to_owned(),
             mail: mail_text(cx, &recipient)?.fill(carried, None),
             may_be_triggered: may_trigger_sms(cx, &token)?,
-            next_follows: sends_next_sms(cx, user.as_ref())?,
+            sends_next: sends_next_sms(cx, user.as_ref())?,
         })
     }
 }
 
 impl Site {
     #[track_caller]
-    fn message(&mut self, channel: Channel, user: &str, options: &[(&str, &str)]) -> Composed {
+    fn message(&mut self, channel: Channel, user: &str, options: &[(&str, &str)]) -> ComposedMessage {
         let serial = token_of(user);
         self.state.run(&Message { options, ..Message::new(channel, user, &serial) }).unwrap()
     }
 
     /// Returns the SMS providers selected for this user.
     #[track_caller]
-    fn by(&mut self, user: &str) -> String {
+    fn sms_providers(&mut self, user: &str) -> String {
         self.message(Channel::Sms, user, &[])
             .providers
             .map_or_else(|_| String::new(), |names| names.join(" "))
@@ -92,7 +93,7 @@ impl Site {
 
     /// Returns the email provider selected for hans.
     #[track_caller]
-    fn mailed_by(&mut self) -> String {
+    fn email_provider(&mut self) -> String {
         let message = self.message(Channel::Email, "hans", &[]);
         message.providers.map_or_else(|_| String::new(), |names| names.join(" "))
     }
@@ -109,17 +110,17 @@ impl Site {
     }
 
     #[track_caller]
-    fn to(&mut self, channel: Channel, user: &str) -> String {
+    fn destination(&mut self, channel: Channel, user: &str) -> String {
         self.message(channel, user, &[]).to
     }
 
     #[track_caller]
-    fn next_follows(&mut self, user: &str) -> bool {
-        self.message(Channel::Sms, user, &[]).next_follows
+    fn sends_next(&mut self, user: &str) -> bool {
+        self.message(Channel::Sms, user, &[]).sends_next
     }
 
     /// Gives hans the token S1, eva S2 and max S3.
-    fn phones(&mut self) -> &mut Self {
+    fn with_phones(&mut self) -> &mut Self {
         for channel in ["sms", "email"] {
             for name in ["A", "B", "C"] {
                 self.provider(channel, name);
@@ -144,47 +145,47 @@ fn token_of(user: &str) -> String {
 
 cases! {
     without_a_policy_the_default_provider_sends(site) {
-        assert_eq!(site.phones().by("hans"), "A");
+        assert_eq!(site.with_phones().sms_providers("hans"), "A");
     }
 
     a_policy_chooses_the_provider(site) {
-        assert_eq!(site.phones().policy(p("sms_provider=B")).by("hans"), "B");
+        assert_eq!(site.with_phones().policy(p("sms_provider=B")).sms_providers("hans"), "B");
     }
 
     a_policy_for_another_user_chooses_no_provider(site) {
-        assert_eq!(site.phones().policy(p("sms_provider=B").user("eva")).by("hans"), "A");
+        assert_eq!(site.with_phones().policy(p("sms_provider=B").user("eva")).sms_providers("hans"), "A");
     }
 
     the_most_specific_policy_chooses_the_provider(site) {
-        site.phones().policy(p("sms_provider=A").named("A")).policy(p("sms_provider=B").named("B").realm("r1"));
+        site.with_phones().policy(p("sms_provider=A").named("A")).policy(p("sms_provider=B").named("B").realm("r1"));
         site.policy(p("sms_provider=C").named("C").user("hans"));
-        assert_eq!((site.by("hans").as_str(), site.by("eva").as_str()), ("C", "B"));
+        assert_eq!((site.sms_providers("hans").as_str(), site.sms_providers("eva").as_str()), ("C", "B"));
     }
 
-    a_list_of_providers_may_have_surplus_blanks(site) {
-        assert_eq!(site.phones().policy(p("sms_provider=  B   C ,")).by("hans"), "B C");
+    provider_list_ignores_extra_spaces(site) {
+        assert_eq!(site.with_phones().policy(p("sms_provider=  B   C ,")).sms_providers("hans"), "B C");
     }
 
     the_provider_may_depend_on_the_client(site) {
-        site.phones().policy(p("sms_provider=B").client("10.1.0.0/16"));
-        assert_eq!(site.from("10.1.0.5").by("hans"), "B");
-        assert_eq!(site.from("10.2.0.5").by("hans"), "A");
+        site.with_phones().policy(p("sms_provider=B").client("10.1.0.0/16"));
+        assert_eq!(site.from("10.1.0.5").sms_providers("hans"), "B");
+        assert_eq!(site.from("10.2.0.5").sms_providers("hans"), "A");
     }
 
     unknown_providers_are_skipped(site) {
-        assert_eq!(site.phones().policy(p("sms_provider=NOPE B")).by("hans"), "B");
+        assert_eq!(site.with_phones().policy(p("sms_provider=NOPE B")).sms_providers("hans"), "B");
         assert!(site.state.last_audit().info.contains("there is no sms provider 'NOPE'"));
     }
 
     the_default_does_not_replace_an_unknown_provider(site) {
-        site.phones().policy(p("sms_provider=NOPE"));
+        site.with_phones().policy(p("sms_provider=NOPE"));
         assert!(site.message(Channel::Sms, "hans", &[]).providers.is_err());
     }
 
-    the_first_provider_replaces_a_deleted_default_sp_09(_site) {
+    first_provider_replaces_a_deleted_default(_site) {
         assert_eq!(Providers::default().default_provider(), None);
         let names = ["b", "a"].map(ProviderName::from).into_iter().collect();
-        let deleted = Providers { names, chosen: Some(ProviderName::from("gone")) };
+        let deleted = Providers { names, configured_default: Some(ProviderName::from("gone")) };
         assert_eq!(deleted.default_provider(), Some(&ProviderName::from("a")));
     }
 
@@ -195,7 +196,7 @@ cases! {
         site.policy(notify.user("*").client("*"));
         let policies = Configuration::load(&site.state).policies;
         let naming = |channel, provider| {
-            let names = policies_naming(&policies, channel, provider);
+            let names = policies_using_provider(&policies, channel, provider);
             names.iter().map(ToString::to_string).collect::<Vec<_>>()
         };
         assert_eq!(naming(Channel::Sms, "B"), ["list"]);
@@ -204,27 +205,27 @@ cases! {
     }
 
     an_unowned_token_follows_its_first_realm(site) {
-        site.phones().enroll("S1", "1234", "", "r2");
+        site.with_phones().enroll("S1", "1234", "", "r2");
         site.state.change_token("S1", |token| token.owner = None);
         site.state.change_token("S1", |token| token.realms = ["r2", "r1"].map(RealmName::from).to_vec());
         site.policy(p("sms_provider=B").realm("r2").user("eva")).policy(p("sms_provider=C").named("C").realm("r1"));
-        assert_eq!(site.by(""), "B");
+        assert_eq!(site.sms_providers(""), "B");
     }
 
     a_policy_chooses_the_mail_provider(site) {
-        assert_eq!(site.phones().mailed_by(), "A");
-        assert_eq!(site.policy(p("email_provider=B")).mailed_by(), "B");
-        assert_eq!(site.policy(p("email_provider=B").user("eva")).mailed_by(), "A");
+        assert_eq!(site.with_phones().email_provider(), "A");
+        assert_eq!(site.policy(p("email_provider=B")).email_provider(), "B");
+        assert_eq!(site.policy(p("email_provider=B").user("eva")).email_provider(), "A");
     }
 
-    mail_has_one_provider_and_no_list(site) {
-        site.phones().policy(p("email_provider=A B"));
+    email_provider_does_not_accept_a_list(site) {
+        site.with_phones().policy(p("email_provider=A B"));
         assert!(site.message(Channel::Email, "hans", &[]).providers.is_err());
     }
 
-    the_next_sms_follows_only_where_a_policy_says_so(site) {
-        site.phones();
-        assert!(!site.next_follows("hans"));
+    next_sms_is_sent_only_with_autosms(site) {
+        site.with_phones();
+        assert!(!site.sends_next("hans"));
         for (policy, hans, eva, max) in [
             (p("autosms"), true, true, true),
             (p("autosms").user("").client(""), true, true, true),
@@ -236,87 +237,87 @@ cases! {
             (p("!autosms"), false, false, false),
         ] {
             site.policy(policy);
-            let follows = ["hans", "eva", "max@r2"].map(|user| site.next_follows(user));
+            let follows = ["hans", "eva", "max@r2"].map(|user| site.sends_next(user));
             assert_eq!(follows, [hans, eva, max], "{policy:?}");
         }
     }
 
     without_a_policy_the_sms_is_the_otp(site) {
-        assert_eq!(site.phones().sms(&[]), "287082");
+        assert_eq!(site.with_phones().sms(&[]), "287082");
     }
 
     otp_and_serial_are_filled_into_the_sms(site) {
-        site.phones().policy(p("smstext=Your OTP <otp> for your token <serial>"));
+        site.with_phones().policy(p("smstext=Your OTP <otp> for your token <serial>"));
         assert_eq!(site.sms(&[]), "Your OTP 287082 for your token S1");
     }
 
     a_quoted_text_may_contain_a_comma(site) {
-        site.phones().policy(p("smstext=\"Hello, your otp is <otp>\""));
+        site.with_phones().policy(p("smstext=\"Hello, your otp is <otp>\""));
         assert_eq!(site.sms(&[]), "Hello, your otp is 287082");
     }
 
     /// Rejection by action validation is tested elsewhere.
     an_unquoted_text_ends_at_the_comma(site) {
         site.state.set("policy_action_validation", "False");
-        site.phones().policy(p("smstext=Hello, your otp is <otp>"));
+        site.with_phones().policy(p("smstext=Hello, your otp is <otp>"));
         assert_eq!(site.sms(&[]), "287082 Hello");
     }
 
-    an_sms_text_without_the_otp_gets_it_in_front(site) {
-        assert_eq!(site.phones().policy(p("smstext=Login code")).sms(&[]), "287082 Login code");
+    otp_is_prepended_if_the_text_has_no_placeholder(site) {
+        assert_eq!(site.with_phones().policy(p("smstext=Login code")).sms(&[]), "287082 Login code");
     }
 
     an_sms_text_with_only_the_serial_gets_the_otp_too(site) {
-        assert_eq!(site.phones().policy(p("smstext=<serial>")).sms(&[]), "287082 S1");
+        assert_eq!(site.with_phones().policy(p("smstext=<serial>")).sms(&[]), "287082 S1");
     }
 
     the_request_can_replace_the_sms_text(site) {
-        site.phones().policy(p("smstext=A <otp>"));
+        site.with_phones().policy(p("smstext=A <otp>"));
         assert_eq!(site.sms(&[("data", "Pay <otp> now")]), "Pay 287082 now");
     }
 
     the_request_cannot_replace_an_enforced_text(site) {
-        site.phones().policy(p("smstext=A <otp>, enforce_smstext"));
+        site.with_phones().policy(p("smstext=A <otp>, enforce_smstext"));
         assert_eq!(site.sms(&[("data", "Pay <otp> now")]), "A 287082");
     }
 
     enforcing_without_a_text_sends_the_otp_alone(site) {
-        assert_eq!(site.phones().policy(p("enforce_smstext")).sms(&[("data", "x")]), "287082");
+        assert_eq!(site.with_phones().policy(p("enforce_smstext")).sms(&[("data", "x")]), "287082");
     }
 
     an_empty_text_in_the_request_sends_the_otp_alone(site) {
-        assert_eq!(site.phones().policy(p("smstext=A <otp>")).sms(&[("data", "")]), "287082");
+        assert_eq!(site.with_phones().policy(p("smstext=A <otp>")).sms(&[("data", "")]), "287082");
     }
 
     data_beats_message_as_the_sms_text(site) {
-        site.phones();
+        site.with_phones();
         assert_eq!(site.sms(&[("message", "m")]), "287082 m");
         assert_eq!(site.sms(&[("data", "d"), ("message", "m")]), "287082 d");
     }
 
     a_text_is_enforced_only_for_the_users_of_the_policy(site) {
-        site.phones().policy(p("smstext=A <otp>").user("hans"));
+        site.with_phones().policy(p("smstext=A <otp>").user("hans"));
         site.policy(p("enforce_smstext").named("E").user("eva"));
         assert_eq!(site.sms(&[("data", "x")]), "287082 x");
         assert_eq!(site.message(Channel::Sms, "eva", &[("data", "x")]).sms, "287082");
     }
 
     an_sms_text_for_the_realm_beats_a_general_one(site) {
-        site.phones().policy(p("smstext=A <otp>").named("A"));
+        site.with_phones().policy(p("smstext=A <otp>").named("A"));
         site.policy(p("smstext=B <otp>").named("B").realm("r1"));
         assert_eq!(site.sms(&[]), "B 287082");
         assert_eq!(site.message(Channel::Sms, "max@r2", &[]).sms, "A 287082");
     }
 
-    an_sms_text_may_be_for_some_clients_only(site) {
-        site.phones().policy(p("smstext=A <otp>").client("10.1.0.0/16"));
+    sms_text_can_be_restricted_by_client(site) {
+        site.with_phones().policy(p("smstext=A <otp>").client("10.1.0.0/16"));
         assert_eq!(site.sms(&[]), "287082");
         assert_eq!(site.from("10.1.0.5").sms(&[]), "A 287082");
     }
 
     an_sms_can_be_triggered_only_in_the_realms_of_the_policy(site) {
         let text = [("challenge", "OTP <otp> submitted!")];
-        let before = site.phones().message(Channel::Sms, "hans", &text);
+        let before = site.with_phones().message(Channel::Sms, "hans", &text);
         assert_eq!((before.sms.as_str(), before.may_be_triggered), ("OTP 287082 submitted!", false));
         site.state.change_token("S1", |token| token.realms = ["r2", "r1"].map(RealmName::from).to_vec());
         site.policy(p("trigger_sms").realm("r1"));
@@ -325,95 +326,95 @@ cases! {
         assert!(!site.message(Channel::Sms, "hans", &text).may_be_triggered);
     }
 
-    the_policys_text_beats_that_of_the_challenge(site) {
-        site.phones().policy(p("smstext=A <otp>, trigger_sms"));
+    policy_text_overrides_the_challenge_parameter(site) {
+        site.with_phones().policy(p("smstext=A <otp>, trigger_sms"));
         assert_eq!(site.sms(&[("challenge", "OTP <otp> submitted!")]), "A 287082");
     }
 
     the_otp_may_occur_twice_in_the_text(site) {
-        assert_eq!(site.phones().policy(p("smstext=<otp> <otp>")).sms(&[]), "287082 287082");
+        assert_eq!(site.with_phones().policy(p("smstext=<otp> <otp>")).sms(&[]), "287082 287082");
     }
 
     a_long_text_with_special_characters_is_sent_unchanged(site) {
         let text = format!("<otp> {}", "a&b=ü ".repeat(66));
-        assert_eq!(site.phones().sms(&[("data", &text)]), text.replace("<otp>", "287082"));
+        assert_eq!(site.with_phones().sms(&[("data", &text)]), text.replace("<otp>", "287082"));
     }
 
     without_a_policy_the_sms_goes_to_the_tokens_number(site) {
-        assert_eq!(site.phones().to(Channel::Sms, "hans"), "12345");
+        assert_eq!(site.with_phones().destination(Channel::Sms, "hans"), "12345");
     }
 
     a_policy_sends_the_sms_to_the_users_number(site) {
-        assert_eq!(site.phones().policy(p("sms_dynamic_mobile_number")).to(Channel::Sms, "hans"), "+49 170 111");
+        assert_eq!(site.with_phones().policy(p("sms_dynamic_mobile_number")).destination(Channel::Sms, "hans"), "+49 170 111");
     }
 
-    the_tokens_number_serves_users_without_one(site) {
-        assert_eq!(site.phones().policy(p("sms_dynamic_mobile_number")).to(Channel::Sms, "eva"), "12345");
+    token_number_is_the_fallback(site) {
+        assert_eq!(site.with_phones().policy(p("sms_dynamic_mobile_number")).destination(Channel::Sms, "eva"), "12345");
     }
 
     a_policy_for_others_does_not_change_the_number(site) {
-        site.phones();
+        site.with_phones();
         site.add_user("res1", "ida", &[("mobile", "+49 170 333")]);
         for (policy, user) in [
             (p("sms_dynamic_mobile_number").user("hans"), "ida"),
             (p("sms_dynamic_mobile_number").realm("r2"), "hans"),
             (p("sms_dynamic_mobile_number").client("10.0.0.0/8"), "hans"),
         ] {
-            assert_eq!(site.policy(policy).to(Channel::Sms, user), "12345", "{policy:?}");
+            assert_eq!(site.policy(policy).destination(Channel::Sms, user), "12345", "{policy:?}");
         }
     }
 
     an_unowned_token_uses_its_own_number(site) {
         site.enroll("S1", "1234", "", "r1");
-        assert_eq!(site.policy(p("sms_dynamic_mobile_number")).to(Channel::Sms, ""), "12345");
+        assert_eq!(site.policy(p("sms_dynamic_mobile_number")).destination(Channel::Sms, ""), "12345");
     }
 
-    the_tokens_number_counts_again_without_the_policy(site) {
-        site.phones().policy(p("sms_dynamic_mobile_number"));
+    token_number_is_used_again_without_the_policy(site) {
+        site.with_phones().policy(p("sms_dynamic_mobile_number"));
         site.state.delete(Key::Policy("P".into()));
-        assert_eq!(site.to(Channel::Sms, "hans"), "12345");
+        assert_eq!(site.destination(Channel::Sms, "hans"), "12345");
     }
 
     a_policy_sends_the_mail_to_the_users_address(site) {
-        assert_eq!(site.phones().to(Channel::Email, "hans"), "12345");
-        assert_eq!(site.policy(p("dynamic_email_address")).to(Channel::Email, "hans"), "hans@example.org");
+        assert_eq!(site.with_phones().destination(Channel::Email, "hans"), "12345");
+        assert_eq!(site.policy(p("dynamic_email_address")).destination(Channel::Email, "hans"), "hans@example.org");
     }
 
-    the_tokens_address_serves_users_without_one(site) {
-        site.phones().policy(p("dynamic_email_address"));
-        assert_eq!(site.to(Channel::Email, "eva"), "12345");
+    token_address_is_the_fallback(site) {
+        site.with_phones().policy(p("dynamic_email_address"));
+        assert_eq!(site.destination(Channel::Email, "eva"), "12345");
         let message = Message { stored: " ", ..Message::new(Channel::Email, "eva", "S2") };
         assert!(site.state.run(&message).is_err());
     }
 
     a_policy_for_another_realm_does_not_change_the_address(site) {
-        assert_eq!(site.phones().policy(p("dynamic_email_address").realm("r2")).to(Channel::Email, "hans"), "12345");
+        assert_eq!(site.with_phones().policy(p("dynamic_email_address").realm("r2")).destination(Channel::Email, "hans"), "12345");
     }
 
-    a_policy_that_is_false_does_not_change_the_address(site) {
-        assert_eq!(site.phones().policy(p("dynamic_email_address=false")).to(Channel::Email, "hans"), "12345");
+    action_set_to_false_does_not_change_the_address(site) {
+        assert_eq!(site.with_phones().policy(p("dynamic_email_address=false")).destination(Channel::Email, "hans"), "12345");
     }
 
     without_a_policy_the_mail_is_the_otp(site) {
-        assert_eq!(site.phones().mail("hans"), ("Your OTP".to_owned(), "287082".to_owned()));
+        assert_eq!(site.with_phones().mail("hans"), ("Your OTP".to_owned(), "287082".to_owned()));
     }
 
     otp_and_serial_are_filled_into_the_mail(site) {
-        site.phones().policy(p("emailtext=Your OTP <otp> for your token <serial>"));
+        site.with_phones().policy(p("emailtext=Your OTP <otp> for your token <serial>"));
         assert_eq!(site.mail("hans").1, "Your OTP 287082 for your token S1");
     }
 
-    a_mail_text_without_the_otp_gets_it_at_the_end(site) {
-        assert_eq!(site.phones().policy(p("emailtext=Code:")).mail("hans").1, "Code:287082");
+    otp_is_appended_if_the_mail_has_no_placeholder(site) {
+        assert_eq!(site.with_phones().policy(p("emailtext=Code:")).mail("hans").1, "Code:287082");
     }
 
     the_subject_may_name_the_serial(site) {
-        site.phones().policy(p("emailsubject=Your OTP for your token <serial>"));
+        site.with_phones().policy(p("emailsubject=Your OTP for your token <serial>"));
         assert_eq!(site.mail("hans"), ("Your OTP for your token S1".to_owned(), "287082".to_owned()));
     }
 
     the_subject_may_contain_the_otp(site) {
-        assert_eq!(site.phones().policy(p("emailsubject=<otp>")).mail("hans").0, "287082");
+        assert_eq!(site.with_phones().policy(p("emailsubject=<otp>")).mail("hans").0, "287082");
     }
 
     attributes_of_the_user_are_filled_into_the_mail(site) {
@@ -424,27 +425,27 @@ cases! {
     }
 
     unknown_attributes_stay_as_written(site) {
-        assert_eq!(site.phones().policy(p("emailtext=\"${nosuch} <otp>\"")).mail("hans").1, "${nosuch} 287082");
+        assert_eq!(site.with_phones().policy(p("emailtext=\"${nosuch} <otp>\"")).mail("hans").1, "${nosuch} 287082");
     }
 
     expressions_are_not_evaluated(site) {
-        assert_eq!(site.phones().policy(p("emailtext=\"${1+1} <otp>\"")).mail("hans").1, "${1+1} 287082");
+        assert_eq!(site.with_phones().policy(p("emailtext=\"${1+1} <otp>\"")).mail("hans").1, "${1+1} 287082");
     }
 
     a_mail_text_for_the_realm_beats_a_general_one(site) {
-        site.phones().policy(p("emailtext=A <otp>").named("A"));
+        site.with_phones().policy(p("emailtext=A <otp>").named("A"));
         site.policy(p("emailtext=B <otp>").named("B").realm("r1"));
         assert_eq!((site.mail("hans").1.as_str(), site.mail("max@r2").1.as_str()), ("B 287082", "A 287082"));
     }
 
     subject_and_text_may_come_from_two_policies(site) {
-        site.phones().policy(p("emailsubject=S").named("S").user("hans"));
+        site.with_phones().policy(p("emailsubject=S").named("S").user("hans"));
         site.policy(p("emailtext=T <otp>").named("T").realm("r1"));
         assert_eq!(site.mail("eva"), ("Your OTP".to_owned(), "T 287082".to_owned()));
         assert_eq!(site.mail("hans").0, "S");
     }
 
-    mail_to_nobody_does_not_follow_policies(site) {
+    unassigned_token_gets_the_default_mail_text(site) {
         site.enroll("S1", "1234", "", "r1");
         site.policy(p("emailtext=T <otp>, emailsubject=S"));
         assert_eq!(site.mail(""), ("Your OTP".to_owned(), "287082".to_owned()));

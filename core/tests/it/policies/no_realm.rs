@@ -17,7 +17,7 @@ fn helpdesk(realms: &str) -> TestState {
     add_policy(&mut state, "helpdesk", "admin", "*", realms);
     let (login, realm) = ("eve".to_owned(), "linotp_admins".to_owned());
     state.caller.administrator =
-        Some(Administrator { login, folded: None, realm, resolver: TestState::spec("staff") });
+        Some(Administrator { login, lowercase_login: None, realm, resolver: TestState::spec("staff") });
     state
 }
 
@@ -33,19 +33,19 @@ fn needs_all_realms(request: &impl Request) {
 }
 
 #[test]
-fn setting_no_realm_needs_the_right_for_all() {
+fn clearing_realms_requires_global_permission() {
     for realms in ["", " , ", "nowhere", "*"] {
         needs_all_realms(&SetTokenRealms { serial: Some("A".to_owned()), realms: Some(realms.to_owned()) });
     }
 }
 
 #[test]
-fn assigning_to_no_user_needs_the_right_for_all() {
+fn assigning_to_no_user_requires_global_permission() {
     needs_all_realms(&Assign { serials: vec!["A".to_owned()], ..Assign::default() });
 }
 
 #[test]
-fn deleting_the_only_realm_of_a_token_needs_the_right_for_all() {
+fn deleting_a_tokens_only_realm_requires_global_permission() {
     let delete = DelRealm { realm: Some("corp".to_owned()) };
     needs_all_realms(&delete);
     let mut state = helpdesk("corp, lab");
@@ -55,7 +55,7 @@ fn deleting_the_only_realm_of_a_token_needs_the_right_for_all() {
 }
 
 #[test]
-fn a_right_in_a_realm_that_is_gone_enrolls_no_token_for_all() {
+fn permission_in_a_deleted_realm_cannot_enroll_a_realmless_token() {
     let unowned = Init { user: Default::default(), ..init("B", SEED, "pin", "") };
     assert!(matches!(helpdesk("gone").run(&unowned).err(), Some(Refusal::NotAllowed(_))));
     let mut state = helpdesk("corp");

@@ -14,7 +14,7 @@ fn only_spass(site: &mut Site) {
     site.init(&Init { token_type: Some("spass".to_owned()), ..request }).unwrap();
 }
 
-fn with(pin: &str, otp: &str) -> String {
+fn join(pin: &str, otp: &str) -> String {
     format!("{pin}{otp}")
 }
 
@@ -24,7 +24,7 @@ cases! {
             if let Some(policy) = policy {
                 site.policy(policy);
             }
-            site.check("hans", &with("1234", O[n]), true);
+            site.check("hans", &join("1234", O[n]), true);
         }
     }
 
@@ -44,7 +44,7 @@ cases! {
         site.check("hans", "755224", true).check("hans", "1234287082", false).check("hans", "287082", true);
     }
 
-    a_wrong_otp_counts_only_where_the_pin_is_right(site) {
+    wrong_otp_counts_only_against_tokens_with_a_matching_pin(site) {
         site.enroll("H2", "4321", "hans", "");
         site.check("hans", "1234000000", false);
         assert_eq!((site.failures("H1"), site.failures("H2"), site.reason()), (1, 0, "wrong otp value"));
@@ -60,9 +60,9 @@ cases! {
         site.check("hans", "1234755224", false).check("hans", "755224", false).check("hans", "pw-hans", false);
     }
 
-    a_wrong_otp_asks_for_no_password(site) {
+    wrong_otp_skips_the_password_check(site) {
         site.policy(p("otppin=1")).check("hans", "pw-hans000000", false);
-        assert_eq!((site.password_questions(), site.failures("H1"), site.reason()), (0, 1, "wrong user password -1"));
+        assert_eq!((site.password_checks(), site.failures("H1"), site.reason()), (0, 1, "wrong user password -1"));
     }
 
     a_wrong_password_does_not_use_up_the_otp(site) {
@@ -71,7 +71,7 @@ cases! {
         site.check("hans", "pw-hans755224", true);
     }
 
-    a_login_asks_for_the_password_once(site) {
+    password_is_checked_once_per_login(site) {
         site.enroll("H2", "1234", "hans", "");
         site.state.change_token("H2", |token| token.count_window = 1);
         site.state.change_usage("H2", |usage| usage.next_counter = 5000);
@@ -79,9 +79,9 @@ cases! {
         long.otplen = Some(8);
         site.init(&long).unwrap();
         site.policy(p("otppin=1")).check("hans", "pw-hans755224", true);
-        assert_eq!(site.password_questions(), 1);
+        assert_eq!(site.password_checks(), 1);
         site.check("hans", "wrong287082", false);
-        assert_eq!(site.password_questions(), 2);
+        assert_eq!(site.password_checks(), 2);
     }
 
     only_otp_refuses_the_pin(site) {
@@ -108,22 +108,22 @@ cases! {
         site.policy(p("otppin=3")).check("hans", "55224", false);
     }
 
-    ignore_pin_does_not_open_an_spass_token(site) {
+    spass_checks_its_pin_despite_ignore_pin(site) {
         only_spass(&mut site);
         site.policy(p("otppin=3")).check("hans", "bad", false).check("hans", "good", true);
     }
 
-    only_otp_does_not_open_an_spass_token(site) {
+    spass_checks_its_pin_despite_only_otp(site) {
         only_spass(&mut site);
         site.policy(p("otppin=2")).check("hans", "", false).check("hans", "good", true);
     }
 
-    the_user_password_opens_an_spass_token(site) {
+    spass_accepts_the_user_password(site) {
         only_spass(&mut site);
         site.policy(p("otppin=1")).check("hans", "pw-hans", true).check("hans", "good", false);
     }
 
-    the_client_decides_which_policy_holds(site) {
+    policy_is_selected_by_client(site) {
         site.policy(p("otppin=0").named("A").client("10.1.0.0/16"));
         site.policy(p("otppin=2").named("B").client("10.2.0.0/16"));
         site.from("10.1.0.5").check("hans", "1234755224", true);
@@ -131,7 +131,7 @@ cases! {
         site.from("10.3.0.5").check("hans", "359152", false).check("hans", "1234359152", true);
     }
 
-    a_policy_for_the_user_beats_one_for_everybody(site) {
+    user_policy_beats_a_wildcard_policy(site) {
         site.enroll("E1", "1234", "eva", "");
         site.policy(p("otppin=1").named("A")).policy(p("otppin=2").named("B").user("hans"));
         site.check("hans", "755224", true).check("eva", "pw-eva755224", true).check("eva", "287082", false);
@@ -142,7 +142,7 @@ cases! {
         site.check("hans", "755224", true);
     }
 
-    of_contradicting_policies_the_first_by_name_counts(site) {
+    first_policy_by_name_wins_a_conflict(site) {
         site.policy(p("otppin=2").named("B_pol")).policy(p("otppin=1").named("A_pol"));
         site.check("hans", "pw-hans755224", true);
         let warning = "policies A_pol and B_pol conflict on otppin; using A_pol";
@@ -150,7 +150,7 @@ cases! {
         site.check("hans", "287082", false);
     }
 
-    a_policy_for_users_of_another_realm_does_not_hold(site) {
+    policy_for_users_of_another_realm_does_not_apply(site) {
         site.policy(p("otppin=2").user("*@r2"));
         site.check("hans", "755224", false).check("hans", "1234755224", true);
     }
@@ -161,7 +161,7 @@ cases! {
         }
     }
 
-    exclusions_alone_match_nobody(site) {
+    exclusions_alone_match_no_user(site) {
         site.policy(p("otppin=2").user("!eva")).check("hans", "755224", false);
     }
 
@@ -187,7 +187,7 @@ cases! {
         site.enroll("U1", "1234", "", "r1");
         site.policy(p("otppin=1"));
         assert_eq!(site.check_s("U1", "1234755224"), Ok(false));
-        assert_eq!(site.password_questions(), 0);
+        assert_eq!(site.password_checks(), 0);
     }
 
     unknown_variants_are_refused_or_mean_the_token_pin(site) {
@@ -200,7 +200,7 @@ cases! {
         site.check("hans", "1234755224", true).check("hans", "287082", false);
     }
 
-    an_inactive_policy_does_not_hold(site) {
+    inactive_policy_does_not_apply(site) {
         site.policy(p("otppin=2").inactive()).check("hans", "755224", false);
         site.policy(p("otppin=2")).check("hans", "755224", true);
     }
@@ -211,13 +211,13 @@ cases! {
     }
 
     /// The fixture's clock is set to 20:30.
-    a_policy_holds_only_in_its_hours(site) {
+    policy_applies_only_in_its_time_window(site) {
         site.policy(p("otppin=2").time("* 19 * * * *;")).check("hans", "755224", false);
         site.policy(p("otppin=2").time("* 20 * * * *;")).check("hans", "755224", true);
     }
 
     /// Berlin is one hour ahead of the fixture's clock.
-    times_are_those_of_the_zone_in_the_configuration(site) {
+    time_conditions_use_the_configured_zone(site) {
         site.state.set("policy_time_zone", "CET-1CEST,M3.5.0,M10.5.0/3");
         site.policy(p("otppin=2").time("* 21 * * 6 *;")).check("hans", "755224", true);
         site.policy(p("otppin=2").time("* 20 * * 6 *;")).check("hans", "287082", false);

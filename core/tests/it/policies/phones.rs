@@ -5,14 +5,14 @@ use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::login::phone::Pair;
 use tessera_core::decide::login::validate::{Check, CheckSerial};
 use tessera_core::record::Key;
-use tessera_core::token::init::{Init, SeedSource, Shown};
+use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
 
 use super::cases;
 use super::site::{Site, answer, init_request, p, request, with_option};
 use crate::phone::{PushPhone, QrPhone};
 
-const HERE: &str = "https://here.example/validate/pair";
-const THERE: &str = "https://there.example/validate/pair";
+const DEFAULT_URL: &str = "https://here.example/validate/pair";
+const OTHER_URL: &str = "https://there.example/validate/pair";
 const PHONE: QrPhone = QrPhone([1; 32]);
 
 fn of_type(token_type: &str, serial: &str, user: &str, realm: &str) -> Init {
@@ -27,11 +27,11 @@ fn url(site: &mut Site, name: &str, url: &str) {
 
 /// Enrolls a token and returns its pairing URL.
 #[track_caller]
-fn scanned(site: &mut Site, request: &Init) -> String {
+fn enroll_for_pairing(site: &mut Site, request: &Init) -> String {
     site.state.set_level(GUARDS_LEVEL);
     let enrolled = site.state.run(request).unwrap();
     match &enrolled.detail[0] {
-        ("pairing_url", Shown::Text(url)) => url.expose().to_owned(),
+        ("pairing_url", EnrollmentDetail::Text(url)) => url.expose().to_owned(),
         other => panic!("{other:?}"),
     }
 }
@@ -39,7 +39,7 @@ fn scanned(site: &mut Site, request: &Init) -> String {
 /// Returns true if the pairing data contains this callback URL.
 #[track_caller]
 fn is_paired_at(site: &mut Site, request: &Init, url: &str) -> bool {
-    let code = scanned(site, request);
+    let code = enroll_for_pairing(site, request);
     let data = BASE64URL_NOPAD.decode(code.strip_prefix("lseqr://pair/").unwrap().as_bytes()).unwrap();
     String::from_utf8_lossy(&data).contains(url)
 }
@@ -47,59 +47,60 @@ fn is_paired_at(site: &mut Site, request: &Init, url: &str) -> bool {
 /// Enrolls and pairs a QR token. An empty `user` leaves it unassigned.
 #[track_caller]
 fn pair(site: &mut Site, serial: &str, user: &str) {
-    url(site, "qrtoken_pairing", HERE);
-    url(site, "qrtoken_challenge", HERE);
-    let code = scanned(site, &of_type("qr", serial, user, ""));
+    url(site, "qrtoken_pairing", DEFAULT_URL);
+    url(site, "qrtoken_challenge", DEFAULT_URL);
+    let code = enroll_for_pairing(site, &of_type("qr", serial, user, ""));
     site.state.run(&Pair { response: Some(PHONE.pair(&code)) }).unwrap();
     let first = Check { serial: Some(serial.to_owned()), ..request("", "1234") };
     let verdict = site.state.run(&CheckSerial(first)).unwrap();
-    let asked = &verdict.challenges()[0];
-    let code = PHONE.read(&asked.message, 8).2;
-    let check = Check { serial: Some(serial.to_owned()), ..answer("", &code, asked.transaction_id.as_str()) };
+    let challenged = &verdict.challenges()[0];
+    let code = PHONE.read(&challenged.message, 8).2;
+    let check =
+        Check { serial: Some(serial.to_owned()), ..answer("", &code, challenged.transaction_id.as_str()) };
     assert!(site.state.run(&CheckSerial(check)).unwrap().accepted);
 }
 
 /// Returns true if hans receives offline data at login.
 #[track_caller]
-fn gets_data(site: &mut Site) -> bool {
+fn gets_offline_data(site: &mut Site) -> bool {
     let verdict = site.verdict("hans", "1234");
-    let asked = &verdict.challenges()[0];
-    let check = answer("hans", &PHONE.read(&asked.message, 8).2, asked.transaction_id.as_str());
+    let challenged = &verdict.challenges()[0];
+    let check = answer("hans", &PHONE.read(&challenged.message, 8).2, challenged.transaction_id.as_str());
     let verdict = site.state.run(&with_option(check, "use_offline", "true")).unwrap();
     assert!(verdict.accepted);
     verdict.offline.is_some()
 }
 
 cases! {
-    numbers_for_messages_will_do_instead_of_urls_qr_04(site) {
+    sms_callbacks_can_replace_urls(site) {
         site.policy(p("qrtoken_pairing_callback_sms=+49170111, qrtoken_challenge_callback_sms=+49170111"));
-        scanned(&mut site, &of_type("qr", "Q1", "hans", ""));
+        enroll_for_pairing(&mut site, &of_type("qr", "Q1", "hans", ""));
     }
 
-    the_url_of_the_realm_goes_before_that_for_everybody_qr_05_pu_03(site) {
+    realm_url_overrides_the_global_one(site) {
         for (token_type, prefix) in [("qr", "qrtoken"), ("push", "pushtoken")] {
             let pairing = format!("{prefix}_pairing");
-            url(&mut site, &pairing, HERE);
-            url(&mut site, &format!("{prefix}_challenge"), HERE);
-            site.policy(p(&format!("{pairing}_callback_url={THERE}")).named("r1").realm("r1"));
-            assert!(is_paired_at(&mut site, &of_type(token_type, &format!("{prefix}1"), "hans", ""), THERE));
-            assert!(is_paired_at(&mut site, &of_type(token_type, &format!("{prefix}2"), "max", "r2"), HERE));
+            url(&mut site, &pairing, DEFAULT_URL);
+            url(&mut site, &format!("{prefix}_challenge"), DEFAULT_URL);
+            site.policy(p(&format!("{pairing}_callback_url={OTHER_URL}")).named("r1").realm("r1"));
+            assert!(is_paired_at(&mut site, &of_type(token_type, &format!("{prefix}1"), "hans", ""), OTHER_URL));
+            assert!(is_paired_at(&mut site, &of_type(token_type, &format!("{prefix}2"), "max", "r2"), DEFAULT_URL));
         }
     }
 
-    the_url_can_depend_on_where_a_request_comes_from_qr_06(site) {
-        url(&mut site, "qrtoken_pairing", HERE);
-        url(&mut site, "qrtoken_challenge", HERE);
-        let inside = format!("qrtoken_pairing_callback_url={THERE}");
+    url_can_depend_on_the_client(site) {
+        url(&mut site, "qrtoken_pairing", DEFAULT_URL);
+        url(&mut site, "qrtoken_challenge", DEFAULT_URL);
+        let inside = format!("qrtoken_pairing_callback_url={OTHER_URL}");
         site.policy(p(&inside).named("inside").client("192.168.0.0/16"));
-        for (client, expected) in [("192.168.13.14", THERE), ("172.16.1.14", HERE)] {
+        for (client, expected) in [("192.168.13.14", OTHER_URL), ("172.16.1.14", DEFAULT_URL)] {
             site.from(client);
             assert!(is_paired_at(&mut site, &of_type("qr", "Q1", "hans", ""), expected), "{client}");
         }
     }
 
     /// The unassigned QR token is used through hans's forward token.
-    a_token_in_two_realms_needs_one_url_qr_07_08(site) {
+    token_in_two_realms_needs_the_same_url_in_both(site) {
         pair(&mut site, "Q1", "");
         site.state.delete(Key::Token("H1".into()));
         let forward_serial = Some("Q1".to_owned());
@@ -107,39 +108,39 @@ cases! {
         site.state.delete(Key::Policy("qrtoken_challenge".into()));
         site.state.change_token("Q1", |token| token.realms = ["r1", "r2"].map(Into::into).into());
         let of = |url: &str| format!("qrtoken_challenge_callback_url={url}");
-        site.policy(p(&of(HERE)).named("one").realm("r1"));
+        site.policy(p(&of(DEFAULT_URL)).named("one").realm("r1"));
         site.challenge(&request("hans", "1234"));
-        site.policy(p(&of(THERE)).named("two").realm("r2"));
+        site.policy(p(&of(OTHER_URL)).named("two").realm("r2"));
         let refusal = site.state.run(&request("hans", "1234")).unwrap_err().to_string();
-        assert!(refusal.contains(HERE) && refusal.contains(THERE), "{refusal}");
-        site.policy(p(&of(HERE)).named("two").realm("r2"));
+        assert!(refusal.contains(DEFAULT_URL) && refusal.contains(OTHER_URL), "{refusal}");
+        site.policy(p(&of(DEFAULT_URL)).named("two").realm("r2"));
         site.challenge(&request("hans", "1234"));
     }
 
-    a_push_token_without_a_url_for_answers_is_paired_and_not_asked_pu_02(site) {
-        url(&mut site, "pushtoken_pairing", HERE);
+    push_token_without_a_challenge_url_pairs_but_is_not_challenged(site) {
+        url(&mut site, "pushtoken_pairing", DEFAULT_URL);
         site.provider("push", "vendor");
-        let code = scanned(&mut site, &of_type("push", "P1", "hans", ""));
+        let code = enroll_for_pairing(&mut site, &of_type("push", "P1", "hans", ""));
         site.state.run(&Pair { response: Some(PushPhone([3; 32]).pair(&code, "DEADBEEF")) }).unwrap();
         let refusal = site.check_s("P1", "1234").unwrap_err().to_string();
         assert!(refusal.contains("pushtoken_challenge_callback_url"), "{refusal}");
-        url(&mut site, "pushtoken_challenge", HERE);
+        url(&mut site, "pushtoken_challenge", DEFAULT_URL);
         assert_eq!(site.check_s("P1", "1234"), Ok(false));
         assert_eq!(site.reason(), "challenge created");
     }
 
-    a_token_without_a_realm_needs_a_url_for_everybody_qr_09(site) {
+    token_without_a_realm_needs_a_global_url(site) {
         pair(&mut site, "Q1", "");
         site.check_s("Q1", "1234").unwrap();
         site.state.delete(Key::Policy("qrtoken_challenge".into()));
-        site.policy(p(&format!("qrtoken_challenge_callback_url={HERE}")).named("one").realm("r1"));
+        site.policy(p(&format!("qrtoken_challenge_callback_url={DEFAULT_URL}")).named("one").realm("r1"));
         site.check_s("Q1", "1234").unwrap_err();
     }
 
-    who_gets_data_for_offline_use_of_09_to_12(site) {
+    offline_data_follows_policy_conditions(site) {
         pair(&mut site, "Q1", "hans");
         site.state.delete(Key::Token("H1".into()));
-        assert!(!gets_data(&mut site));
+        assert!(!gets_offline_data(&mut site));
         let offline = p("support_offline=qr").named("offline");
         for (policy, expected) in [
             (offline, true),
@@ -151,7 +152,7 @@ cases! {
             (p("support_offline=u2f").named("offline"), false),
         ] {
             site.policy(policy);
-            assert_eq!(gets_data(&mut site), expected, "{policy:?}");
+            assert_eq!(gets_offline_data(&mut site), expected, "{policy:?}");
         }
         // LinOTP also rejects `hmac`, which Tessera allows for privacyIDEA's offline clients.
         site.set(p("support_offline=totp")).unwrap_err();

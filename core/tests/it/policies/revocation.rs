@@ -5,9 +5,9 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rights::selection::Selection;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::change::{Change, ChangeToken};
-use tessera_core::decide::selfservice::prove::{Aim, Move, Prove};
-use tessera_core::decide::selfservice::session::Presented;
-use tessera_core::decide::stored::sessions::Door;
+use tessera_core::decide::selfservice::session::SessionCredential;
+use tessera_core::decide::selfservice::verify::{VerifyFactor, VerifyPurpose, VerifyStep};
+use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::tokens::invite::Invite;
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
 use tessera_core::decide::tokens::losttoken::LostToken;
@@ -30,8 +30,8 @@ impl Site {
         self.state.set("selfservice.url", "https://otp.example.org");
     }
 
-    pub(super) fn is_open(&mut self, session: &Presented) -> bool {
-        match self.errand(session, ShowAccount) {
+    pub(super) fn is_open(&mut self, session: &SessionCredential) -> bool {
+        match self.run_action(session, ShowAccount) {
             Ok(_) => true,
             Err(Refusal::NoSession) => false,
             Err(other) => panic!("{other}"),
@@ -39,11 +39,11 @@ impl Site {
     }
 
     /// Creates a helpdesk enrollment link. Returns it with the token's serial.
-    pub(super) fn link(&mut self, login: &str) -> (Presented, String) {
+    pub(super) fn link(&mut self, login: &str) -> (SessionCredential, String) {
         let token = Init { user: UserParams::login(login), ..Init::default() };
-        let made = self.state.run(&Invite { token, sends: false }).unwrap();
-        let secret = made.link.expose().split_once("key=").unwrap().1.into();
-        (Presented { door: Door::Link, secret }, made.serial.to_string())
+        let invitation = self.state.run(&Invite { token, send_email: false }).unwrap();
+        let secret = invitation.link.expose().split_once("key=").unwrap().1.into();
+        (SessionCredential { kind: SessionKind::Link, secret }, invitation.serial.to_string())
     }
 
     pub(super) fn set_active(&mut self, serial: &str, active: bool) {
@@ -59,7 +59,7 @@ impl Site {
         self.state.run(&Remove { serials: vec![serial.to_owned()], ..Remove::default() }).unwrap();
     }
 
-    fn lose(&mut self, serial: &str) {
+    fn report_lost(&mut self, serial: &str) {
         self.state.run(&LostToken { serial: Some(serial.to_owned()), ..LostToken::default() }).unwrap();
     }
 
@@ -70,10 +70,11 @@ impl Site {
     }
 
     /// Returns a session for hans with a fresh second factor.
-    fn fresh_session(&mut self) -> Presented {
-        let session = self.sign_in(Door::Portal, "hans");
-        let proof = Prove::new(Aim::SignIn, Move::Answer(O[0].into()), Some("H1".to_owned()));
-        assert!(self.errand(&session, proof).unwrap().accepted);
+    fn fresh_session(&mut self) -> SessionCredential {
+        let session = self.sign_in(SessionKind::Portal, "hans");
+        let proof =
+            VerifyFactor::new(VerifyPurpose::SignIn, VerifyStep::Answer(O[0].into()), Some("H1".to_owned()));
+        assert!(self.run_action(&session, proof).unwrap().accepted);
         session
     }
 
@@ -93,7 +94,7 @@ const CHANGES: [Case; 16] = [
     ("disabled", |site| site.set_active("H1", false), false),
     ("disabled by a wildcard", |site| site.set_active("H*", false), false),
     ("removed", |site| site.remove("H1"), false),
-    ("lost", |site| site.lose("H1"), false),
+    ("lost", |site| site.report_lost("H1"), false),
     (
         "unassigned",
         |site| site.state.run(&Unassign { serial: Some("H1".to_owned()), pin: None }).unwrap(),
@@ -125,7 +126,7 @@ const CHANGES: [Case; 16] = [
         "lost while disabled",
         |site| {
             site.state.change_token("H1", |token| token.active = false);
-            site.lose("H1");
+            site.report_lost("H1");
         },
         false,
     ),
@@ -156,8 +157,8 @@ fn revoking_a_token_ends_the_sessions_of_its_owner_only() {
     for (name, change, survives) in CHANGES {
         let mut site = Site::new();
         site.open_portal();
-        let sessions = [Door::Portal, Door::Userservice].map(|door| site.sign_in(door, "hans"));
-        let (other, (link, _)) = (site.sign_in(Door::Portal, "eva"), site.link("hans"));
+        let sessions = [SessionKind::Portal, SessionKind::Userservice].map(|door| site.sign_in(door, "hans"));
+        let (other, (link, _)) = (site.sign_in(SessionKind::Portal, "eva"), site.link("hans"));
         change(&mut site);
         assert_eq!(sessions.map(|session| site.is_open(&session)), [survives; 2], "{name}");
         assert!(site.is_open(&other), "{name}");
@@ -174,43 +175,44 @@ fn blocking_a_user_without_tokens_ends_sessions_links_and_enrollments() {
     for block in blocks {
         let mut site = Site::new();
         site.open_portal();
-        let (session, other) = (site.sign_in(Door::Portal, "eva"), site.sign_in(Door::Portal, "hans"));
+        let (session, other) =
+            (site.sign_in(SessionKind::Portal, "eva"), site.sign_in(SessionKind::Portal, "hans"));
         block(&mut site);
         assert!(site.state.last_audit().success);
         assert!(!site.is_open(&session));
 
         let (link, prepared) = site.link("eva");
-        let session = site.sign_in(Door::Portal, "eva");
-        let begun = site.begin(&session, "totp", None).unwrap();
+        let session = site.sign_in(SessionKind::Portal, "eva");
+        let pending = site.begin(&session, "totp", None).unwrap();
         block(&mut site);
         assert!(!site.is_open(&session) && !site.is_open(&link) && site.is_open(&other));
-        assert!(!site.has(&prepared) && !site.has(begun.serial.as_str()));
+        assert!(!site.has(&prepared) && !site.has(pending.serial.as_str()));
     }
 }
 
 cases! {
-    the_session_that_makes_the_change_goes_on(site) {
+    session_that_makes_the_change_survives(site) {
         site.open_portal();
         let own = site.fresh_session();
         for (change, ends_others) in [(Change::Disable, true), (Change::Enable, false), (Change::Delete, true)] {
-            let other = site.sign_in(Door::Userservice, "hans");
-            assert!(site.errand(&own, ChangeToken { serial: Some("H1".to_owned()), change }).unwrap());
+            let other = site.sign_in(SessionKind::Userservice, "hans");
+            assert!(site.run_action(&own, ChangeToken { serial: Some("H1".to_owned()), change }).unwrap());
             assert_eq!((site.is_open(&own), site.is_open(&other)), (true, !ends_others));
         }
     }
 
-    a_token_that_an_ended_session_has_begun_is_removed(site) {
+    pending_token_of_an_ended_session_is_removed(site) {
         site.open_portal();
         let thief = site.fresh_session();
         let begun = site.begin(&thief, "totp", None).unwrap();
-        site.lose("H1");
+        site.report_lost("H1");
         assert!(!site.has(begun.serial.as_str()));
     }
 
-    a_link_ends_with_its_token_and_sessions_do_not(site) {
+    revoking_a_pending_token_ends_its_link_but_not_sessions(site) {
         site.open_portal();
-        let session = site.sign_in(Door::Portal, "hans");
-        let ends: [fn(&mut Site, &str); 3] = [|site, serial| site.set_active(serial, false), Site::lose, Site::remove];
+        let session = site.sign_in(SessionKind::Portal, "hans");
+        let ends: [fn(&mut Site, &str); 3] = [|site, serial| site.set_active(serial, false), Site::report_lost, Site::remove];
         for end in ends {
             let (link, serial) = site.link("hans");
             assert!(site.is_open(&link));
@@ -235,14 +237,14 @@ cases! {
         site.enroll("H2", "1234", "hans", "");
         let forward = Init { token_type: Some("forward".to_owned()), forward_serial: Some("H1".to_owned()), ..init_request("F1", "1", "eva", "") };
         site.init(&forward).unwrap();
-        let session = site.sign_in(Door::Portal, "eva");
+        let session = site.sign_in(SessionKind::Portal, "eva");
         site.remove("H2");
         assert!(site.is_open(&session));
         site.remove("H1");
         assert!(!site.is_open(&session));
     }
 
-    the_same_user_in_another_resolver_is_signed_out_and_a_stranger_with_the_id_is_not(site) {
+    sign_out_covers_other_resolvers_but_not_other_users_with_the_same_id(site) {
         site.open_portal();
         site.enroll("H2", "1234", "eva", "");
         site.add_user("res2", "hans", &[]);
@@ -253,16 +255,16 @@ cases! {
             let name = login.split_once('@').unwrap().0;
             let users = site.state.directory.iter_mut().filter(|user| user.entry.login == name);
             users.for_each(|user| user.password.clone_from(&password));
-            site.sign_in(Door::Portal, login)
+            site.sign_in(SessionKind::Portal, login)
         });
         site.set_active("H*", false);
         assert!(!site.is_open(&hans) && site.is_open(&zoe));
     }
 
-    a_session_that_begins_meanwhile_is_not_overlooked(site) {
+    concurrent_sign_in_conflicts_with_revocation(site) {
         site.open_portal();
         let decided = site.state.decide(&SetActive { selection: Selection::serial("H1"), active: false });
-        site.sign_in(Door::Portal, "hans");
+        site.sign_in(SessionKind::Portal, "hans");
         assert!(matches!(site.state.apply(decided.txn), Outcome::Conflict(..)));
     }
 
@@ -276,7 +278,7 @@ cases! {
         )));
     }
 
-    cached_logins_do_not_come_back(site) {
+    revoked_cached_logins_stay_invalid(site) {
         site.open_portal();
         site.policy(p("auth_cache=1h"));
         let [first, second] = [O[0], O[1]].map(|otp| format!("1234{otp}"));
@@ -290,7 +292,7 @@ cases! {
 
     ending_sessions_needs_the_right_in_the_realm_and_keeps_the_tokens(site) {
         site.open_portal();
-        let [hans, eva] = ["hans", "eva"].map(|login| site.sign_in(Door::Portal, login));
+        let [hans, eva] = ["hans", "eva"].map(|login| site.sign_in(SessionKind::Portal, login));
         let (link, _) = site.link("hans");
         let end = |user: &str| EndSessions { user: UserParams::login(user) };
         site.policy(p("disable").scope("admin").user("desk").realm("r1"));

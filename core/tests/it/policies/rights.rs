@@ -5,11 +5,11 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rights::selection::Selection;
 use tessera_core::decide::system::policy::{DelPolicy, GetPolicy};
 use tessera_core::decide::system::settings::{GetConfig, SetConfig};
-use tessera_core::decide::tokens::import::{Fate, ImportBatch};
+use tessera_core::decide::tokens::import::{ImportBatch, ImportOutcome};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, SetActive, SetPin, Unassign};
 use tessera_core::decide::tokens::resync::Resync;
-use tessera_core::decide::tokens::set::{Change, Set};
-use tessera_core::decide::tokens::show::Show;
+use tessera_core::decide::tokens::set::{SetProperties, TokenProperty};
+use tessera_core::decide::tokens::show::ShowTokens;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::userlist::UserList;
 use tessera_core::decision::Refusal;
@@ -63,15 +63,15 @@ fn tokens(site: &mut Site) {
     site.enroll("U1", "1234", "", "");
 }
 
-fn shown(site: &mut Site) -> Vec<String> {
-    let page = site.state.run(&Show::default()).unwrap();
+fn listed_serials(site: &mut Site) -> Vec<String> {
+    let page = site.state.run(&ShowTokens::default()).unwrap();
     page.rows.iter().map(|row| row.serial.to_string()).collect()
 }
 
 cases! {
     without_policies_administrators_may_do_everything(site) {
         site.as_admin("anybody").allowed(&set_config(), true).allowed(&GetConfig::default(), true);
-        site.allowed(&enable("H1"), true).allowed(&Show::default(), true);
+        site.allowed(&enable("H1"), true).allowed(&ShowTokens::default(), true);
     }
 
     a_system_policy_locks_all_others_out(site) {
@@ -84,37 +84,37 @@ cases! {
     }
 
     /// Some clients omit optional fields, which must not lock out administrators.
-    a_system_policy_without_client_holds_from_everywhere(site) {
+    system_policy_without_a_client_applies_to_all_clients(site) {
         site.policy(p("*").named("S").scope("system").user("superadmin").client(""));
         site.from("10.1.2.3").policy(p("otppin=1")).policy(p("otppin=2"));
         site.as_admin("other");
         assert!(site.set(p("otppin=1")).is_err());
     }
 
-    the_right_to_read_is_no_right_to_write(site) {
+    read_permission_does_not_grant_write(site) {
         site.as_admin("superadmin").policy(SYSTEM);
         site.policy(p("read").named("R").scope("system").user("adminR1"));
         site.as_admin("adminR1").allowed(&GetPolicy::default(), true).allowed(&SYSTEM.request(), false);
         site.allowed(&DelPolicy { name: Some("R".into()), enforce: true }, false);
     }
 
-    each_scope_is_restricted_by_itself(site) {
+    scopes_are_restricted_independently(site) {
         site.policy(p("view").named("V").scope("audit").user("admin"));
         site.as_admin("nimda").allowed(&set_config(), true);
     }
 
-    all_may_read_where_only_one_may_write(site) {
+    read_and_write_can_be_granted_to_different_administrators(site) {
         site.policy(p("read, write").named("B").scope("system").user("admin"));
         site.as_admin("admin").policy(p("read").named("A").scope("system"));
         site.allowed(&set_config(), true);
         site.as_admin("nimda").allowed(&set_config(), false).allowed(&GetConfig::default(), true);
     }
 
-    a_right_holds_only_in_its_hours(site) {
+    permission_applies_only_in_its_time_window(site) {
         site.policy(admin("show"));
         site.policy(admin("enable, disable").named("B").time("! * 0-24 * * * *"));
         let disable = SetActive { selection: serial("H1"), active: false };
-        site.as_admin("admin").allowed(&Show::default(), true).allowed(&disable, false);
+        site.as_admin("admin").allowed(&ShowTokens::default(), true).allowed(&disable, false);
         site.policy(admin("enable, disable").named("B").time("* 0-24 * * * *;")).allowed(&disable, true);
     }
 
@@ -125,20 +125,20 @@ cases! {
         site.policy(admin("show").realm("r1").user("adminR1"));
         site.policy(admin("initHMAC").named("B").realm("r2").user("adminR1"));
         site.as_admin("adminR1");
-        assert_eq!(shown(&mut site), ["H1", "M1"]);
-        site.as_admin("other").allowed(&Show::default(), false);
+        assert_eq!(listed_serials(&mut site), ["H1", "M1"]);
+        site.as_admin("other").allowed(&ShowTokens::default(), false);
     }
 
     tokens_outside_the_realms_of_the_policy_are_hidden(site) {
         tokens(&mut site);
         site.policy(admin("*").realm("unspecified_realm"));
         site.as_admin("admin");
-        assert!(shown(&mut site).is_empty());
+        assert!(listed_serials(&mut site).is_empty());
         site.policy(admin("*").realm("unspecified_realm, *"));
-        assert_eq!(shown(&mut site), ["H1", "M1", "U1"]);
+        assert_eq!(listed_serials(&mut site), ["H1", "M1", "U1"]);
     }
 
-    rights_are_given_to_administrators_by_any_condition(site) {
+    all_user_conditions_work_for_administrators(site) {
         for user in ["admin", "admin@linotp_admins", "LinOTP_local_admins:", "*", "*, !bob", "adm*"] {
             site.state.caller.administrator = None;
             site.state.delete(Key::Policy("S".into()));
@@ -154,7 +154,7 @@ cases! {
     }
 
     /// Access to a token depends on the token's realms, and access to a user on the user's.
-    rights_hold_in_the_realms_of_the_policy(site) {
+    permissions_are_limited_to_the_policy_realms(site) {
         tokens(&mut site);
         site.policy(admin("*").realm("r2").user("admin"));
         site.as_admin("admin");
@@ -173,7 +173,7 @@ cases! {
         ] {
             site.allowed(&request, allowed);
         }
-        site.policy_by_nobody(admin("*").realm("*").user("admin"));
+        site.policy_unchecked(admin("*").realm("*").user("admin"));
         site.allowed(&enable("H1"), true).allowed(&enable("U1"), true);
     }
 
@@ -191,7 +191,7 @@ cases! {
         tokens(&mut site);
         let selection = serial("H1");
         let otp = || tessera_core::secret::SecretText::from("755224");
-        let set = |change: Change| Set { selection: serial("H1"), changes: vec![change] };
+        let set = |change: TokenProperty| SetProperties { selection: serial("H1"), changes: vec![change] };
         let assign = Assign { serials: vec!["U1".into()], user: UserParams::login("eva"), pin: None };
         let remove = Remove { serials: vec!["M1".into()], user: UserParams::default() };
         let unassign = Unassign { serial: Some("H1".into()), pin: None };
@@ -201,11 +201,11 @@ cases! {
         let disable = SetActive { selection: serial("H1"), active: false };
         site.as_admin("admin");
         let mut guarded = |action: &str, run: &mut dyn FnMut(&mut Site, bool)| {
-            site.policy_by_nobody(admin("show"));
+            site.policy_unchecked(admin("show"));
             run(&mut site, false);
-            site.policy_by_nobody(admin(&format!("!{action}, show")));
+            site.policy_unchecked(admin(&format!("!{action}, show")));
             run(&mut site, false);
-            site.policy_by_nobody(admin(action));
+            site.policy_unchecked(admin(action));
             run(&mut site, true);
         };
         guarded("enable", &mut |site, ok| { site.allowed(&enable("H1"), ok); });
@@ -213,8 +213,8 @@ cases! {
         guarded("reset", &mut |site, ok| { site.allowed(&reset, ok); });
         guarded("resync", &mut |site, ok| { site.allowed(&resync, ok); });
         guarded("assign", &mut |site, ok| { site.allowed(&assign, ok); });
-        guarded("setOTPPIN", &mut |site, ok| { site.allowed(&set(Change::Pin(otp())), ok); });
-        for change in [Change::OtpLen(6), Change::Phone("1".into()), Change::Description("x".into())] {
+        guarded("setOTPPIN", &mut |site, ok| { site.allowed(&set(TokenProperty::Pin(otp())), ok); });
+        for change in [TokenProperty::OtpLen(6), TokenProperty::Phone("1".into()), TokenProperty::Description("x".into())] {
             guarded("set", &mut |site, ok| { site.allowed(&set(change.clone()), ok); });
         }
         guarded("unassign", &mut |site, ok| { site.allowed(&unassign, ok); });
@@ -224,7 +224,7 @@ cases! {
     }
 
     /// Each type with a device PIN has its own permission.
-    device_pins_need_the_right_of_their_type(site) {
+    device_pins_need_a_type_specific_permission(site) {
         for (serial, token_type) in [("M2", "motp"), ("O2", "ocra2")] {
             let mut request = init_request(serial, "1234", "hans", "");
             request.token_type = Some(token_type.to_owned());
@@ -238,9 +238,9 @@ cases! {
         for (action, motp, ocra) in
             [("setMOTPPIN", true, false), ("setOCRAPIN", false, true), ("set, setOTPPIN", false, false)]
         {
-            site.policy_by_nobody(admin(action)).allowed(&set("M2"), motp).allowed(&set("O2"), ocra);
+            site.policy_unchecked(admin(action)).allowed(&set("M2"), motp).allowed(&set("O2"), ocra);
         }
-        site.policy_by_nobody(admin("setMOTPPIN").realm("r2")).allowed(&set("M2"), false);
+        site.policy_unchecked(admin("setMOTPPIN").realm("r2")).allowed(&set("M2"), false);
     }
 
     assigning_needs_both_the_token_and_the_user(site) {
@@ -257,7 +257,7 @@ cases! {
     }
 
     /// Permission in one of a token's realms is not enough to remove it from another.
-    a_token_stays_in_the_realms_of_others(site) {
+    token_cannot_be_removed_from_a_realm_without_permission(site) {
         site.enroll("R1", "1234", "", "r1");
         site.state.change_token("R1", |token| token.realms.push(RealmName::from("r2")));
         let max = UserParams { user: "max".to_owned(), realm: Some("r2".to_owned()), res_conf: None };
@@ -273,16 +273,16 @@ cases! {
         };
         site.policy(admin("*").realm("r2").user("admin")).as_admin("admin");
         for (realms, allowed) in [("r2", false), ("r1, r2", true)] {
-            site.policy_by_nobody(admin("*").realm(realms).user("admin"));
+            site.policy_unchecked(admin("*").realm(realms).user("admin"));
             let report = site.state.run(&import).unwrap();
-            assert_eq!(report.rows[0].fate == Fate::Replaced, allowed, "{:?}", report.rows);
+            assert_eq!(report.rows[0].outcome == ImportOutcome::Replaced, allowed, "{:?}", report.rows);
             site.allowed(&init_request("R1", "", "max", "r2"), allowed);
             site.state.change_token("R1", |token| token.realms = vec![RealmName::from("r1"), RealmName::from("r2")]);
             site.allowed(&assign, allowed);
         }
     }
 
-    enrolling_puts_a_token_of_nobody_into_the_granted_realms(site) {
+    unassigned_token_is_enrolled_into_the_granted_realms(site) {
         site.policy(admin("initETNG").realm("r2, nowhere").user("admin"));
         site.as_admin("admin");
         site.allowed(&init_request("N1", "", "eva", ""), false);
@@ -292,14 +292,14 @@ cases! {
         let mut totp = init_request("N2", "", "max", "r2");
         totp.token_type = Some("totp".into());
         site.allowed(&totp, false).allowed(&init_request("N2", "", "max", "r2"), true);
-        site.policy_by_nobody(admin("initHMAC").user("other")).allowed(&init_request("N3", "", "", ""), false);
+        site.policy_unchecked(admin("initHMAC").user("other")).allowed(&init_request("N3", "", "", ""), false);
     }
 }
 
 impl Site {
     /// Stores a policy without checking any rights.
     #[track_caller]
-    fn policy_by_nobody(&mut self, policy: P<'_>) -> &mut Self {
+    fn policy_unchecked(&mut self, policy: P<'_>) -> &mut Self {
         let administrator = self.state.caller.administrator.take();
         self.policy(policy);
         self.state.caller.administrator = administrator;

@@ -25,7 +25,7 @@ impl Site {
         let request = AdminLogin { login: login.to_owned(), password: format!("pw-{login}").as_str().into() };
         let admitted = self.state.run(&request).unwrap().unwrap();
         let owner = Owner { resolver: admitted.administrator.resolver, user_id: admitted.user_id };
-        AdminSession { id: id.to_owned(), owner, began_at: admitted.at }
+        AdminSession { id: id.to_owned(), owner, started_at: admitted.at }
     }
 
     fn signed_out<const N: usize>(&self, sessions: [&AdminSession; N]) -> [bool; N] {
@@ -40,7 +40,7 @@ impl Site {
 }
 
 cases! {
-    a_revoked_token_ends_earlier_sessions_and_no_later_one(site) {
+    revocation_ends_only_earlier_sessions(site) {
         site.with_administrators();
         let (hans, eva) = (site.admin_session("hans", "1"), site.admin_session("eva", "2"));
         site.set_active("H1", false);
@@ -81,13 +81,13 @@ cases! {
         assert_eq!(site.signed_out([&own, &eva]), [false, true]);
     }
 
-    nothing_is_stored_for_users_or_while_an_older_version_is_a_member(site) {
+    nothing_is_stored_for_regular_users_or_in_a_mixed_version_cluster(site) {
         site.state.put(Key::FormatLevel, Record::FormatLevel(GUARDS_LEVEL));
         let key = Key::SignedOut(site.state.token("H1").owner.as_ref().unwrap().key_text());
         site.set_active("H1", false);
         site.with_administrators();
         site.state.put(Key::FormatLevel, Record::FormatLevel(GUARDS_LEVEL - 1));
-        assert_eq!(site.admin_session("hans", "1").began_at, site.state.now);
+        assert_eq!(site.admin_session("hans", "1").started_at, site.state.now);
         site.set_active("H1", false);
         assert!(site.state.run(&EndSessions { user: UserParams::login("hans@linotp_admins") }).is_err());
         assert!(site.state.record(&key).is_none());

@@ -7,7 +7,7 @@ use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::validate::{Check, CheckSerial, Verdict};
 use tessera_core::decide::system::policy::SetPolicy;
-use tessera_core::decide::system::provider::{Named, SetProvider};
+use tessera_core::decide::system::provider::{ProviderParams, SetProvider};
 use tessera_core::decision::Refusal;
 use tessera_core::facts::{Administrator, Question};
 use tessera_core::record::{AdminV1, Key, Record, ResolverKind, ResolverV1};
@@ -130,7 +130,7 @@ impl Site {
         self.state.put(Key::Admin(AdminLogin::from(login)), Record::Admin(AdminV1 { password }.into()));
         self.state.caller.administrator = Some(Administrator {
             login: login.to_owned(),
-            folded: None,
+            lowercase_login: None,
             realm: "linotp_admins".to_owned(),
             resolver: spec.into(),
         });
@@ -171,8 +171,9 @@ impl Site {
             _ => "CustomVoiceProvider",
         };
         let some = |text: &str| Some(text.to_owned());
-        let named = Named { channel: some(channel), name: some(name), managed: None };
-        let request = SetProvider { named, class: some(class), timeout: some("5"), ..SetProvider::default() };
+        let named = ProviderParams { channel: some(channel), name: some(name), managed: None };
+        let request =
+            SetProvider { params: named, class: some(class), timeout: some("5"), ..SetProvider::default() };
         self.state.run(&request).unwrap();
     }
 
@@ -245,7 +246,7 @@ impl Site {
     }
 
     /// Returns the number of password checks sent to resolvers.
-    pub(super) fn password_questions(&self) -> usize {
+    pub(super) fn password_checks(&self) -> usize {
         let is_password = |question: &&Question| matches!(question, Question::CheckPassword { .. });
         self.state.asked.iter().filter(is_password).count()
     }

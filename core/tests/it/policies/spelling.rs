@@ -19,11 +19,11 @@ use crate::state::TestState;
 /// Names that all resolve to the user `HANS`.
 const SPELLINGS: [&str; 5] = ["HANS", "hans", "Hans ", "hmeyer", "HMEYER"];
 
-fn in_a_directory(site: &mut Site) {
+fn add_directory_user(site: &mut Site) {
     site.add_user("res1", "HANS", &[]);
     let entry = Arc::make_mut(&mut site.state.directory.last_mut().unwrap().entry);
     entry.ignores_case = true;
-    entry.several.insert("username".to_owned(), vec!["HANS".to_owned(), "hmeyer".to_owned()]);
+    entry.multi_valued.insert("username".to_owned(), vec!["HANS".to_owned(), "hmeyer".to_owned()]);
     // Otherwise the user of the same name in lowercase would be found first.
     site.state.directory.retain(|user| user.entry.login != "hans");
     site.enroll("W1", "1234", "HANS", "");
@@ -31,7 +31,7 @@ fn in_a_directory(site: &mut Site) {
 
 cases! {
     no_spelling_gets_past_a_policy(site) {
-        in_a_directory(&mut site);
+        add_directory_user(&mut site);
         for users in ["*, !HANS", "*, !hans", "*, -h.ns", "eva"] {
             site.policy(p("authorize").named("A").scope("authorization").user(users));
             for login in SPELLINGS {
@@ -45,27 +45,27 @@ cases! {
         }
     }
 
-    a_policy_about_the_pin_holds_for_every_spelling(site) {
-        in_a_directory(&mut site);
+    pin_policy_applies_to_every_spelling(site) {
+        add_directory_user(&mut site);
         site.policy(p("otppin=1").user("HANS"));
         for (login, otp) in SPELLINGS.iter().zip(O) {
             site.check(login, &format!("1234{otp}"), false).check(login, &format!("pw-HANS{otp}"), true);
         }
     }
 
-    an_explanation_is_about_the_person(site) {
-        in_a_directory(&mut site);
+    explain_resolves_every_spelling(site) {
+        add_directory_user(&mut site);
         site.policy(p("otppin=1").named("A").user("HANS"));
         for login in SPELLINGS {
             let [scope, action, user, realm] =
                 ["authentication", "otppin", login, "r1"].map(|text| Some(text.to_owned()));
             let request = ExplainPolicy { scope, action, user, realm, ..ExplainPolicy::default() };
-            assert_eq!(site.state.run(&request).unwrap()[0].verdict, Applicability::Counts, "{login}");
+            assert_eq!(site.state.run(&request).unwrap()[0].applicability, Applicability::Applies, "{login}");
         }
     }
 
-    the_audit_row_has_the_login_of_the_store_and_the_one_typed(site) {
-        in_a_directory(&mut site);
+    audit_row_has_the_canonical_and_submitted_names(site) {
+        add_directory_user(&mut site);
         site.check("hmeyer", &format!("1234{}", O[0]), true);
         let row = site.state.last_audit();
         assert_eq!((&*row.user, &*row.realm), ("HANS", "r1"));
@@ -74,8 +74,8 @@ cases! {
         assert!(!site.state.last_audit().info.contains("typed"));
     }
 
-    rights_hold_for_every_spelling_of_an_administrator(site) {
-        in_a_directory(&mut site);
+    permissions_apply_to_every_spelling_of_an_administrator(site) {
+        add_directory_user(&mut site);
         let resolvers = vec![TestState::spec("res1")];
         site.state.put(Key::Realm("linotp_admins".into()), Record::Realm(Arc::new(RealmV1 { resolvers })));
         for users in ["*, !HANS", "*, !hans", "eva"] {
@@ -93,7 +93,7 @@ cases! {
         }
     }
 
-    a_store_that_counts_case_keeps_its_users_apart(site) {
+    case_sensitive_resolver_distinguishes_users(site) {
         site.add_user("res1", "HANS", &[]);
         site.policy(p("authorize").named("A").scope("authorization").user("*, !HANS"));
         site.check("hans", &format!("1234{}", O[0]), true);

@@ -9,7 +9,7 @@ use tessera_core::record::TokenType;
 use tessera_core::time::UnixMillis;
 use tessera_core::token::init::{Init, SeedSource};
 
-use super::{locks, login, of_type, refused};
+use super::{assert_locks, login, of_type, refused};
 use crate::state::TestState;
 use crate::tokens::enroll;
 
@@ -26,7 +26,7 @@ fn state() -> TestState {
 }
 
 #[test]
-fn password_of_today_is_good_all_day() {
+fn daily_password_is_valid_all_day() {
     let mut state = state();
     login(&mut state, "pin427701", true);
     login(&mut state, "pin028193", false);
@@ -44,7 +44,7 @@ fn password_of_today_is_good_all_day() {
 
 #[test]
 fn wrong_values_lock() {
-    locks(&mut state(), "pin427700", "pin427701");
+    assert_locks(&mut state(), "pin427700", "pin427701");
 }
 
 #[test]

@@ -8,7 +8,7 @@ use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerd
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 use tessera_core::token::challenge::Attribute;
-use tessera_core::token::init::{Init, Shown};
+use tessera_core::token::init::{EnrollmentDetail, Init};
 
 use crate::authenticator::Authenticator;
 use crate::state::TestState;
@@ -29,17 +29,17 @@ pub(super) fn request(serial: &str, answer: Option<String>) -> Init {
 
 /// Starts a registration and returns the options for the browser.
 #[track_caller]
-pub(super) fn wished(state: &mut TestState, serial: &str) -> Value {
+pub(super) fn creation_options(state: &mut TestState, serial: &str) -> Value {
     let enrolled = state.run(&request(serial, None)).unwrap();
     match enrolled.detail.as_slice() {
-        [("registerrequest", Shown::Json(text))] => serde_json::from_str(text).unwrap(),
+        [("registerrequest", EnrollmentDetail::Json(text))] => serde_json::from_str(text).unwrap(),
         other => panic!("{other:?}"),
     }
 }
 
 #[track_caller]
 fn register(state: &mut TestState, serial: &str, device: &mut Authenticator) {
-    let wished = wished(state, serial);
+    let wished = creation_options(state, serial);
     state.run(&request(serial, Some(device.create(&wished)))).unwrap();
 }
 
@@ -70,15 +70,15 @@ fn answer(state: &mut TestState, transaction: &str, answer: &str) -> bool {
 
 #[track_caller]
 pub(super) fn log_in(state: &mut TestState, device: &mut Authenticator) -> bool {
-    let (transaction, wished) = challenge(state);
-    let signed = device.get(&wished);
+    let (transaction, options) = challenge(state);
+    let signed = device.get(&options);
     answer(state, &transaction, &signed)
 }
 
 #[test]
 fn a_passkey_is_registered_and_used() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
-    let wished = wished(&mut state, "F1");
+    let wished = creation_options(&mut state, "F1");
     assert_eq!(wished["rp"], serde_json::json!({ "id": "example.org", "name": "LinOTP" }));
     assert_eq!((&wished["user"]["name"], &wished["timeout"]), (&"alice".into(), &120_000.into()));
     assert!(!state.token("F1").active, "inactive until registered");
@@ -95,18 +95,18 @@ fn a_passkey_is_registered_and_used() {
 
 /// LinOTP's self-service concatenates the PIN and the assertion when testing a token.
 #[test]
-fn a_pin_in_front_of_the_answer_has_to_be_right() {
+fn pin_prefix_must_be_correct() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
     register(&mut state, "F1", &mut device);
     for (pin, accepted) in [("nip", false), ("pin", true)] {
-        let (transaction, wished) = challenge(&mut state);
-        let signed = device.get(&wished);
+        let (transaction, options) = challenge(&mut state);
+        let signed = device.get(&options);
         assert_eq!(answer(&mut state, &transaction, &format!("{pin}{signed}")), accepted, "{pin}");
     }
 }
 
 #[test]
-fn answers_of_others_are_refused_and_the_audit_row_says_why() {
+fn invalid_assertions_are_rejected_with_an_audit_reason() {
     let (mut state, mut device, mut other) = (state(), Authenticator::new(1), Authenticator::new(2));
     register(&mut state, "F1", &mut device);
     let expect = |state: &mut TestState, device: &mut Authenticator, reason: &str| {
@@ -125,7 +125,7 @@ fn answers_of_others_are_refused_and_the_audit_row_says_why() {
 }
 
 #[test]
-fn a_copied_key_disables_the_token_and_an_overtaken_answer_does_not() {
+fn cloned_key_disables_the_token_but_reordered_answers_do_not() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
     register(&mut state, "F1", &mut device);
     // Two tabs: the second answer arrives first.
@@ -157,12 +157,12 @@ fn a_device_without_counter_stays_usable() {
 
 /// Otherwise a second passkey would silently overwrite the first on the same device.
 #[test]
-fn the_browser_learns_which_passkeys_there_are() {
+fn registration_excludes_existing_passkeys() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
-    let first = wished(&mut state, "F1");
+    let first = creation_options(&mut state, "F1");
     assert_eq!(first["excludeCredentials"], Value::Array(Vec::new()));
     state.run(&request("F1", Some(device.create(&first)))).unwrap();
-    let second = wished(&mut state, "F2");
+    let second = creation_options(&mut state, "F2");
     assert_eq!(second["excludeCredentials"][0]["transports"][0], "internal");
     assert_eq!(second["user"]["id"], first["user"]["id"], "it is the same person");
     let answer = device.create(&second);
@@ -174,7 +174,7 @@ fn the_browser_learns_which_passkeys_there_are() {
 fn the_second_step_leaves_owner_realms_and_pin_alone() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
     add_policy(&mut state, "pin", "enrollment", "otp_pin_random=8", "*");
-    let wished = wished(&mut state, "F1");
+    let wished = creation_options(&mut state, "F1");
     let before = state.token("F1");
     let bare = Init {
         token_type: Some("fido2".to_owned()),
@@ -190,7 +190,7 @@ fn the_second_step_leaves_owner_realms_and_pin_alone() {
 }
 
 #[test]
-fn what_is_missing_is_named() {
+fn errors_name_the_missing_prerequisite() {
     let mut state = TestState::with_users();
     state.set_level(3);
     let refused = |state: &mut TestState, request: &Init| state.run(request).unwrap_err();
@@ -202,9 +202,13 @@ fn what_is_missing_is_named() {
     add_policy(&mut state, "rp", "enrollment", "fido2_rp_id=192.0.2.1", "*");
     assert!(refused(&mut state, &request("F1", None)).to_string().contains("192.0.2.1"));
     add_policy(&mut state, "rp", "enrollment", "fido2_rp_id=https://Example.org:8443/login", "*");
-    let nobody = Init { user: Default::default(), ..request("F1", None) };
-    assert_eq!(refused(&mut state, &nobody), Refusal::MissingParameter("user"));
-    assert_eq!(wished(&mut state, "F1")["rp"]["id"], "example.org", "a full URL is reduced to its domain");
+    let without_user = Init { user: Default::default(), ..request("F1", None) };
+    assert_eq!(refused(&mut state, &without_user), Refusal::MissingParameter("user"));
+    assert_eq!(
+        creation_options(&mut state, "F1")["rp"]["id"],
+        "example.org",
+        "a full URL is reduced to its domain"
+    );
     let wrong = refused(&mut state, &request("F1", Some("{}".to_owned())));
     assert!(wrong.to_string().contains("expected what the browser has returned"), "{wrong}");
     let early = refused(&mut state, &request("F2", Some("{}".to_owned())));
@@ -212,7 +216,7 @@ fn what_is_missing_is_named() {
 }
 
 #[test]
-fn models_can_be_limited() {
+fn authenticator_models_can_be_restricted() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
     let model = "07070707-0707-0707-0707-070707070707";
     add_policy(
@@ -222,25 +226,25 @@ fn models_can_be_limited() {
         "fido2_allowed_authenticators=00000000-0000-0000-0000-000000000000",
         "*",
     );
-    let asked = wished(&mut state, "F1");
-    let refused = state.run(&request("F1", Some(device.create(&asked)))).unwrap_err();
+    let options = creation_options(&mut state, "F1");
+    let refused = state.run(&request("F1", Some(device.create(&options)))).unwrap_err();
     assert!(refused.to_string().contains(model), "{refused}");
     add_policy(&mut state, "b", "enrollment", &format!("fido2_allowed_authenticators={model}"), "corp");
-    state.run(&request("F1", Some(device.create(&asked)))).unwrap();
+    state.run(&request("F1", Some(device.create(&options)))).unwrap();
     assert!(log_in(&mut state, &mut device), "lists from several policies are merged");
     add_policy(&mut state, "c", "authorization", "fido2_allowed_authenticators=x", "*");
     assert!(state.run(&check_request("alice", "pin")).is_err(), "a disallowed model is not challenged");
 }
 
 /// Logs in without a user name or PIN.
-pub(super) fn with_passkey_alone(
+pub(super) fn log_in_usernameless(
     state: &mut TestState,
     device: &mut Authenticator,
 ) -> (String, PasskeyVerdict) {
-    let asked = state.run(&BeginPasskey::default()).unwrap();
-    let wished = serde_json::json!({ "rpId": asked.rp_id, "challenge": asked.challenge });
-    let answer = SecretText::new(device.get(&wished));
-    let request = CheckPasskey { transaction_id: Some(asked.challenge), answer, ..CheckPasskey::default() };
+    let issued = state.run(&BeginPasskey::default()).unwrap();
+    let options = serde_json::json!({ "rpId": issued.rp_id, "challenge": issued.challenge });
+    let answer = SecretText::new(device.get(&options));
+    let request = CheckPasskey { transaction_id: Some(issued.challenge), answer, ..CheckPasskey::default() };
     let first = state.run(&request).unwrap();
     let again = state.run(&request).unwrap();
     assert!(!again.verdict.accepted, "a challenge is answered once");
@@ -248,27 +252,27 @@ pub(super) fn with_passkey_alone(
 }
 
 #[test]
-fn a_passkey_says_whose_it_is() {
+fn passkey_identifies_its_owner() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
     register(&mut state, "F1", &mut device);
-    let (reason, first) = with_passkey_alone(&mut state, &mut device);
+    let (reason, first) = log_in_usernameless(&mut state, &mut device);
     let user = first.user.unwrap();
     assert_eq!((user.login.as_str(), user.realm.as_str(), user.serial.as_str()), ("alice", "corp", "F1"));
     assert_eq!(reason, "the challenge was answered before");
     device.verifies = false;
-    assert_eq!(with_passkey_alone(&mut state, &mut device).1.user, None, "user verification is required");
+    assert_eq!(log_in_usernameless(&mut state, &mut device).1.user, None, "user verification is required");
     device.verifies = true;
-    assert_eq!(with_passkey_alone(&mut state, &mut Authenticator::new(2)).1.user, None);
+    assert_eq!(log_in_usernameless(&mut state, &mut Authenticator::new(2)).1.user, None);
 }
 
 #[test]
-fn only_young_challenges_of_the_cluster_are_answered() {
+fn forged_and_expired_challenges_are_rejected() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
     register(&mut state, "F1", &mut device);
-    let asked = state.run(&BeginPasskey::default()).unwrap();
-    let wished = serde_json::json!({ "rpId": asked.rp_id, "challenge": asked.challenge });
-    let answer = SecretText::new(device.get(&wished));
-    let mut foreign = asked.challenge.clone();
+    let issued = state.run(&BeginPasskey::default()).unwrap();
+    let options = serde_json::json!({ "rpId": issued.rp_id, "challenge": issued.challenge });
+    let answer = SecretText::new(device.get(&options));
+    let mut foreign = issued.challenge.clone();
     foreign.replace_range(0..1, if foreign.starts_with('A') { "B" } else { "A" });
     for (transaction, reason) in [(foreign.as_str(), "found"), ("", "found"), ("ü", "found")] {
         let request = CheckPasskey {
@@ -280,7 +284,7 @@ fn only_young_challenges_of_the_cluster_are_answered() {
         assert!(state.last_audit().action_detail.contains(reason), "{:?}", state.last_audit());
     }
     state.now = state.now.plus_seconds(121);
-    let request = CheckPasskey { transaction_id: Some(asked.challenge), answer, ..CheckPasskey::default() };
+    let request = CheckPasskey { transaction_id: Some(issued.challenge), answer, ..CheckPasskey::default() };
     assert!(!state.run(&request).unwrap().verdict.accepted);
     assert_eq!(&*state.last_audit().action_detail, "the challenge has expired");
 }

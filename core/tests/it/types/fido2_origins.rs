@@ -1,6 +1,6 @@
 //! `fido2`: the origins at which passkeys are accepted, and the policies that apply to every kind of login.
 
-use super::fido2::{log_in, request, state, wished, with_passkey_alone};
+use super::fido2::{creation_options, log_in, log_in_usernameless, request, state};
 use crate::authenticator::Authenticator;
 use crate::state::TestState;
 use crate::tokens::add_policy;
@@ -14,7 +14,7 @@ fn restricted() -> TestState {
     state
 }
 
-fn name_origins(state: &mut TestState, origins: &str) {
+fn set_origins(state: &mut TestState, origins: &str) {
     add_policy(state, "origins", "enrollment", &format!("fido2_origins={origins}"), "*");
 }
 
@@ -22,7 +22,7 @@ fn name_origins(state: &mut TestState, origins: &str) {
 fn register(state: &mut TestState, origin: &str) -> Option<Authenticator> {
     let mut device = Authenticator::new(1);
     origin.clone_into(&mut device.origin);
-    let wished = wished(state, "F1");
+    let wished = creation_options(state, "F1");
     state.run(&request("F1", Some(device.create(&wished)))).ok().map(|_| device)
 }
 
@@ -34,7 +34,7 @@ fn expect(state: &mut TestState, device: &mut Authenticator, cases: &[(&str, boo
         state.change_usage("F1", |usage| usage.fail_count = 0);
         assert_eq!(log_in(state, device), *accepted, "{origin}");
         assert_eq!(
-            with_passkey_alone(state, device).1.verdict.accepted,
+            log_in_usernameless(state, device).1.verdict.accepted,
             *accepted,
             "{origin} without a name"
         );
@@ -42,9 +42,9 @@ fn expect(state: &mut TestState, device: &mut Authenticator, cases: &[(&str, boo
 }
 
 #[test]
-fn without_a_named_site_a_passkey_works_where_it_was_registered() {
+fn passkey_defaults_to_its_registration_origin() {
     let mut state = restricted();
-    name_origins(&mut state, "https://portal.example.net");
+    set_origins(&mut state, "https://portal.example.net");
     let mut device = register(&mut state, OTP).unwrap();
     let others = [("https://otp.example.org:8443", false), ("https://a.otp.example.org", false)];
     expect(&mut state, &mut device, &[(OTP, true), (WIKI, false), ("https://example.org", true)]);
@@ -57,8 +57,8 @@ fn without_a_named_site_a_passkey_works_where_it_was_registered() {
 }
 
 #[test]
-fn once_a_site_is_named_only_named_ones_count() {
-    let by_policy: fn(&mut TestState) = |state| name_origins(state, "https://OTP.example.org:443/");
+fn configured_origins_replace_the_default() {
+    let by_policy: fn(&mut TestState) = |state| set_origins(state, "https://OTP.example.org:443/");
     let by_setting: fn(&mut TestState) = |state| state.set("selfservice.url", "https://otp.example.org/mfa");
     for name in [by_policy, by_setting] {
         let mut state = restricted();
@@ -74,11 +74,11 @@ fn once_a_site_is_named_only_named_ones_count() {
 }
 
 #[test]
-fn a_foreign_site_counts_only_while_it_is_named() {
+fn foreign_origin_is_accepted_only_while_configured() {
     let mut state = restricted();
-    name_origins(&mut state, "https://portal.example.net");
+    set_origins(&mut state, "https://portal.example.net");
     let mut device = register(&mut state, "https://portal.example.net").unwrap();
-    name_origins(&mut state, "https://other.example.net");
+    set_origins(&mut state, "https://other.example.net");
     expect(&mut state, &mut device, &[("https://portal.example.net", false), (WIKI, false)]);
 }
 
@@ -92,9 +92,9 @@ fn an_upgraded_cluster_accepts_subdomains_until_the_setting_is_on() {
 }
 
 #[test]
-fn windows_signs_a_bare_name_which_no_browser_does() {
+fn bare_host_name_from_windows_is_accepted() {
     for mut state in [state(), restricted()] {
-        name_origins(&mut state, OTP);
+        set_origins(&mut state, OTP);
         let foreign = [
             "",
             "null",
@@ -123,6 +123,6 @@ fn the_allowed_models_apply_without_a_user_name() {
     let mut device = register(&mut state, OTP).unwrap();
     for (model, accepted) in [("x", false), ("07070707-0707-0707-0707-070707070707", true)] {
         add_policy(&mut state, "m", "authorization", &format!("fido2_allowed_authenticators={model}"), "*");
-        assert_eq!(with_passkey_alone(&mut state, &mut device).1.verdict.accepted, accepted);
+        assert_eq!(log_in_usernameless(&mut state, &mut device).1.verdict.accepted, accepted);
     }
 }

@@ -32,7 +32,7 @@ fn otp(number: usize) -> String {
 }
 
 #[test]
-fn otp_of_the_target_counts_for_both() {
+fn otp_is_consumed_on_both_tokens() {
     let mut state = state();
     login(&mut state, &otp(2), true);
     assert_eq!((state.usage("A").next_counter, state.usage("B").next_counter), (3, 3));
@@ -44,7 +44,7 @@ fn otp_of_the_target_counts_for_both() {
 }
 
 #[test]
-fn pin_is_its_own() {
+fn forward_token_has_its_own_pin() {
     let mut state = state();
     for wrong in [format!("bob-pin{}", OTPS[0]), OTPS[0].to_owned(), format!("nip{}", OTPS[0])] {
         login(&mut state, &wrong, false);
@@ -79,7 +79,7 @@ fn target_in_the_same_login_does_not_lose_its_counter() {
 }
 
 #[test]
-fn target_has_to_exist_and_be_no_forward_token() {
+fn target_must_exist_and_not_be_a_forward_token() {
     let mut state = state();
     assert_eq!(refused(&forward("")), Refusal::MissingParameter("forward.serial"));
     assert!(matches!(refused(&forward("B")), Refusal::InvalidParameter { .. }));
@@ -94,7 +94,7 @@ fn target_has_to_exist_and_be_no_forward_token() {
 
 /// LinOTP resets the target's counter to 0 here; we do not.
 #[test]
-fn challenge_of_the_target_is_posed_and_answered() {
+fn target_challenge_is_issued_and_answered() {
     const SUITE: &str = "OCRA-1:HOTP-SHA256-8:C-QN08";
     let mut state = TestState::with_users();
     let ocra = OcraParams { suite: Some(SUITE.to_owned()), ..OcraParams::default() };
@@ -111,8 +111,8 @@ fn challenge_of_the_target_is_posed_and_answered() {
     for counter in 0..2 {
         let options = [("data".to_owned(), "12345678".to_owned())].into();
         let verdict = run(&mut state, &Check { options, ..check_request("alice", "pin") });
-        let Some(ChallengeReply::One(posed)) = verdict.challenge else { panic!("no challenge") };
-        assert_eq!((posed.serial.as_str(), posed.token_type), ("A", "forward"));
+        let Some(ChallengeReply::One(issued)) = verdict.challenge else { panic!("no challenge") };
+        assert_eq!((issued.serial.as_str(), issued.token_type), ("A", "forward"));
         for (name, value) in [
             ("challenge", "12345678"),
             ("linotp_forward_tokenserial", "B"),
@@ -120,14 +120,14 @@ fn challenge_of_the_target_is_posed_and_answered() {
             ("linotp_forward_tokendescription", "blue"),
         ] {
             assert!(
-                posed.attributes.contains(&(name.to_owned(), Attribute::Text(value.to_owned()))),
+                issued.attributes.contains(&(name.to_owned(), Attribute::Text(value.to_owned()))),
                 "{name}"
             );
         }
         let input = Input { counter, question: "12345678", ..Input::default() };
         let right = code(&Suite::parse(SUITE).unwrap(), b"12345678901234567890", &input).unwrap();
         let answer = |pass: &str| Check {
-            transaction_id: Some(posed.transaction_id.as_str().to_owned()),
+            transaction_id: Some(issued.transaction_id.as_str().to_owned()),
             pass: Some(SecretText::from(pass)),
             ..check_request("alice", "")
         };

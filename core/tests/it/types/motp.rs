@@ -9,7 +9,7 @@ use tessera_core::time::UnixMillis;
 use tessera_core::token::init::CardPins;
 use tessera_core::token::init::{Init, SeedSource};
 
-use super::{locks, login, of_type, refused};
+use super::{assert_locks, login, of_type, refused};
 use crate::state::TestState;
 use crate::tokens::enroll;
 
@@ -20,10 +20,10 @@ fn motp() -> Init {
 }
 
 /// Returns a state whose clock is `offset` slots from slot 129612120.
-fn state_at(moved: i64) -> TestState {
+fn state_at(offset: i64) -> TestState {
     let mut state = TestState::with_users();
     enroll(&mut state, &motp());
-    state.now = UnixMillis::from_seconds(129_612_120_u64.saturating_add_signed(moved) * 10 + 9);
+    state.now = UnixMillis::from_seconds(129_612_120_u64.saturating_add_signed(offset) * 10 + 9);
     state
 }
 
@@ -51,7 +51,7 @@ fn window_reaches_twenty_slots_back_and_nineteen_ahead() {
 
 #[test]
 fn wrong_values_lock() {
-    locks(&mut state_at(0), "pin000000", "pin6ed4e4");
+    assert_locks(&mut state_at(0), "pin000000", "pin6ed4e4");
 }
 
 #[test]
@@ -85,7 +85,7 @@ fn generated_seed_is_upper_case_and_wins() {
 
 /// The URI encodes the hex text itself, not the bytes it represents.
 #[test]
-fn uri_carries_the_text_of_the_seed() {
+fn uri_encodes_the_seed_as_text() {
     let mut state = TestState::with_users();
     let seed = SeedSource { given: Some(SecretText::from("DEADBEEFDEADBEEF")), generate: false };
     let enrolled = enroll(&mut state, &Init { seed, ..motp() });

@@ -14,7 +14,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::secret::SecretText;
 use tessera_core::token::challenge::Attribute;
-use tessera_core::token::init::{Init, OcraParams, SeedSource, Shown};
+use tessera_core::token::init::{EnrollmentDetail, Init, OcraParams, SeedSource};
 
 use super::{of_type, refused};
 use crate::state::TestState;
@@ -110,7 +110,7 @@ fn challenge_is_answered_once() {
 
 /// RFC 6287 appendix C.1: the same challenge with the RFC's key.
 #[test]
-fn answer_is_that_of_the_rfc() {
+fn response_matches_the_rfc_vector() {
     let mut state = state(QN08);
     let token = trigger(&mut state, &[("data", "11111111")]);
     assert!(answer(&mut state, token.transaction_id.as_str(), "243178"));
@@ -129,7 +129,7 @@ fn pin_and_answer_together_need_no_transaction() {
 }
 
 #[test]
-fn the_pin_alone_brings_another_challenge_each_time() {
+fn pin_alone_triggers_a_new_challenge_each_time() {
     let mut state = state(QN08);
     let [first, second] = [(); 2].map(|()| {
         let verdict = run(&mut state, &check_request("alice", "pin"));
@@ -166,10 +166,7 @@ fn challenge_expires() {
     state.now = state.now.plus_seconds(61);
     assert!(!answer(&mut state, token.transaction_id.as_str(), &right));
     state.set("Ocra2ChallengeValidityTime", "61");
-    assert!(
-        answer(&mut state, token.transaction_id.as_str(), &right),
-        "expiry uses the current setting"
-    );
+    assert!(answer(&mut state, token.transaction_id.as_str(), &right), "expiry uses the current setting");
 }
 
 #[test]
@@ -185,7 +182,7 @@ fn answering_the_newest_closes_older_ones() {
 
 /// `Ocra2MaxChallengeRequests` defaults to 3, so the fourth wrong answer invalidates the challenge.
 #[test]
-fn challenge_is_burnt_by_wrong_answers() {
+fn wrong_answers_invalidate_the_challenge() {
     let mut state = state(QN08);
     let token = trigger(&mut state, &[("data", "12345678")]);
     let other = trigger(&mut state, &[("data", "11111111")]);
@@ -193,11 +190,14 @@ fn challenge_is_burnt_by_wrong_answers() {
         assert!(!answer(&mut state, token.transaction_id.as_str(), "000000"));
     }
     assert!(!answer(&mut state, token.transaction_id.as_str(), &answer_to(QN08, "12345678", 0)));
-    assert!(answer(&mut state, other.transaction_id.as_str(), "243178"), "wrong answers count per transaction");
+    assert!(
+        answer(&mut state, other.transaction_id.as_str(), "243178"),
+        "wrong answers count per transaction"
+    );
 }
 
 #[test]
-fn counter_moves_on_and_answers_below_it_are_refused() {
+fn counter_advances_and_older_responses_are_rejected() {
     let mut state = state(COUNTER);
     let ask = |state: &mut TestState| {
         let token = trigger(state, &[("data", "12345678")]);
@@ -217,7 +217,7 @@ fn counter_moves_on_and_answers_below_it_are_refused() {
 
 /// A challenge supplied by the client is accepted only where a counter or the time rules out a replay.
 #[test]
-fn challenge_of_the_client_cannot_be_replayed() {
+fn client_supplied_challenge_cannot_be_replayed() {
     let direct = |state: &mut TestState, otp: &str| {
         let options = options(&[("challenge", "12345678")]);
         run(state, &Check { options, ..check_request("alice", &format!("pin{otp}")) }).accepted
@@ -231,7 +231,7 @@ fn challenge_of_the_client_cannot_be_replayed() {
 }
 
 #[test]
-fn time_step_of_the_device_counts() {
+fn time_step_must_be_within_the_window() {
     let mut state = state(TIME);
     let step = |state: &TestState, moved: i64| (state.now.seconds() / 60).saturating_add_signed(moved);
     let otp_at = |step, question: &str| otp(TIME, Input { question, step, ..Input::default() });
@@ -244,14 +244,17 @@ fn time_step_of_the_device_counts() {
     trigger(&mut state, &[("data", "SIG1000000")]);
     let used = otp_at(step(&state, 2), "SIG1000000");
     state.now = state.now.plus_seconds(120);
-    assert!(run(&mut state, &check_request("alice", &format!("pin{used}"))).accepted, "a later second within the same step");
+    assert!(
+        run(&mut state, &check_request("alice", &format!("pin{used}"))).accepted,
+        "a later second within the same step"
+    );
     trigger(&mut state, &[("data", "SIG1000000")]);
     let older = otp_at(step(&state, -1), "SIG1000000");
     assert!(!run(&mut state, &check_request("alice", &format!("pin{older}"))).accepted);
 }
 
 #[test]
-fn pin_and_session_go_into_the_answer() {
+fn response_depends_on_pin_and_session() {
     let suite = "OCRA-1:HOTP-SHA256-8:QA08-PSHA1-S064";
     let mut state = TestState::with_users();
     let device_pin = Some(SecretText::from("1234"));
@@ -314,7 +317,7 @@ fn automatic_resync_needs_two_answers_in_a_row() {
 fn rollout(state: &mut TestState) -> BTreeMap<&'static str, String> {
     let ocra = OcraParams { shared_secret: true, ..OcraParams::default() };
     let seed = SeedSource { given: None, generate: true };
-    members(state, &Init { ocra, seed, ..of_type("ocra2", "") })
+    enroll_detail(state, &Init { ocra, seed, ..of_type("ocra2", "") })
 }
 
 fn activation(code: &str) -> Init {
@@ -326,12 +329,12 @@ fn activation(code: &str) -> Init {
     Init { serial: None, ocra, seed: SeedSource { given: None, generate: true }, ..of_type("ocra2", "") }
 }
 
-fn members(state: &mut TestState, request: &Init) -> BTreeMap<&'static str, String> {
+fn enroll_detail(state: &mut TestState, request: &Init) -> BTreeMap<&'static str, String> {
     let enrolled = enroll(state, request);
     assert_eq!(enrolled.seed_text, None);
-    let text = |shown: Shown| match shown {
-        Shown::Text(text) | Shown::Code(text) => text.expose().to_owned(),
-        Shown::Json(text) | Shown::Pairing(_, _, text) => text,
+    let text = |shown: EnrollmentDetail| match shown {
+        EnrollmentDetail::Text(text) | EnrollmentDetail::Code(text) => text.expose().to_owned(),
+        EnrollmentDetail::Json(text) | EnrollmentDetail::Pairing(_, _, text) => text,
     };
     enrolled.detail.into_iter().map(|(name, shown)| (name, text(shown))).collect()
 }
@@ -347,17 +350,17 @@ fn app_key(secret: &str, nonce: &str) -> Vec<u8> {
 const CODE: &str = "GEZDGNBVGY3TQOJQ01";
 
 #[test]
-fn roll_out_ends_with_the_answer_to_its_challenge() {
+fn rollout_completes_when_its_challenge_is_answered() {
     let mut state = TestState::with_users();
-    let begun = rollout(&mut state);
-    let secret = &begun["sharedsecret"];
+    let started = rollout(&mut state);
+    let secret = &started["sharedsecret"];
     let import = format!("lseqr://init?sh={secret}&os=OCRA-1%3AHOTP-SHA256-6%3AC-QA64&se=A");
-    assert_eq!((secret.len(), &begun["app_import"], &begun["ocraurl"]), (40, &import, &import));
+    assert_eq!((secret.len(), &started["app_import"], &started["ocraurl"]), (40, &import, &import));
     assert!(!state.token("A").active);
     assert_eq!(state.token("A").info.get("rollout"), Some(&InfoValue::Text("1".into())));
     assert!(!format!("{:?}", state.token("A").info).contains(secret.as_str()), "sealed");
 
-    let active = members(&mut state, &activation(CODE));
+    let active = enroll_detail(&mut state, &activation(CODE));
     assert!(state.token("A").active);
     let (nonce, transaction) = (&active["nonce"], &active["transactionid"]);
     let challenge = &active["challenge"];
@@ -375,7 +378,10 @@ fn roll_out_ends_with_the_answer_to_its_challenge() {
     assert!(answer(&mut state, transaction, &otp));
     let info = &state.token("A").info;
     assert!(["rollout", "sharedSecret", "nonce"].iter().all(|key| !info.contains_key(*key)), "{info:?}");
-    assert!(state.run(&Init { serial: Some("A".to_owned()), ..activation(CODE) }).is_err(), "the rollout is already complete");
+    assert!(
+        state.run(&Init { serial: Some("A".to_owned()), ..activation(CODE) }).is_err(),
+        "the rollout is already complete"
+    );
 }
 
 #[test]
@@ -389,8 +395,8 @@ fn the_shared_secret_may_be_given() {
         }
     };
     let mut state = TestState::with_users();
-    assert_eq!(members(&mut state, &begin(Some(HEX), false))["sharedsecret"], HEX);
-    let nonce = &members(&mut state, &activation(CODE))["nonce"];
+    assert_eq!(enroll_detail(&mut state, &begin(Some(HEX), false))["sharedsecret"], HEX);
+    let nonce = &enroll_detail(&mut state, &activation(CODE))["nonce"];
     assert_eq!(app_key(HEX, nonce).len(), 32);
     assert_eq!(refused(&begin(Some(HEX), true)), Refusal::SeedGivenAndGenerated);
     assert!(matches!(refused(&begin(None, false)), Refusal::InvalidParameter { .. }));
@@ -400,7 +406,7 @@ fn the_shared_secret_may_be_given() {
 fn activation_falls_back_after_wrong_answers() {
     let mut state = TestState::with_users();
     let secret = rollout(&mut state)["sharedsecret"].clone();
-    let first = members(&mut state, &activation(CODE));
+    let first = enroll_detail(&mut state, &activation(CODE));
     for _ in 0..3 {
         assert!(!answer(&mut state, &first["transactionid"], "000000"));
     }
@@ -411,12 +417,12 @@ fn activation_falls_back_after_wrong_answers() {
         code(&suite, &app_key(&secret, &active["nonce"]), &input).unwrap().as_str().to_owned()
     };
     assert!(!answer(&mut state, &first["transactionid"], &otp(&first)), "the token must be activated again");
-    let second = members(&mut state, &activation(CODE));
+    let second = enroll_detail(&mut state, &activation(CODE));
     assert!(answer(&mut state, &second["transactionid"], &otp(&second)));
 }
 
 #[test]
-fn activation_needs_a_begun_roll_out_and_its_code() {
+fn activation_needs_a_pending_rollout_and_a_valid_code() {
     let mut state = TestState::with_users();
     let by_serial = Init { serial: Some("A".to_owned()), ..activation(CODE) };
     assert!(state.run(&activation(CODE)).is_err(), "alice has none");

@@ -6,14 +6,16 @@ use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::diagnosis::Diagnose;
-use tessera_core::decide::login::phone::{Decide, DecideFreely, Decided, EnrolPhone, Pair, Poll};
+use tessera_core::decide::login::phone::{
+    EnrollPhone, LinotpPushResponse, Pair, Poll, PrivacyideaPushResponse, PushResponseResult,
+};
 use tessera_core::decide::login::transaction::{ChallengeStatus, CheckStatus};
 use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::decide::rights::selection::Selection;
-use tessera_core::decide::system::provider::{Named, SetProvider};
+use tessera_core::decide::system::provider::{ProviderParams, SetProvider};
 use tessera_core::decide::tokens::unpair::Unpair;
 use tessera_core::record::{Key, Record};
-use tessera_core::token::init::{Init, Shown};
+use tessera_core::token::init::{EnrollmentDetail, Init};
 
 use crate::phone::{PUBLIC, PushPhone, QrPhone, signed};
 use crate::state::TestState;
@@ -50,7 +52,7 @@ fn of_type(token_type: &str, serial: &str) -> Init {
 fn pairing_url(state: &mut TestState, token_type: &str) -> String {
     let enrolled = state.run(&of_type(token_type, "P1")).unwrap();
     match &enrolled.detail[0] {
-        ("pairing_url", Shown::Text(url)) => url.expose().to_owned(),
+        ("pairing_url", EnrollmentDetail::Text(url)) => url.expose().to_owned(),
         other => panic!("{other:?}"),
     }
 }
@@ -61,7 +63,7 @@ fn pair(state: &mut TestState, response: String) -> Result<(), String> {
 }
 
 #[track_caller]
-fn asked(state: &mut TestState, options: &[(&str, &str)]) -> (String, String) {
+fn trigger(state: &mut TestState, options: &[(&str, &str)]) -> (String, String) {
     let options = options.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned())).collect();
     let request = Check { options, ..check_request("alice", "pin") };
     let verdict = run(state, &request);
@@ -91,14 +93,14 @@ fn with_qr_phone() -> (TestState, QrPhone) {
     let (mut state, phone) = (state(), QrPhone([1; 32]));
     let url = pairing_url(&mut state, "qr");
     pair(&mut state, phone.pair(&url)).unwrap();
-    let (transaction, message) = asked(&mut state, &[]);
+    let (transaction, message) = trigger(&mut state, &[]);
     let code = phone.read(&message, 8).2;
     assert!(answer(&mut state, &transaction, &code).accepted);
     (state, phone)
 }
 
 #[test]
-fn a_qr_token_counts_once_its_phone_has_answered_qr_12() {
+fn qr_token_activates_on_its_first_response() {
     let (mut state, phone) = (state(), QrPhone([1; 32]));
     let url = pairing_url(&mut state, "qr");
     assert!(!state.token("P1").active);
@@ -112,7 +114,7 @@ fn a_qr_token_counts_once_its_phone_has_answered_qr_12() {
     pair(&mut state, phone.pair(&url)).unwrap();
     assert_eq!(why(&mut state), "ready");
     assert!(pair(&mut state, phone.pair(&url)).unwrap_err().contains("has its phone already"));
-    let (transaction, message) = asked(&mut state, &[]);
+    let (transaction, message) = trigger(&mut state, &[]);
     let (shown, signature, code) = phone.read(&message, 8);
     assert_eq!(shown, "P1", "the first challenge shows the serial number");
     assert!(!answer(&mut state, &transaction, "00000000").accepted);
@@ -122,10 +124,10 @@ fn a_qr_token_counts_once_its_phone_has_answered_qr_12() {
 }
 
 #[test]
-fn a_qr_token_answers_only_what_it_was_asked() {
+fn qr_response_is_bound_to_its_challenge() {
     let (mut state, phone) = with_qr_phone();
-    let (first, one) = asked(&mut state, &[("data", "Transfer 10 EUR")]);
-    let (second, other) = asked(&mut state, &[]);
+    let (first, one) = trigger(&mut state, &[("data", "Transfer 10 EUR")]);
+    let (second, other) = trigger(&mut state, &[]);
     let (shown, _, code) = phone.read(&one, 8);
     assert_eq!(shown, "Transfer 10 EUR");
     assert_eq!(phone.read(&other, 8).0, "Login request\nalice");
@@ -143,7 +145,7 @@ fn a_qr_token_answers_only_what_it_was_asked() {
 #[test]
 fn the_expected_code_is_not_in_the_challenge() {
     let (mut state, phone) = with_qr_phone();
-    let (transaction, message) = asked(&mut state, &[]);
+    let (transaction, message) = trigger(&mut state, &[]);
     let (_, signature, code) = phone.read(&message, 8);
     use tessera_core::state::StateRead as _;
     let record = state.record(&Key::Challenge(transaction.as_str().into())).map(|slot| slot.record);
@@ -160,12 +162,12 @@ fn a_phone_can_be_replaced() {
     assert!(!run(&mut state, &check_request("alice", "pin")).accepted);
     let (new, url) = (QrPhone([2; 32]), pairing_url(&mut state, "qr"));
     pair(&mut state, new.pair(&url)).unwrap();
-    let (transaction, message) = asked(&mut state, &[]);
+    let (transaction, message) = trigger(&mut state, &[]);
     assert!(answer(&mut state, &transaction, &new.read(&message, 8).2).accepted);
 }
 
 #[test]
-fn policies_say_where_phones_send_their_answers_qr_01_to_03_11_pu_01() {
+fn callback_urls_come_from_policies() {
     let refused = |state: &mut TestState, token_type: &str| {
         state.run(&of_type(token_type, "P1")).unwrap_err().to_string()
     };
@@ -202,19 +204,21 @@ fn policies_say_where_phones_send_their_answers_qr_01_to_03_11_pu_01() {
 }
 
 #[test]
-fn without_a_url_for_answers_a_paired_token_is_not_asked_qr_10() {
+fn paired_token_is_not_challenged_without_a_callback_url() {
     let (mut state, _phone) = with_qr_phone();
     state.delete(Key::Policy("qc".into()));
     assert!(state.run(&check_request("alice", "pin")).is_err());
 }
 
 #[test]
-fn data_for_offline_use_is_handed_out_if_a_policy_says_so_and_the_client_asks_of_01_to_06() {
+fn offline_data_needs_a_policy_and_a_client_request() {
     let (mut state, phone) = with_qr_phone();
-    let log_in = |state: &mut TestState, wish: Option<&str>| {
-        let (transaction, message) = asked(state, &[]);
-        let options: BTreeMap<String, String> =
-            wish.map(|wish| ("use_offline".to_owned(), wish.to_owned())).into_iter().collect();
+    let log_in = |state: &mut TestState, use_offline: Option<&str>| {
+        let (transaction, message) = trigger(state, &[]);
+        let options: BTreeMap<String, String> = use_offline
+            .map(|use_offline| ("use_offline".to_owned(), use_offline.to_owned()))
+            .into_iter()
+            .collect();
         let code = phone.read(&message, 8).2;
         let request =
             Check { transaction_id: Some(transaction.clone()), options, ..check_request("alice", &code) };
@@ -226,8 +230,8 @@ fn data_for_offline_use_is_handed_out_if_a_policy_says_so_and_the_client_asks_of
     add_policy(&mut state, "o", "authentication", "support_offline=u2f", "*");
     assert_eq!(log_in(&mut state, Some("true")).1, None, "another type");
     add_policy(&mut state, "o", "authentication", "support_offline=qr", "*");
-    for wish in [None, Some("1")] {
-        assert_eq!(log_in(&mut state, wish).1, None, "{wish:?}");
+    for use_offline in [None, Some("1")] {
+        assert_eq!(log_in(&mut state, use_offline).1, None, "{use_offline:?}");
     }
     let (transaction, offline) = log_in(&mut state, Some("True"));
     let offline = offline.unwrap();
@@ -235,7 +239,7 @@ fn data_for_offline_use_is_handed_out_if_a_policy_says_so_and_the_client_asks_of
     assert_eq!(offline.info["user_token_id"], 7);
     assert_eq!(status(&mut state, &transaction, true).offline, Some(offline.info));
     assert_eq!(status(&mut state, &transaction, false).offline, None);
-    let (open, _) = asked(&mut state, &[]);
+    let (open, _) = trigger(&mut state, &[]);
     assert_eq!(status(&mut state, &open, true).offline, None, "not answered yet");
     add_policy(&mut state, "o", "authentication", "support_offline=qr", "lab");
     assert_eq!(log_in(&mut state, Some("true")).1, None, "another realm");
@@ -243,7 +247,7 @@ fn data_for_offline_use_is_handed_out_if_a_policy_says_so_and_the_client_asks_of
 
 /// Bob has no phone, so his token forwards to alice's.
 #[test]
-fn a_token_that_forwards_hands_out_the_data_of_its_target_of_07_08() {
+fn forward_token_returns_its_targets_offline_data() {
     let (mut state, phone) = with_qr_phone();
     let forward = Init {
         token_type: Some("forward".to_owned()),
@@ -275,12 +279,12 @@ fn a_token_that_forwards_hands_out_the_data_of_its_target_of_07_08() {
 fn with_push_phone() -> (TestState, PushPhone) {
     let (mut state, phone) = (state(), PushPhone([3; 32]));
     let some = |text: &str| Some(text.to_owned());
-    let named = Named { channel: some("push"), name: some("vendor"), managed: None };
+    let named = ProviderParams { channel: some("push"), name: some("vendor"), managed: None };
     let class = some("DefaultPushProvider");
-    state.run(&SetProvider { named, class, timeout: some("5"), ..SetProvider::default() }).unwrap();
+    state.run(&SetProvider { params: named, class, timeout: some("5"), ..SetProvider::default() }).unwrap();
     let url = pairing_url(&mut state, "push");
     pair(&mut state, phone.pair(&url, "DEADBEEF")).unwrap();
-    let (transaction, _) = asked(&mut state, &[]);
+    let (transaction, _) = trigger(&mut state, &[]);
     assert!(decide(&mut state, &phone, &transaction, true));
     (state, phone)
 }
@@ -291,14 +295,14 @@ fn decide(state: &mut TestState, phone: &PushPhone, transaction: &str, accepts: 
     assert_eq!((message.to.as_str(), message.transaction.as_str()), ("DEADBEEF", transaction));
     let signature = phone.decide(message.otp.expose(), if accepts { "ACCEPT" } else { "DENY" });
     let transaction_id = Some(transaction.to_owned());
-    state.run(&Decide { transaction_id, signature: Some(signature), accepts }).unwrap()
+    state.run(&LinotpPushResponse { transaction_id, signature: Some(signature), accepts }).unwrap()
 }
 
 #[test]
-fn a_login_goes_on_once_when_the_phone_has_accepted() {
+fn confirmed_push_completes_the_login_once() {
     let (mut state, phone) = with_push_phone();
     assert!(state.token("P1").active);
-    let (transaction, message) = asked(&mut state, &[]);
+    let (transaction, message) = trigger(&mut state, &[]);
     assert_eq!(message, "Please confirm on your phone");
     let early = answer(&mut state, &transaction, "");
     assert!(!early.accepted && early.challenge.is_some(), "the client can poll again");
@@ -312,14 +316,17 @@ fn a_login_goes_on_once_when_the_phone_has_accepted() {
 }
 
 #[test]
-fn a_declined_login_is_refused_and_nobody_has_failed() {
+fn declined_push_rejects_the_login_without_a_failure() {
     let (mut state, phone) = with_push_phone();
-    let (transaction, _) = asked(&mut state, &[]);
+    let (transaction, _) = trigger(&mut state, &[]);
     let wrong = PushPhone([4; 32]);
     let message = state.messages.last().unwrap().content.otp.clone();
     let foreign = std::panic::catch_unwind(|| wrong.decide(message.expose(), "ACCEPT")).unwrap();
-    let forged =
-        Decide { transaction_id: Some(transaction.clone()), signature: Some(foreign), accepts: true };
+    let forged = LinotpPushResponse {
+        transaction_id: Some(transaction.clone()),
+        signature: Some(foreign),
+        accepts: true,
+    };
     assert!(!state.run(&forged).unwrap());
     assert_eq!(state.usage("P1").fail_count, 1);
     assert!(decide(&mut state, &phone, &transaction, false), "the decline is valid");
@@ -331,17 +338,17 @@ fn a_declined_login_is_refused_and_nobody_has_failed() {
 
 /// A client that misses the reply retries with the same key. Without a key, two requests are separate logins.
 #[test]
-fn only_a_repeated_request_asks_the_phone_once() {
+fn only_idempotent_retries_share_a_push() {
     let (mut state, phone) = with_push_phone();
     let before = state.messages.len();
-    let keyed = Check { repeat_key: Some("key".to_owned()), ..check_request("alice", "pin") };
+    let keyed = Check { idempotency_key: Some("key".to_owned()), ..check_request("alice", "pin") };
     let (first, again) = (run(&mut state, &keyed), run(&mut state, &keyed));
     assert_eq!((&first, state.messages.len()), (&again, before + 1));
     let transaction = first.challenges()[0].transaction_id.to_string();
     assert!(decide(&mut state, &phone, &transaction, true));
     assert!(answer(&mut state, &transaction, "").accepted);
     assert!(!answer(&mut state, &transaction, "").accepted);
-    assert_ne!(asked(&mut state, &[]).0, asked(&mut state, &[]).0);
+    assert_ne!(trigger(&mut state, &[]).0, trigger(&mut state, &[]).0);
     assert_eq!(state.messages.len(), before + 3);
 }
 
@@ -351,20 +358,20 @@ fn a_declined_pairing_does_not_enable_the_token() {
     state.run(&Unpair { selection: Selection::serial("P1") }).unwrap();
     let url = pairing_url(&mut state, "push");
     pair(&mut state, phone.pair(&url, "DEADBEEF")).unwrap();
-    let (transaction, _) = asked(&mut state, &[]);
+    let (transaction, _) = trigger(&mut state, &[]);
     assert!(decide(&mut state, &phone, &transaction, false));
     assert!(!state.token("P1").active);
 }
 
 /// Sets up a token paired with the privacyIDEA Authenticator, using this confirmation mode.
-fn with_free_phone(mode: &str) -> TestState {
+fn with_privacyidea_phone(mode: &str) -> TestState {
     let mut state = state();
     add_policy(&mut state, "app", "enrollment", "push_app=privacyidea", "*");
     add_policy(&mut state, "mode", "authentication", &format!("push_confirmation={mode}"), "*");
     let url = pairing_url(&mut state, "push");
     assert!(url.starts_with("otpauth://pipush/alice?url=https%3A%2F%2Fotp%2Eexample%2Ecom"), "{url}");
     let credential = url.split("enrollment_credential=").nth(1).unwrap().split('&').next().unwrap();
-    let phone = |credential: &str| EnrolPhone {
+    let phone = |credential: &str| EnrollPhone {
         serial: "P1".to_owned(),
         credential: credential.into(),
         public_key: PUBLIC.to_owned(),
@@ -376,7 +383,7 @@ fn with_free_phone(mode: &str) -> TestState {
 }
 
 #[track_caller]
-fn polled(state: &mut TestState) -> Vec<BTreeMap<&'static str, String>> {
+fn poll_requests(state: &mut TestState) -> Vec<BTreeMap<&'static str, String>> {
     let now = tessera_core::time::DateTime::of(state.now);
     let (date, time) = ((now.year, now.month, now.day), (now.hour, now.minute, now.second));
     let timestamp = format!(
@@ -387,26 +394,32 @@ fn polled(state: &mut TestState) -> Vec<BTreeMap<&'static str, String>> {
     state.run(&Poll { serial: "P1".to_owned(), timestamp, signature }).unwrap()
 }
 
-fn freely(state: &mut TestState, nonce: &str, answer: Option<&str>) -> Decided {
+fn approve(state: &mut TestState, nonce: &str, answer: Option<&str>) -> PushResponseResult {
     let text = answer.map_or(format!("{nonce}|P1"), |answer| format!("{nonce}|P1|{answer}"));
     let (serial, nonce, answer) = ("P1".to_owned(), nonce.to_owned(), answer.map(str::to_owned));
-    let request = DecideFreely { serial, nonce, answer, signature: signed(&text), ..DecideFreely::default() };
+    let request = PrivacyideaPushResponse {
+        serial,
+        nonce,
+        answer,
+        signature: signed(&text),
+        ..PrivacyideaPushResponse::default()
+    };
     state.run(&request).unwrap()
 }
 
 #[test]
 fn the_right_button_confirms_a_login() {
-    let mut state = with_free_phone("presence");
-    let (transaction, message) = asked(&mut state, &[]);
+    let mut state = with_privacyidea_phone("presence");
+    let (transaction, message) = trigger(&mut state, &[]);
     let right = message.strip_prefix("Please confirm on your phone: press ").unwrap().to_owned();
-    let open = polled(&mut state);
+    let open = poll_requests(&mut state);
     let [request] = open.as_slice() else { panic!("{open:?}") };
     assert!(request["question"].contains("alice"), "{request:?}");
     let buttons: Vec<&str> = request["require_presence"].split(',').collect();
     assert_eq!(buttons.len(), 3);
-    assert!(freely(&mut state, &request["nonce"], Some(&right)).is_taken);
-    assert!(freely(&mut state, &request["nonce"], Some(&right)).is_taken, "the phone may retry");
-    assert!(polled(&mut state).is_empty());
+    assert!(approve(&mut state, &request["nonce"], Some(&right)).is_accepted);
+    assert!(approve(&mut state, &request["nonce"], Some(&right)).is_accepted, "the phone may retry");
+    assert!(poll_requests(&mut state).is_empty());
     assert!(state.token("P1").active);
     assert!(answer(&mut state, &transaction, "").accepted);
 }
@@ -414,29 +427,29 @@ fn the_right_button_confirms_a_login() {
 /// The app never shows a request twice, so the next login needs a new one.
 #[test]
 fn a_wrong_button_or_a_bare_tap_ends_the_login() {
-    let mut state = with_free_phone("presence");
+    let mut state = with_privacyidea_phone("presence");
     for presses in [true, false] {
-        let (transaction, message) = asked(&mut state, &[]);
+        let (transaction, message) = trigger(&mut state, &[]);
         let right = message.rsplit(' ').next().unwrap();
-        let [request] = polled(&mut state).try_into().unwrap();
+        let [request] = poll_requests(&mut state).try_into().unwrap();
         let wrong =
             request["require_presence"].split(',').find(|button| *button != right).filter(|_| presses);
-        assert!(!freely(&mut state, &request["nonce"], wrong).is_taken);
+        assert!(!approve(&mut state, &request["nonce"], wrong).is_accepted);
         let row = state.last_audit();
         assert_eq!(
             (&*row.action_detail, &*row.user, row.success),
             ("declined on the phone: wrong button", "alice", false)
         );
-        assert!(!freely(&mut state, &request["nonce"], Some(right)).is_taken);
+        assert!(!approve(&mut state, &request["nonce"], Some(right)).is_accepted);
         assert!(!answer(&mut state, &transaction, "").accepted);
-        assert!(polled(&mut state).is_empty());
+        assert!(poll_requests(&mut state).is_empty());
     }
 }
 
 #[test]
 fn a_request_waits_only_for_a_tap() {
     for (mode, wait) in [("presence", None), ("code", None), ("plain", Some(6))] {
-        let mut state = with_free_phone(mode);
+        let mut state = with_privacyidea_phone(mode);
         add_policy(&mut state, "wait", "authentication", "push_wait=6", "*");
         let verdict = run(&mut state, &check_request("alice", "pin"));
         assert_eq!((verdict.challenges().len(), verdict.wait), (1, wait), "{mode}");
@@ -444,11 +457,11 @@ fn a_request_waits_only_for_a_tap() {
 }
 
 #[test]
-fn the_code_on_the_phone_cannot_be_tried_out() {
-    let mut state = with_free_phone("code");
-    let (transaction, _) = asked(&mut state, &[]);
-    let nonce = polled(&mut state)[0]["nonce"].clone();
-    let code = freely(&mut state, &nonce, None).code.unwrap();
+fn phone_code_cannot_be_brute_forced() {
+    let mut state = with_privacyidea_phone("code");
+    let (transaction, _) = trigger(&mut state, &[]);
+    let nonce = poll_requests(&mut state)[0]["nonce"].clone();
+    let code = approve(&mut state, &nonce, None).code.unwrap();
     for _ in 0..4 {
         assert!(!answer(&mut state, &transaction, "x").accepted);
     }
@@ -457,12 +470,12 @@ fn the_code_on_the_phone_cannot_be_tried_out() {
 
 #[test]
 fn a_code_ties_the_phone_to_the_login() {
-    let mut state = with_free_phone("code");
-    let (transaction, _) = asked(&mut state, &[]);
-    let nonce = polled(&mut state)[0]["nonce"].clone();
+    let mut state = with_privacyidea_phone("code");
+    let (transaction, _) = trigger(&mut state, &[]);
+    let nonce = poll_requests(&mut state)[0]["nonce"].clone();
     assert!(!answer(&mut state, &transaction, "77").accepted);
-    let code = freely(&mut state, &nonce, None).code.unwrap();
-    assert_eq!(freely(&mut state, &nonce, None).code.as_ref(), Some(&code), "no second code");
+    let code = approve(&mut state, &nonce, None).code.unwrap();
+    assert_eq!(approve(&mut state, &nonce, None).code.as_ref(), Some(&code), "no second code");
     let wrong = if code == "00" { "01" } else { "00" };
     assert!(!answer(&mut state, &transaction, wrong).accepted);
     assert_eq!(state.usage("P1").fail_count, 1);
@@ -473,18 +486,18 @@ fn a_code_ties_the_phone_to_the_login() {
 #[test]
 fn an_alarm_can_disable_the_token() {
     for disables in [false, true] {
-        let mut state = with_free_phone("plain");
-        let (transaction, _) = asked(&mut state, &[]);
-        let nonce = polled(&mut state)[0]["nonce"].clone();
-        assert!(freely(&mut state, &nonce, None).is_taken);
+        let mut state = with_privacyidea_phone("plain");
+        let (transaction, _) = trigger(&mut state, &[]);
+        let nonce = poll_requests(&mut state)[0]["nonce"].clone();
+        assert!(approve(&mut state, &nonce, None).is_accepted);
         if disables {
             add_policy(&mut state, "alarm", "authentication", "push_alarm", "*");
         }
         state.now = state.now.plus_seconds(1);
-        let (second, _) = asked(&mut state, &[("data", "another login")]);
+        let (second, _) = trigger(&mut state, &[("data", "another login")]);
         assert_ne!(transaction, second);
-        let nonce = polled(&mut state)[0]["nonce"].clone();
-        let request = DecideFreely {
+        let nonce = poll_requests(&mut state)[0]["nonce"].clone();
+        let request = PrivacyideaPushResponse {
             signature: signed(&format!("{nonce}|P1|decline|unknown_trigger")),
             serial: "P1".to_owned(),
             declines: true,
@@ -492,7 +505,7 @@ fn an_alarm_can_disable_the_token() {
             nonce,
             answer: None,
         };
-        assert!(state.run(&request).unwrap().is_taken);
+        assert!(state.run(&request).unwrap().is_accepted);
         assert_eq!(&*state.last_audit().action_detail, "declined on the phone: it was not me");
         assert_eq!(state.token("P1").active, !disables);
     }
@@ -500,19 +513,19 @@ fn an_alarm_can_disable_the_token() {
 
 #[test]
 fn a_new_phone_takes_over_when_it_has_sent_its_key() {
-    let mut state = with_free_phone("plain");
-    asked(&mut state, &[]);
-    let nonce = polled(&mut state)[0]["nonce"].clone();
-    freely(&mut state, &nonce, None);
+    let mut state = with_privacyidea_phone("plain");
+    trigger(&mut state, &[]);
+    let nonce = poll_requests(&mut state)[0]["nonce"].clone();
+    approve(&mut state, &nonce, None);
     pairing_url(&mut state, "push");
     state.now = state.now.plus_seconds(1);
-    asked(&mut state, &[("data", "x")]);
-    assert_eq!(polled(&mut state).len(), 1, "the old phone keeps working");
+    trigger(&mut state, &[("data", "x")]);
+    assert_eq!(poll_requests(&mut state).len(), 1, "the old phone keeps working");
 }
 
 #[test]
-fn polls_of_others_are_refused_with_one_text() {
-    let mut state = with_free_phone("plain");
+fn unauthenticated_polls_get_the_same_error() {
+    let mut state = with_privacyidea_phone("plain");
     let poll = |serial: &str, timestamp: &str, signature: String| Poll {
         serial: serial.to_owned(),
         timestamp: timestamp.to_owned(),

@@ -5,7 +5,7 @@ use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::secret::{Purpose, SecretText};
 use tessera_core::token::init::{Init, SeedSource};
 
-use super::{locks, login, of_type, refused};
+use super::{assert_locks, login, of_type, refused};
 use crate::state::TestState;
 use crate::tokens::enroll;
 
@@ -22,11 +22,11 @@ fn password_follows_the_pin_and_can_be_used_again() {
     for wrong in ["Grüße!", "pinGrüße", "pingrüße!", "pinGrüße!!", "pin", "", "Grüße!pin"] {
         login(&mut state, wrong, false);
     }
-    locks(&mut state, "pinGruße!", "pinGrüße!");
+    assert_locks(&mut state, "pinGruße!", "pinGrüße!");
 }
 
 #[test]
-fn password_length_wins_over_the_one_sent() {
+fn password_length_overrides_otplen() {
     let mut state = TestState::with_users();
     enroll(&mut state, &Init { otplen: Some(6), ..of_type("pw", "a longer one") });
     assert_eq!(state.token("A").digits, 12);
@@ -34,7 +34,7 @@ fn password_length_wins_over_the_one_sent() {
 }
 
 #[test]
-fn password_is_stored_one_way() {
+fn password_is_stored_hashed() {
     let mut state = TestState::with_users();
     enroll(&mut state, &of_type("pw", "hunter2"));
     let sealed = state.token("A").seed.clone().unwrap();
@@ -50,7 +50,7 @@ fn password_is_stored_one_way() {
 }
 
 #[test]
-fn password_once_is_good_for_one_login() {
+fn single_use_password_works_once() {
     let mut state = TestState::with_users();
     let once = Init { once: true, ..of_type("pw", "secret") };
     enroll(&mut state, &once);

@@ -3,7 +3,7 @@
 use tessera_core::decide::login::validate::Check;
 use tessera_core::token::init::{Init, SeedSource};
 
-use super::{locks, login, of_type};
+use super::{assert_locks, login, of_type};
 use crate::state::TestState;
 use crate::tokens::pin_policy;
 use crate::tokens::{SEED, check_request, enroll, init, run};
@@ -13,7 +13,7 @@ fn spass() -> Init {
 }
 
 #[test]
-fn pin_alone_logs_in_again_and_again() {
+fn pin_alone_logs_in_repeatedly() {
     let mut state = TestState::with_users();
     let enrolled = enroll(&mut state, &spass());
     assert_eq!(enrolled.seed_text.unwrap().expose().len(), 40, "an unused seed is generated");
@@ -24,11 +24,11 @@ fn pin_alone_logs_in_again_and_again() {
         login(&mut state, wrong, false);
         assert_eq!(&*state.last_audit().action_detail, "wrong otp pin -1");
     }
-    locks(&mut state, "nip", "pin");
+    assert_locks(&mut state, "nip", "pin");
 }
 
 #[test]
-fn only_the_length_of_the_pin_is_told() {
+fn auth_info_has_only_the_pin_length() {
     let mut state = TestState::with_users();
     enroll(&mut state, &spass());
     let verdict = run(&mut state, &Check { auth_info: true, ..check_request("alice", "pin") });
@@ -36,7 +36,7 @@ fn only_the_length_of_the_pin_is_told() {
 }
 
 #[test]
-fn spass_once_is_good_for_one_login() {
+fn single_use_spass_works_once() {
     let mut state = TestState::with_users();
     enroll(&mut state, &Init { once: true, ..spass() });
     login(&mut state, "pin", true);
@@ -59,7 +59,7 @@ fn pin_is_checked_in_every_mode() {
 
 /// The success of one token clears the failures of the others.
 #[test]
-fn spass_stands_beside_other_tokens() {
+fn spass_works_alongside_other_tokens() {
     let mut state = TestState::with_users();
     enroll(&mut state, &spass());
     enroll(&mut state, &init("B", SEED, "pin", "alice"));

@@ -1,7 +1,7 @@
 //! `tan`: recovery codes.
 
 use tessera_core::context::GUARDS_LEVEL;
-use tessera_core::token::init::{Init, Shown};
+use tessera_core::token::init::{EnrollmentDetail, Init};
 
 use crate::state::TestState;
 use crate::tokens::{check, check_request, init, run};
@@ -13,7 +13,7 @@ fn request() -> Init {
 #[track_caller]
 fn codes(state: &mut TestState) -> Vec<String> {
     match state.run(&request()).unwrap().detail.as_slice() {
-        [("codes", Shown::Json(text))] => serde_json::from_str(text).unwrap(),
+        [("codes", EnrollmentDetail::Json(text))] => serde_json::from_str(text).unwrap(),
         other => panic!("{other:?}"),
     }
 }
@@ -25,7 +25,7 @@ fn state() -> TestState {
 }
 
 #[test]
-fn each_code_is_good_once_in_any_order() {
+fn each_code_is_valid_once_in_any_order() {
     let mut state = state();
     let codes = codes(&mut state);
     assert_eq!(codes.len(), 10);
@@ -34,7 +34,7 @@ fn each_code_is_good_once_in_any_order() {
     for number in [3, 0, 9, 1, 2, 4, 5, 6, 7, 8] {
         let login = format!("pin{}", codes[number]);
         let mut request = check_request("alice", &login);
-        request.repeat_key = Some(number.to_string());
+        request.idempotency_key = Some(number.to_string());
         let verdict = run(&mut state, &request);
         assert_eq!(run(&mut state, &request), verdict, "a retry gets the same reply");
         assert!(verdict.accepted, "{number}");

@@ -6,7 +6,7 @@ use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::validate::Check;
 use tessera_core::record::InfoValue;
 use tessera_core::token::challenge::Attribute;
-use tessera_core::token::init::{Init, SeedSource, Shown};
+use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
 
 use crate::state::TestState;
 use crate::tokens::{add_policy, check_request, init, run};
@@ -25,29 +25,31 @@ fn step(phase: &str, answer: Option<&str>) -> Init {
 }
 
 /// Runs the first registration step and returns the registration request.
-fn begun() -> (TestState, U2fKey, Value) {
+fn start_registration() -> (TestState, U2fKey, Value) {
     let mut state = TestState::with_users();
     state.set_level(GUARDS_LEVEL);
     let missing = state.run(&step("registration1", None)).unwrap_err().to_string();
     assert!(missing.contains("u2f_app_id"), "{missing}");
     add_policy(&mut state, "app", "enrollment", &format!("u2f_app_id={APP_ID}"), "*");
     let enrolled = state.run(&step("registration1", None)).unwrap();
-    let [("registerrequest", Shown::Json(text))] = enrolled.detail.as_slice() else { panic!("{enrolled:?}") };
+    let [("registerrequest", EnrollmentDetail::Json(text))] = enrolled.detail.as_slice() else {
+        panic!("{enrolled:?}")
+    };
     (state, U2fKey::new(), serde_json::from_str(text).unwrap())
 }
 
 fn registered() -> (TestState, U2fKey) {
-    let (mut state, key, wished) = begun();
-    state.run(&step("registration2", Some(&key.register(&wished)))).unwrap();
+    let (mut state, key, options) = start_registration();
+    state.run(&step("registration2", Some(&key.register(&options)))).unwrap();
     (state, key)
 }
 
 /// Triggers a challenge and returns the transaction id, the U2F request and the browser request.
 #[track_caller]
-fn asked(state: &mut TestState) -> (String, Value, Value) {
+fn trigger(state: &mut TestState) -> (String, Value, Value) {
     let verdict = run(state, &check_request("alice", "pin"));
     let Some(ChallengeReply::One(token)) = verdict.challenge else { panic!("{:?}", state.last_audit()) };
-    let request = |wanted: &str| match token.attributes.iter().find(|(name, _)| *name == wanted) {
+    let request = |key: &str| match token.attributes.iter().find(|(name, _)| *name == key) {
         Some((_, Attribute::Json(text))) => serde_json::from_str(text).unwrap(),
         other => panic!("{other:?}"),
     };
@@ -62,53 +64,53 @@ fn answer(state: &mut TestState, transaction: &str, text: &str) -> bool {
 
 #[track_caller]
 fn log_in(state: &mut TestState, key: &mut U2fKey) -> bool {
-    let (transaction, wished, _) = asked(state);
-    answer(state, &transaction, &key.log_in(&wished))
+    let (transaction, options, _) = trigger(state);
+    answer(state, &transaction, &key.log_in(&options))
 }
 
 #[test]
-fn a_key_is_registered_and_used_by_its_own_client_and_by_a_browser() {
-    let (mut state, mut key, wished) = begun();
-    assert_eq!((&wished["version"], &wished["appId"]), (&"U2F_V2".into(), &APP_ID.into()));
+fn registered_key_works_with_u2f_and_webauthn() {
+    let (mut state, mut key, options) = start_registration();
+    assert_eq!((&options["version"], &options["appId"]), (&"U2F_V2".into(), &APP_ID.into()));
     assert!(!state.token("U1").active);
-    state.run(&step("registration2", Some(&key.register(&wished)))).unwrap();
+    state.run(&step("registration2", Some(&key.register(&options)))).unwrap();
     assert!(state.token("U1").active);
     assert!(state.run(&step("registration1", None)).is_err(), "already registered");
 
-    let (transaction, wished, _) = asked(&mut state);
-    let signed = key.log_in(&wished);
+    let (transaction, options, _) = trigger(&mut state);
+    let signed = key.log_in(&options);
     assert!(answer(&mut state, &transaction, &signed));
     assert!(!answer(&mut state, &transaction, &signed), "already answered");
-    let (transaction, _, wished) = asked(&mut state);
-    assert_eq!(wished["rpId"], "portal.example.org");
-    assert!(answer(&mut state, &transaction, &key.get(&wished)));
+    let (transaction, _, options) = trigger(&mut state);
+    assert_eq!(options["rpId"], "portal.example.org");
+    assert!(answer(&mut state, &transaction, &key.get(&options)));
 }
 
 #[test]
-fn a_registration_has_to_be_whole_and_for_this_token() {
-    let (mut state, mut key, wished) = begun();
+fn invalid_registrations_are_rejected() {
+    let (mut state, mut key, options) = start_registration();
     let refused = |state: &mut TestState, request: &Init| {
         let refusal = state.run(request).unwrap_err().to_string();
         assert!(!state.token("U1").active);
         refusal
     };
-    let made = key.register(&wished);
-    let other_pin = Init { pin: Some("nip".into()), ..step("registration2", Some(&made)) };
+    let response = key.register(&options);
+    let other_pin = Init { pin: Some("nip".into()), ..step("registration2", Some(&response)) };
     assert!(refused(&mut state, &other_pin).contains("not that of the first step"));
     let late = step("registration2", Some(r#"{"errorCode": 5}"#));
     assert!(refused(&mut state, &late).contains("nobody touched it in time"));
-    let mut elsewhere = wished.clone();
+    let mut elsewhere = options.clone();
     elsewhere["appId"] = "https://portal.example.com".into();
     let forged = step("registration2", Some(&key.register(&elsewhere)));
     assert!(refused(&mut state, &forged).contains("the signature is wrong"));
     key.origin = "https://example.net".to_owned();
-    let foreign = step("registration2", Some(&key.register(&wished)));
+    let foreign = step("registration2", Some(&key.register(&options)));
     assert!(refused(&mut state, &foreign).contains("the answer comes from another site"));
-    state.run(&step("registration2", Some(&made))).unwrap();
+    state.run(&step("registration2", Some(&response))).unwrap();
 }
 
 #[test]
-fn facets_of_a_policy_say_where_a_key_counts() {
+fn facets_policy_controls_allowed_origins() {
     let (mut state, mut key) = registered();
     key.origin = "https://vpn.example.org".to_owned();
     assert!(!log_in(&mut state, &mut key));
@@ -119,10 +121,10 @@ fn facets_of_a_policy_say_where_a_key_counts() {
 }
 
 #[test]
-fn a_copied_key_disables_the_token_and_an_overtaken_answer_does_not() {
+fn cloned_key_disables_the_token_but_reordered_answers_do_not() {
     let (mut state, mut key) = registered();
     // Two tabs: the second answer arrives first.
-    let (first, second) = (asked(&mut state), asked(&mut state));
+    let (first, second) = (trigger(&mut state), trigger(&mut state));
     let (early, late) = (key.log_in(&first.1), key.log_in(&second.1));
     assert!(answer(&mut state, &second.0, &late));
     assert!(!answer(&mut state, &first.0, &early));
@@ -135,7 +137,7 @@ fn a_copied_key_disables_the_token_and_an_overtaken_answer_does_not() {
 }
 
 #[test]
-fn a_counter_begins_anew_at_its_end() {
+fn counter_wraps_around() {
     let (mut state, mut key) = registered();
     state.change_usage("U1", |usage| {
         usage.info.insert("counter".into(), InfoValue::Integer((u32::MAX - 3).into()));
@@ -146,18 +148,18 @@ fn a_counter_begins_anew_at_its_end() {
 }
 
 #[test]
-fn data_for_offline_use_is_that_of_the_last_login_of_13() {
+fn offline_data_reflects_the_last_login() {
     let (mut state, mut key) = registered();
     add_policy(&mut state, "o", "authentication", "support_offline=u2f", "*");
-    let (transaction, wished, _) = asked(&mut state);
+    let (transaction, sign_request, _) = trigger(&mut state);
     let options = [("use_offline".to_owned(), "true".to_owned())].into();
-    let signed = key.log_in(&wished);
+    let signed = key.log_in(&sign_request);
     let verdict = run(
         &mut state,
         &Check { transaction_id: Some(transaction), options, ..check_request("alice", &signed) },
     );
     let info = verdict.offline.unwrap().info;
     assert_eq!((&info["app_id"], &info["counter"]), (&APP_ID.into(), &1.into()));
-    assert_eq!(info["key_handle"], wished["keyHandle"]);
+    assert_eq!(info["key_handle"], sign_request["keyHandle"]);
     assert_eq!(info["public_key"].as_str().map(str::len), Some(88), "a point on P-256 in base64");
 }

@@ -8,7 +8,7 @@ use tessera_core::context::UPGRADES_LEVEL;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::decide;
 use tessera_core::decide::login::validate::{Check, CheckSerial};
-use tessera_core::decide::tokens::show::Show;
+use tessera_core::decide::tokens::show::ShowTokens;
 use tessera_core::decision::{Refusal, Step};
 use tessera_core::facts::{Answer, Facts, ForwardedLogin, Question, RemoteReply, RemoteServer};
 use tessera_core::record::{InfoValue, Key, Record};
@@ -23,9 +23,9 @@ use crate::tokens::{RFC_OTPS, RFC_SEED, check_request, enroll, init};
 
 const ACCEPTED: &str = r#"{"result": {"status": true, "value": true}, "detail": {"x": 1}}"#;
 const REFUSED: &str = r#"{"result": {"status": true, "value": false}}"#;
-const TELLS_LENGTHS: &str = r#"{"result": {"status": true, "value": true},
+const WITH_LENGTHS: &str = r#"{"result": {"status": true, "value": true},
     "detail": {"auth_info": [["pin_length", 6], ["otp_length", 6]]}}"#;
-const ASKS: &str = r#"{"result": {"status": true, "value": false},
+const CHALLENGED: &str = r#"{"result": {"status": true, "value": false},
     "detail": {"transactionid": "77", "message": "sms submitted"}}"#;
 
 fn some(text: &str) -> Option<String> {
@@ -44,13 +44,16 @@ fn remote(checks_pin: Option<bool>) -> Init {
 }
 
 fn http(path: &str, user: &str, pass: &str, parameters: &[(&str, &str)]) -> Question {
-    let server = |url: &str| RemoteServer::Http { url: format!("{url}{path}"), verifies: true };
+    let server = |url: &str| RemoteServer::Http { url: format!("{url}{path}"), verify_tls: true };
     let parameters = parameters.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned())).collect();
     let state = |(name, text): &(String, String)| (name == "state").then(|| text.clone());
     let parameters: Vec<(String, String)> = parameters;
     let transaction = parameters.iter().find_map(state);
     let login = ForwardedLogin { user: user.to_owned(), pass: pass.into(), transaction, parameters };
-    Question::AskServer { servers: vec![server("https://one.example"), server("https://two.example")], login }
+    Question::ForwardLogin {
+        servers: vec![server("https://one.example"), server("https://two.example")],
+        login,
+    }
 }
 
 fn of_serial(pass: &str) -> Question {
@@ -61,50 +64,50 @@ fn with_pin(pass: &str) -> Question {
     http("/validate/check_s", "", pass, &[("serial", "OATH1"), ("auth_info", "true")])
 }
 
-fn replies(state: &mut TestState, question: Question, body: &str) {
+fn mock_reply(state: &mut TestState, question: Question, body: &str) {
     state.answers.push((question, Answer::Remote(RemoteReply::Http(body.to_owned()))));
 }
 
-fn asked(state: &TestState) -> usize {
-    state.asked.iter().filter(|question| matches!(question, Question::AskServer { .. })).count()
+fn query_count(state: &TestState) -> usize {
+    state.asked.iter().filter(|question| matches!(question, Question::ForwardLogin { .. })).count()
 }
 
 #[test]
-fn only_the_otp_is_sent_where_the_pin_is_checked_here() {
+fn only_the_otp_is_sent_if_the_pin_is_checked_locally() {
     let mut state = TestState::with_users();
     assert_eq!(enroll(&mut state, &remote(None)).seed_text, None);
-    replies(&mut state, of_serial("123456"), ACCEPTED);
-    replies(&mut state, of_serial("654321"), REFUSED);
-    replies(&mut state, of_serial("000000"), "<html>");
+    mock_reply(&mut state, of_serial("123456"), ACCEPTED);
+    mock_reply(&mut state, of_serial("654321"), REFUSED);
+    mock_reply(&mut state, of_serial("000000"), "<html>");
     login(&mut state, "pin123456", true);
     for wrong in ["pin654321", "pin000000"] {
         login(&mut state, wrong, false);
         assert_eq!(&*state.last_audit().action_detail, "wrong otp value");
     }
-    assert_eq!((state.usage("A").fail_count, asked(&state)), (2, 3));
+    assert_eq!((state.usage("A").fail_count, query_count(&state)), (2, 3));
     for wrong in ["nip123456", "123456", "pin", ""] {
         login(&mut state, wrong, false);
     }
-    assert_eq!(asked(&state), 3, "no server is queried without the PIN");
+    assert_eq!(query_count(&state), 3, "no server is queried without the PIN");
 }
 
 #[test]
-fn everything_is_sent_where_the_other_server_checks_the_pin() {
+fn pin_and_otp_are_sent_if_the_pin_is_checked_upstream() {
     let mut state = TestState::with_users();
     enroll(&mut state, &remote(Some(false)));
-    replies(&mut state, with_pin("theirs123456"), TELLS_LENGTHS);
-    replies(&mut state, with_pin("pin123456"), REFUSED);
+    mock_reply(&mut state, with_pin("theirs123456"), WITH_LENGTHS);
+    mock_reply(&mut state, with_pin("pin123456"), REFUSED);
     login(&mut state, "theirs123456", true);
-    let told = state.run(&Check { auth_info: true, ..check_request("alice", "theirs123456") }).unwrap();
+    let verdict = state.run(&Check { auth_info: true, ..check_request("alice", "theirs123456") }).unwrap();
     let lengths = vec![("pin_length".to_owned(), 6), ("otp_length".to_owned(), 6)];
-    assert_eq!(told.auth_info, Some(lengths), "the other server knows where the PIN ends");
+    assert_eq!(verdict.auth_info, Some(lengths), "the other server knows where the PIN ends");
     login(&mut state, "pin123456", false);
     login(&mut state, "", false);
 }
 
 /// An upstream outage must not lock users out.
 #[test]
-fn a_silent_server_blames_nobody() {
+fn unavailable_server_does_not_count_as_a_failure() {
     let mut state = TestState::with_users();
     enroll(&mut state, &remote(None));
     for _ in 0..12 {
@@ -115,7 +118,7 @@ fn a_silent_server_blames_nobody() {
 }
 
 #[test]
-fn users_are_named_as_configured_or_as_they_are() {
+fn upstream_user_is_the_configured_or_submitted_name() {
     let mut state = TestState::with_users();
     let named = |user: Option<&str>| {
         let server = some("https://one.example https://two.example");
@@ -123,15 +126,15 @@ fn users_are_named_as_configured_or_as_they_are() {
         Init { remote: UpstreamParams { server, user, realm, ..UpstreamParams::default() }, ..remote(None) }
     };
     enroll(&mut state, &named(Some("al")));
-    replies(&mut state, http("/validate/check", "al", "123456", &[("realm", "theirs")]), ACCEPTED);
+    mock_reply(&mut state, http("/validate/check", "al", "123456", &[("realm", "theirs")]), ACCEPTED);
     login(&mut state, "pin123456", true);
     enroll(&mut state, &named(None));
-    replies(&mut state, http("", "alice", "123456", &[("realm", "corp")]), ACCEPTED);
+    mock_reply(&mut state, http("", "alice", "123456", &[("realm", "corp")]), ACCEPTED);
     login(&mut state, "pin123456", true);
     // The upstream server has its own users, so it gets the submitted name rather than the canonical one.
     let alice = state.directory.iter_mut().find(|user| user.entry.login == "alice").unwrap();
     Arc::make_mut(&mut alice.entry).ignores_case = true;
-    replies(&mut state, http("", "ALICE", "123456", &[("realm", "corp")]), ACCEPTED);
+    mock_reply(&mut state, http("", "ALICE", "123456", &[("realm", "corp")]), ACCEPTED);
     assert!(state.run(&check_request("ALICE", "pin123456")).unwrap().accepted);
     state.set("remote.verify_ssl_certificate", "False");
     login(&mut state, "pin123456", false);
@@ -144,21 +147,21 @@ fn users_are_named_as_configured_or_as_they_are() {
 fn challenges_of_the_other_server_are_passed_on() {
     let mut state = TestState::with_users();
     enroll(&mut state, &remote(Some(false)));
-    replies(&mut state, with_pin("theirs"), ASKS);
+    mock_reply(&mut state, with_pin("theirs"), CHALLENGED);
     login(&mut state, "theirs", false);
     assert_eq!(state.usage("A").fail_count, 1, "without the policy it is a wrong OTP");
     set_challenge_response(&mut state);
-    let posed = state.run(&check_request("alice", "theirs")).unwrap();
-    let Some(ChallengeReply::One(posed)) = posed.challenge else { panic!("{posed:?}") };
-    assert_eq!(posed.message, "sms submitted");
+    let issued = state.run(&check_request("alice", "theirs")).unwrap();
+    let Some(ChallengeReply::One(issued)) = issued.challenge else { panic!("{issued:?}") };
+    assert_eq!(issued.message, "sms submitted");
     let answer = |pass: &str| Check {
-        transaction_id: some(posed.transaction_id.as_str()),
+        transaction_id: some(issued.transaction_id.as_str()),
         ..check_request("alice", pass)
     };
     let parameters = [("serial", "OATH1"), ("state", "77"), ("auth_info", "true")];
     let theirs = |pass: &str| http("/validate/check_s", "", pass, &parameters);
-    replies(&mut state, theirs("111111"), REFUSED);
-    replies(&mut state, theirs("222222"), ACCEPTED);
+    mock_reply(&mut state, theirs("111111"), REFUSED);
+    mock_reply(&mut state, theirs("222222"), ACCEPTED);
     assert!(!state.run(&answer("111111")).unwrap().accepted);
     assert!(state.run(&answer("222222")).unwrap().accepted);
     assert!(!state.run(&answer("222222")).unwrap().accepted, "the challenge is closed");
@@ -180,16 +183,16 @@ fn set_challenge_response(state: &mut TestState) {
 }
 
 #[test]
-fn the_pin_triggers_a_challenge_where_it_is_checked_here() {
+fn locally_checked_pin_triggers_a_challenge() {
     let mut state = TestState::with_users();
     enroll(&mut state, &remote(None));
     set_challenge_response(&mut state);
-    let posed = state.run(&check_request("alice", "pin")).unwrap();
-    let Some(ChallengeReply::One(posed)) = posed.challenge else { panic!("{posed:?}") };
-    assert_eq!((posed.message.as_str(), asked(&state)), ("Remote Otp: ", 0));
-    replies(&mut state, of_serial("123456"), ACCEPTED);
+    let issued = state.run(&check_request("alice", "pin")).unwrap();
+    let Some(ChallengeReply::One(issued)) = issued.challenge else { panic!("{issued:?}") };
+    assert_eq!((issued.message.as_str(), query_count(&state)), ("Remote Otp: ", 0));
+    mock_reply(&mut state, of_serial("123456"), ACCEPTED);
     let answer =
-        Check { transaction_id: some(posed.transaction_id.as_str()), ..check_request("alice", "123456") };
+        Check { transaction_id: some(issued.transaction_id.as_str()), ..check_request("alice", "123456") };
     assert!(state.run(&answer).unwrap().accepted);
 }
 
@@ -210,16 +213,16 @@ fn packet(pass: &str, state: Option<&str>) -> Question {
         port: 1645,
         secret: "geheim".into(),
         nas_identifier: "LinOTP".to_owned(),
-        signs: false,
+        require_message_authenticator: false,
     };
     let transaction = state.map(str::to_owned);
     let login =
         ForwardedLogin { user: "al".to_owned(), pass: pass.into(), transaction, parameters: Vec::new() };
-    Question::AskServer { servers: vec![server], login }
+    Question::ForwardLogin { servers: vec![server], login }
 }
 
 #[test]
-fn a_radius_server_decides_and_asks() {
+fn radius_server_accepts_rejects_and_challenges() {
     let mut state = TestState::with_users();
     assert_eq!(enroll(&mut state, &radius(None)).seed_text, None, "the secret is not shown");
     let sealed = state.token("A").seed.clone().unwrap();
@@ -236,10 +239,10 @@ fn a_radius_server_decides_and_asks() {
     }
     login(&mut state, "pin123456", true);
     login(&mut state, "wrong", false);
-    let posed = state.run(&check_request("alice", "ask")).unwrap();
-    let Some(ChallengeReply::One(posed)) = posed.challenge else { panic!("{posed:?}") };
-    assert_eq!(posed.message, "Enter code");
-    let transaction_id = some(posed.transaction_id.as_str());
+    let issued = state.run(&check_request("alice", "ask")).unwrap();
+    let Some(ChallengeReply::One(issued)) = issued.challenge else { panic!("{issued:?}") };
+    assert_eq!(issued.message, "Enter code");
+    let transaction_id = some(issued.transaction_id.as_str());
     assert!(state.run(&Check { transaction_id, ..check_request("alice", "4711") }).unwrap().accepted);
     enroll(&mut state, &radius(Some(true)));
     state.answers.push((packet("123456", None), Answer::Remote(RemoteReply::Accepted)));
@@ -253,7 +256,7 @@ fn a_radius_server_decides_and_asks() {
 }
 
 #[test]
-fn what_the_other_server_needs_is_required() {
+fn upstream_parameters_are_required() {
     let without = |change: fn(&mut UpstreamParams)| {
         let (mut remote, mut radius) = (remote(None), radius(None));
         change(&mut remote.remote);
@@ -287,26 +290,28 @@ fn the_password_of_a_server_is_never_shown() {
     };
     enroll(&mut state, &server("https://me:geheim@one.example/, https://two.example"));
     let mut question = of_serial("123456");
-    let Question::AskServer { servers, .. } = &mut question else { panic!() };
+    let Question::ForwardLogin { servers, .. } = &mut question else { panic!() };
     servers[0] = RemoteServer::Http {
         url: "https://me:geheim@one.example/validate/check_s".to_owned(),
-        verifies: true,
+        verify_tls: true,
     };
-    replies(&mut state, question, ACCEPTED);
+    mock_reply(&mut state, question, ACCEPTED);
     login(&mut state, "pin123456", true);
-    let shown = state.run(&Show::default()).unwrap().rows[0].info.text();
+    let shown = state.run(&ShowTokens::default()).unwrap().rows[0].info.text();
     assert!(shown.contains("https://me:********@one.example/, https://two.example"), "{shown}");
     let stored = format!("{:?} {shown} {:?}", state.token("A"), state.audit);
     assert!(!stored.contains("geheim"), "{stored}");
 
-    let Err(refusal) = state.run(&server("https://me:********@one.example/")) else { panic!("a masked password was accepted") };
+    let Err(refusal) = state.run(&server("https://me:********@one.example/")) else {
+        panic!("a masked password was accepted")
+    };
     assert!(refusal.to_string().contains("given again"), "{refusal}");
     enroll(&mut state, &server("https://one.example, https://two.example"));
     assert_eq!(state.token("A").seed, None, "the former password is gone");
 }
 
 /// Sets up remote token `A` and RADIUS token `R`, whose servers are down, and local token `B` with the RFC 4226 seed.
-fn beside_a_local_token() -> TestState {
+fn with_local_token() -> TestState {
     let mut state = TestState::with_users();
     enroll(&mut state, &remote(None));
     enroll(&mut state, &Init { serial: some("R"), ..radius(Some(true)) });
@@ -319,16 +324,20 @@ fn beside_a_local_token() -> TestState {
 }
 
 #[test]
-fn an_otp_of_a_token_here_decides_without_asking_anybody() {
-    let mut state = beside_a_local_token();
+fn local_match_skips_upstream_servers() {
+    let mut state = with_local_token();
     login(&mut state, &format!("pin{}", RFC_OTPS[0]), true);
-    assert_eq!((asked(&state), &*state.last_audit().serial), (0, "B"));
+    assert_eq!((query_count(&state), &*state.last_audit().serial), (0, "B"));
     // This OTP could be valid for the upstream tokens.
     login(&mut state, "pin000000", false);
-    assert_eq!((asked(&state), state.asked_at_once), (2, 2), "servers are queried concurrently");
+    assert_eq!(
+        (query_count(&state), state.max_concurrent_questions),
+        (2, 2),
+        "servers are queried concurrently"
+    );
     let failures = ["A", "R", "B"].map(|serial| state.usage(serial).fail_count);
     assert_eq!(failures, [0, 0, 1], "an outage does not count as a failure");
-    replies(&mut state, of_serial("111111"), ACCEPTED);
+    mock_reply(&mut state, of_serial("111111"), ACCEPTED);
     state.answers.push((packet("111111", None), Answer::Remote(RemoteReply::Rejected)));
     login(&mut state, "pin111111", true);
     assert_eq!((&*state.last_audit().serial, state.usage("B").fail_count), ("A", 0));
@@ -360,7 +369,7 @@ fn an_outage_counts_only_against_tokens_with_the_same_pin() {
 
 /// Matching an empty PIN proves nothing about the caller.
 #[test]
-fn an_outage_makes_no_guess_free() {
+fn guesses_still_count_during_an_outage() {
     let mut state = TestState::with_users();
     enroll(&mut state, &Init { pin: None, ..remote(None) });
     enroll(&mut state, &init("B", RFC_SEED, "other", "alice"));
@@ -395,12 +404,12 @@ fn decided_without(state: &TestState, pass: &str, late: &Question) -> Option<boo
 }
 
 #[test]
-fn the_yes_of_one_server_is_enough() {
+fn one_accepting_server_is_enough() {
     let mut state = TestState::with_users();
     enroll(&mut state, &remote(None));
     enroll(&mut state, &Init { serial: some("R"), ..radius(Some(true)) });
-    replies(&mut state, of_serial("123456"), ACCEPTED);
-    replies(&mut state, of_serial("654321"), REFUSED);
+    mock_reply(&mut state, of_serial("123456"), ACCEPTED);
+    mock_reply(&mut state, of_serial("654321"), REFUSED);
     assert_eq!(decided_without(&state, "pin123456", &packet("123456", None)), Some(true));
     assert_eq!(decided_without(&state, "pin654321", &packet("654321", None)), None);
     // The order does not matter.
@@ -420,11 +429,11 @@ fn a_password_that_is_not_sealed_yet_works_and_can_be_sealed() {
     enroll(&mut state, &request);
     assert_eq!(state.token("A").info.get("remote.server"), Some(&InfoValue::Text(url.into())));
     let mut question = of_serial("123456");
-    let Question::AskServer { servers, .. } = &mut question else { panic!() };
-    *servers = vec![RemoteServer::Http { url: format!("{url}/validate/check_s"), verifies: true }];
-    replies(&mut state, question, ACCEPTED);
+    let Question::ForwardLogin { servers, .. } = &mut question else { panic!() };
+    *servers = vec![RemoteServer::Http { url: format!("{url}/validate/check_s"), verify_tls: true }];
+    mock_reply(&mut state, question, ACCEPTED);
     login(&mut state, "pin123456", true);
-    let shown = state.run(&Show::default()).unwrap().rows[0].info.text();
+    let shown = state.run(&ShowTokens::default()).unwrap().rows[0].info.text();
     assert!(shown.contains("me:********@one") && !shown.contains("geheim"), "{shown}");
 
     let (serial, before) = (Serial::from("A"), state.token("A"));

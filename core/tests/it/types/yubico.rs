@@ -45,7 +45,7 @@ fn state(status: &str, signature: &str) -> TestState {
 }
 
 #[test]
-fn signed_yes_of_the_server_is_accepted() {
+fn signed_ok_is_accepted() {
     let mut state = state("OK", OK);
     login(&mut state, &format!("pin{OTP}"), true);
     assert_eq!(state.asked.iter().filter(|asked| **asked == question(OTP)).count(), 1);
@@ -53,7 +53,7 @@ fn signed_yes_of_the_server_is_accepted() {
 
 /// Server errors must not lock users out.
 #[test]
-fn only_a_signed_no_counts_against_the_user() {
+fn only_a_signed_rejection_counts_as_a_failure() {
     for (status, signature, failures) in [
         ("BAD_OTP", "iJyGYI5YLUnEXRqqrZghnug6q4I=", 1),
         ("REPLAYED_OTP", REPLAYED, 1),
@@ -71,13 +71,13 @@ fn only_a_signed_no_counts_against_the_user() {
 
 /// With Caps Lock on, a Yubikey types capitals.
 #[test]
-fn capitals_are_small_letters() {
+fn otp_is_case_insensitive() {
     let mut state = state("OK", OK);
     login(&mut state, &format!("pin{}", OTP.to_uppercase()), true);
 }
 
 #[test]
-fn server_is_asked_only_behind_the_pin_and_about_its_own_otps() {
+fn server_is_queried_only_if_pin_and_public_id_match() {
     let mut state = state("OK", OK);
     for wrong in [format!("nip{OTP}"), format!("pin{}", OTP.replace("vvin", "vvit")), "pin".to_owned()] {
         login(&mut state, &wrong, false);
@@ -91,7 +91,7 @@ fn server_is_asked_only_behind_the_pin_and_about_its_own_otps() {
 
 /// Signed by Python's `hmac.new(b"", …)`: anyone impersonating the server can sign with an empty key.
 #[test]
-fn an_empty_secret_is_none() {
+fn empty_secret_is_treated_as_missing() {
     let mut state = state("OK", "kdqT8QS4rSxZecfuK0SrOxaWBhA=");
     state.set("yubico.secret", " ");
     login(&mut state, &format!("pin{OTP}"), false);
@@ -100,7 +100,7 @@ fn an_empty_secret_is_none() {
 
 /// Otherwise ten logins during an outage would lock the other token.
 #[test]
-fn without_server_a_token_with_another_pin_is_not_blamed() {
+fn outage_does_not_count_against_a_token_with_another_pin() {
     let mut state = state("BACKEND_ERROR", "KibbHSEtPP2AGHHo/eC6hU8B+e0=");
     enroll(&mut state, &init("B", RFC_SEED, "other", "alice"));
     for _ in 0..2 {
@@ -112,7 +112,7 @@ fn without_server_a_token_with_another_pin_is_not_blamed() {
 
 /// This is not a wrong OTP, so no failure is counted.
 #[test]
-fn without_server_or_configuration_the_token_takes_no_part() {
+fn token_is_skipped_without_a_server_or_configuration() {
     let mut state = state("OK", OK);
     state.answers.clear();
     login(&mut state, &format!("pin{OTP}"), false);

@@ -9,7 +9,7 @@ use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
 
-use super::{locks, login, of_type, refused};
+use super::{assert_locks, login, of_type, refused};
 use crate::state::TestState;
 use crate::tokens::{RFC_OTPS, RFC_SEED, enroll, init};
 
@@ -36,7 +36,7 @@ fn submitted(otp: &str) -> String {
 }
 
 #[test]
-fn otp_is_accepted_once_and_older_ones_never() {
+fn replayed_and_older_otps_are_rejected() {
     let mut state = state(Some(PREFIX));
     assert_eq!(state.token("A").digits, 48);
     login(&mut state, &submitted(AT_257), true);
@@ -51,7 +51,7 @@ fn otp_is_accepted_once_and_older_ones_never() {
 }
 
 #[test]
-fn anything_but_an_otp_of_the_key_is_refused() {
+fn invalid_otps_are_rejected() {
     let mut state = state(Some(PREFIX));
     let other_prefix = format!("pin{}{AT_256}", "c".repeat(16));
     let table = [
@@ -70,11 +70,11 @@ fn anything_but_an_otp_of_the_key_is_refused() {
         state.change_usage("A", |usage| usage.fail_count = 0);
         assert_eq!((state.usage("A").next_counter, state.usage("A").info.len()), (0, 0), "{wrong}");
     }
-    locks(&mut state, &submitted(BROKEN), &submitted(AT_256));
+    assert_locks(&mut state, &submitted(BROKEN), &submitted(AT_256));
 }
 
 #[test]
-fn without_public_identity_the_prefix_is_free() {
+fn any_prefix_is_accepted_without_a_public_id() {
     let mut state = state(None);
     assert_eq!(state.token("A").digits, 48);
     login(&mut state, &format!("pin{}{AT_256}", "c".repeat(16)), true);
@@ -95,7 +95,7 @@ fn a_key_without_public_identity_types_32_characters() {
 
 /// LinOTP learns the private identity before it has checked the PIN; we do not.
 #[test]
-fn private_identity_is_learnt_by_a_full_success_only() {
+fn private_id_is_stored_only_after_a_successful_login() {
     let mut state = state(None);
     login(&mut state, &format!("nip{PREFIX}{AT_256}"), false);
     assert_eq!(state.usage("A").info.get("yubikey.tokenid"), None);

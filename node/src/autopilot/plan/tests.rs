@@ -2,19 +2,19 @@ use super::*;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-fn rules() -> Rules {
-    Rules { promote_after: SECOND * 2, remove_dead_after: Some(SECOND * 60), voters_min: 3 }
+fn rules() -> AutopilotSettings {
+    AutopilotSettings { promote_after: SECOND * 2, remove_dead_after: Some(SECOND * 60), voters_min: 3 }
 }
 
-fn place(id: u64) -> Member {
+fn address(id: u64) -> Member {
     Member { raft_addr: format!("otp{id}:7580"), api_url: format!("https://otp{id}") }
 }
 
 fn member(id: u64) -> NodeMemberV1 {
     NodeMemberV1 {
         incarnation: [7; 16],
-        raft_addr: place(id).raft_addr.into(),
-        api_url: place(id).api_url.into(),
+        raft_addr: address(id).raft_addr.into(),
+        api_url: address(id).api_url.into(),
         joined_at: <_>::default(),
         replaces: None,
         first: false,
@@ -24,22 +24,22 @@ fn member(id: u64) -> NodeMemberV1 {
 /// A cluster under test. By default, all nodes have been healthy for a minute.
 struct Case {
     record: NodesV1,
-    sight: Sight,
+    view: ClusterView,
 }
 
 /// Builds a cluster led by node 1, with all voters and learners recorded as members.
 fn case(voters: &[u64], learners: &[u64]) -> Case {
     let all = || voters.iter().chain(learners).copied();
-    let healthy = Health { healthy_for: Some(SECOND * 60), silent_for: None, lag: Some(0) };
+    let healthy = Health { healthy_for: Some(SECOND * 60), unreachable_for: None, lag: Some(0) };
     Case {
         record: NodesV1 {
             last_id: all().max().unwrap_or_default(),
             nodes: all().map(|id| (id, NodeEntry::Member(member(id)))).collect(),
         },
-        sight: Sight {
+        view: ClusterView {
             leader: 1,
             voters: voters.iter().copied().collect(),
-            members: all().map(|id| (id, place(id))).collect(),
+            members: all().map(|id| (id, address(id))).collect(),
             health: all().map(|id| (id, healthy)).collect(),
             preferred_leaders: BTreeSet::new(),
         },
@@ -60,13 +60,13 @@ impl Case {
     }
 
     fn health(mut self, id: u64, health: Health) -> Self {
-        self.sight.health.insert(id, health);
+        self.view.health.insert(id, health);
         self
     }
 
     /// Marks a node as unreachable for `seconds`.
     fn dead(self, id: u64, seconds: u32) -> Self {
-        self.health(id, Health { silent_for: Some(SECOND * seconds), ..Health::default() })
+        self.health(id, Health { unreachable_for: Some(SECOND * seconds), ..Health::default() })
     }
 
     fn retired(mut self, id: u64) -> Self {
@@ -82,33 +82,34 @@ impl Case {
     #[track_caller]
     #[expect(clippy::needless_pass_by_value, reason = "a table of values reads better without references")]
     fn check(&self, expected: Option<Step>) {
-        assert_eq!(next(&self.record, &self.sight, &rules()), expected, "{:?}", self.sight);
+        assert_eq!(next(&self.record, &self.view, &rules()), expected, "{:?}", self.view);
     }
 }
 
 #[test]
-fn nothing_is_done_when_all_is_well() {
+fn healthy_cluster_needs_no_step() {
     case(&[1], &[]).check(None);
     case(&[1, 2, 3], &[]).check(None);
     case(&[1, 2, 3], &[]).dead(3, 59).check(None);
 }
 
 #[test]
-fn a_recorded_member_becomes_a_learner_and_then_votes() {
-    case(&[1], &[]).recorded(2).check(Some(Step::AddLearner(2, place(2))));
+fn recorded_member_becomes_learner_then_voter() {
+    case(&[1], &[]).recorded(2).check(Some(Step::AddLearner(2, address(2))));
     case(&[1], &[2]).check(Some(Step::Promote(2)));
     case(&[1, 2, 3], &[4, 5]).check(Some(Step::Promote(4)));
 }
 
 #[test]
-fn a_learner_votes_only_after_it_was_healthy_for_a_while() {
-    let health = |seconds: u32, lag| Health { healthy_for: Some(SECOND * seconds), silent_for: None, lag };
+fn learner_is_promoted_only_after_staying_healthy() {
+    let health =
+        |seconds: u32, lag| Health { healthy_for: Some(SECOND * seconds), unreachable_for: None, lag };
     let case = |health: Health| case(&[1, 2, 3], &[4]).health(4, health);
     case(health(1, Some(0))).check(None);
     case(health(2, Some(0))).check(Some(Step::Promote(4)));
     case(health(2, Some(PROMOTION_LAG))).check(None);
     case(health(2, None)).check(None);
-    case(Health { healthy_for: None, silent_for: None, lag: Some(0) }).check(None);
+    case(Health { healthy_for: None, unreachable_for: None, lag: Some(0) }).check(None);
     case(Health::default()).check(None);
     // Initial members only need to catch up with the log.
     let first = |health: Health| case(health).change(4, |member| member.first = true);
@@ -117,14 +118,14 @@ fn a_learner_votes_only_after_it_was_healthy_for_a_while() {
 }
 
 #[test]
-fn a_vote_is_not_given_when_the_larger_cluster_would_have_no_majority() {
+fn no_promotion_if_it_would_lose_quorum() {
     // Three of five are needed: two voters and the new one.
     case(&[1, 2, 3, 4], &[5]).dead(3, 1).dead(4, 1).check(Some(Step::Promote(5)));
     case(&[1, 2, 3, 4, 6], &[5]).dead(2, 1).dead(3, 1).dead(4, 1).check(None);
 }
 
 #[test]
-fn a_retired_member_is_removed_while_a_majority_is_left() {
+fn retired_member_is_removed_if_quorum_remains() {
     case(&[1, 2, 3], &[4]).retired(4).check(Some(Step::Remove(4)));
     case(&[1, 2, 3], &[]).retired(3).check(Some(Step::Remove(3)));
     case(&[1, 2, 3], &[]).retired(3).dead(3, 1).check(Some(Step::Remove(3)));
@@ -137,10 +138,10 @@ fn a_retired_member_is_removed_while_a_majority_is_left() {
 }
 
 #[test]
-fn a_leader_that_is_to_go_hands_over_to_one_that_stays() {
+fn retired_leader_transfers_leadership_to_remaining_voter() {
     case(&[1, 2, 3], &[]).retired(1).check(Some(Step::HandOver(2)));
-    let behind = Health { healthy_for: None, silent_for: None, lag: Some(7) };
-    case(&[1, 2, 3], &[]).retired(1).health(2, behind).check(Some(Step::HandOver(3)));
+    let tail = Health { healthy_for: None, unreachable_for: None, lag: Some(7) };
+    case(&[1, 2, 3], &[]).retired(1).health(2, tail).check(Some(Step::HandOver(3)));
     case(&[1, 2, 3, 4], &[]).retired(1).retired(2).dead(3, 1).check(Some(Step::HandOver(4)));
     // Without node 2 there is no quorum, and leadership is never transferred to a node that is being removed.
     case(&[1, 2, 3], &[]).retired(1).retired(2).dead(3, 1).check(None);
@@ -149,7 +150,7 @@ fn a_leader_that_is_to_go_hands_over_to_one_that_stays() {
 }
 
 #[test]
-fn a_replacement_takes_the_vote_of_the_old_node_in_one_step() {
+fn replacement_swaps_voters_in_one_step() {
     case(&[1, 2, 3], &[4]).replaces(4, 3).dead(3, 5).check(Some(Step::Replace { old: 3, new: 4 }));
     case(&[1, 2, 3], &[4]).replaces(4, 3).check(Some(Step::Replace { old: 3, new: 4 }));
     case(&[1, 2, 3], &[4]).replaces(4, 1).check(Some(Step::HandOver(2)));
@@ -164,29 +165,29 @@ fn a_replacement_takes_the_vote_of_the_old_node_in_one_step() {
 }
 
 #[test]
-fn an_emptied_machine_comes_back_after_its_old_id_is_gone() {
+fn wiped_machine_rejoins_after_old_id_is_removed() {
     let same_address =
-        |case: Case| case.replaces(4, 3).change(4, |new| new.raft_addr = place(3).raft_addr.into());
+        |case: Case| case.replaces(4, 3).change(4, |new| new.raft_addr = address(3).raft_addr.into());
     let emptied = || same_address(case(&[1, 2, 3], &[]).dead(3, 5).recorded(4));
     emptied().check(Some(Step::Retire(3)));
     emptied().retired(3).check(Some(Step::Remove(3)));
     // Without a quorum, the replacement has to wait.
     emptied().dead(2, 1).check(None);
     let mut gone = emptied().retired(3);
-    gone.sight.voters.remove(&3);
-    gone.sight.members.remove(&3);
-    let there = Member { raft_addr: place(3).raft_addr, api_url: place(4).api_url };
+    gone.view.voters.remove(&3);
+    gone.view.members.remove(&3);
+    let there = Member { raft_addr: address(3).raft_addr, api_url: address(4).api_url };
     gone.check(Some(Step::AddLearner(4, there)));
 }
 
 #[test]
-fn a_member_that_moved_is_looked_for_at_its_new_address() {
+fn address_change_is_propagated() {
     let moved = case(&[1, 2, 3], &[]).change(2, |member| member.raft_addr = "new:1".into());
-    moved.check(Some(Step::Move(2, Member { raft_addr: "new:1".to_owned(), ..place(2) })));
+    moved.check(Some(Step::Move(2, Member { raft_addr: "new:1".to_owned(), ..address(2) })));
 }
 
 #[test]
-fn the_dead_are_retired_only_where_the_rest_is_safe_and_large_enough() {
+fn dead_voters_are_retired_only_if_safe() {
     case(&[1, 2, 3, 4, 5], &[]).dead(5, 60).check(Some(Step::Retire(5)));
     case(&[1, 2, 3, 4, 5], &[]).dead(5, 59).check(None);
     case(&[1, 2, 3, 4], &[]).dead(4, 60).check(Some(Step::Retire(4)));
@@ -194,13 +195,13 @@ fn the_dead_are_retired_only_where_the_rest_is_safe_and_large_enough() {
     // With two of five dead, removal keeps a quorum. With three dead, it does not.
     case(&[1, 2, 3, 4, 5], &[]).dead(4, 60).dead(5, 60).check(Some(Step::Retire(4)));
     case(&[1, 2, 3, 4, 5], &[]).dead(3, 60).dead(4, 60).dead(5, 60).check(None);
-    let never = Rules { remove_dead_after: None, ..rules() };
+    let never = AutopilotSettings { remove_dead_after: None, ..rules() };
     let dead = case(&[1, 2, 3, 4, 5], &[]).dead(5, 6000);
-    assert_eq!(next(&dead.record, &dead.sight, &never), None);
+    assert_eq!(next(&dead.record, &dead.view, &never), None);
 }
 
 #[test]
-fn how_many_may_fail() {
+fn computes_failure_tolerance() {
     let set = |ids: &[u64]| ids.iter().copied().collect::<BTreeSet<u64>>();
     for (voters, live, expected) in [
         (&[1][..], &[1][..], Some(0)),
@@ -212,15 +213,15 @@ fn how_many_may_fail() {
         (&[1, 2, 3, 4], &[1, 2, 3, 4], Some(1)),
         (&[1, 2, 3, 4, 5], &[1, 2, 3, 4, 5, 6], Some(2)),
     ] {
-        assert_eq!(tolerates(&set(voters), &set(live)), expected, "{voters:?} {live:?}");
+        assert_eq!(failure_tolerance(&set(voters), &set(live)), expected, "{voters:?} {live:?}");
     }
 }
 
 #[test]
-fn a_refusal_says_why_and_what_to_do() {
+fn refusal_gives_reason_and_remedy() {
     let set = |ids: &[u64]| ids.iter().copied().collect::<BTreeSet<u64>>();
     let text = |voters: &[u64], live: &[u64], node| {
-        removal(&set(voters), &set(live), node).map_err(|refused| refused.0).err()
+        check_removal(&set(voters), &set(live), node).map_err(|refused| refused.0).err()
     };
     assert_eq!(text(&[1, 2, 3], &[1, 2, 3], 3), None);
     assert_eq!(text(&[1, 2, 3], &[1, 2], 3), None);
@@ -240,11 +241,11 @@ fn a_refusal_says_why_and_what_to_do() {
 #[test]
 fn leadership_moves_only_to_a_stable_voter_in_the_preferred_zone() {
     let step = |mut case: Case, preferred: &[u64]| {
-        case.sight.preferred_leaders = preferred.iter().copied().collect();
-        next(&case.record, &case.sight, &rules())
+        case.view.preferred_leaders = preferred.iter().copied().collect();
+        next(&case.record, &case.view, &rules())
     };
     let three = || case(&[1, 2, 3], &[]);
-    let restarted = Health { healthy_for: Some(SECOND), silent_for: None, lag: Some(0) };
+    let restarted = Health { healthy_for: Some(SECOND), unreachable_for: None, lag: Some(0) };
     assert_eq!(step(three(), &[3]), Some(Step::HandOver(3)));
     assert_eq!(step(three().dead(2, 1), &[2, 3]), Some(Step::HandOver(3)));
     assert_eq!(step(three(), &[]), None);

@@ -6,11 +6,11 @@ use super::*;
 /// `hmac`, `zlib`.
 ///
 /// Passphrase `correct horse battery`, salt 00 to 0f, chunks of 8 bytes: `12345678`, `abcdefgh`, `xyz`.
-const OF_PASSPHRASE: &str = "54455353424b55500101000102030405060708090a0b0c0d0e0f400000000200000001000000080000007e82b9ba\
+const PASSPHRASE_VECTOR: &str = "54455353424b55500101000102030405060708090a0b0c0d0e0f400000000200000001000000080000007e82b9ba\
     b731157842ab3f65c265d3f73c6359d8d885b33c7968317a9b2b0d9a3732b53499592c9bd7cd8413a7f1b289ae7efa2057ccc4b32c7781fca325474\
     a38aaf9b5e96082dbc7a7ef73b24863897faafef87d041f05374057ad50becadb624bc1ce6da53a";
 /// Generated the same way: key 07 repeated, salt 10 to 1f, 4-byte chunks (`1234` and an empty one).
-const OF_KEY: &str = "54455353424b55500102101112131415161718191a1b1c1d1e1f00000000000000000000000004000000d34486418531a9a4\
+const KEY_VECTOR: &str = "54455353424b55500102101112131415161718191a1b1c1d1e1f00000000000000000000000004000000d34486418531a9a4\
     8f63b3c92f1a808ca90d43d2befc091d33f3e115e1c1860aecbceb6e365047f553611336428416353659efd1f913e0eabeac6e20d957f3d053e071ae6\
     ff4f6ee";
 
@@ -34,43 +34,43 @@ fn read(bytes: &[u8], secret: &BackupSecret) -> Result<Vec<u8>, String> {
     Ok(content)
 }
 
-fn written(content: &[u8], secret: &BackupSecret) -> Vec<u8> {
+fn encrypt(content: &[u8], secret: &BackupSecret) -> Vec<u8> {
     let mut sealer = Sealer::begin(Vec::new(), secret).unwrap();
     sealer.write_all(content).unwrap();
     sealer.finish().unwrap()
 }
 
 #[test]
-fn files_of_an_independent_program_are_read() {
+fn reads_independently_generated_files() {
     assert_eq!(
-        read(&unhex(OF_PASSPHRASE), &passphrase("correct horse battery")).unwrap(),
+        read(&unhex(PASSPHRASE_VECTOR), &passphrase("correct horse battery")).unwrap(),
         b"12345678abcdefghxyz"
     );
-    assert_eq!(read(&unhex(OF_KEY), &key(7)).unwrap(), b"1234");
+    assert_eq!(read(&unhex(KEY_VECTOR), &key(7)).unwrap(), b"1234");
 }
 
 #[test]
-fn what_was_written_is_read_whatever_its_length() {
+fn round_trips_any_length() {
     let chunk = usize::try_from(CHUNK).unwrap();
     for length in [0, 1, chunk - 1, chunk, chunk + 1, 2 * chunk, 3 * chunk + 5] {
         let content: Vec<u8> = (0..length).map(|at| u8::try_from(at % 251).unwrap()).collect();
-        let file = written(&content, &key(9));
+        let file = encrypt(&content, &key(9));
         assert_eq!(read(&file, &key(9)).unwrap(), content, "{length}");
         assert!(!file.windows(16).any(|window| content.windows(16).next() == Some(window)), "{length}");
     }
 }
 
 #[test]
-fn two_files_of_the_same_content_have_nothing_in_common() {
-    let (first, second) = (written(b"the same content", &key(9)), written(b"the same content", &key(9)));
-    assert_ne!(first[HEAD_AND_MAC..], second[HEAD_AND_MAC..]);
+fn same_content_encrypts_differently() {
+    let (first, second) = (encrypt(b"the same content", &key(9)), encrypt(b"the same content", &key(9)));
+    assert_ne!(first[HEADER_AND_MAC_LEN..], second[HEADER_AND_MAC_LEN..]);
 }
 
 #[test]
 fn a_passphrase_is_stretched_and_must_not_be_short() {
     let error = Sealer::begin(Vec::new(), &passphrase("elf letters")).unwrap_err();
-    assert!(matches!(error, ContainerError::Weak), "{error}");
-    let file = written(b"content", &passphrase("zwölf zeichen"));
+    assert!(matches!(error, ContainerError::WeakPassphrase), "{error}");
+    let file = encrypt(b"content", &passphrase("zwölf zeichen"));
     let costs: Vec<u32> =
         file[26..38].chunks(4).map(|four| u32::from_le_bytes(four.try_into().unwrap())).collect();
     assert_eq!(costs, [65_536, 3, 4], "RFC 9106 section 4");
@@ -78,39 +78,39 @@ fn a_passphrase_is_stretched_and_must_not_be_short() {
 }
 
 #[track_caller]
-fn refused(bytes: &[u8], secret: &BackupSecret, text: &str) {
+fn assert_rejected(bytes: &[u8], secret: &BackupSecret, text: &str) {
     assert_eq!(read(bytes, secret).unwrap_err(), text);
 }
 
 #[test]
-fn each_mistake_has_its_own_text() {
-    let file = unhex(OF_PASSPHRASE);
+fn each_failure_has_a_distinct_message() {
+    let file = unhex(PASSPHRASE_VECTOR);
     let right = passphrase("correct horse battery");
-    refused(&file, &passphrase("correct horse batterz"), "wrong passphrase");
-    refused(&unhex(OF_KEY), &key(8), "wrong backup key");
-    refused(&file, &key(7), "the file is encrypted with passphrase, but backup key was given");
-    refused(&file[..60], &right, "this is not a Tessera backup");
-    refused(b"", &right, "this is not a Tessera backup");
+    assert_rejected(&file, &passphrase("correct horse batterz"), "wrong passphrase");
+    assert_rejected(&unhex(KEY_VECTOR), &key(8), "wrong backup key");
+    assert_rejected(&file, &key(7), "the file is encrypted with passphrase, but backup key was given");
+    assert_rejected(&file[..60], &right, "this is not a Tessera backup");
+    assert_rejected(b"", &right, "this is not a Tessera backup");
     let mut other = file.clone();
     other[0] = b'X';
-    refused(&other, &right, "this is not a Tessera backup");
+    assert_rejected(&other, &right, "this is not a Tessera backup");
     // Truncate at the 24-byte chunk boundaries, and inside the second chunk.
-    refused(&file[..HEAD_AND_MAC + 48], &right, "the file is truncated");
-    refused(&file[..HEAD_AND_MAC], &right, "the file is truncated");
-    refused(&file[..HEAD_AND_MAC + 45], &right, "the end of the file is corrupt or truncated");
+    assert_rejected(&file[..HEADER_AND_MAC_LEN + 48], &right, "the file is truncated");
+    assert_rejected(&file[..HEADER_AND_MAC_LEN], &right, "the file is truncated");
+    assert_rejected(&file[..HEADER_AND_MAC_LEN + 45], &right, "the end of the file is corrupt or truncated");
     let flipped = |at: usize| {
         let mut bytes = file.clone();
         bytes[at] ^= 1;
         bytes
     };
-    refused(&flipped(HEAD_AND_MAC + 30), &right, "chunk 1 of the file is corrupt");
-    refused(&flipped(file.len() - 1), &right, "the end of the file is corrupt or truncated");
-    refused(&flipped(12), &right, "the file header is corrupt");
+    assert_rejected(&flipped(HEADER_AND_MAC_LEN + 30), &right, "chunk 1 of the file is corrupt");
+    assert_rejected(&flipped(file.len() - 1), &right, "the end of the file is corrupt or truncated");
+    assert_rejected(&flipped(12), &right, "the file header is corrupt");
 }
 
 #[test]
-fn every_changed_byte_is_noticed() {
-    for (file, secret) in [(unhex(OF_KEY), key(7)), (written(b"content", &key(7)), key(7))] {
+fn detects_any_modified_byte() {
+    for (file, secret) in [(unhex(KEY_VECTOR), key(7)), (encrypt(b"content", &key(7)), key(7))] {
         for at in 0..file.len() {
             let mut changed = file.clone();
             changed[at] ^= 0x10;
@@ -126,25 +126,25 @@ fn every_changed_byte_is_noticed() {
 }
 
 #[test]
-fn chunks_that_change_places_are_noticed() {
-    let file = unhex(OF_PASSPHRASE);
+fn detects_reordered_chunks() {
+    let file = unhex(PASSPHRASE_VECTOR);
     let right = passphrase("correct horse battery");
-    let mut exchanged = file[..HEAD_AND_MAC].to_vec();
-    exchanged.extend_from_slice(&file[HEAD_AND_MAC + 24..HEAD_AND_MAC + 48]);
-    exchanged.extend_from_slice(&file[HEAD_AND_MAC..HEAD_AND_MAC + 24]);
-    exchanged.extend_from_slice(&file[HEAD_AND_MAC + 48..]);
-    refused(&exchanged, &right, "chunk 0 of the file is corrupt");
-    let mut doubled = file[..HEAD_AND_MAC + 24].to_vec();
-    doubled.extend_from_slice(&file[HEAD_AND_MAC..]);
-    refused(&doubled, &right, "chunk 1 of the file is corrupt");
+    let mut exchanged = file[..HEADER_AND_MAC_LEN].to_vec();
+    exchanged.extend_from_slice(&file[HEADER_AND_MAC_LEN + 24..HEADER_AND_MAC_LEN + 48]);
+    exchanged.extend_from_slice(&file[HEADER_AND_MAC_LEN..HEADER_AND_MAC_LEN + 24]);
+    exchanged.extend_from_slice(&file[HEADER_AND_MAC_LEN + 48..]);
+    assert_rejected(&exchanged, &right, "chunk 0 of the file is corrupt");
+    let mut doubled = file[..HEADER_AND_MAC_LEN + 24].to_vec();
+    doubled.extend_from_slice(&file[HEADER_AND_MAC_LEN..]);
+    assert_rejected(&doubled, &right, "chunk 1 of the file is corrupt");
 }
 
 /// An untrusted file must not exhaust the reader's resources.
 #[test]
-fn a_head_that_demands_too_much_is_refused() {
-    let head = |memory_kib, passes, lanes, chunk| {
-        let cost = Cost { memory_kib, passes, lanes };
-        let mut bytes = Head { source: PASSPHRASE, salt: [0; 16], cost, chunk }.encode();
+fn rejects_excessive_cost_parameters() {
+    let head = |memory_kib, passes, queues, chunk| {
+        let cost = Cost { memory_kib, passes, lanes: queues };
+        let mut bytes = Header { source: PASSPHRASE, salt: [0; 16], cost, chunk }.encode();
         bytes.extend_from_slice(&[0; 32]);
         bytes
     };
@@ -156,7 +156,7 @@ fn a_head_that_demands_too_much_is_refused() {
         head(64, 1, 1, 0),
         head(64, 1, 1, CHUNK_MAX + 1),
     ] {
-        refused(&bytes, &right, "the file header is corrupt");
+        assert_rejected(&bytes, &right, "the file header is corrupt");
     }
-    refused(&head(64, 1, 1, 64), &right, "wrong passphrase");
+    assert_rejected(&head(64, 1, 1, 64), &right, "wrong passphrase");
 }

@@ -14,26 +14,26 @@ use openraft::{OptionalSend, Raft, Snapshot};
 use tokio::time::sleep;
 use tonic::Status;
 
-use crate::election::{Heard, Voters, would_vote};
+use crate::election::{ElectionTimers, VoteTransport, would_vote};
 use crate::health::Health;
 use crate::lock::locked;
 use crate::log_store::LogReader;
-use crate::transport::hold_back;
+use crate::transport::withhold_membership;
 use crate::type_config::{LogId, NodeId, NodeInfo, TypeConfig, Vote};
 
 const DELAY_MS: Range<u64> = 1..10;
 
 /// The components of a node that handle RPCs.
 #[derive(Clone)]
-pub(super) struct Running {
+pub(super) struct RunningNode {
     pub(super) raft: Raft<TypeConfig>,
-    pub(super) heard: Arc<Heard>,
+    pub(super) timers: Arc<ElectionTimers>,
     pub(super) health: Arc<Health>,
 }
 
 pub(super) struct Network {
     random: Mutex<u64>,
-    nodes: Mutex<BTreeMap<NodeId, Running>>,
+    nodes: Mutex<BTreeMap<NodeId, RunningNode>>,
     cuts: Mutex<BTreeSet<(NodeId, NodeId)>>,
 }
 
@@ -49,15 +49,15 @@ impl Network {
         Duration::from_millis(range.start + (*state >> 32) % (range.end - range.start))
     }
 
-    pub(super) fn attach(&self, id: NodeId, node: Running) {
+    pub(super) fn attach(&self, id: NodeId, node: RunningNode) {
         locked(&self.nodes).insert(id, node);
     }
 
-    pub(super) fn detach(&self, id: NodeId) -> Option<Running> {
+    pub(super) fn detach(&self, id: NodeId) -> Option<RunningNode> {
         locked(&self.nodes).remove(&id)
     }
 
-    pub(super) fn running(&self, id: NodeId) -> Option<Running> {
+    pub(super) fn running(&self, id: NodeId) -> Option<RunningNode> {
         locked(&self.nodes).get(&id).cloned()
     }
 
@@ -66,7 +66,7 @@ impl Network {
     }
 
     /// Cuts both directions between `some` and the rest of `all`.
-    pub(super) fn separate(&self, some: &BTreeSet<NodeId>, all: &[NodeId]) {
+    pub(super) fn partition(&self, some: &BTreeSet<NodeId>, all: &[NodeId]) {
         for other in all.iter().filter(|id| !some.contains(id)) {
             locked(&self.cuts).extend(some.iter().flat_map(|one| [(*one, *other), (*other, *one)]));
         }
@@ -77,7 +77,7 @@ impl Network {
     }
 
     /// Delivers one message and returns the receiving node.
-    async fn carry(&self, from: NodeId, to: NodeId) -> Result<Running, Status> {
+    async fn deliver(&self, from: NodeId, to: NodeId) -> Result<RunningNode, Status> {
         sleep(self.millis(DELAY_MS)).await;
         let is_open = !locked(&self.cuts).contains(&(from, to)) && self.running(from).is_some();
         self.running(to).filter(|_| is_open).ok_or_else(|| Status::unavailable("message dropped"))
@@ -102,12 +102,12 @@ impl Endpoint {
         &self,
         rpc: AppendEntriesRequest<TypeConfig>,
     ) -> Result<AppendEntriesResponse<NodeId>, Status> {
-        let member = self.network.carry(self.node, self.target).await?;
+        let member = self.network.deliver(self.node, self.target).await?;
         let reply = member.raft.append_entries(rpc).await.map_err(|error| stopped(&error))?;
         if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
-            member.heard.leader();
+            member.timers.record_leader_contact();
         }
-        self.network.carry(self.target, self.node).await.map(|_| reply)
+        self.network.deliver(self.target, self.node).await.map(|_| reply)
     }
 }
 
@@ -115,11 +115,11 @@ fn stopped(error: &RaftError<NodeId>) -> Status {
     Status::unavailable(error.to_string())
 }
 
-impl Voters for Endpoint {
+impl VoteTransport for Endpoint {
     async fn pre_vote(&self, target: NodeId, _: &str, last: Option<LogId>) -> Result<bool, Status> {
-        let voter = self.network.carry(self.node, target).await?;
-        let granted = would_vote(&voter.raft, &voter.heard, &voter.health, last);
-        self.network.carry(target, self.node).await.map(|_| granted)
+        let voter = self.network.deliver(self.node, target).await?;
+        let granted = would_vote(&voter.raft, &voter.timers, &voter.health, last);
+        self.network.deliver(target, self.node).await.map(|_| granted)
     }
 
     async fn vote(
@@ -128,12 +128,12 @@ impl Voters for Endpoint {
         _: &str,
         request: &VoteRequest<NodeId>,
     ) -> Result<VoteResponse<NodeId>, Status> {
-        let voter = self.network.carry(self.node, target).await?;
+        let voter = self.network.deliver(self.node, target).await?;
         let reply = voter.raft.vote(request.clone()).await.map_err(|error| stopped(&error))?;
         if reply.vote_granted {
-            voter.heard.voted();
+            voter.timers.record_vote();
         }
-        self.network.carry(target, self.node).await.map(|_| reply)
+        self.network.deliver(target, self.node).await.map(|_| reply)
     }
 }
 
@@ -153,10 +153,10 @@ impl RaftNetwork<TypeConfig> for Endpoint {
         mut rpc: AppendEntriesRequest<TypeConfig>,
         _: RPCOption,
     ) -> Result<AppendEntriesResponse<NodeId>, RpcError> {
-        if let Some(later) = self.log.vote_after(rpc.vote) {
+        if let Some(later) = self.log.higher_vote(rpc.vote) {
             return Ok(AppendEntriesResponse::HigherVote(later));
         }
-        let partial = hold_back(&self.log, self.target, &mut rpc);
+        let partial = withhold_membership(&self.log, self.target, &mut rpc);
         let reply = self.append(rpc).await.map_err(|lost| Unreachable::new(&lost))?;
         Ok(partial.filter(|_| reply == AppendEntriesResponse::Success).unwrap_or(reply))
     }
@@ -166,7 +166,7 @@ impl RaftNetwork<TypeConfig> for Endpoint {
         rpc: VoteRequest<NodeId>,
         _: RPCOption,
     ) -> Result<VoteResponse<NodeId>, RpcError> {
-        Ok(Voters::vote(self, self.target, "", &rpc).await.map_err(|lost| Unreachable::new(&lost))?)
+        Ok(VoteTransport::vote(self, self.target, "", &rpc).await.map_err(|lost| Unreachable::new(&lost))?)
     }
 
     async fn full_snapshot(

@@ -51,10 +51,10 @@ fn open(dir: &Path) -> History {
     History::open(&dir.join("history")).unwrap()
 }
 
-fn filled(dir: &Path) -> History {
+fn populated_history(dir: &Path) -> History {
     let history = open(dir);
     history.append(rows(1..ROWS + 1)).unwrap();
-    history.settle().unwrap();
+    history.drain().unwrap();
     history
 }
 
@@ -63,15 +63,17 @@ fn like(column: Column, pattern: &str) -> Condition {
 }
 
 /// Returns the numbers of the matching audit rows, starting at `first`.
-fn expected(first: u64, wanted: impl Fn(u64, &AuditRowV1) -> bool) -> Vec<u64> {
-    (first..=ROWS).filter(|number| !number.is_multiple_of(50) && wanted(*number, &audit(*number))).collect()
+fn expected(first: u64, predicate: impl Fn(u64, &AuditRowV1) -> bool) -> Vec<u64> {
+    (first..=ROWS)
+        .filter(|number| !number.is_multiple_of(50) && predicate(*number, &audit(*number)))
+        .collect()
 }
 
 /// Checks a set of searches against a full scan.
 #[track_caller]
 fn check(history: &History, first: u64) {
-    type Wanted = fn(u64, &AuditRowV1) -> bool;
-    let cases: [(Vec<Condition>, bool, Wanted); 8] = [
+    type Predicate = fn(u64, &AuditRowV1) -> bool;
+    let cases: [(Vec<Condition>, bool, Predicate); 8] = [
         (vec![], false, |_, _| true),
         (vec![like(Column::User, "USER7")], false, |number, _| number % 40 == 7),
         (vec![like(Column::User, "user1%"), like(Column::Action, "admin/%")], false, |_, row| {
@@ -88,9 +90,9 @@ fn check(history: &History, first: u64) {
         }),
         (vec![like(Column::LogLevel, "WARN")], false, |_, _| false),
     ];
-    for (conditions, any, wanted) in cases {
+    for (conditions, any, predicate) in cases {
         let query = Query { conditions, any, ..Query::default() };
-        let numbers = expected(first, wanted);
+        let numbers = expected(first, predicate);
         let total = u64::try_from(numbers.len()).unwrap();
         let found = history.reader().search(&query, ROWS).unwrap();
         assert_eq!(found, SearchResult { total, numbers: numbers.clone() }, "{:?}", query.conditions);
@@ -101,13 +103,13 @@ fn check(history: &History, first: u64) {
 }
 
 #[test]
-fn searches_find_what_a_look_at_every_row_finds() {
+fn search_matches_full_scan() {
     let dir = tempfile::tempdir().unwrap();
-    let history = filled(dir.path());
+    let history = populated_history(dir.path());
     check(&history, 1);
     // Simulate log replay.
     history.append(rows(200..ROWS + 1)).unwrap();
-    history.settle().unwrap();
+    history.drain().unwrap();
     check(&history, 1);
     let reports = Query { kind: RowKind::Report, ..Query::default() };
     assert_eq!(
@@ -115,14 +117,14 @@ fn searches_find_what_a_look_at_every_row_finds() {
         SearchResult { total: 2, numbers: vec![50, 100] }
     );
     let written = audit(10).at..audit(13).at;
-    let found = history.reader().search(&Query { written, ..Query::default() }, ROWS).unwrap();
+    let found = history.reader().search(&Query { time_range: written, ..Query::default() }, ROWS).unwrap();
     assert_eq!(found.numbers, [10, 11, 12]);
 }
 
 #[test]
-fn a_filter_holds_besides_the_conditions() {
+fn filter_combines_with_conditions() {
     let dir = tempfile::tempdir().unwrap();
-    let history = filled(dir.path());
+    let history = populated_history(dir.path());
     let is = |column, pattern| Filter::Is(like(column, pattern));
     // The conditions below restrict this to user1 and user3.
     let filter = Filter::All(vec![
@@ -138,9 +140,9 @@ fn a_filter_holds_besides_the_conditions() {
 }
 
 #[test]
-fn rows_are_sorted_by_a_text() {
+fn sorts_by_text_column() {
     let dir = tempfile::tempdir().unwrap();
-    let history = filled(dir.path());
+    let history = populated_history(dir.path());
     let mut all = expected(1, |_, _| true);
     all.sort_by_key(|number| (audit(*number).user, *number));
     for (skip, take) in [(0, 10), (120, 7), (0, u64::MAX), (1000, 5)] {
@@ -157,9 +159,9 @@ fn rows_are_sorted_by_a_text() {
 }
 
 #[test]
-fn the_index_follows_the_retention_and_survives_damage() {
+fn index_respects_retention_and_survives_corruption() {
     let dir = tempfile::tempdir().unwrap();
-    let history = filled(dir.path());
+    let history = populated_history(dir.path());
     check(&history, 1);
     let hash = history.reader().hash(230).unwrap().unwrap();
     history.trim(HistoryHead { number: 230, hash }).unwrap();

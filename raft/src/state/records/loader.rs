@@ -7,7 +7,7 @@ use std::ops::Range;
 use tessera_core::record::{IndexKey, Key, Record};
 use tessera_core::txn::Revision;
 
-use super::{Records, ordered, ordered_index};
+use super::{Records, encode_index_key, encode_key};
 use crate::codec::reader::Reader;
 use crate::codec::{self, CodecError};
 use crate::pages::MapBuilder;
@@ -48,7 +48,7 @@ impl RecordLoader {
     }
 
     fn insert(&mut self, key: Key, record: &Record, slot: &[u8]) {
-        let key_bytes = ordered(&key);
+        let key_bytes = encode_key(&key);
         for index in record.indexes(&key) {
             self.buffer.clear();
             index.write_ordered(&mut self.buffer);
@@ -64,7 +64,7 @@ impl RecordLoader {
 
     pub(crate) fn add_index(&mut self, index: &IndexKey, revision: Revision) -> Result<(), CodecError> {
         self.sort_members();
-        let (prefix, mut count) = (ordered_index(index), 0_u64);
+        let (prefix, mut count) = (encode_index_key(index), 0_u64);
         self.records.each_member(&prefix, |_| count += 1);
         if count > 0 {
             self.buffer.clear();
@@ -92,6 +92,6 @@ impl RecordLoader {
 
     pub(in crate::state) fn finish(mut self) -> Records {
         self.sort_members();
-        Records { slots: self.slots.finish(), heads: self.heads.finish(), ..self.records }
+        Records { slots: self.slots.finish(), index_meta: self.heads.finish(), ..self.records }
     }
 }

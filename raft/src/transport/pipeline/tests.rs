@@ -41,7 +41,7 @@ impl Fixture {
             sent = Some(requests.into_inner());
             UnboundedReceiverStream::new(answered)
         };
-        let pipeline = Pipeline::start(None, Sent::now(&request(6, 1, 0)), open, |_, _| ());
+        let pipeline = Pipeline::start(None, SentRequest::now(&request(6, 1, 0)), open, |_, _| ());
         let all = Pipelines::default();
         all.add(2, &pipeline);
         Self { pipeline, all, sent: sent.unwrap(), replies }
@@ -56,39 +56,39 @@ impl Fixture {
         std::iter::from_fn(|| self.sent.try_recv().ok()).collect()
     }
 
-    fn ahead(&self, request: &proto::AppendRequest) {
+    fn send_ahead(&self, request: &proto::AppendRequest) {
         self.all.send_ahead(request, |_, request| request);
     }
 
     fn append(&mut self, request: proto::AppendRequest) -> Outcome {
         match self.pipeline.append(request, false).now_or_never() {
-            None => Outcome::Waits,
-            Some(None) => Outcome::NeedsCall,
-            Some(Some(Confirmed::All)) => Outcome::All,
-            Some(Some(Confirmed::UpTo(last))) => Outcome::UpTo(last.unwrap().index),
+            None => Outcome::Pending,
+            Some(None) => Outcome::NeedsUnaryRpc,
+            Some(Some(Ack::All)) => Outcome::All,
+            Some(Some(Ack::UpTo(last))) => Outcome::UpTo(last.unwrap().index),
         }
     }
 }
 
 #[derive(Debug, PartialEq)]
 enum Outcome {
-    Waits,
-    NeedsCall,
+    Pending,
+    NeedsUnaryRpc,
     All,
     UpTo(u64),
 }
 
 #[tokio::test(start_paused = true)]
-async fn entries_are_sent_once_without_waiting_and_confirmed_one_reply_at_a_time() {
+async fn entries_are_sent_once_and_acked_in_order() {
     let mut member = Fixture::new();
-    member.ahead(&request(7, 1, 7));
-    member.ahead(&request(8, 1, 7));
-    assert_eq!(member.append(request(7, 4, 7)), Outcome::Waits);
-    assert_eq!(member.append(request(7, 4, 7)), Outcome::Waits);
+    member.send_ahead(&request(7, 1, 7));
+    member.send_ahead(&request(8, 1, 7));
+    assert_eq!(member.append(request(7, 4, 7)), Outcome::Pending);
+    assert_eq!(member.append(request(7, 4, 7)), Outcome::Pending);
     assert_eq!(member.sent(), [request(7, 1, 7), request(8, 1, 7), request(9, 2, 7)]);
     member.reply(Success).await;
     assert_eq!(member.append(request(7, 4, 7)), Outcome::UpTo(8));
-    assert_eq!(member.append(request(8, 3, 7)), Outcome::Waits);
+    assert_eq!(member.append(request(8, 3, 7)), Outcome::Pending);
     member.reply(Success).await;
     member.reply(Success).await;
     assert_eq!(member.append(request(8, 2, 7)), Outcome::All);
@@ -96,20 +96,20 @@ async fn entries_are_sent_once_without_waiting_and_confirmed_one_reply_at_a_time
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_reply_to_a_heartbeat_confirms_no_later_entry() {
+async fn heartbeat_response_does_not_ack_later_entries() {
     let mut member = Fixture::new();
-    advance(RECENT).await;
+    advance(COMMIT_NOTICE_WINDOW).await;
     assert_eq!(member.append(request(7, 0, 7)), Outcome::All);
-    member.ahead(&request(7, 1, 7));
+    member.send_ahead(&request(7, 1, 7));
     assert_eq!(member.sent(), [request(7, 0, 7), request(7, 1, 7)]);
     member.reply(Success).await;
-    assert_eq!(member.append(request(7, 1, 7)), Outcome::Waits);
+    assert_eq!(member.append(request(7, 1, 7)), Outcome::Pending);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_commit_is_announced_once_and_left_to_the_next_entry_if_one_follows() {
+async fn commit_update_is_sent_once_or_piggybacked() {
     let mut member = Fixture::new();
-    assert_eq!(member.pipeline.append(request(7, 0, 7), true).await, Some(Confirmed::All));
+    assert_eq!(member.pipeline.append(request(7, 0, 7), true).await, Some(Ack::All));
     assert_eq!(member.sent(), []);
     member.append(request(7, 0, 7));
     member.append(request(7, 0, 7));
@@ -120,30 +120,30 @@ async fn a_commit_is_announced_once_and_left_to_the_next_entry_if_one_follows() 
 async fn any_reply_but_success_ends_the_pipeline() {
     for result in [Conflict, HigherVote] {
         let mut member = Fixture::new();
-        member.ahead(&request(7, 1, 7));
+        member.send_ahead(&request(7, 1, 7));
         member.reply(result).await;
-        assert_eq!(member.append(request(7, 1, 7)), Outcome::NeedsCall);
-        assert_eq!(member.append(request(7, 0, 7)), Outcome::NeedsCall);
+        assert_eq!(member.append(request(7, 1, 7)), Outcome::NeedsUnaryRpc);
+        assert_eq!(member.append(request(7, 0, 7)), Outcome::NeedsUnaryRpc);
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_gap_or_another_vote_is_not_sent() {
+async fn request_with_gap_or_different_vote_is_not_sent() {
     let mut member = Fixture::new();
     let other_vote = proto::AppendRequest { vote: Some(proto::VoteValue::default()), ..request(7, 1, 7) };
     for rejected in [request(8, 1, 7), other_vote] {
-        member.ahead(&rejected);
-        assert_eq!(member.append(rejected), Outcome::NeedsCall);
+        member.send_ahead(&rejected);
+        assert_eq!(member.append(rejected), Outcome::NeedsUnaryRpc);
     }
     assert_eq!(member.sent(), []);
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_unresponsive_member_is_sent_a_limited_number_of_requests_and_bytes() {
+async fn in_flight_requests_and_bytes_are_bounded() {
     let mut member = Fixture::new();
     for previous in 7..1000 {
-        member.ahead(&request(previous, 1, 7));
-        advance(RECENT).await;
+        member.send_ahead(&request(previous, 1, 7));
+        advance(COMMIT_NOTICE_WINDOW).await;
         member.append(request(7, 0, 7));
     }
     assert_eq!(member.sent().len(), WINDOW);
@@ -152,7 +152,7 @@ async fn an_unresponsive_member_is_sent_a_limited_number_of_requests_and_bytes()
     for previous in 7..20 {
         let mut large = request(previous, 1, 7);
         large.entries[0].payload = Some(proto::entry::Payload::Batch(vec![0; READ_BUDGET / 2].into()));
-        member.ahead(&large);
+        member.send_ahead(&large);
     }
     assert_eq!(member.sent().len(), 2);
 }

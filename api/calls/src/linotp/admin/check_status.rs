@@ -8,7 +8,7 @@ use tessera_api_http::describe::{Doc, ParamType, SERIAL, TRANSACTION, USER, opti
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::calendar::DateTime;
-use tessera_core::decide::tokens::challenges::{ChallengeView, Challenged, CheckStatus};
+use tessera_core::decide::tokens::challenges::{ChallengeView, CheckStatus, TokenChallenges};
 
 use super::show::{Cell, token_members};
 
@@ -67,21 +67,21 @@ pub(crate) async fn check_status(call: Call) -> Result<Reply, Failure> {
         transaction: params.owned("transactionid").or_else(|| params.transaction().map(str::to_owned)),
         serial: params.owned("serial"),
         user: call.user(),
-        closed: params.is_set("open"),
+        include_closed: params.is_set("open"),
     };
     let found = call.run(request).await.map_err(Failure::with_id_0)?;
     let members = found.into_iter().map(|one| (one.token.serial.to_string(), status(one)));
     Ok(reply::value(Values { values: Members(members.collect()) }))
 }
 
-fn status(one: Challenged) -> Status {
-    let challenges = one.challenges.iter().map(|view| (view.transaction_id.to_string(), challenge(view)));
+fn status(entry: TokenChallenges) -> Status {
+    let challenges = entry.challenges.iter().map(|view| (view.transaction_id.to_string(), challenge(view)));
     Status {
         challenges: Members(challenges.collect()),
         tokeninfo: TokenInfo {
-            token_type: one.token.token_type,
-            info: one.token.info.object(),
-            token: Members(token_members(one.token)),
+            token_type: entry.token.token_type,
+            info: entry.token.info.object(),
+            token: Members(token_members(entry.token)),
         },
     }
 }

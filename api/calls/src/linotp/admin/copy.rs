@@ -4,10 +4,10 @@ use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Doc, Param, ParamType, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::decide::tokens::copy::{CopyPin, CopyUser, FromTo};
+use tessera_core::decide::tokens::copy::{CopyParams, CopyPin, CopyUser};
 
-fn from_to(call: &Call) -> FromTo {
-    FromTo { from: call.params.owned("from"), to: call.params.owned("to") }
+fn from_to(call: &Call) -> CopyParams {
+    CopyParams { from: call.params.owned("from"), to: call.params.owned("to") }
 }
 
 const FROM_TO: &[Param] = &[
@@ -24,8 +24,7 @@ pub(crate) async fn copy_token_pin(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const COPY_TOKEN_USER: Doc =
-    Doc::new("Copies the owner and realms from one token to another.", &[value::<bool>()])
-        .takes(&[FROM_TO]);
+    Doc::new("Copies the owner and realms from one token to another.", &[value::<bool>()]).takes(&[FROM_TO]);
 
 pub(crate) async fn copy_token_user(call: Call) -> Result<Reply, Failure> {
     call.run(CopyUser(from_to(&call))).await?;

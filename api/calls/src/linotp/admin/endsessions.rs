@@ -6,7 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Doc, USER, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::decide::tokens::revocation::user::{EndSessions, Ended};
+use tessera_core::decide::tokens::revocation::user::{EndSessions, SignOutSummary};
 
 #[derive(Serialize, JsonSchema)]
 struct EndedSessions {
@@ -23,6 +23,7 @@ pub(crate) const END_SESSIONS: Doc = Doc::new("Ends all sessions of a user or an
     .takes(&[USER]);
 
 pub(crate) async fn end_sessions(call: Call) -> Result<Reply, Failure> {
-    let Ended { sessions, links, administrator } = call.run(EndSessions { user: call.user() }).await?;
+    let SignOutSummary { sessions, links, administrator } =
+        call.run(EndSessions { user: call.user() }).await?;
     Ok(reply::value(EndedSessions { sessions, links, administrator }))
 }

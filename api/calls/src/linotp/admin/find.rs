@@ -7,7 +7,7 @@ use tessera_api_http::describe::{Doc, ONE_SERIAL, ParamType, optional, required,
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::calendar::DateTime;
-use tessera_core::decide::tokens::find::{OtpMoment, OtpOwner, SerialByOtp, TotpLookup};
+use tessera_core::decide::tokens::find::{OtpOwner, OtpTimeStep, SerialByOtp, TotpLookup};
 use tessera_core::decision::Refusal;
 use tessera_core::serial::{CheckSerialFree, SerialProposal};
 use tessera_core::time::UnixMillis;
@@ -59,14 +59,16 @@ struct Proposal<'a> {
     new_serial: &'a str,
 }
 
-pub(crate) const CHECK_SERIAL: Doc =
-    Doc::new("Checks whether a serial number is available and suggests one that is.", &[value::<Proposal<'_>>()])
-        .takes(&[ONE_SERIAL]);
+pub(crate) const CHECK_SERIAL: Doc = Doc::new(
+    "Checks whether a serial number is available and suggests one that is.",
+    &[value::<Proposal<'_>>()],
+)
+.takes(&[ONE_SERIAL]);
 
 pub(crate) async fn check_serial(call: Call) -> Result<Reply, Failure> {
-    let wanted = call.params.filled("serial").ok_or(Refusal::MissingParameter("serial"))?;
+    let requested = call.params.non_empty("serial").ok_or(Refusal::MissingParameter("serial"))?;
     let SerialProposal { unique, new_serial } =
-        call.run(CheckSerialFree { serial: wanted.to_owned() }).await?;
+        call.run(CheckSerialFree { serial: requested.to_owned() }).await?;
     Ok(reply::value(Proposal { unique, new_serial: new_serial.as_str() }))
 }
 
@@ -80,14 +82,17 @@ struct TotpMatch<'a> {
     span: u64,
 }
 
-pub(crate) const TOTP_LOOKUP: Doc =
-    Doc::new("Finds the time at which a TOTP token generates an OTP.", &[value_with::<bool, TotpMatch<'_>>()]).takes(&[
-        ONE_SERIAL,
-        &[
-            required("otp", ParamType::Secret, "the OTP"),
-            optional("window", ParamType::Text, "how far to look back and ahead (default: `24h`)"),
-        ],
-    ]);
+pub(crate) const TOTP_LOOKUP: Doc = Doc::new(
+    "Finds the time at which a TOTP token generates an OTP.",
+    &[value_with::<bool, TotpMatch<'_>>()],
+)
+.takes(&[
+    ONE_SERIAL,
+    &[
+        required("otp", ParamType::Secret, "the OTP"),
+        optional("window", ParamType::Text, "how far to look back and ahead (default: `24h`)"),
+    ],
+]);
 
 /// Error replies use `id` 0.
 pub(crate) async fn totp_lookup(mut call: Call) -> Result<Reply, Failure> {
@@ -98,7 +103,7 @@ pub(crate) async fn totp_lookup(mut call: Call) -> Result<Reply, Failure> {
         window: call.params.owned("window"),
     };
     let found = call.run(request).await.map_err(Failure::with_id_0)?;
-    let Some(OtpMoment { serial, counter, seconds, span }) = found else { return Ok(reply::value(false)) };
+    let Some(OtpTimeStep { serial, counter, seconds, span }) = found else { return Ok(reply::value(false)) };
     let detail = TotpMatch {
         serial: serial.as_str(),
         // Echoes the past OTP that the caller sent.

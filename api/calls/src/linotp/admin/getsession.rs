@@ -11,7 +11,7 @@ use tessera_api_http::reply::Reply;
 use zeroize::Zeroizing;
 
 use super::Message;
-use super::login::{refused, sign_in, welcome};
+use super::login::{login_rejected, sign_in, start_session};
 
 pub(crate) const GETSESSION: Doc = Doc::new(
     "Starts an administrator session using HTTP Basic authentication.",
@@ -22,19 +22,19 @@ pub(crate) const GETSESSION: Doc = Doc::new(
 
 pub(crate) async fn getsession(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("admin/login");
-    let sent = basic(&call.headers).unwrap_or_default();
+    let sent = basic_credentials(&call.headers).unwrap_or_default();
     let admitted = match str::from_utf8(&sent).ok().and_then(|text| text.split_once(':')) {
         Some((login, password)) => sign_in(&call, login, password.into(), None).await?,
         None => Err("HTTP Basic authentication is required: linotpadm.py --authtype=Basic"),
     };
     let challenge = HeaderValue::from_static("Basic realm=\"LinOTP2 admin area\"");
     Ok(match admitted {
-        Ok(admitted) => welcome(&call, &admitted, true),
-        Err(why) => refused(why).header(WWW_AUTHENTICATE, challenge),
+        Ok(admitted) => start_session(&call, &admitted, true),
+        Err(why) => login_rejected(why).header(WWW_AUTHENTICATE, challenge),
     })
 }
 
-fn basic(headers: &HeaderMap) -> Option<Zeroizing<Vec<u8>>> {
+fn basic_credentials(headers: &HeaderMap) -> Option<Zeroizing<Vec<u8>>> {
     let (scheme, encoded) = headers.get(AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
     BASE64
         .decode(encoded.trim().as_bytes())

@@ -4,17 +4,17 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{
-    Anything, Content, Doc, ONE_SERIAL, Param, ParamType, QR, USER, optional, required, value, value_with,
+    AnyJson, Content, Doc, ONE_SERIAL, Param, ParamType, QR, USER, optional, required, value, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
-use tessera_api_http::reply::{self, Members, QrForm, Reply, image_tag, qr_reply, svg_uri};
-use tessera_api_ops::enroll::{read, texts};
-use tessera_core::decide::tokens::enroll::Enrolled;
-use tessera_core::decide::tokens::first_code::FirstCode;
+use tessera_api_http::reply::{self, Members, QrFormat, Reply, image_tag, qr_reply, svg_uri};
+use tessera_api_ops::enroll::{detail_pairs, read};
+use tessera_core::decide::tokens::enroll::EnrolledToken;
+use tessera_core::decide::tokens::verify_enrollment::VerifyEnrollment;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
-use tessera_core::token::init::Shown;
+use tessera_core::token::init::EnrollmentDetail;
 
 /// Widths of the seed and URL QR codes, in pixels.
 const SEED_WIDTH: u32 = 200;
@@ -50,7 +50,7 @@ enum Member<'a> {
     Text(&'a str),
     Code(QrImage),
     Pairing(Pairing<'a>),
-    Json(Anything),
+    Json(AnyJson),
 }
 
 /// Phone pairing data. As in LinOTP, `order` is a number here.
@@ -114,11 +114,7 @@ const BY_TYPE: &[Param] = &[
     optional("yubico.tokenid", ParamType::Text, "`yubico`: the first 12 characters of an OTP"),
     optional("phone", ParamType::Text, "`sms` and `voice`: phone number to send OTPs to"),
     optional("email_address", ParamType::Text, "`email`: address to send OTPs to"),
-    optional(
-        "attestationResponse",
-        ParamType::Text,
-        "`fido2`, second step: the browser's response as JSON",
-    ),
+    optional("attestationResponse", ParamType::Text, "`fido2`, second step: the browser's response as JSON"),
     optional("phase", ParamType::OneOf(&["registration1", "registration2"]), "`u2f`: the step"),
     optional("appid", ParamType::Text, "`u2f`: application ID; overrides the policy"),
     optional(
@@ -130,12 +126,12 @@ const BY_TYPE: &[Param] = &[
 ];
 
 const UPSTREAM: &[Param] = &[
+    optional("remote.server", ParamType::Text, "`remote`: one or more URLs of the validation server"),
     optional(
-        "remote.server",
+        "remote.path",
         ParamType::Text,
-        "`remote`: one or more URLs of the validation server",
+        "`remote`: path to append to the URL; defaults to the request path",
     ),
-    optional("remote.path", ParamType::Text, "`remote`: path to append to the URL; defaults to the request path"),
     optional("remote.serial", ParamType::Text, "`remote`: serial number on the remote server"),
     optional(
         "remote.user",
@@ -160,31 +156,31 @@ pub(crate) const INIT: Doc = Doc::new(
 
 pub(crate) async fn init(mut call: Call) -> Result<Reply, Failure> {
     let request = read(&mut call)?;
-    let form = ReplyForm::read(&call.params)?;
+    let form = ReplyFormat::read(&call.params)?;
     Ok(form.reply(&call.run(request).await?))
 }
 
 /// Options for returning the reply as a QR code.
-pub(crate) struct ReplyForm {
-    qr: Option<QrForm>,
+pub(crate) struct ReplyFormat {
+    qr: Option<QrFormat>,
     width: Option<u32>,
     alt: Option<String>,
 }
 
-impl ReplyForm {
+impl ReplyFormat {
     pub(crate) fn read(params: &Params) -> Result<Self, Refusal> {
         // An empty `qr` also enables the QR code here.
         Ok(Self {
-            qr: params.text("qr").map(QrForm::parse),
+            qr: params.text("qr").map(QrFormat::parse),
             width: params.number("width")?,
             alt: params.owned("alt"),
         })
     }
 
-    pub(crate) fn reply(&self, enrolled: &Enrolled) -> Reply {
+    pub(crate) fn reply(&self, enrolled: &EnrolledToken) -> Reply {
         match (self.qr, url_of(enrolled)) {
             (Some(form), Some(url)) => {
-                qr_reply(form, url.expose(), self.width, self.alt.as_deref(), &texts(enrolled))
+                qr_reply(form, url.expose(), self.width, self.alt.as_deref(), &detail_pairs(enrolled))
             }
             _ => json(enrolled),
         }
@@ -198,11 +194,11 @@ pub(crate) const VERIFY: Doc =
 
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let otp = call.params.take_secret("otp").ok_or(Refusal::MissingParameter("otp"))?;
-    Ok(reply::value(call.run(FirstCode { serial: call.params.owned("serial"), otp }).await?))
+    Ok(reply::value(call.run(VerifyEnrollment { serial: call.params.owned("serial"), otp }).await?))
 }
 
-pub(crate) fn json(enrolled: &Enrolled) -> Reply {
-    let url = enrolled.otpauth_url.as_ref().map(|url| code("OTPAuth Url", url));
+pub(crate) fn json(enrolled: &EnrolledToken) -> Reply {
+    let url = enrolled.otpauth_url.as_ref().map(|url| qr_image("OTPAuth Url", url));
     let detail = Detail {
         serial: enrolled.serial.as_str(),
         otpkey: enrolled.seed_text.as_ref().map(seed),
@@ -215,33 +211,33 @@ pub(crate) fn json(enrolled: &Enrolled) -> Reply {
     reply::success(true, 1, Some(detail))
 }
 
-fn member(shown: &Shown) -> Member<'_> {
-    match shown {
-        Shown::Text(text) => Member::Text(text.expose()),
+fn member(detail: &EnrollmentDetail) -> Member<'_> {
+    match detail {
+        EnrollmentDetail::Text(text) => Member::Text(text.expose()),
         // Only `ocra2` rollouts return this.
-        Shown::Code(url) => Member::Code(code("URL for OCRA2 token", url)),
-        Shown::Pairing(order, description, text) => Member::Pairing(Pairing {
+        EnrollmentDetail::Code(url) => Member::Code(qr_image("URL for OCRA2 token", url)),
+        EnrollmentDetail::Pairing(order, description, text) => Member::Pairing(Pairing {
             order: *order,
             description,
             value: text,
             img: image_tag(text, Some(URL_WIDTH), None),
             svg: svg_uri(text),
         }),
-        Shown::Json(text) => Member::Json(serde_json::from_str(text).unwrap_or_default()),
+        EnrollmentDetail::Json(text) => Member::Json(serde_json::from_str(text).unwrap_or_default()),
     }
 }
 
-fn code(description: &'static str, url: &SecretText) -> QrImage {
+fn qr_image(description: &'static str, url: &SecretText) -> QrImage {
     let img = image_tag(url.expose(), Some(URL_WIDTH), None);
     QrImage { order: "0", description, value: url.expose().to_owned(), img, svg: svg_uri(url.expose()) }
 }
 
 /// Returns the URL to encode in a `qr` reply.
-pub(crate) fn url_of(enrolled: &Enrolled) -> Option<&SecretText> {
+pub(crate) fn url_of(enrolled: &EnrolledToken) -> Option<&SecretText> {
     let code = enrolled.detail.iter().find_map(|(name, shown)| match shown {
-        Shown::Code(url) => Some(url),
-        Shown::Text(url) => Some(url).filter(|_| *name == "pairing_url"),
-        Shown::Json(_) | Shown::Pairing(..) => None,
+        EnrollmentDetail::Code(url) => Some(url),
+        EnrollmentDetail::Text(url) => Some(url).filter(|_| *name == "pairing_url"),
+        EnrollmentDetail::Json(_) | EnrollmentDetail::Pairing(..) => None,
     });
     enrolled.otpauth_url.as_ref().or(code)
 }
@@ -263,19 +259,19 @@ mod tests {
     use serde_json::Value;
     use tessera_api_http::params::BodyKind;
     use tessera_api_http::params::decode;
-    use tessera_api_ops::enroll::generate;
+    use tessera_api_ops::enroll::parse_genkey;
     use tessera_core::user::Serial;
 
     use super::*;
 
-    fn body(enrolled: &Enrolled) -> Value {
+    fn body(enrolled: &EnrolledToken) -> Value {
         serde_json::from_slice(&json(enrolled).body).unwrap()
     }
 
     #[test]
     fn seed_and_url_are_shown_with_images() {
         let url = "otpauth://hotp/LinOTP:A1?secret=GEZDGNBVGY3TQOJQ&counter=0&issuer=LinOTP";
-        let value = body(&Enrolled {
+        let value = body(&EnrolledToken {
             serial: Serial::from("A1"),
             seed_text: Some("seed://3132".into()),
             otpauth_url: Some(url.into()),
@@ -301,7 +297,7 @@ mod tests {
 
     #[test]
     fn a_token_without_seed_shows_its_serial_only() {
-        let value = body(&Enrolled {
+        let value = body(&EnrolledToken {
             serial: Serial::from("S"),
             seed_text: None,
             otpauth_url: None,
@@ -311,13 +307,16 @@ mod tests {
     }
 
     #[test]
-    fn roll_out_shows_texts_and_a_code() {
+    fn rollout_returns_strings_and_qr_code() {
         let url = "lseqr://init?sh=00&os=OCRA-1%3AHOTP-SHA256-6%3AC-QA64&se=S";
-        let value = body(&Enrolled {
+        let value = body(&EnrolledToken {
             serial: Serial::from("S"),
             seed_text: None,
             otpauth_url: None,
-            detail: vec![("sharedsecret", Shown::Text("00".into())), ("ocraurl", Shown::Code(url.into()))],
+            detail: vec![
+                ("sharedsecret", EnrollmentDetail::Text("00".into())),
+                ("ocraurl", EnrollmentDetail::Code(url.into())),
+            ],
         });
         assert_eq!(
             value["detail"],
@@ -329,8 +328,8 @@ mod tests {
 
     #[test]
     fn genkey_is_0_or_1() {
-        let wish = |query: &str| generate(&decode(Some(query), BodyKind::None, b"").unwrap());
-        assert_eq!((wish(""), wish("genkey=0"), wish("genkey=1")), (Ok(false), Ok(false), Ok(true)));
-        assert!(wish("genkey=2").is_err() && wish("genkey=true").is_err());
+        let parse = |query: &str| parse_genkey(&decode(Some(query), BodyKind::None, b"").unwrap());
+        assert_eq!((parse(""), parse("genkey=0"), parse("genkey=1")), (Ok(false), Ok(false), Ok(true)));
+        assert!(parse("genkey=2").is_err() && parse("genkey=true").is_err());
     }
 }

@@ -28,17 +28,17 @@ pub(crate) const INVITE: Doc = Doc::new("Creates a token for a user and a one-ti
             optional("send", ParamType::Flag, "whether the link is sent by email (default: true)"),
         ],
     ])
-    .others("as for `/admin/init`; serial and seed are always generated");
+    .extra_params("as for `/admin/init`; serial and seed are always generated");
 
 pub(crate) async fn invite(mut call: Call) -> Result<Reply, Failure> {
     let request =
-        Invite { token: enroll::read(&mut call)?, sends: call.params.flag("send")?.unwrap_or(true) };
-    let made = call.run(request).await?;
-    let (serial, link) = (made.serial.as_str(), made.link.expose());
+        Invite { token: enroll::read(&mut call)?, send_email: call.params.flag("send")?.unwrap_or(true) };
+    let invitation = call.run(request).await?;
+    let (serial, link) = (invitation.serial.as_str(), invitation.link.expose());
     Ok(reply::value(Invited {
         serial,
         link,
-        expires: timestamp(made.expires_at),
-        sent_to: made.sent_to.as_deref(),
+        expires: timestamp(invitation.expires_at),
+        sent_to: invitation.sent_to.as_deref(),
     }))
 }

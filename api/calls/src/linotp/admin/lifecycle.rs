@@ -6,17 +6,17 @@ use tessera_api_http::describe::{
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, NO_DETAIL, Reply};
-use tessera_core::decide::rights::selection::{Count, Missing};
+use tessera_core::decide::rights::selection::{ChangeCount, NoMatch};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
 
 use super::Message;
 
 /// Replies with the token count, plus a reason if it is 0.
-fn counted(count: Count) -> Reply {
+fn count_reply(count: ChangeCount) -> Reply {
     let detail = count.missing.map(|missing| {
         Message::new(match missing {
-            Missing::Serial(serial) => format!("No token with serial {serial}"),
-            Missing::User(user) => format!("No tokens for this user: {user}"),
+            NoMatch::Serial(serial) => format!("No token with serial {serial}"),
+            NoMatch::User(user) => format!("No tokens for this user: {user}"),
         })
     });
     reply::success(count.tokens, 1, detail)
@@ -31,7 +31,7 @@ pub(crate) const REMOVE: Doc = Doc::new("Removes tokens.", &[COUNT])
 
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
     let request = Remove { serials: call.params.list("serial"), user: call.user() };
-    Ok(counted(call.run(request).await?))
+    Ok(count_reply(call.run(request).await?))
 }
 
 pub(crate) const ENABLE: Doc = Doc::new("Enables tokens.", &[COUNT]).takes(&[SERIAL, USER]);
@@ -48,7 +48,7 @@ pub(crate) async fn disable(call: Call) -> Result<Reply, Failure> {
 
 async fn set_active(call: Call, active: bool) -> Result<Reply, Failure> {
     let counts = call.run_selected(move |selection| SetActive { selection, active }).await?;
-    Ok(counted(Count::sum(counts)))
+    Ok(count_reply(ChangeCount::sum(counts)))
 }
 
 pub(crate) const ASSIGN: Doc = Doc::new("Assigns tokens to a user.", &[value::<bool>()])
@@ -72,10 +72,9 @@ pub(crate) async fn unassign(mut call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(true))
 }
 
-pub(crate) const RESET: Doc =
-    Doc::new("Resets token fail counters.", &[COUNT]).takes(&[SERIAL, USER]);
+pub(crate) const RESET: Doc = Doc::new("Resets token fail counters.", &[COUNT]).takes(&[SERIAL, USER]);
 
 pub(crate) async fn reset(call: Call) -> Result<Reply, Failure> {
     let counts = call.run_selected(|selection| Reset { selection }).await?;
-    Ok(counted(Count::sum(counts)))
+    Ok(count_reply(ChangeCount::sum(counts)))
 }

@@ -9,15 +9,15 @@ use tessera_api_http::error::{self, Failure};
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::token_import::{
-    Form, Import, ImportOptions, ParsedFile, ReadError, Summary, open, options, preview, stream_progress,
-    text,
+    Import, ImportOptions, ImportReplyFormat, ParsedFile, ReadError, Summary, decode_file, options,
+    parse_file, preview, stream_progress,
 };
-use tessera_core::decide::rejected::Rejected;
+use tessera_core::decide::rejected::RejectedRequest;
 use tessera_core::decision::Refusal;
 use tessera_core::import::ImportError;
 use tessera_core::import::format::Format;
 use tessera_core::secret::SecretText;
-use tessera_node::{ImportJob, ImportStopped};
+use tessera_node::{ImportJob, ImportJobError};
 
 pub(crate) const LOADTOKENS: Doc = Doc::new(
     "Imports a token file.",
@@ -43,8 +43,16 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
         "whether owners are given as usernames or as `username@domain` (default: `as-written`)",
     ),
     optional("encoding", ParamType::Text, "encoding of a non-Unicode file, such as `windows-1252`"),
-    optional("aladdin_hashlib", ParamType::OneOf(&["auto", "sha1", "sha256"]), "hash function of `aladdin-xml`"),
-    optional("pskc_type", ParamType::OneOf(&["plain", "key", "password"]), "how the `pskc` file is encrypted"),
+    optional(
+        "aladdin_hashlib",
+        ParamType::OneOf(&["auto", "sha1", "sha256"]),
+        "hash function of `aladdin-xml`",
+    ),
+    optional(
+        "pskc_type",
+        ParamType::OneOf(&["plain", "key", "password"]),
+        "how the `pskc` file is encrypted",
+    ),
     optional("pskc_password", ParamType::Secret, "password for the `pskc` file"),
     optional("pskc_preshared", ParamType::Secret, "pre-shared key for the `pskc` file, in hex"),
     optional("pskc_checkserial", ParamType::Text, "if present, checksums of serial numbers are verified"),
@@ -57,23 +65,23 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     let (content, form) = file(&mut call.params)?;
     let (options, text) = match read(&mut call.params, content, &form) {
         Ok(read) => read,
-        Err(ReadError::Plain(refusal)) => return Err(refusal.into()),
-        Err(ReadError::InForm(problem)) => return refuse(&call, &form, problem).await,
+        Err(ReadError::Json(refusal)) => return Err(refusal.into()),
+        Err(ReadError::Formatted(problem)) => return refuse(&call, &form, problem).await,
     };
     let (strict, dry_run) = (call.params.flag("strict")?.unwrap_or(true), call.params.is_set("dryrun"));
-    let opened = match open(&call.shared.node, options, text).await {
+    let opened = match parse_file(&call.shared.node, options, text).await {
         Ok(opened) => opened,
         Err(problem) => return refuse(&call, &form, problem.to_string()).await,
     };
     if strict && let Some(problem) = first_problem(&call, &opened.job, &opened.failed).await? {
         return refuse(&call, &form, problem).await;
     }
-    if matches!(form, Form::Lines) {
+    if matches!(form, ImportReplyFormat::Lines) {
         return Ok(stream_progress(&call, opened, dry_run, permit));
     }
     let ParsedFile { job, failed, .. } = opened;
-    let first = if dry_run { preview::first_of(&job.rows) } else { Vec::new() };
-    let mut summary = Summary { first, failed, ..Summary::default() };
+    let first = if dry_run { preview::first_rows(&job.rows) } else { Vec::new() };
+    let mut summary = Summary { preview: first, failed, ..Summary::default() };
     let import = Import { node: call.shared.node.clone(), job, dry_run, caller: call.caller.clone(), permit };
     // Spawn a task so that the import continues if the client disconnects.
     let running = tokio::spawn(async move {
@@ -83,8 +91,8 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     let Ok((summary, end)) = running.await else { return Ok(Reply::unavailable()) };
     match end {
         Ok(()) => Ok(summary.reply(&form, dry_run)),
-        Err(ImportStopped::Refused(refusal)) => refuse(&call, &form, in_form(refusal)?).await,
-        Err(ImportStopped::Run(problem)) => Ok(error::run_error(&problem)),
+        Err(ImportJobError::Refused(refusal)) => refuse(&call, &form, refusal_message(refusal)?).await,
+        Err(ImportJobError::Run(problem)) => Ok(error::run_error(&problem)),
     }
 }
 
@@ -99,13 +107,13 @@ async fn first_problem(
     }
     match call.shared.node.first_failure(job, &call.caller).await {
         Ok(found) => Ok(found.map(|problem| problem.to_string())),
-        Err(ImportStopped::Refused(refusal)) => in_form(refusal).map(Some),
-        Err(ImportStopped::Run(problem)) => Err(problem.into()),
+        Err(ImportJobError::Refused(refusal)) => refusal_message(refusal).map(Some),
+        Err(ImportJobError::Run(problem)) => Err(problem.into()),
     }
 }
 
 /// Returns the message to send in the request's reply format. As in LinOTP, policy denials are always sent as JSON.
-fn in_form(refusal: Refusal) -> Result<String, Failure> {
+fn refusal_message(refusal: Refusal) -> Result<String, Failure> {
     if let Refusal::NotAllowed(problem) = refusal {
         return Err(Refusal::Other(problem).into());
     }
@@ -113,26 +121,26 @@ fn in_form(refusal: Refusal) -> Result<String, Failure> {
 }
 
 /// Audits the rejection and renders it in the request's reply format.
-async fn refuse(call: &Call, form: &Form, problem: String) -> Result<Reply, Failure> {
-    match call.run(Rejected::new(Refusal::Other(problem.clone()))).await {
+async fn refuse(call: &Call, form: &ImportReplyFormat, problem: String) -> Result<Reply, Failure> {
+    match call.run(RejectedRequest::new(Refusal::Other(problem.clone()))).await {
         Err(Failure::Run(error)) => Ok(error::run_error(&error)),
-        Ok(_) | Err(Failure::Unread(_) | Failure::Refused { .. } | Failure::Status { .. }) => {
+        Ok(_) | Err(Failure::Unaudited(_) | Failure::Refused { .. } | Failure::Status { .. }) => {
             Ok(form.failure(&problem))
         }
     }
 }
 
 /// Returns the file content and the reply format.
-fn file(params: &mut Params) -> Result<(Vec<u8>, Form), Refusal> {
+fn file(params: &mut Params) -> Result<(Vec<u8>, ImportReplyFormat), Refusal> {
     let lines = params.text("report") == Some("lines");
     let (content, form) = match params.take_file("file") {
-        Some((name, content)) => (content, Form::Xml(name)),
+        Some((name, content)) => (content, ImportReplyFormat::Xml(name)),
         None => match params.take_secret("file") {
-            Some(text) => (text.expose().as_bytes().to_vec(), Form::Json),
+            Some(text) => (text.expose().as_bytes().to_vec(), ImportReplyFormat::Json),
             None => return Err(nothing_to_load()),
         },
     };
-    Ok((content, if lines { Form::Lines } else { form }))
+    Ok((content, if lines { ImportReplyFormat::Lines } else { form }))
 }
 
 fn nothing_to_load() -> Refusal {
@@ -142,19 +150,21 @@ fn nothing_to_load() -> Refusal {
 fn read(
     params: &mut Params,
     content: Vec<u8>,
-    form: &Form,
+    form: &ImportReplyFormat,
 ) -> Result<(ImportOptions, SecretText), ReadError> {
-    let kind = params.filled("type").ok_or_else(|| ReadError::Plain(nothing_to_load()))?.to_owned();
+    let kind = params.non_empty("type").ok_or_else(|| ReadError::Json(nothing_to_load()))?.to_owned();
     let format = Format::find(&kind).ok_or_else(|| {
         let known = Format::ALL.map(Format::name).join(", ");
-        ReadError::InForm(format!("Unknown file type: {kind}. Supported types: {known}"))
+        ReadError::Formatted(format!("Unknown file type: {kind}. Supported types: {known}"))
     })?;
     let options = options(params, format)?;
     if content.is_empty() {
         return Err(match form {
-            Form::Xml(_) | Form::Lines => ReadError::InForm(nothing_to_load().to_string()),
-            Form::Json => ReadError::Plain(nothing_to_load()),
+            ImportReplyFormat::Xml(_) | ImportReplyFormat::Lines => {
+                ReadError::Formatted(nothing_to_load().to_string())
+            }
+            ImportReplyFormat::Json => ReadError::Json(nothing_to_load()),
         });
     }
-    Ok((options, text(params, content)?))
+    Ok((options, decode_file(params, content)?))
 }

@@ -6,8 +6,8 @@ use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Doc, ParamType, optional, required, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, ReplyOutcome};
-use tessera_core::decide::admins::session::{AdminLogin, Admitted};
-use tessera_core::decide::login::second_factor::{SecondFactor, SecondStep};
+use tessera_core::decide::admins::session::{AdminLogin, AuthenticatedAdmin};
+use tessera_core::decide::login::second_factor::{SecondFactor, SecondFactorResult};
 use tessera_core::secret::SecretText;
 
 use super::Message;
@@ -27,8 +27,8 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     let password = call.params.take_secret("password").unwrap_or_default();
     let second = call.params.take_secret("otp").map(|otp| (otp, call.params.owned("transactionid")));
     Ok(match sign_in(&call, call.params.text("username").unwrap_or_default(), password, second).await? {
-        Ok(admitted) => welcome(&call, &admitted, false),
-        Err(why) => refused(why),
+        Ok(admitted) => start_session(&call, &admitted, false),
+        Err(why) => login_rejected(why),
     })
 }
 
@@ -38,11 +38,11 @@ pub(crate) async fn sign_in(
     login: &str,
     password: SecretText,
     second: Option<(SecretText, Option<String>)>,
-) -> Result<Result<Admitted, &'static str>, Failure> {
+) -> Result<Result<AuthenticatedAdmin, &'static str>, Failure> {
     let admitted = match call.run(AdminLogin { login: login.to_owned(), password }).await {
         Ok(Some(admitted)) => admitted,
         // Unknown, ambiguous and wrong logins get the same reply.
-        Ok(None) | Err(Failure::Refused { .. }) => return Ok(Err(BAD)),
+        Ok(None) | Err(Failure::Refused { .. }) => return Ok(Err(BAD_CREDENTIALS)),
         Err(other) => return Err(other),
     };
     let (otp, transaction) = second.unzip();
@@ -52,23 +52,23 @@ pub(crate) async fn sign_in(
         transaction: transaction.flatten(),
     };
     Ok(match call.run(request).await? {
-        SecondStep::NotNeeded | SecondStep::Right => Ok(admitted),
-        SecondStep::Wrong => Err(BAD),
-        SecondStep::Needed { .. } => Err(NEEDS_OTP),
+        SecondFactorResult::NotNeeded | SecondFactorResult::Accepted => Ok(admitted),
+        SecondFactorResult::Rejected => Err(BAD_CREDENTIALS),
+        SecondFactorResult::Needed { .. } => Err(NEEDS_OTP),
     })
 }
 
-const BAD: &str = "Bad username or password";
+const BAD_CREDENTIALS: &str = "Bad username or password";
 /// Clients match on this string to prompt for the OTP.
 const NEEDS_OTP: &str = "The OTP of your token is needed, too: parameter otp";
 
-pub(super) fn refused(why: &str) -> Reply {
+pub(super) fn login_rejected(why: &str) -> Reply {
     reply::success(false, 1, Some(Message::new(why)))
         .status(StatusCode::UNAUTHORIZED)
-        .ending(ReplyOutcome::Rejected)
+        .outcome(ReplyOutcome::Rejected)
 }
 
-pub(super) fn welcome(call: &Call, admitted: &Admitted, is_legacy: bool) -> Reply {
+pub(super) fn start_session(call: &Call, admitted: &AuthenticatedAdmin, is_legacy: bool) -> Reply {
     let shared = &call.shared;
     let (state, now) = (shared.node.store().view(), shared.node.store().now());
     match session::begin(&*state, &shared.node.keyring(), admitted, now, shared.settings.lifetime()) {

@@ -6,7 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Doc, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::decide::admins::session::Revoke;
+use tessera_core::decide::admins::session::RevokeSession;
 
 use super::Message;
 
@@ -16,7 +16,7 @@ pub(crate) async fn logout(mut call: Call) -> Result<Reply, Failure> {
     let reply = reply::success(true, 1, Some(Message::new("Logout successful")));
     // An API key has no session.
     let Some(Session { claims, names, .. }) = call.session.take() else { return Ok(reply) };
-    let expires_at = claims.last_end(call.shared.node.store().now(), call.shared.settings.lifetime());
-    call.run(Revoke { jti: claims.jti, expires_at }).await?;
+    let expires_at = claims.latest_expiry(call.shared.node.store().now(), call.shared.settings.lifetime());
+    call.run(RevokeSession { jti: claims.jti, expires_at }).await?;
     Ok(cookie::clear(reply, &names))
 }

@@ -22,8 +22,8 @@ struct Value<'a> {
     disable: u8,
 }
 
-pub(crate) const LOSTTOKEN: Doc = Doc::new("Issues a temporary replacement for a lost token.", &[value::<Value<'_>>()])
-    .takes(&[
+pub(crate) const LOSTTOKEN: Doc =
+    Doc::new("Issues a temporary replacement for a lost token.", &[value::<Value<'_>>()]).takes(&[
         ONE_SERIAL,
         &[
             optional("type", ParamType::OneOf(&["password", "email", "sms"]), "replacement token type"),

@@ -6,7 +6,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::tokens::lifecycle::SetPin;
-use tessera_core::decide::tokens::set::{Change, Set};
+use tessera_core::decide::tokens::set::{SetProperties, TokenProperty};
 use tessera_core::decision::Refusal;
 use tessera_core::token::init::CardPins;
 
@@ -39,7 +39,8 @@ pub(crate) const SET: Doc = Doc::new("Changes properties of tokens.", &[value::<
 pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
     let changes = changes(&call.params)?;
-    let parts = call.run_selected(move |selection| Set { selection, changes: changes.clone() }).await?;
+    let parts =
+        call.run_selected(move |selection| SetProperties { selection, changes: changes.clone() }).await?;
     let mut members: Vec<(String, u32)> = Vec::new();
     for (name, tokens) in parts.into_iter().flatten() {
         let name = format!("set {name}");
@@ -51,8 +52,8 @@ pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(Members(members)))
 }
 
-fn changes(params: &Params) -> Result<Vec<Change>, Refusal> {
-    let parsed = params.iter().map(|(name, text)| Change::parse(name, text));
+fn changes(params: &Params) -> Result<Vec<TokenProperty>, Refusal> {
+    let parsed = params.iter().map(|(name, text)| TokenProperty::parse(name, text));
     Ok(parsed.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
 }
 
@@ -84,9 +85,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn known_names_in_any_case_become_changes() {
+    fn parameter_names_are_case_insensitive() {
         let params = decode(Some("OTPLEN=8&serial=A1&maxfailcount=3&x=y"), BodyKind::None, b"").unwrap();
         let changes = changes(&params.lowercased()).unwrap();
-        assert_eq!(changes, [Change::OtpLen(8), Change::MaxFailCount(3)]);
+        assert_eq!(changes, [TokenProperty::OtpLen(8), TokenProperty::MaxFailCount(3)]);
     }
 }

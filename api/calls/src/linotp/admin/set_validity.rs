@@ -6,30 +6,28 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::tokens::set_validity::SetValidity;
 
-use crate::linotp::system::config::everything;
+use crate::linotp::system::config::param_map;
 
-pub(crate) const SET_VALIDITY: Doc = Doc::new(
-    "Limits when and how often tokens can be used.",
-    &[value::<Vec<String>>()],
-)
-.notes("Names are case-insensitive. `unlimited` removes a limit; unknown serial numbers are skipped.")
-.takes(&[&[
-    required("tokens", ParamType::List, "serial numbers"),
-    optional("countAuthMax", ParamType::Text, "maximum number of logins"),
-    optional("countAuthSuccessMax", ParamType::Text, "maximum number of successful logins"),
-    optional(
-        "validityPeriodStart",
-        ParamType::Text,
-        "start of the validity period, as a Unix timestamp",
-    ),
-    optional("validityPeriodEnd", ParamType::Text, "end of the validity period, as a Unix timestamp"),
-]]);
+pub(crate) const SET_VALIDITY: Doc =
+    Doc::new("Limits when and how often tokens can be used.", &[value::<Vec<String>>()])
+        .notes("Names are case-insensitive. `unlimited` removes a limit; unknown serial numbers are skipped.")
+        .takes(&[&[
+            required("tokens", ParamType::List, "serial numbers"),
+            optional("countAuthMax", ParamType::Text, "maximum number of logins"),
+            optional("countAuthSuccessMax", ParamType::Text, "maximum number of successful logins"),
+            optional(
+                "validityPeriodStart",
+                ParamType::Text,
+                "start of the validity period, as a Unix timestamp",
+            ),
+            optional("validityPeriodEnd", ParamType::Text, "end of the validity period, as a Unix timestamp"),
+        ]]);
 
 /// The reply is the list of serials as sent; errors have `id` 0.
 pub(crate) async fn set_validity(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
     let serials = call.params.list("tokens");
-    let parameters = everything(&call.params);
+    let parameters = param_map(&call.params);
     call.run(SetValidity { serials: serials.clone(), parameters }).await.map_err(Failure::with_id_0)?;
     Ok(reply::value(serials))
 }

@@ -10,8 +10,8 @@ use tessera_api_http::describe::{Content, Doc, ParamType, USER, optional, value}
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::date::http_date;
-use tessera_api_http::reply::{self, Each, Members, Reply, apostrophes_doubled, token_table};
-use tessera_core::decide::tokens::show::{Show, TokenPage, TokenRow};
+use tessera_api_http::reply::{self, LazyList, Members, Reply, escape_token_cell, token_table};
+use tessera_core::decide::tokens::show::{ShowTokens, TokenPage, TokenRow};
 
 use crate::linotp::token_rows::TokenRows;
 use crate::linotp::token_rows::list_tokens;
@@ -53,24 +53,24 @@ impl JsonSchema for Cell {
 
 impl Cell {
     /// Formats the value like LinOTP's CSV export: `True`, `['realm']`.
-    fn printed(self) -> String {
+    fn into_csv(self) -> String {
         match self {
-            Self::Text(text) => apostrophes_doubled(&text),
+            Self::Text(text) => escape_token_cell(&text),
             Self::Number(number) => number.to_string(),
             Self::Flag(flag) => if flag { "True" } else { "False" }.to_owned(),
             Self::List(list) => {
                 let quoted: Vec<String> =
-                    list.iter().map(|item| format!("'{}'", apostrophes_doubled(item))).collect();
+                    list.iter().map(|item| format!("'{}'", escape_token_cell(item))).collect();
                 format!("[{}]", quoted.join(", "))
             }
-            Self::Object(object) => apostrophes_doubled(&serde_json::Value::Object(object).to_string()),
+            Self::Object(object) => escape_token_cell(&serde_json::Value::Object(object).to_string()),
         }
     }
 }
 
 #[derive(Serialize, JsonSchema)]
 struct Listing {
-    data: Each<Members<Cell>>,
+    data: LazyList<Members<Cell>>,
     resultset: ResultSet,
 }
 
@@ -87,12 +87,12 @@ pub(crate) const SHOW: Doc =
         USER,
         &[
             optional("serial", ParamType::Text, "serial number, `*` is a wildcard"),
+            optional("viewrealm", ParamType::Text, "filter by realm: comma-separated names or a pattern"),
             optional(
-                "viewrealm",
+                "filter",
                 ParamType::Text,
-                "filter by realm: comma-separated names or a pattern",
+                "text to find in the description, serial number, type or owner",
             ),
-            optional("filter", ParamType::Text, "text to find in the description, serial number, type or owner"),
             optional(
                 "sortby",
                 ParamType::OneOf(&[
@@ -132,9 +132,9 @@ pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     Ok(if csv { table(page) } else { listing(page, structured) })
 }
 
-fn read(call: &Call) -> Show {
+fn read(call: &Call) -> ShowTokens {
     let params = &call.params;
-    Show {
+    ShowTokens {
         serial: params.owned("serial"),
         user: call.user(),
         view_realm: params.owned("viewrealm"),
@@ -144,7 +144,7 @@ fn read(call: &Call) -> Show {
         page: params.text("page").map(str::to_owned),
         page_size: params.owned("pagesize"),
         user_fields: user_fields(params),
-        ..Show::default()
+        ..ShowTokens::default()
     }
 }
 
@@ -157,19 +157,19 @@ fn listing(page: TokenPage<TokenRows>, structured: bool) -> Reply {
     let resultset =
         ResultSet { pages: page.pages, pagesize: page.page_size, tokens: page.tokens, page: page.page };
     let is_long = page.rows.is_long;
-    let data = page.rows.each(move |row| Members(described(row, structured)));
+    let data = page.rows.each(move |row| Members(json_fields(row, structured)));
     reply::list(is_long, Listing { data, resultset })
 }
 
 fn table(page: TokenPage<TokenRows>) -> Reply {
     let is_long = page.rows.is_long;
-    let rows = page.rows.map(|row| Ok::<_, io::Error>(printed(row?)));
+    let rows = page.rows.map(|row| Ok::<_, io::Error>(text_fields(row?)));
     token_table(is_long, rows)
 }
 
 /// Builds a token's JSON fields. The lock expiry appears only for locked tokens, and never in CSV, where scripts rely
 /// on the column count.
-fn described(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
+fn json_fields(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
     let locked_until = row.locked_until.map(http_date);
     let mut members = record(row, structured);
     members.extend(locked_until.map(|end| ("LinOtp.LockedUntil".to_owned(), Cell::Text(end))));
@@ -195,8 +195,8 @@ fn record(mut row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
     members
 }
 
-pub(crate) fn printed(row: TokenRow) -> Vec<(String, String)> {
-    record(row, false).into_iter().map(|(name, cell)| (name, cell.printed())).collect()
+pub(crate) fn text_fields(row: TokenRow) -> Vec<(String, String)> {
+    record(row, false).into_iter().map(|(name, cell)| (name, cell.into_csv())).collect()
 }
 
 /// Returns the token's fields without the `User.*` attributes.
@@ -239,7 +239,7 @@ fn members(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
 #[cfg(test)]
 mod tests {
     use serde_json::{Value, json};
-    use tessera_core::decide::tokens::show::{Group, Groups, InfoView, RowUser};
+    use tessera_core::decide::tokens::show::{GroupCounts, InfoView, RowUser, TokenGroup};
     use tessera_core::time::UnixMillis;
     use tessera_core::user::{Owner, RealmName, ResolverSpec, Serial, UserId};
 
@@ -279,7 +279,7 @@ mod tests {
                     ("username".to_owned(), "alice".to_owned()),
                 ],
             },
-            group: Group::Ready,
+            group: TokenGroup::Ready,
         }
     }
 
@@ -290,12 +290,12 @@ mod tests {
             page_size: 5,
             tokens: 20,
             page: 2,
-            groups: Groups::default(),
+            groups: GroupCounts::default(),
         }
     }
 
     #[test]
-    fn token_record_has_linotps_members() {
+    fn token_record_matches_linotp() {
         let reply = listing(page(vec![row()]), false);
         let value: Value = serde_json::from_slice(&reply.body).unwrap();
         let value = &value["result"]["value"];
@@ -319,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn only_locked_tokens_have_the_end_of_their_lock_and_tables_never() {
+    fn lock_expiry_appears_only_in_json_for_locked_tokens() {
         let locked = TokenRow { locked_until: Some(UnixMillis::from_seconds(1_795_293_016)), ..row() };
         let reply = listing(page(vec![locked.clone(), row()]), false);
         let value: Value = serde_json::from_slice(&reply.body).unwrap();
@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn csv_prints_values_as_the_original() {
+    fn csv_matches_linotp() {
         let reply = table(page(vec![row()]));
         let text = std::str::from_utf8(&reply.body).unwrap();
         let lines: Vec<&str> = text.lines().collect();

@@ -5,35 +5,34 @@ use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Doc, ParamType, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::decide::users::resolver::{TestResolver, Tested};
+use tessera_core::decide::users::resolver::{TestResolver, TestResolverReply};
 use tessera_core::facts::ResolverTest;
 use tessera_core::record::ResolverKind;
 
-pub(crate) const TESTRESOLVER: Doc =
-    Doc::new("Tests a resolver's connection.", &[value::<Value>()])
-        .takes(&[&[required("name", ParamType::Text, "the resolver")]]);
+pub(crate) const TESTRESOLVER: Doc = Doc::new("Tests a resolver's connection.", &[value::<Value>()])
+    .takes(&[&[required("name", ParamType::Text, "the resolver")]]);
 
 pub(crate) async fn testresolver(call: Call) -> Result<Reply, Failure> {
     let tested = call.run(TestResolver { name: call.params.owned("name") }).await?;
-    Ok(reply::value(shown(tested)))
+    Ok(reply::value(render(tested)))
 }
 
 /// LDAP resolvers return the users found; other resolvers return a count.
-fn shown(tested: Tested) -> Value {
+fn render(tested: TestResolverReply) -> Value {
     match (tested.kind, tested.outcome) {
         (_, Ok(ResolverTest::Users { uids, size_limit_exceeded, problem })) => {
             let users: Vec<Value> = uids.into_iter().map(|uid| json!({ "userid": uid })).collect();
             let result = if size_limit_exceeded { "success SIZELIMIT_EXCEEDED" } else { "success" };
-            let mut shown = json!({ "result": result, "desc": users });
-            if let Some(shown) = shown.as_object_mut().filter(|_| !problem.is_empty()) {
-                shown.insert("note".to_owned(), problem.into());
+            let mut response = json!({ "result": result, "desc": users });
+            if let Some(response) = response.as_object_mut().filter(|_| !problem.is_empty()) {
+                response.insert("note".to_owned(), problem.into());
             }
-            shown
+            response
         }
         (_, Ok(ResolverTest::Rows(rows))) => {
             json!({ "result": true, "desc": { "rows": rows, "err_string": "" } })
         }
-        (_, Ok(ResolverTest::Partly { rows, problem })) => {
+        (_, Ok(ResolverTest::RowsWithWarning { rows, problem })) => {
             json!({ "result": true, "desc": { "rows": rows, "err_string": problem } })
         }
         (ResolverKind::Ldap, Err(problem)) => json!({ "result": "error", "desc": problem }),
@@ -48,13 +47,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_type_answers_in_its_own_form() {
-        let noted = |cut, problem: &str| ResolverTest::Users {
+    fn each_resolver_type_has_its_own_reply_format() {
+        let with_note = |truncated, problem: &str| ResolverTest::Users {
             uids: vec!["cn=a".to_owned()],
-            size_limit_exceeded: cut,
+            size_limit_exceeded: truncated,
             problem: problem.to_owned(),
         };
-        let users = |cut| noted(cut, "");
+        let users = |truncated| with_note(truncated, "");
         let problem = || Err("down".to_owned());
         for (kind, outcome, expected) in [
             (
@@ -69,7 +68,7 @@ mod tests {
             ),
             (
                 ResolverKind::Ldap,
-                Ok(noted(false, "no mail")),
+                Ok(with_note(false, "no mail")),
                 json!({"result": "success", "desc": [{"userid": "cn=a"}], "note": "no mail"}),
             ),
             (ResolverKind::Ldap, problem(), json!({"result": "error", "desc": "down"})),
@@ -80,7 +79,7 @@ mod tests {
             ),
             (
                 ResolverKind::Sql,
-                Ok(ResolverTest::Partly { rows: 3, problem: "no mail".to_owned() }),
+                Ok(ResolverTest::RowsWithWarning { rows: 3, problem: "no mail".to_owned() }),
                 json!({"result": true, "desc": {"rows": 3, "err_string": "no mail"}}),
             ),
             (
@@ -89,7 +88,7 @@ mod tests {
                 json!({"result": false, "desc": {"rows": -1, "err_string": "down"}}),
             ),
         ] {
-            assert_eq!(shown(Tested { kind, outcome }), expected);
+            assert_eq!(render(TestResolverReply { kind, outcome }), expected);
         }
     }
 }

@@ -3,18 +3,18 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Content, Doc, SERIAL, USER, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply, third_shape};
+use tessera_api_http::reply::{self, Reply, false_status};
 use tessera_core::decide::tokens::unpair::Unpair;
 
 pub(crate) const UNPAIR: Doc =
-    Doc::new("Unpairs a token from its app.", &[value::<bool>(), Content::Neither])
+    Doc::new("Unpairs a token from its app.", &[value::<bool>(), Content::FalseStatus])
         .takes(&[SERIAL, USER]);
 
 /// The reason for a rejection, even a missing permission, appears only in the audit log.
 pub(crate) async fn unpair(call: Call) -> Result<Reply, Failure> {
     match call.run(Unpair { selection: call.selection() }).await {
-        Err(Failure::Refused { .. }) => Ok(third_shape()),
-        Err(failure @ (Failure::Unread(_) | Failure::Status { .. } | Failure::Run(_))) => Err(failure),
+        Err(Failure::Refused { .. }) => Ok(false_status()),
+        Err(failure @ (Failure::Unaudited(_) | Failure::Status { .. } | Failure::Run(_))) => Err(failure),
         Ok(()) => Ok(reply::value(true)),
     }
 }

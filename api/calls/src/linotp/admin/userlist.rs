@@ -8,19 +8,19 @@ use tessera_core::decide::users::userlist::{ListedUser, UserList};
 use tessera_core::facts::SearchTerm;
 
 /// Parameters that are not search fields.
-const NO_FIELDS: [&str; 5] = ["user", "realm", "resConf", "page", "rp"];
+const RESERVED_PARAMS: [&str; 5] = ["user", "realm", "resConf", "page", "rp"];
 
 pub(crate) const USERLIST: Doc = Doc::new("Searches users.", &[streamed::<Members<String>>()])
     .takes(&[USER, PAGE])
-    .others("pattern for the attribute with this name; `*` is a wildcard");
+    .extra_params("pattern for the attribute with this name; `*` is a wildcard");
 
 pub(crate) async fn userlist(call: Call) -> Result<Reply, Failure> {
     let page = Page::read(&call.params)?;
-    let fields = call.params.iter().filter(|(name, _)| !NO_FIELDS.contains(name));
+    let fields = call.params.iter().filter(|(name, _)| !RESERVED_PARAMS.contains(name));
     let terms =
         fields.map(|(name, text)| SearchTerm { field: name.to_owned(), pattern: text.to_owned() }).collect();
     let (users, list) = call.run_list(UserList { user: call.user(), terms }).await?;
-    Ok(page.render(users, row, list.into_turns()))
+    Ok(page.render(users, row, list.into_permits()))
 }
 
 fn row(user: &ListedUser) -> Members<String> {

@@ -8,9 +8,9 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::audit::last_login;
 use tessera_core::audit::search::timestamp;
-use tessera_core::audit::{HistoryRow, Login};
+use tessera_core::audit::{HistoryRow, LoginLabels};
 use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosedToken, Diagnosis};
-use tessera_node::audit::TrailRow;
+use tessera_node::audit::AuditLogRow;
 
 #[derive(Serialize, JsonSchema)]
 struct Answer {
@@ -65,7 +65,8 @@ pub(crate) const WHY: Doc = Doc::new("Explains why a user cannot log in.", &[val
 
 pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
     let request = Diagnose { user: call.user(), client: call.params.owned("client") };
-    let Diagnosis { login, realm, reason, rules, tokens, sees_trail } = call.run(request).await?;
+    let Diagnosis { login, realm, reason, rules, tokens, can_view_audit_log: sees_trail } =
+        call.run(request).await?;
     let last_login = match &realm {
         Some(realm) if sees_trail => last_login::find(&call, &login, realm).await?,
         Some(_) | None => None,
@@ -92,9 +93,9 @@ impl From<DiagnosedToken> for Token {
     }
 }
 
-impl From<TrailRow> for LastLogin {
-    fn from(TrailRow { row, .. }: TrailRow) -> Self {
-        let login = Login::of(&[HistoryRow::Audit(row.clone())]);
+impl From<AuditLogRow> for LastLogin {
+    fn from(AuditLogRow { row, .. }: AuditLogRow) -> Self {
+        let login = LoginLabels::from_history(&[HistoryRow::Audit(row.clone())]);
         Self {
             time: timestamp(row.at),
             result: login.map_or("rejected", |login| login.result),

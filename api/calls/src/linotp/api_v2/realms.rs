@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, PAGE, at, streamed, value};
+use tessera_api_http::describe::{Doc, PAGE, path_param, streamed, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Page, Reply};
 use tessera_core::decide::directory::user::UserParams;
@@ -26,7 +26,7 @@ pub(crate) const LIST: Doc = Doc::new("Lists realms.", &[value::<Vec<Realm>>()])
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let realms = call.run(GetRealms { realm: None }).await?;
-    let shown: Vec<Realm> = realms
+    let response: Vec<Realm> = realms
         .into_iter()
         .map(|view| Realm {
             name: view.name.to_string(),
@@ -36,19 +36,19 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
             admin: view.admin,
         })
         .collect();
-    Ok(reply::value(shown))
+    Ok(reply::value(response))
 }
 
 pub(crate) const USERS: Doc = Doc::new("Searches the users of a realm.", &[streamed::<User>()])
     .notes("`rp` without `page` returns the first page.")
-    .takes(&[&[at("realm", "name of the realm")], PAGE])
-    .others(FIELDS);
+    .takes(&[&[path_param("realm", "name of the realm")], PAGE])
+    .extra_params(FIELDS);
 
 /// The reply is on a single line, as for `admin/userlist`.
 pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
     let page = Page::read_sized(&call.params)?;
-    let user = UserParams { realm: Some(call.at("realm").to_owned()), ..UserParams::default() };
+    let user = UserParams { realm: Some(call.path_param("realm").to_owned()), ..UserParams::default() };
     let request = UserList { user, terms: terms(&call.params, &["page", "rp"]) };
     let (users, list) = call.run_list(request).await?;
-    Ok(page.render(users, User::new, list.into_turns()))
+    Ok(page.render(users, User::new, list.into_permits()))
 }

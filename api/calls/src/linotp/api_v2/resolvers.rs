@@ -4,10 +4,10 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Param, ParamType, at, optional, value};
+use tessera_api_http::describe::{Doc, Param, ParamType, optional, path_param, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
-use tessera_api_http::reply::{self, Each, Reply};
+use tessera_api_http::reply::{self, LazyList, Reply};
 use tessera_api_ops::users::{paginate, sort};
 use tessera_core::decide::users::resolver_users::{ListResolvers, ResolverUser, ResolverUsers};
 use tessera_core::decision::Refusal;
@@ -15,7 +15,7 @@ use tessera_core::decision::Refusal;
 use super::{FIELDS, PAGING, Paged, USER_FIELDS, User, paging, terms};
 
 /// Parameters that are not search fields.
-const NO_FIELDS: [&str; 4] = ["page", "pageSize", "sortBy", "sortOrder"];
+const RESERVED_PARAMS: [&str; 4] = ["page", "pageSize", "sortBy", "sortOrder"];
 
 #[derive(Serialize, JsonSchema)]
 struct Resolver {
@@ -33,7 +33,7 @@ pub(crate) const LIST: Doc = Doc::new("Lists resolvers.", &[value::<Vec<Resolver
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let resolvers = call.run(ListResolvers).await?;
-    let shown: Vec<Resolver> = resolvers
+    let response: Vec<Resolver> = resolvers
         .into_iter()
         .map(|(view, realms)| Resolver {
             name: view.name,
@@ -44,10 +44,10 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
             realms: realms.iter().map(ToString::to_string).collect(),
         })
         .collect();
-    Ok(reply::value(shown))
+    Ok(reply::value(response))
 }
 
-const RESOLVER: Param = at("resolver", "name of the resolver");
+const RESOLVER: Param = path_param("resolver", "name of the resolver");
 
 const UNKNOWN: &[(u16, &str)] = &[(404, "There is no such resolver, or no such user in it.")];
 
@@ -57,11 +57,11 @@ pub(crate) const USERS: Doc = Doc::new("Searches the users of a resolver.", &[va
         PAGING,
         &[optional("sortBy", ParamType::OneOf(&USER_FIELDS), "field to sort by (default: `username`)")],
     ])
-    .others(FIELDS)
+    .extra_params(FIELDS)
     .statuses(UNKNOWN);
 
 /// Maps an unknown user or resolver to 404.
-fn missing(failure: Failure) -> Failure {
+fn map_not_found(failure: Failure) -> Failure {
     let unknown = matches!(
         &failure,
         Failure::Refused { refusal: Refusal::UnknownUser(_) | Refusal::UnknownResolver(_), .. }
@@ -77,9 +77,11 @@ pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
     if !USER_FIELDS.contains(&sort_by.as_str()) {
         return Err(invalid("sortBy", "users have no such field").into());
     }
-    let request =
-        ResolverUsers { resolver: call.at("resolver").to_owned(), terms: terms(params, &NO_FIELDS) };
-    let (mut users, list) = call.run_list(request).await.map_err(missing)?;
+    let request = ResolverUsers {
+        resolver: call.path_param("resolver").to_owned(),
+        terms: terms(params, &RESERVED_PARAMS),
+    };
+    let (mut users, list) = call.run_list(request).await.map_err(map_not_found)?;
     sort(&mut users, descending, |user| User::new(user).field(&sort_by).to_owned());
     // One page, or everything if no size is given.
     let total = u64::try_from(users.len()).unwrap_or(u64::MAX);
@@ -90,17 +92,19 @@ pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
         page_size: size,
         total_pages: total.div_ceil(size.max(1)),
         total_records: total,
-        page_records: Each::of(users.map(|user| User::new(&user)), list.into_turns()),
+        page_records: LazyList::with_permits(users.map(|user| User::new(&user)), list.into_permits()),
     };
     Ok(reply::list(is_long, found))
 }
 
 pub(crate) const USER: Doc = Doc::new("Shows a user of a resolver.", &[value::<User>()])
-    .takes(&[&[RESOLVER, at("user", "id of the user in the resolver")]])
+    .takes(&[&[RESOLVER, path_param("user", "id of the user in the resolver")]])
     .statuses(UNKNOWN);
 
 pub(crate) async fn user(call: Call) -> Result<Reply, Failure> {
-    let request =
-        ResolverUser { resolver: call.at("resolver").to_owned(), user_id: call.at("user").to_owned() };
-    Ok(reply::value(User::new(&call.run(request).await.map_err(missing)?)))
+    let request = ResolverUser {
+        resolver: call.path_param("resolver").to_owned(),
+        user_id: call.path_param("user").to_owned(),
+    };
+    Ok(reply::value(User::new(&call.run(request).await.map_err(map_not_found)?)))
 }

@@ -4,13 +4,13 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, at, optional, value};
+use tessera_api_http::describe::{Doc, ParamType, optional, path_param, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::calendar::{DateTime, parse_validity};
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::tokens::show::{Show, TokenRow};
+use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::decision::Refusal;
 use tessera_core::record::InfoValue;
 use tessera_core::time::UnixMillis;
@@ -117,7 +117,7 @@ fn iso(at: UnixMillis) -> String {
 impl Token {
     fn new(row: TokenRow) -> Self {
         let info: Map<String, Value> = row.info.object();
-        let of_info = |key: &str| info.get(key).cloned().unwrap_or_default();
+        let info_value = |key: &str| info.get(key).cloned().unwrap_or_default();
         let date = |key: &str| match row.info.0.get(key) {
             Some(InfoValue::Text(text)) => parse_validity(text).map(iso),
             Some(InfoValue::Integer(_) | InfoValue::Json(_)) | None => None,
@@ -141,10 +141,10 @@ impl Token {
             is_active: row.active,
             realms: row.realms.iter().map(ToString::to_string).collect(),
             token_configuration: TokenConfiguration {
-                hash_lib: of_info("hashlib"),
-                time_window: of_info("timeWindow"),
-                time_shift: of_info("timeShift"),
-                time_step: of_info("timeStep"),
+                hash_lib: info_value("hashlib"),
+                time_window: info_value("timeWindow"),
+                time_shift: info_value("timeShift"),
+                time_step: info_value("timeStep"),
                 count_window: row.count_window,
                 sync_window: row.sync_window,
                 otp_length: row.digits,
@@ -152,10 +152,10 @@ impl Token {
             },
             user_info: owner,
             usage_data: UsageData {
-                login_attempts: of_info("count_auth"),
-                max_login_attempts: of_info("count_auth_max"),
-                successful_login_attempts: of_info("count_auth_success"),
-                max_successful_login_attempts: of_info("count_auth_success_max"),
+                login_attempts: info_value("count_auth"),
+                max_login_attempts: info_value("count_auth_max"),
+                successful_login_attempts: info_value("count_auth_success"),
+                max_successful_login_attempts: info_value("count_auth_success_max"),
                 last_successful_login_attempt: row.last_success_at.map(iso),
                 failed_login_attempts: row.fail_count,
                 max_failed_login_attempts: row.fail_count_max,
@@ -170,18 +170,18 @@ impl Token {
     }
 }
 
-fn read(call: &Call) -> Result<(Show, u64), Refusal> {
+fn read(call: &Call) -> Result<(ShowTokens, u64), Refusal> {
     let params = &call.params;
     let (page, size) = paging(params)?;
     if size == Some(0) && page > 0 {
         return Err(invalid("page", "must be 0 when pageSize is 0"));
     }
-    let sort = params.filled("sortBy").unwrap_or("serial");
+    let sort = params.non_empty("sortBy").unwrap_or("serial");
     let sort_by = SORT.iter().find(|(name, _)| *name == sort).map(|(_, classic)| (*classic).to_owned());
-    let show = Show {
+    let show = ShowTokens {
         user: UserParams {
             user: params.text("username").unwrap_or_default().to_owned(),
-            realm: Some(params.filled("realm").unwrap_or("*").to_owned()),
+            realm: Some(params.non_empty("realm").unwrap_or("*").to_owned()),
             ..UserParams::default()
         },
         view_realm: params.owned("realm"),
@@ -193,7 +193,7 @@ fn read(call: &Call) -> Result<(Show, u64), Refusal> {
         owner_id: params.owned("userId"),
         resolver_name: params.owned("resolverName"),
         strict: true,
-        ..Show::default()
+        ..ShowTokens::default()
     };
     Ok((show, page))
 }
@@ -220,7 +220,11 @@ pub(crate) const LIST: Doc = Doc::new("Lists tokens.", &[value::<Paged<Token>>()
             ]),
             "field to sort by (default: `serial`)",
         ),
-        optional("searchTerm", ParamType::Text, "text to find in the description, serial number, type or owner"),
+        optional(
+            "searchTerm",
+            ParamType::Text,
+            "text to find in the description, serial number, type or owner",
+        ),
         optional("userId", ParamType::Text, "only tokens of owners with this id"),
         optional("resolverName", ParamType::Text, "only tokens of owners in this resolver"),
         optional("username", ParamType::Text, "only tokens of this user; `*` is a wildcard"),
@@ -242,16 +246,18 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     Ok(reply::list(is_long, list))
 }
 
-pub(crate) const ONE: Doc = Doc::new("Shows a token.", &[value::<Token>(), value::<Nothing>()])
+pub(crate) const GET: Doc = Doc::new("Shows a token.", &[value::<Token>(), value::<Nothing>()])
     .notes("Returns an empty object if the token does not exist.")
-    .takes(&[&[at("serial", "serial number")]]);
+    .takes(&[&[path_param("serial", "serial number")]]);
 
 /// Returns an empty object for a token that does not exist, or that the administrator may not see.
-pub(crate) async fn one(call: Call) -> Result<Reply, Failure> {
-    let serial = call.at("serial").to_owned();
+pub(crate) async fn get(call: Call) -> Result<Reply, Failure> {
+    let serial = call.path_param("serial").to_owned();
     // A pattern may match every token; two rows are enough to detect ambiguity.
     let (page, page_size) = (Some("1".to_owned()), Some("2".to_owned()));
-    let found = call.run(Show { serial: Some(serial.clone()), page, page_size, ..Show::default() }).await?;
+    let found = call
+        .run(ShowTokens { serial: Some(serial.clone()), page, page_size, ..ShowTokens::default() })
+        .await?;
     let mut rows = found.rows.into_iter();
     match (rows.next(), rows.next()) {
         (Some(row), None) => Ok(reply::value(Token::new(row))),

@@ -11,9 +11,9 @@ use tessera_api_http::reply::{self, Reply, one_line};
 use tessera_api_ops::audit::{find, patterns};
 use tessera_core::audit::search::{CLEARANCE_LEVEL, Column, Condition, LOG_LEVEL, Pattern, Query, timestamp};
 use tessera_core::decision::Refusal;
-use tessera_node::audit::TrailRow;
+use tessera_node::audit::AuditLogRow;
 
-use super::{COLUMNS, Form, quoted};
+use super::{COLUMNS, RowFormat, quoted};
 
 const PAGE_ROWS: u64 = 15;
 
@@ -55,8 +55,8 @@ struct Page<'a> {
 
 const PATTERN: &str = "filter on this column; `*` is a wildcard";
 
-pub(crate) const AUDITLOG: Doc =
-    Doc::new("Lists the audit log, newest first.", &[value::<Page<'_>>()]).takes(&[&[
+pub(crate) const AUDITLOG: Doc = Doc::new("Lists the audit log, newest first.", &[value::<Page<'_>>()])
+    .takes(&[&[
         optional("page", ParamType::Number, "page number, starting at 0"),
         optional("pageSize", ParamType::Number, "rows per page (default: 15); 0 for all"),
         optional("sortBy", ParamType::Text, "column to sort by; `id` if omitted or unknown"),
@@ -82,23 +82,23 @@ pub(crate) async fn auditlog(call: Call) -> Result<Reply, Failure> {
     let page = call.params.number("page")?.unwrap_or(0);
     let size = call.params.number("pageSize")?.unwrap_or(PAGE_ROWS);
     let query = read(&call.params, page, size)?;
-    let (trail, found, turns) = find(&call, query).await?;
+    let (audit_log, found, permits) = find(&call, query).await?;
     let pages = if size == 0 { 1 } else { found.total.div_ceil(size) };
     let head = format!(
         "{{\"page\": {page}, \"pageSize\": {}, \"totalPages\": {pages}, \"totalRecords\": {}, \"pageRecords\": [",
         found.numbers.len(),
         found.total
     );
-    let (before, after) = reply::around_value();
-    let form = Form {
+    let (before, after) = reply::envelope_parts();
+    let form = RowFormat {
         content_type: HeaderValue::from_static("application/json"),
-        before: before + &head,
-        between: ", ",
-        after: format!("]}}{after}"),
+        prefix: before + &head,
+        separator: ", ",
+        suffix: format!("]}}{after}"),
         row: record,
         named: false,
     };
-    form.reply(trail, found.numbers, turns).await
+    form.reply(audit_log, found.numbers, permits).await
 }
 
 fn read(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> {
@@ -106,7 +106,7 @@ fn read(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> {
         |name: &str| COLUMNS.iter().find(|(_, _, known)| *known == name).map(|(column, _, _)| *column);
     let mut conditions = Vec::new();
     for (column, _, name) in &COLUMNS {
-        let Some(text) = params.filled(name) else { continue };
+        let Some(text) = params.non_empty(name) else { continue };
         let any_of = if *column == Column::Success {
             vec![Pattern::exactly(if params.flag(name)? == Some(true) { "1" } else { "0" })]
         } else {
@@ -117,7 +117,7 @@ fn read(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> {
     let skip = page.checked_mul(size).ok_or_else(|| invalid("page", "there is no such page"))?;
     Ok(Query {
         conditions,
-        sort: params.filled("sortBy").and_then(named).unwrap_or(Column::Number),
+        sort: params.non_empty("sortBy").and_then(named).unwrap_or(Column::Number),
         descending: params.text("sortOrder") != Some("asc"),
         skip,
         take: if size == 0 { u64::MAX } else { size },
@@ -125,24 +125,24 @@ fn read(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> {
     })
 }
 
-fn record(TrailRow { number, row, proven }: &TrailRow, _: bool) -> Vec<u8> {
-    fn filled(text: &str) -> Option<&str> {
+fn record(AuditLogRow { number, row, proven }: &AuditLogRow, _: bool) -> Vec<u8> {
+    fn non_empty(text: &str) -> Option<&str> {
         Some(text).filter(|text| !text.is_empty())
     }
     one_line(&Record {
         id: *number,
         timestamp: timestamp(row.at),
-        serial: filled(&row.serial),
-        action: filled(&row.action),
-        action_detail: filled(&row.action_detail),
+        serial: non_empty(&row.serial),
+        action: non_empty(&row.action),
+        action_detail: non_empty(&row.action_detail),
         success: row.success,
-        token_type: filled(&row.token_type),
-        user: filled(&row.user),
-        realm: filled(&row.realm),
-        administrator: filled(&row.administrator).map(quoted),
-        info: filled(&row.info),
-        linotp_server: filled(&row.server),
-        client: filled(&row.client),
+        token_type: non_empty(&row.token_type),
+        user: non_empty(&row.user),
+        realm: non_empty(&row.realm),
+        administrator: non_empty(&row.administrator).map(quoted),
+        info: non_empty(&row.info),
+        linotp_server: non_empty(&row.server),
+        client: non_empty(&row.client),
         log_level: LOG_LEVEL,
         clearance_level: CLEARANCE_LEVEL,
         signature_check: *proven,

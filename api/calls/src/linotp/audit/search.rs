@@ -13,9 +13,9 @@ use tessera_api_http::reply::{Reply, one_line, quoted_cell};
 use tessera_api_ops::audit::{filter, find, patterns};
 use tessera_core::audit::search::{CLEARANCE_LEVEL, Column, Condition, LOG_LEVEL, Pattern, Query, timestamp};
 use tessera_core::decision::Refusal;
-use tessera_node::audit::TrailRow;
+use tessera_node::audit::AuditLogRow;
 
-use super::{COLUMNS, Form, quoted};
+use super::{COLUMNS, RowFormat, quoted};
 
 const JSON: HeaderValue = HeaderValue::from_static("application/json");
 const CSV: HeaderValue = HeaderValue::from_static("text/csv; charset=utf-8");
@@ -104,7 +104,11 @@ pub(crate) const SEARCH: Doc =
                 ParamType::Text,
                 "column of `query`, or `extsearch` for `column=pattern;column=pattern`",
             ),
-            optional("page", ParamType::Text, "page number, starting at 1; omit `page` and `rp` for all rows"),
+            optional(
+                "page",
+                ParamType::Text,
+                "page number, starting at 1; omit `page` and `rp` for all rows",
+            ),
             optional("rp", ParamType::Text, "rows per page (default: 15)"),
             optional("sortname", ParamType::Text, "column to sort by (default: `number`)"),
             optional("sortorder", ParamType::Text, "`asc` or `desc`"),
@@ -116,30 +120,43 @@ pub(crate) const SEARCH: Doc =
 
 pub(crate) async fn search(call: Call) -> Result<Reply, Failure> {
     let (query, page) = read(&call.params)?;
-    let wanted = filter::read(&call.params, true)?;
-    let query = filter::narrowed(query, &wanted, &call.shared.node);
+    let criteria = filter::read(&call.params, true)?;
+    let query = filter::apply(query, &criteria, &call.shared.node);
     let csv = call.params.text("outform") == Some("csv");
     let named = call.params.has("headers");
-    let (trail, found, turns) = find(&call, query).await?;
+    let (audit_log, found, permits) = find(&call, query).await?;
     if !csv {
         let (before, after) =
             (format!("{{\"page\": {page}, \"rows\": ["), format!("], \"total\": {}}}", found.total));
-        let form = Form { content_type: JSON, before, between: ", ", after, row: json_row, named };
-        return form.reply(trail, found.numbers, turns).await;
+        let form = RowFormat {
+            content_type: JSON,
+            prefix: before,
+            separator: ", ",
+            suffix: after,
+            row: json_row,
+            named,
+        };
+        return form.reply(audit_log, found.numbers, permits).await;
     }
     let before = if named { line(&CELLS.map(Value::from)) } else { String::new() };
-    let form =
-        Form { content_type: CSV, before, between: "", after: "\n".to_owned(), row: csv_row, named: false };
-    Ok(form.reply(trail, found.numbers, turns).await?.header(CONTENT_DISPOSITION, ATTACHMENT))
+    let form = RowFormat {
+        content_type: CSV,
+        prefix: before,
+        separator: "",
+        suffix: "\n".to_owned(),
+        row: csv_row,
+        named: false,
+    };
+    Ok(form.reply(audit_log, found.numbers, permits).await?.header(CONTENT_DISPOSITION, ATTACHMENT))
 }
 
 /// Parses the query and the page number.
 pub(crate) fn read(params: &Params) -> Result<(Query, u64), Refusal> {
-    let number = |name| params.filled(name).and_then(|text| text.trim().parse().ok()).filter(|n| *n > 0);
+    let number = |name| params.non_empty(name).and_then(|text| text.trim().parse().ok()).filter(|n| *n > 0);
     let (page, rows) = (number("page").unwrap_or(1), number("rp").unwrap_or(PAGE_ROWS));
     let paged = params.has("page") || params.has("rp");
     let (skip, take) = if paged { ((page - 1).saturating_mul(rows), rows) } else { (0, u64::MAX) };
-    let sort = params.filled("sortname").map(|name| column("sortname", name));
+    let sort = params.non_empty("sortname").map(|name| column("sortname", name));
     let sort = sort.transpose()?.unwrap_or(Column::Number);
     let query = Query {
         conditions: conditions(params)?,
@@ -155,20 +172,20 @@ pub(crate) fn read(params: &Params) -> Result<(Query, u64), Refusal> {
 
 fn conditions(params: &Params) -> Result<Vec<Condition>, Refusal> {
     let Some(query) = params.text("query") else {
-        let given = COLUMNS.iter().filter_map(|(column, name, _)| Some((*column, params.filled(name)?)));
+        let given = COLUMNS.iter().filter_map(|(column, name, _)| Some((*column, params.non_empty(name)?)));
         return Ok(given.map(|(column, pattern)| condition(column, pattern)).collect());
     };
-    match params.filled("qtype") {
+    match params.non_empty("qtype") {
         Some(_) if query.is_empty() => Ok(Vec::new()),
         None => Ok(Vec::new()),
         Some("extsearch") => {
             let parts = query.split(';').filter(|part| !part.trim().is_empty());
             let pairs = parts.map(|part| part.split_once('=').ok_or_else(|| unknown("query", part)));
-            let wanted = pairs.map(|pair| {
+            let parsed = pairs.map(|pair| {
                 let (name, pattern) = pair?;
                 Ok((!pattern.is_empty()).then_some(condition(column("query", name)?, pattern)))
             });
-            Ok(wanted.collect::<Result<Vec<_>, Refusal>>()?.into_iter().flatten().collect())
+            Ok(parsed.collect::<Result<Vec<_>, Refusal>>()?.into_iter().flatten().collect())
         }
         Some(name) => Ok(vec![condition(column("qtype", name)?, query)]),
     }
@@ -190,7 +207,7 @@ fn unknown(parameter: &str, name: &str) -> Refusal {
     invalid(parameter, &format!("'{name}' is not one of {}", names.join(", ")))
 }
 
-fn cells(TrailRow { number, row, proven }: &TrailRow) -> Vec<Value> {
+fn cells(AuditLogRow { number, row, proven }: &AuditLogRow) -> Vec<Value> {
     vec![
         json!(number),
         json!(timestamp(row.at)),
@@ -212,11 +229,11 @@ fn cells(TrailRow { number, row, proven }: &TrailRow) -> Vec<Value> {
     ]
 }
 
-fn json_row(row: &TrailRow, named: bool) -> Vec<u8> {
+fn json_row(row: &AuditLogRow, named: bool) -> Vec<u8> {
     one_line(&Row { id: row.number, cell: cells(row), data: named.then_some(CELLS) })
 }
 
-fn csv_row(row: &TrailRow, _: bool) -> Vec<u8> {
+fn csv_row(row: &AuditLogRow, _: bool) -> Vec<u8> {
     line(&cells(row)).into_bytes()
 }
 
@@ -246,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn patterns_come_as_columns_or_as_query() {
+    fn filters_are_read_from_columns_or_query() {
         assert_eq!(
             conditions("user=al%25&serial=&realm=corp"),
             [(Column::User, true), (Column::Realm, false)]
@@ -262,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn paging_is_active_when_it_is_asked_for() {
+    fn paging_applies_only_when_requested() {
         let paging = |text: &str| {
             let (query, page) = query(text).unwrap();
             (query.skip, query.take, page)
@@ -274,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn csv_cells_are_json_and_no_formulas() {
+    fn csv_cells_are_json_with_formulas_escaped() {
         // python3: json.dumps([5, "a'b'", "é"], separators=(",", ":"))[1:-1]
         assert_eq!(line(&[json!(5), json!("a\"b\""), json!("\u{e9}")]), "5,\"a'b'\",\"\\u00e9\"\n");
         assert_eq!(line(&[json!(-1), json!("=1+1"), json!("-1")]), "-1,\"'=1+1\",\"-1\"\n");

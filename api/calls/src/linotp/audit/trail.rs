@@ -10,14 +10,14 @@ use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Content, Doc, ParamType, optional};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{PieceSender, Pieces, Reply, one_line};
+use tessera_api_http::reply::{ChunkSender, ChunkedBody, Reply, one_line};
 use tessera_core::decide::admins::audit::ViewAudit;
-use tessera_node::audit::Trail;
+use tessera_node::audit::AuditLogReader;
 use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
 
 const LINES: HeaderValue = HeaderValue::from_static("application/x-ndjson");
-const ROWS_AT_ONCE: usize = 1000;
+const CHUNK_ROWS: usize = 1000;
 
 pub(crate) const TRAIL: Doc = Doc::new(
     "Exports the audit log with its hashes and signatures.",
@@ -31,14 +31,14 @@ pub(crate) async fn trail(call: Call) -> Result<Reply, Failure> {
     if let Err(error) = call.shared.node.seal_audit().await {
         tracing::warn!(error = %error, "failed to sign the audit log before an export");
     }
-    let trail = call.shared.node.trail().await?;
+    let trail = call.shared.node.audit_log().await?;
     call.run(ViewAudit::default()).await?;
-    let (sender, pieces) = Pieces::channel();
+    let (sender, chunks) = ChunkedBody::channel();
     tokio::spawn(send(trail, from, sender).instrument(request_span()));
-    Ok(Reply::streamed(LINES, pieces))
+    Ok(Reply::streamed(LINES, chunks))
 }
 
-async fn send(trail: Trail, from: u64, sender: PieceSender) {
+async fn send(trail: AuditLogReader, from: u64, sender: ChunkSender) {
     let mut before = match trail.before(from).await {
         Ok(before) => before,
         Err(error) => {
@@ -56,7 +56,7 @@ async fn send(trail: Trail, from: u64, sender: PieceSender) {
         if before.number >= trail.head().number {
             return sender.finish();
         }
-        let rows = match trail.chained(before.number.saturating_add(1), ROWS_AT_ONCE).await {
+        let rows = match trail.rows_with_hashes(before.number.saturating_add(1), CHUNK_ROWS).await {
             Ok(rows) if !rows.is_empty() => rows,
             Ok(_) => return,
             Err(error) => {
@@ -64,12 +64,12 @@ async fn send(trail: Trail, from: u64, sender: PieceSender) {
                 return;
             }
         };
-        for (place, row) in rows {
+        for (position, row) in rows {
             text.extend(one_line(
-                &json!({"number": place.number, "hash": HEXLOWER.encode(&place.hash), "row": row}),
+                &json!({"number": position.number, "hash": HEXLOWER.encode(&position.hash), "row": row}),
             ));
             text.push(b'\n');
-            before = place;
+            before = position;
         }
     }
 }

@@ -9,15 +9,17 @@ use tessera_api_http::describe::{Content, Doc, ONE_SERIAL, ParamType, optional, 
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, NO_DETAIL, Reply, escape};
 use tessera_core::calendar::DateTime;
-use tessera_core::decide::tokens::gettoken::{GetOtps, ListedOtps};
+use tessera_core::decide::tokens::gettoken::{GetOtps, OtpList};
 use tessera_core::secret::SecretText;
-use tessera_core::token::Foretold;
+use tessera_core::token::UpcomingOtps;
 
-use super::{failed, uncached};
+use super::{map_failure, uncached};
 
 pub(crate) const GETMULTIOTP: Doc =
     Doc::new("Lists the next OTPs of a token.", &[value::<Listed<'_>>(), Content::Other("text/html")])
-        .notes("Must be enabled on the node, in the configuration and by a policy. The policy limits the count.")
+        .notes(
+            "Must be enabled on the node, in the configuration and by a policy. The policy limits the count.",
+        )
         .takes(&[
             ONE_SERIAL,
             &[
@@ -28,13 +30,13 @@ pub(crate) const GETMULTIOTP: Doc =
 
 pub(crate) async fn getmultiotp(call: Call) -> Result<Reply, Failure> {
     // A non-numeric value is reported as a missing count.
-    let count = call.params.filled("count").and_then(|count| count.trim().parse().ok());
+    let count = call.params.non_empty("count").and_then(|count| count.trim().parse().ok());
     let request = GetOtps { serial: call.params.owned("serial"), count };
-    let listed = call.run(request).await.map_err(|failure| failed("getmultiotp", failure))?;
-    if call.params.filled("view").is_some() {
+    let listed = call.run(request).await.map_err(|failure| map_failure("getmultiotp", failure))?;
+    if call.params.non_empty("view").is_some() {
         return Ok(uncached(Reply::html(page(&listed))));
     }
-    Ok(uncached(reply::success(shown(&listed), 0, NO_DETAIL)))
+    Ok(uncached(reply::success(render(&listed), 0, NO_DETAIL)))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -57,21 +59,23 @@ enum MultiOtpResponse<'a> {
     InStep { otpval: &'a str, time: String },
 }
 
-fn shown(listed: &ListedOtps) -> Listed<'_> {
+fn render(listed: &OtpList) -> Listed<'_> {
     let (otps, steps) = match &listed.values {
-        Foretold::Counters(values) => {
+        UpcomingOtps::Counters(values) => {
             (values.iter().map(|(counter, otp)| (counter.to_string(), plain(otp))).collect(), None)
         }
-        Foretold::Steps { values, shift, length } => {
-            let told = values.iter().map(|(step, begins, otp)| {
+        UpcomingOtps::Steps { values, shift, length } => {
+            let entries = values.iter().map(|(step, begins, otp)| {
                 (
                     step.to_string(),
                     MultiOtpResponse::InStep { otpval: otp.expose(), time: time(DateTime::of(*begins)) },
                 )
             });
-            (told.collect(), Some((*shift, *length)))
+            (entries.collect(), Some((*shift, *length)))
         }
-        Foretold::Days(values) => (values.iter().map(|(date, otp)| (day(*date), plain(otp))).collect(), None),
+        UpcomingOtps::Days(values) => {
+            (values.iter().map(|(date, otp)| (day(*date), plain(otp))).collect(), None)
+        }
     };
     Listed {
         token_type: listed.token_type,
@@ -98,16 +102,16 @@ fn day(DateTime { year, month, day, .. }: DateTime) -> String {
 }
 
 /// Renders a printable table.
-fn page(listed: &ListedOtps) -> String {
+fn page(listed: &OtpList) -> String {
     let (head, rows): (_, Vec<(String, &str)>) = match &listed.values {
-        Foretold::Counters(values) => {
+        UpcomingOtps::Counters(values) => {
             ("Counter", values.iter().map(|(counter, otp)| (counter.to_string(), otp.expose())).collect())
         }
-        Foretold::Steps { values, .. } => (
+        UpcomingOtps::Steps { values, .. } => (
             "Valid from (UTC)",
             values.iter().map(|(_, begins, otp)| (time(DateTime::of(*begins)), otp.expose())).collect(),
         ),
-        Foretold::Days(values) => {
+        UpcomingOtps::Days(values) => {
             ("Day", values.iter().map(|(date, otp)| (day(*date), otp.expose())).collect())
         }
     };

@@ -6,10 +6,10 @@ use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Doc, SERIAL, USER, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, NO_DETAIL, Reply};
-use tessera_core::decide::tokens::gettoken::{GetOtp, OneOtp};
+use tessera_core::decide::tokens::gettoken::{GetOtp, GetOtpReply};
 use tessera_core::decision::Refusal;
 
-use super::{failed, uncached};
+use super::{map_failure, uncached};
 
 pub(crate) const GETOTP: Doc =
     Doc::new("Returns a token's current OTP.", &[value::<OtpResponse<'_>>(), value::<NotOne<'_>>()])
@@ -35,19 +35,19 @@ struct NotOne<'a> {
 
 pub(crate) async fn getotp(call: Call) -> Result<Reply, Failure> {
     let request = GetOtp { selection: call.selection() };
-    let told = call.run(request).await.map_err(|failure| failed("getotp", failure))?;
-    let reply = match &told {
-        OneOtp::Told { otp, pin, pass } => {
+    let outcome = call.run(request).await.map_err(|failure| map_failure("getotp", failure))?;
+    let reply = match &outcome {
+        GetOtpReply::Otp { otp, pin, pass } => {
             let pin = pin.as_ref().map(|pin| pin.expose());
             let value = OtpResponse { result: true, otpval: otp.expose(), pin, pass: pass.expose() };
             reply::success(value, 0, NO_DETAIL)
         }
-        OneOtp::NotOne(serials) => {
+        GetOtpReply::NotUnique(serials) => {
             let description = if serials.is_empty() { "No token found" } else { "Multiple tokens found" };
             let serials = serials.iter().map(|serial| serial.as_str()).collect();
             reply::success(NotOne { result: false, description, serials }, 0, NO_DETAIL)
         }
-        OneOtp::NoneAllowed => {
+        GetOtpReply::NotAllowed => {
             let text = "no policy in scope gettoken allows you to retrieve this token's OTP";
             return Err(Failure::Refused { refusal: Refusal::Other(text.to_owned()), id: 1 });
         }

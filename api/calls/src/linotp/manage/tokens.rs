@@ -1,41 +1,41 @@
 //! `ANY /manage/tokenview_flexi` and `ANY /manage/tokeninfo`: the token table and token details.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Anything, Content, Doc, ONE_SERIAL, value};
+use tessera_api_http::describe::{AnyJson, Content, Doc, ONE_SERIAL, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, escape};
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::tokens::show::{Show, TokenRow};
+use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 
-use super::{GridQuery, Row, TABLE, Table};
-use crate::linotp::admin::show::printed;
+use super::{GRID_PARAMS, GridQuery, Row, Table};
+use crate::linotp::admin::show::text_fields;
 use crate::linotp::token_rows::list_tokens;
 
 /// The columns of the table, in order.
 type Cells =
     (String, bool, String, Vec<String>, &'static str, u32, String, u32, u32, u32, u32, String, String);
 
-pub(crate) const TOKEN_VIEW: Doc = Doc::new("A page of the token table.", &[value::<Table<Vec<Anything>>>()])
+pub(crate) const TOKEN_VIEW: Doc = Doc::new("A page of the token table.", &[value::<Table<Vec<AnyJson>>>()])
     .notes("`qtype` can be `loginname`, `realm` or `all`.")
-    .takes(&[TABLE]);
+    .takes(&[GRID_PARAMS]);
 
 /// `qtype` selects the field to search: `loginname`, `realm` or `all`.
 pub(crate) async fn token_view(call: Call) -> Result<Reply, Failure> {
-    let wish = GridQuery::read(&call.params)?;
-    let mut show = Show {
-        sort_by: wish.sort_by.or_else(|| Some("TokenSerialnumber".to_owned())),
-        descending: wish.descending,
-        page: Some(wish.page.to_string()),
-        page_size: Some(wish.size.to_string()),
+    let grid = GridQuery::read(&call.params)?;
+    let mut show = ShowTokens {
+        sort_by: grid.sort_by.or_else(|| Some("TokenSerialnumber".to_owned())),
+        descending: grid.descending,
+        page: Some(grid.page.to_string()),
+        page_size: Some(grid.size.to_string()),
         // The grid reloads the same page after its last row is deleted.
         any_page: true,
-        ..Show::default()
+        ..ShowTokens::default()
     };
-    match wish.field.as_deref() {
-        Some("all") => show.filter = wish.query,
-        Some("realm") => show.view_realm = wish.query,
+    match grid.field.as_deref() {
+        Some("all") => show.filter = grid.query,
+        Some("realm") => show.view_realm = grid.query,
         _ => {
-            let (user, realm) = (wish.query.unwrap_or_default(), Some("*".to_owned()));
+            let (user, realm) = (grid.query.unwrap_or_default(), Some("*".to_owned()));
             show.user = UserParams { user, realm, ..UserParams::default() };
         }
     }
@@ -75,11 +75,12 @@ pub(crate) async fn token_info(call: Call) -> Result<Reply, Failure> {
     let serial = call.params.required("serial")?.to_owned();
     // A pattern may match all tokens, of which only the first is shown.
     let (page, page_size) = (Some("1".to_owned()), Some("1".to_owned()));
-    let found = call.run(Show { serial: Some(serial), page, page_size, ..Show::default() }).await?;
+    let found =
+        call.run(ShowTokens { serial: Some(serial), page, page_size, ..ShowTokens::default() }).await?;
     // Pages and scripts find the cells by this class.
     const CELL: &str = "<td class=tokeninfoOuterTable>";
     let mut html = "<table class=tokeninfoOuterTable>".to_owned();
-    for (name, value) in found.rows.into_iter().flat_map(printed) {
+    for (name, value) in found.rows.into_iter().flat_map(text_fields) {
         for part in ["<tr>", CELL, &escape(&name), "</td>", CELL, &escape(&value), "</td></tr>"] {
             html.push_str(part);
         }

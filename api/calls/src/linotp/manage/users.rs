@@ -4,13 +4,13 @@ use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Doc, ParamType, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
-use tessera_api_http::reply::{self, Each, Reply};
+use tessera_api_http::reply::{self, LazyList, Reply};
 use tessera_api_ops::users::{paginate, sort};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::users::userlist::{ListedUser, UserList};
 use tessera_core::facts::SearchTerm;
 
-use super::{GridQuery, Row, TABLE, Table};
+use super::{GRID_PARAMS, GridQuery, Row, Table};
 
 /// The columns in order. All are sortable.
 const COLUMNS: [&str; 8] =
@@ -18,25 +18,25 @@ const COLUMNS: [&str; 8] =
 
 pub(crate) const USER_VIEW: Doc = Doc::new("A page of the user table.", &[value::<Table<Vec<String>>>()])
     .notes("`qtype` is the name of an attribute.")
-    .takes(&[TABLE, &[optional("realm", ParamType::Text, "the realm; the default realm if omitted")]]);
+    .takes(&[GRID_PARAMS, &[optional("realm", ParamType::Text, "the realm; the default realm if omitted")]]);
 
 pub(crate) async fn user_view(call: Call) -> Result<Reply, Failure> {
-    let wish = GridQuery::read(&call.params)?;
-    let sort_by = wish.sort_by.as_deref().unwrap_or("username");
+    let grid = GridQuery::read(&call.params)?;
+    let sort_by = grid.sort_by.as_deref().unwrap_or("username");
     let Some(column) = COLUMNS.into_iter().find(|name| *name == sort_by) else {
         return Err(invalid("sortname", "users have no such column").into());
     };
     let term = SearchTerm {
-        field: wish.field.unwrap_or_else(|| "username".to_owned()),
-        pattern: wish.query.unwrap_or_else(|| "*".to_owned()),
+        field: grid.field.unwrap_or_else(|| "username".to_owned()),
+        pattern: grid.query.unwrap_or_else(|| "*".to_owned()),
     };
     let user = UserParams { realm: call.params.owned("realm"), ..UserParams::default() };
     let (mut users, list) = call.run_list(UserList { user, terms: vec![term] }).await?;
-    sort(&mut users, wish.descending, |user| cell(user, column));
+    sort(&mut users, grid.descending, |user| cell(user, column));
     let total = u64::try_from(users.len()).unwrap_or(u64::MAX);
-    let (is_long, users) = paginate(users, (wish.page - 1).saturating_mul(wish.size), wish.size);
-    let rows = Each::of(users.map(|user| row(&user)), list.into_turns());
-    Ok(reply::list(is_long, Table { page: wish.page, total, rows }))
+    let (is_long, users) = paginate(users, (grid.page - 1).saturating_mul(grid.size), grid.size);
+    let rows = LazyList::with_permits(users.map(|user| row(&user)), list.into_permits());
+    Ok(reply::list(is_long, Table { page: grid.page, total, rows }))
 }
 
 fn cell(user: &ListedUser, column: &str) -> String {

@@ -12,13 +12,13 @@ use tessera_api_http::describe::{Content, Doc, ParamType, optional, streamed};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::{self, Reply, quoted_cell};
-use tessera_api_ops::reporting::{day, visible};
+use tessera_api_ops::reporting::{date_param, visible_reports};
 use tessera_core::audit::ReportRowV1;
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::tokens::show::ROWS_MAX;
 use tessera_core::policy::catalogue::access::SHOW;
 
-use super::{REALMS, wanted};
+use super::{REALMS, requested_statuses};
 
 const PAGE_ROWS: usize = 50;
 
@@ -79,24 +79,24 @@ pub(crate) const SHOW_DOC: Doc =
 
 pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
-    let statuses = wanted(params, "*")?;
-    let since = day(params, "date")?.unwrap_or_default();
+    let statuses = requested_statuses(params, "*")?;
+    let since = date_param(params, "date")?.unwrap_or_default();
     let page = params.number::<usize>("page")?.map(|page| page.max(1));
     let size = params.number::<usize>("pagesize")?.filter(|size| *size > 0);
-    let sort = params.filled("sortby").unwrap_or("timestamp").to_owned();
+    let sort = params.non_empty("sortby").unwrap_or("timestamp").to_owned();
     if !SORTABLE.contains(&sort.as_str()) {
         return Err(invalid("sortby", &format!("expected one of {}", SORTABLE.join(", "))).into());
     }
     let descending = params.text("sortdir").is_some_and(|text| text.eq_ignore_ascii_case("desc"));
     let csv = params.text("outform") == Some("csv");
-    let (_, reports) = visible(&call, &SHOW, &statuses).await?;
-    let mut order = Order::default();
-    let look = |number, report: ReportRowV1| {
+    let (_, reports) = visible_reports(&call, &SHOW, &statuses).await?;
+    let mut order = SortIndex::default();
+    let add_report = |number, report: ReportRowV1| {
         if report.at >= since {
             order.add(number, &report, &sort);
         }
     };
-    reports.each(look).await?;
+    reports.for_each(add_report).await?;
     let numbers = order.numbers(descending);
     let total = numbers.len();
     let size = size.unwrap_or(if page.is_some() { PAGE_ROWS } else { total.max(1) });
@@ -110,18 +110,18 @@ pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     }
     let detail =
         Paging { pages: total.div_ceil(size), pagesize: size, report_rows: total, page: page.unwrap_or(1) };
-    Ok(reply::listed(count, rows, page, detail))
+    Ok(reply::list_with_detail(count, rows, page, detail))
 }
 
 /// Sorts reports by one integer key each, because there may be millions.
 #[derive(Default)]
-struct Order {
+struct SortIndex {
     reports: Vec<(u64, u64)>,
     /// Interned sort strings and their keys.
-    texts: BTreeMap<Box<str>, u64>,
+    interned: BTreeMap<Box<str>, u64>,
 }
 
-impl Order {
+impl SortIndex {
     fn add(&mut self, number: u64, report: &ReportRowV1, sort: &str) {
         let text = match sort {
             "event" => &report.event,
@@ -130,11 +130,11 @@ impl Order {
             "count" => return self.reports.push((report.count, number)),
             _ => return self.reports.push((0, number)),
         };
-        let key = match self.texts.get(text) {
+        let key = match self.interned.get(text) {
             Some(key) => *key,
             None => {
-                let key = u64::try_from(self.texts.len()).unwrap_or(u64::MAX);
-                self.texts.insert(text.clone(), key);
+                let key = u64::try_from(self.interned.len()).unwrap_or(u64::MAX);
+                self.interned.insert(text.clone(), key);
                 key
             }
         };
@@ -143,8 +143,8 @@ impl Order {
 
     /// Returns the row numbers in sorted order.
     fn numbers(mut self, descending: bool) -> Vec<u64> {
-        let places: BTreeMap<u64, u64> = self.texts.values().copied().zip(0..).collect();
-        self.reports.sort_by_key(|(key, _)| places.get(key).copied().unwrap_or(*key));
+        let ranks: BTreeMap<u64, u64> = self.interned.values().copied().zip(0..).collect();
+        self.reports.sort_by_key(|(key, _)| ranks.get(key).copied().unwrap_or(*key));
         if descending {
             self.reports.reverse();
         }
@@ -158,15 +158,15 @@ const COLUMNS: [&str; 9] =
 /// Renders reports as CSV, with a comma after every field, including the last.
 fn table(count: usize, rows: impl Iterator<Item = io::Result<Listed>> + Send + 'static) -> Reply {
     let write = move |out: &mut dyn io::Write| {
-        for (place, row) in rows.enumerate() {
-            if place == 0 {
+        for (index, row) in rows.enumerate() {
+            if index == 0 {
                 writeln!(out, "{}", COLUMNS.map(|name| format!("\"{name}\",")).concat())?;
             }
             out.write_all(line(&row?).as_bytes())?;
         }
         Ok(())
     };
-    Reply::written(HeaderValue::from_static("text/csv; charset=utf-8"), count > ROWS_MAX, write)
+    Reply::from_writer(HeaderValue::from_static("text/csv; charset=utf-8"), count > ROWS_MAX, write)
         .header(CONTENT_DISPOSITION, HeaderValue::from_static("attachment; filename=linotp-reports.csv"))
 }
 
@@ -191,7 +191,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn csv_has_a_comma_behind_every_field() {
+    fn csv_has_a_comma_after_every_field() {
         let row = ReportRowV1 {
             at: UnixMillis(0),
             event: "token_init".into(),
@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn reports_are_ordered_by_any_column_and_else_by_their_age() {
+    fn reports_sort_by_column_then_age() {
         let report = |event: &str, realm: &str, count| ReportRowV1 {
             at: UnixMillis(0),
             event: event.into(),
@@ -227,7 +227,7 @@ mod tests {
             ("count", [2, 3, 1]),
         ] {
             for descending in [false, true] {
-                let mut order = Order::default();
+                let mut order = SortIndex::default();
                 (1..).zip(&reports).for_each(|(number, report)| order.add(number, report, sort));
                 let mut expected = expected;
                 if descending {

@@ -5,19 +5,19 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Anything, Doc, ParamType, optional, required, value, value_with};
+use tessera_api_http::describe::{AnyJson, Doc, ParamType, optional, required, value, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::system::settings::{ConfigView, DelConfig, GetConfig, SetConfig, SetDefault};
-use tessera_core::zone::Moment;
+use tessera_core::zone::WallTime;
 
 /// Replies with an object that maps each name to `true`.
 fn all_true(names: impl IntoIterator<Item = String>) -> Reply {
     reply::value(Members(names.into_iter().map(|name| (name, true)).collect()))
 }
 
-pub(crate) fn everything(params: &Params) -> BTreeMap<String, String> {
+pub(crate) fn param_map(params: &Params) -> BTreeMap<String, String> {
     params.iter().map(|(name, text)| (name.to_owned(), text.to_owned())).collect()
 }
 
@@ -28,9 +28,9 @@ struct PolicyClock {
     policy_clock: String,
 }
 
-impl From<Moment> for PolicyClock {
-    fn from(moment: Moment) -> Self {
-        let Moment { year, month, day, hour, minute, .. } = moment;
+impl From<WallTime> for PolicyClock {
+    fn from(moment: WallTime) -> Self {
+        let WallTime { year, month, day, hour, minute, .. } = moment;
         Self { policy_clock: format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}") }
     }
 }
@@ -44,7 +44,7 @@ pub(crate) const SET_CONFIG: Doc =
             optional("type", ParamType::Text, "`password` stores the value encrypted"),
             optional("description", ParamType::Text, "the description"),
         ]])
-        .others("value for the entry with this name");
+        .extra_params("value for the entry with this name");
 
 pub(crate) async fn set_config(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
@@ -56,15 +56,15 @@ pub(crate) async fn set_config(call: Call) -> Result<Reply, Failure> {
             kind: text("type"),
             description: text("description"),
         },
-        None => SetConfig::Bulk(everything(params)),
+        None => SetConfig::Bulk(param_map(params)),
     };
     let stored = call.run(request).await?;
     let value = Members(stored.names.into_iter().map(|name| (name, true)).collect());
     Ok(reply::success(value, 1, stored.policy_clock.map(PolicyClock::from)))
 }
 
-pub(crate) const SET_DEFAULT: Doc = Doc::new("Sets the defaults for new tokens.", &[value::<Members<bool>>()])
-    .takes(&[&[
+pub(crate) const SET_DEFAULT: Doc =
+    Doc::new("Sets the defaults for new tokens.", &[value::<Members<bool>>()]).takes(&[&[
         optional("DefaultMaxFailCount", ParamType::Number, "failed logins before a token is locked"),
         optional("DefaultSyncWindow", ParamType::Number, "resync window"),
         optional("DefaultCountWindow", ParamType::Number, "look-ahead window"),
@@ -73,11 +73,11 @@ pub(crate) const SET_DEFAULT: Doc = Doc::new("Sets the defaults for new tokens."
     ]]);
 
 pub(crate) async fn set_default(call: Call) -> Result<Reply, Failure> {
-    let names = call.run(SetDefault { parameters: everything(&call.params) }).await?;
+    let names = call.run(SetDefault { parameters: param_map(&call.params) }).await?;
     Ok(all_true(names.into_iter().map(|name| format!("set {name}"))))
 }
 
-pub(crate) const GET_CONFIG: Doc = Doc::new("Shows the configuration.", &[value::<Members<Anything>>()])
+pub(crate) const GET_CONFIG: Doc = Doc::new("Shows the configuration.", &[value::<Members<AnyJson>>()])
     .takes(&[&[optional("key", ParamType::Text, "only this entry")]]);
 
 pub(crate) async fn get_config(call: Call) -> Result<Reply, Failure> {
@@ -88,11 +88,8 @@ pub(crate) async fn get_config(call: Call) -> Result<Reply, Failure> {
     })
 }
 
-pub(crate) const DEL_CONFIG: Doc = Doc::new(
-    "Removes a configuration entry.",
-    &[value::<Members<bool>>()],
-)
-.takes(&[&[required("key", ParamType::Text, "entry name")]]);
+pub(crate) const DEL_CONFIG: Doc = Doc::new("Removes a configuration entry.", &[value::<Members<bool>>()])
+    .takes(&[&[required("key", ParamType::Text, "entry name")]]);
 
 pub(crate) async fn del_config(call: Call) -> Result<Reply, Failure> {
     let key = call.run(DelConfig { key: call.params.owned("key") }).await?;

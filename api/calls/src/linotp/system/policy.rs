@@ -9,21 +9,23 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Anything, Content, Doc, Param, ParamType, at, optional, required, value};
+use tessera_api_http::describe::{
+    AnyJson, Content, Doc, Param, ParamType, optional, path_param, required, value,
+};
 use tessera_api_http::error::{self, Failure};
 use tessera_api_http::params::{Params, invalid};
 use tessera_api_http::reply::{self, Members, Reply, escape, xml_failure, xml_success};
 use tessera_core::decide::system::policy::{
-    CheckPolicy, Checked, DelPolicy, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy, ImportedPolicies,
-    ListPolicies, SetPolicy, SortBy,
+    CheckPolicy, DelPolicy, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy, ImportedPolicies,
+    ListPolicies, PolicyCheckResult, SetPolicy, SortBy,
 };
 use tessera_core::decision::Refusal;
 use tessera_core::policy::Policy;
-use tessera_core::policy::catalogue::{Definition, Values};
-use tessera_core::policy::exchange::export;
+use tessera_core::policy::catalogue::{AllowedValues, Definition};
+use tessera_core::policy::import_export::export;
 use tessera_core::policy::query::Applicability;
-use tessera_core::policy::value::Kind as ValueKind;
-use tessera_core::text_file::decoded;
+use tessera_core::policy::value::ValueType as ValueKind;
+use tessera_core::text_file::decode_text;
 use tessera_core::user::PolicyName;
 
 /// The columns of a policy, named like LinOTP's configuration entries.
@@ -83,11 +85,11 @@ fn by_name(policies: &[Arc<Policy>]) -> Members<PolicyResponse<'_>> {
     )
 }
 
-fn lowercased(call: &mut Call) {
+fn lowercase_params(call: &mut Call) {
     call.params = std::mem::take(&mut call.params).lowercased();
 }
 
-fn sent(params: &Params, name: &str) -> Option<String> {
+fn raw_param(params: &Params, name: &str) -> Option<String> {
     params.text(name).map(str::to_owned)
 }
 
@@ -119,14 +121,14 @@ pub(crate) const SET_POLICY: Doc =
 pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
     let request = SetPolicy {
-        name: sent(params, "name"),
-        action: sent(params, "action"),
-        scope: sent(params, "scope"),
-        realm: sent(params, "realm"),
-        user: sent(params, "user"),
-        client: sent(params, "client"),
-        time: sent(params, "time"),
-        active: sent(params, "active"),
+        name: raw_param(params, "name"),
+        action: raw_param(params, "action"),
+        scope: raw_param(params, "scope"),
+        realm: raw_param(params, "realm"),
+        user: raw_param(params, "user"),
+        client: raw_param(params, "client"),
+        time: raw_param(params, "time"),
+        active: raw_param(params, "active"),
         enforce: enforces(params),
     };
     let name = call.run(request).await?;
@@ -143,7 +145,7 @@ pub(crate) const DEL_POLICY: Doc =
         .takes(&[&[required("name", ParamType::Text, "comma-separated names"), ENFORCE]]);
 
 pub(crate) async fn del_policy(call: Call) -> Result<Reply, Failure> {
-    let request = DelPolicy { name: sent(&call.params, "name"), enforce: enforces(&call.params) };
+    let request = DelPolicy { name: raw_param(&call.params, "name"), enforce: enforces(&call.params) };
     let deleted = call.run(request).await?;
     let entries =
         deleted.iter().flat_map(|name| FIELDS.map(|field| (format!("linotp.Policy.{name}.{field}"), true)));
@@ -176,7 +178,7 @@ pub(crate) const GET_POLICY: Doc =
 pub(crate) const GET_POLICY_FILE: Doc = GET_POLICY.takes(&[
     FILTER,
     &[
-        at("file", "not used"),
+        path_param("file", "not used"),
         optional("action", ParamType::Text, "filter by action"),
         optional("user", ParamType::Text, "filter by user"),
         optional("display_inactive", ParamType::Text, "if not empty, include inactive policies"),
@@ -185,11 +187,11 @@ pub(crate) const GET_POLICY_FILE: Doc = GET_POLICY.takes(&[
 ]);
 
 pub(crate) async fn get_policy(mut call: Call) -> Result<Reply, Failure> {
-    lowercased(&mut call);
+    lowercase_params(&mut call);
     let request = GetPolicy {
         action: call.params.owned("action"),
         user: call.params.owned("user"),
-        inactive: call.params.filled("display_inactive").is_some(),
+        inactive: call.params.non_empty("display_inactive").is_some(),
         ..filter(&call.params)
     };
     let policies = call.run(request).await?;
@@ -248,17 +250,17 @@ pub(crate) const POLICIES_FLEXI: Doc =
     ]);
 
 pub(crate) async fn policies_flexi(mut call: Call) -> Result<Reply, Failure> {
-    lowercased(&mut call);
+    lowercase_params(&mut call);
     let params = &call.params;
-    let sort_by = SortBy::parse(params.filled("sortname"))?;
+    let sort_by = SortBy::parse(params.non_empty("sortname"))?;
     let number = |name: &str| -> Result<Option<usize>, Refusal> { params.number(name) };
     let page = number("page")?.unwrap_or(1).max(1);
     let size = number("rp")?.unwrap_or(0);
     let descending = params.text("sortorder").is_some_and(|order| order.eq_ignore_ascii_case("desc"));
     let policies = call.run(ListPolicies { filter: filter(params), sort_by, descending }).await?;
     let first = if size == 0 { 0 } else { (page - 1).saturating_mul(size) };
-    let shown = policies.iter().skip(first).take(if size == 0 { usize::MAX } else { size });
-    let table = Table { page, total: policies.len(), rows: shown.map(|policy| row(policy)).collect() };
+    let visible = policies.iter().skip(first).take(if size == 0 { usize::MAX } else { size });
+    let table = Table { page, total: policies.len(), rows: visible.map(|policy| row(policy)).collect() };
     let mut reply = Reply::bare_json(&table);
     reply.headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));
     Ok(reply)
@@ -274,20 +276,20 @@ pub(crate) const CHECK_POLICY: Doc =
     ]]);
 
 pub(crate) async fn check_policy(mut call: Call) -> Result<Reply, Failure> {
-    lowercased(&mut call);
+    lowercase_params(&mut call);
     let params = &call.params;
     let request = CheckPolicy {
-        user: sent(params, "user"),
-        realm: sent(params, "realm"),
-        scope: sent(params, "scope"),
-        action: sent(params, "action"),
-        client: sent(params, "client"),
+        user: raw_param(params, "user"),
+        realm: raw_param(params, "realm"),
+        scope: raw_param(params, "scope"),
+        action: raw_param(params, "action"),
+        client: raw_param(params, "client"),
     };
     let (allowed, policy) = match call.run(request).await? {
-        Checked::Unrestricted(scope) => {
+        PolicyCheckResult::Unrestricted(scope) => {
             (true, json!(format!("there is no active policy in scope {scope}: everything is allowed")))
         }
-        Checked::Policies(policies) => (!policies.is_empty(), json!(by_name(&policies))),
+        PolicyCheckResult::Policies(policies) => (!policies.is_empty(), json!(by_name(&policies))),
     };
     Ok(reply::value(Permission { allowed, policy }))
 }
@@ -295,10 +297,12 @@ pub(crate) async fn check_policy(mut call: Call) -> Result<Reply, Failure> {
 /// Describes why a policy does or does not apply.
 fn reason(verdict: &Applicability) -> String {
     match verdict {
-        Applicability::Counts => "counts".to_owned(),
-        Applicability::Hidden(column) => format!("hidden: another policy has a more specific {}", column.name()),
-        Applicability::Differs(column) => format!("the {} does not match", column.name()),
-        Applicability::Never(problem) => format!("the time does not match, and {problem}"),
+        Applicability::Applies => "counts".to_owned(),
+        Applicability::Overridden(column) => {
+            format!("hidden: another policy has a more specific {}", column.name())
+        }
+        Applicability::Mismatch(column) => format!("the {} does not match", column.name()),
+        Applicability::NeverMatches(problem) => format!("the time does not match, and {problem}"),
         Applicability::Inactive => "not active".to_owned(),
         Applicability::Broken(problem) => format!("the request fails: {problem}"),
     }
@@ -323,14 +327,14 @@ pub(crate) const EXPLAIN_POLICY: Doc =
 
 /// Tessera extension.
 pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
-    lowercased(&mut call);
+    lowercase_params(&mut call);
     let params = &call.params;
     let request = ExplainPolicy {
         scope: params.owned("scope"),
         action: params.owned("action"),
         user: params.owned("user"),
         realm: params.owned("realm"),
-        client: sent(params, "client"),
+        client: raw_param(params, "client"),
         draft: params.owned("draft"),
     };
     let explained = call.run(request).await?;
@@ -338,8 +342,8 @@ pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
         .iter()
         .map(|found| Explained {
             policy: PolicyResponse::from(found.policy.as_ref()),
-            counts: found.verdict == Applicability::Counts,
-            reason: reason(&found.verdict),
+            counts: found.applicability == Applicability::Applies,
+            reason: reason(&found.applicability),
         })
         .collect();
     Ok(reply::value(rows))
@@ -351,41 +355,41 @@ fn definition(definition: &Definition) -> Value {
         Ok(number) => json!(number),
         Err(_) => json!(text),
     };
-    let mut shown = json!({ "type": definition.kind.name(), "desc": definition.description() });
+    let mut response = json!({ "type": definition.kind.name(), "desc": definition.description() });
     let (name, values) = match (definition.values, definition.kind) {
-        (Values::Any, ValueKind::IntOrDuration) => ("value", json!(["int", "duration"])),
-        (Values::Any, _) => return shown,
-        (Values::OneOf(list), _) => ("value", list.iter().map(|text| value(text)).collect()),
-        (Values::Within(least, most), _) => ("value", (least..=most).map(Value::from).collect()),
-        (Values::Parts(list), _) => ("range", list.iter().map(|text| value(text)).collect()),
+        (AllowedValues::Any, ValueKind::IntOrDuration) => ("value", json!(["int", "duration"])),
+        (AllowedValues::Any, _) => return response,
+        (AllowedValues::OneOf(list), _) => ("value", list.iter().map(|text| value(text)).collect()),
+        (AllowedValues::Within(min, max), _) => ("value", (min..=max).map(Value::from).collect()),
+        (AllowedValues::ListOf(list), _) => ("range", list.iter().map(|text| value(text)).collect()),
     };
-    if let Some(object) = shown.as_object_mut() {
+    if let Some(object) = response.as_object_mut() {
         object.insert(name.to_owned(), values);
     }
-    shown
+    response
 }
 
 pub(crate) const GET_POLICY_DEF: Doc = Doc::new(
     "Lists the available actions.",
-    &[value::<Members<Anything>>()],
+    &[value::<Members<AnyJson>>()],
 )
 .takes(&[&[optional("scope", ParamType::Text, "filter by scope")]]);
 
 pub(crate) async fn get_policy_def(mut call: Call) -> Result<Reply, Failure> {
-    lowercased(&mut call);
+    lowercase_params(&mut call);
     let scope = call.params.owned("scope");
     let single = scope.is_some();
     let scopes = call.run(GetPolicyDef { scope }).await?;
     let actions = |list: &[&'static Definition]| {
         Members(list.iter().map(|found| (found.name.to_owned(), definition(found))).collect())
     };
-    let mut shown: Vec<(String, Members<Value>)> =
+    let mut by_scope: Vec<(String, Members<Value>)> =
         scopes.iter().map(|(scope, list)| (scope.name().to_owned(), actions(list))).collect();
-    match (single, shown.pop()) {
+    match (single, by_scope.pop()) {
         (true, Some((_, actions))) => Ok(reply::value(actions)),
         (_, last) => {
-            shown.extend(last);
-            Ok(reply::value(Members(shown)))
+            by_scope.extend(last);
+            Ok(reply::value(Members(by_scope)))
         }
     }
 }
@@ -415,7 +419,7 @@ pub(crate) const IMPORT_POLICY: Doc = Doc::new(
 /// Replies in XML for uploads and in JSON otherwise. Previews use a separate parameter so that servers without preview
 /// support import nothing.
 pub(crate) async fn import_policy(call: Call) -> Result<Reply, Failure> {
-    if let Some(text) = sent(&call.params, "preview") {
+    if let Some(text) = raw_param(&call.params, "preview") {
         let ImportedPolicies { created, changed, unchanged, .. } =
             call.run(ImportPolicy { file: Some(text), dry_run: true }).await?;
         let names = |all: Vec<PolicyName>| all.iter().map(ToString::to_string).collect();
@@ -426,10 +430,10 @@ pub(crate) async fn import_policy(call: Call) -> Result<Reply, Failure> {
     let is_upload = upload.is_some();
     let encoding = call.params.text("encoding").unwrap_or_default();
     let file = match upload {
-        Some(bytes) => {
-            Some(decoded(bytes.to_vec(), encoding).map_err(|problem| invalid("file", &problem.to_string()))?)
-        }
-        None => sent(&call.params, "file"),
+        Some(bytes) => Some(
+            decode_text(bytes.to_vec(), encoding).map_err(|problem| invalid("file", &problem.to_string()))?,
+        ),
+        None => raw_param(&call.params, "file"),
     };
     match call.run(ImportPolicy { file, dry_run: false }).await {
         Ok(imported) if is_upload => Ok(xml_success(&imported.count().to_string(), &[])),

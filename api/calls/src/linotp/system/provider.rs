@@ -9,7 +9,8 @@ use tessera_api_http::describe::{Doc, Param, ParamType, optional, required, valu
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::system::provider::{
-    Changed, DelProvider, GetProvider, Named, ProviderView, SetDefaultProvider, SetProvider, TestProvider,
+    DelProvider, GetProvider, ProviderChangeOutcome, ProviderParams, ProviderView, SetDefaultProvider,
+    SetProvider, TestProvider,
 };
 
 /// A message provider.
@@ -47,40 +48,47 @@ struct Message {
 
 const TYPE: Param = required("type", ParamType::OneOf(&["sms", "email", "push", "voice"]), "provider type");
 const NAME: Param = required("name", ParamType::Text, "provider name: letters, digits, `_` and `-`");
-const MANAGED: Param = optional("managed", ParamType::Secret, "password that protects the provider's definition");
+const MANAGED: Param =
+    optional("managed", ParamType::Secret, "password that protects the provider's definition");
 
-fn named(call: &mut Call) -> Named {
+fn provider_ref(call: &mut Call) -> ProviderParams {
     let managed = call.params.take_secret("managed").filter(|password| !password.expose().is_empty());
-    Named { channel: call.params.owned("type"), name: call.params.owned("name"), managed }
+    ProviderParams { channel: call.params.owned("type"), name: call.params.owned("name"), managed }
 }
 
-fn changed(outcome: Changed) -> Reply {
+fn change_reply(outcome: ProviderChangeOutcome) -> Reply {
     match outcome {
-        Changed::Yes => reply::value(true),
-        Changed::No(message) => {
-            reply::success(false, 1, Some(Message { message })).ending(ReplyOutcome::Rejected)
+        ProviderChangeOutcome::Applied => reply::value(true),
+        ProviderChangeOutcome::Rejected(message) => {
+            reply::success(false, 1, Some(Message { message })).outcome(ReplyOutcome::Rejected)
         }
     }
 }
 
 pub(crate) const SET_PROVIDER: Doc = Doc::new("Creates or updates a message provider.", &[value::<bool>()])
-    .notes("The first provider of a type becomes the default. Asterisks in `config` keep the stored passwords.")
+    .notes(
+        "The first provider of a type becomes the default. Asterisks in `config` keep the stored passwords.",
+    )
     .takes(&[&[
         TYPE,
         NAME,
         required("class", ParamType::Text, "provider class, such as `HttpSMSProvider`"),
-        required("timeout", ParamType::Text, "timeout in seconds, or connect and read timeouts such as `3,30`"),
+        required(
+            "timeout",
+            ParamType::Text,
+            "timeout in seconds, or connect and read timeouts such as `3,30`",
+        ),
         optional("config", ParamType::Secret, "provider settings as a JSON object"),
         optional("default", ParamType::Flag, "whether it becomes the default provider of its type"),
         MANAGED,
     ]]);
 
 pub(crate) async fn set_provider(mut call: Call) -> Result<Reply, Failure> {
-    let named = named(&mut call);
+    let named = provider_ref(&mut call);
     let config = call.params.take_secret("config");
     let params = &call.params;
     let request = SetProvider {
-        named,
+        params: named,
         class: params.owned("class"),
         timeout: params.owned("timeout"),
         config,
@@ -97,11 +105,11 @@ pub(crate) const GET_PROVIDER: Doc = Doc::new(
 .takes(&[&[TYPE, optional("name", ParamType::Text, "filter by name"), MANAGED]]);
 
 pub(crate) async fn get_provider(mut call: Call) -> Result<Reply, Failure> {
-    let named = named(&mut call);
+    let named = provider_ref(&mut call);
     let found = call.run(GetProvider(named)).await?;
-    let shown: Vec<(String, ProviderResponse)> =
+    let providers: Vec<(String, ProviderResponse)> =
         found.into_iter().map(|(name, view)| (name, view.into())).collect();
-    Ok(reply::value(Members(shown)))
+    Ok(reply::value(Members(providers)))
 }
 
 pub(crate) const DEL_PROVIDER: Doc =
@@ -109,19 +117,17 @@ pub(crate) const DEL_PROVIDER: Doc =
         .takes(&[&[TYPE, NAME, MANAGED]]);
 
 pub(crate) async fn del_provider(mut call: Call) -> Result<Reply, Failure> {
-    let named = named(&mut call);
-    Ok(changed(call.run(DelProvider(named)).await?))
+    let named = provider_ref(&mut call);
+    Ok(change_reply(call.run(DelProvider(named)).await?))
 }
 
-pub(crate) const SET_DEFAULT_PROVIDER: Doc = Doc::new(
-    "Sets the provider to use when no policy specifies one.",
-    &[value_with::<bool, Message>()],
-)
-.takes(&[&[TYPE, NAME, MANAGED]]);
+pub(crate) const SET_DEFAULT_PROVIDER: Doc =
+    Doc::new("Sets the provider to use when no policy specifies one.", &[value_with::<bool, Message>()])
+        .takes(&[&[TYPE, NAME, MANAGED]]);
 
 pub(crate) async fn set_default_provider(mut call: Call) -> Result<Reply, Failure> {
-    let named = named(&mut call);
-    Ok(changed(call.run(SetDefaultProvider(named)).await?))
+    let named = provider_ref(&mut call);
+    Ok(change_reply(call.run(SetDefaultProvider(named)).await?))
 }
 
 pub(crate) const TEST_PROVIDER: Doc = Doc::new("Tests a provider.", &[value_with::<bool, Message>()])
@@ -133,8 +139,8 @@ pub(crate) const TEST_PROVIDER: Doc = Doc::new("Tests a provider.", &[value_with
 
 pub(crate) async fn test_provider(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
-    let named = Named { channel: params.owned("type"), name: params.owned("name"), managed: None };
-    let request = TestProvider { named, to: params.owned("to") };
+    let named = ProviderParams { channel: params.owned("type"), name: params.owned("name"), managed: None };
+    let request = TestProvider { params: named, to: params.owned("to") };
     let tested = call.run(request).await?;
-    Ok(changed(tested.problem.map_or(Changed::Yes, Changed::No)))
+    Ok(change_reply(tested.problem.map_or(ProviderChangeOutcome::Applied, ProviderChangeOutcome::Rejected)))
 }

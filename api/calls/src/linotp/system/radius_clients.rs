@@ -8,7 +8,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::radius_clients::{RadiusTestResult, read, run_test};
-use tessera_core::decide::system::gateway::{ListGateways, RemoveGateway};
+use tessera_core::decide::system::radius_clients::{ListRadiusClients, RemoveRadiusClient};
 use tessera_core::secret::SecretText;
 
 const NAME: &[Param] = &[required("name", ParamType::Text, "name of the RADIUS client")];
@@ -44,23 +44,23 @@ pub(crate) const LIST: Doc =
     Doc::new("Lists the RADIUS clients, without their secrets.", &[value::<RadiusClients>()]);
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
-    let clients = call.run(ListGateways).await?.into_iter().map(|gateway| RadiusClient {
-        name: gateway.name.to_string(),
-        addresses: gateway.addresses(),
-        realm: gateway.record.realm.as_ref().map(ToString::to_string),
-        certificate: gateway.certificate().map(str::to_owned),
-        allow_unsigned: gateway.record.allows_unsigned,
+    let clients = call.run(ListRadiusClients).await?.into_iter().map(|client| RadiusClient {
+        name: client.name.to_string(),
+        addresses: client.addresses(),
+        realm: client.record.realm.as_ref().map(ToString::to_string),
+        certificate: client.certificate().map(str::to_owned),
+        allow_unsigned: client.record.allows_unsigned,
     });
     let node = &call.shared.node;
     let dropped =
         call.shared.metrics.drops.recent(node.store().now()).into_iter().map(|(reason, from, at)| {
             DroppedPacket {
                 address: from.to_string(),
-                reason: reason.words(Language::English),
+                reason: reason.message(Language::English),
                 time: at.seconds(),
             }
         });
-    let listening = node.config().radius.places();
+    let listening = node.config().radius.describe_listeners();
     Ok(reply::value(RadiusClients { clients: clients.collect(), listening, dropped: dropped.collect() }))
 }
 
@@ -75,18 +75,22 @@ pub(crate) const SET: Doc = Doc::new("Adds or changes a RADIUS client.", &[value
     .takes(&[
         NAME,
         &[
-            optional(
-                "address",
-                ParamType::Text,
-                "comma-separated source addresses and networks",
-            ),
+            optional("address", ParamType::Text, "comma-separated source addresses and networks"),
             optional(
                 "secret",
                 ParamType::Secret,
                 "the shared secret, 16 characters or more; generated if the client has none",
             ),
-            optional("certificate", ParamType::Text, "host name in the client's certificate, for RADIUS over TLS"),
-            optional("realm", ParamType::Text, "realm of the client's users; if empty, taken from the username"),
+            optional(
+                "certificate",
+                ParamType::Text,
+                "host name in the client's certificate, for RADIUS over TLS",
+            ),
+            optional(
+                "realm",
+                ParamType::Text,
+                "realm of the client's users; if empty, taken from the username",
+            ),
             optional(
                 "allow_unsigned",
                 ParamType::Flag,
@@ -104,7 +108,7 @@ pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
 pub(crate) const REMOVE: Doc = Doc::new("Removes a RADIUS client.", &[value::<bool>()]).takes(&[NAME]);
 
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
-    call.run(RemoveGateway(call.params.required("name")?.to_owned())).await?;
+    call.run(RemoveRadiusClient(call.params.required("name")?.to_owned())).await?;
     Ok(reply::value(true))
 }
 

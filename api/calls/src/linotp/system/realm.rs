@@ -53,11 +53,7 @@ pub(crate) async fn get_default_realm(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const SET_REALM: Doc = Doc::new("Creates or changes a realm.", &[value::<bool>()]).takes(&[&[
     NAME,
-    required(
-        "resolvers",
-        ParamType::List,
-        "resolver specifications, as a list or comma-separated",
-    ),
+    required("resolvers", ParamType::List, "resolver specifications, as a list or comma-separated"),
 ]]);
 
 pub(crate) async fn set_realm(call: Call) -> Result<Reply, Failure> {
@@ -102,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn realms_are_listed_as_linotp_does() {
+    fn realm_list_matches_linotp() {
         let view = |name: &str, default| RealmView {
             name: RealmName::from(name),
             entry: format!("linotp.useridresolver.group.{name}"),

@@ -12,7 +12,7 @@ use tessera_core::decide::users::resolver::{
     DelResolver, GetResolver, GetResolvers, ResolverView, SetResolver,
 };
 
-use super::config::everything;
+use super::config::param_map;
 
 /// Parameters of `setResolver` that are common to all resolver types.
 const COMMON: [&str; 4] = ["name", "type", "previous_name", "readonly"];
@@ -68,12 +68,12 @@ pub(crate) const SET_RESOLVER: Doc = Doc::new("Creates, changes or renames a res
         optional("previous_name", ParamType::Text, "current name, when updating or renaming"),
         optional("readonly", ParamType::Flag, "whether Tessera manages the resolver's users"),
     ]])
-    .others("a type-specific parameter, such as `fileName` or `LDAPURI`");
+    .extra_params("a type-specific parameter, such as `fileName` or `LDAPURI`");
 
 pub(crate) async fn set_resolver(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
     let text = |name: &str| params.text(name).map(str::to_owned);
-    let mut parameters = everything(params);
+    let mut parameters = param_map(params);
     parameters.retain(|name, _| !COMMON.contains(&name.as_str()));
     let request = SetResolver {
         name: text("name"),
@@ -119,7 +119,7 @@ pub(crate) async fn get_resolver(mut call: Call) -> Result<Reply, Failure> {
     let name = call.params.text("resolver").map(str::to_owned);
     let found = call.run(GetResolver { resolver: name.clone() }).await?;
     Ok(match found {
-        Some(view) => shown(view),
+        Some(view) => render(view),
         None => {
             let resolver = name.unwrap_or_default();
             reply::value(Unknown { kind: None, data: BTreeMap::new(), resolver })
@@ -127,7 +127,7 @@ pub(crate) async fn get_resolver(mut call: Call) -> Result<Reply, Failure> {
     })
 }
 
-fn shown(view: ResolverView) -> Reply {
+fn render(view: ResolverView) -> Reply {
     reply::value(ResolverResponse {
         kind: view.kind,
         data: view.data,
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn resolvers_are_shown_as_linotp_does() {
+    fn resolver_replies_match_linotp() {
         let spec = "useridresolver.PasswdIdResolver.IdResolver.pwres";
         assert_eq!(
             value_of(&listing(vec![view(false)])),
@@ -181,7 +181,7 @@ mod tests {
         );
         assert_eq!(value_of(&listing(vec![view(true)]))["pwres"]["readonly"], true);
         assert_eq!(
-            value_of(&shown(view(false))),
+            value_of(&render(view(false))),
             json!({"type": "passwdresolver", "data": {"fileName": "/etc/passwd"}, "resolver": "pwres",
                 "spec": spec, "admin": false, "immutable": false})
         );

@@ -6,7 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Content, Doc, ParamType, optional, required, value, value_with};
 use tessera_api_http::error::{self, Failure};
 use tessera_api_http::reply::{self, Members, Reply, xml_failure, xml_success};
-use tessera_api_ops::subscription::licence_of;
+use tessera_api_ops::subscription::read_license;
 use tessera_core::decide::system::support::{GetSupportInfo, IsSupportValid, SetSupport};
 
 pub(crate) const GET_SUPPORT_INFO: Doc =
@@ -40,7 +40,7 @@ pub(crate) const SET_SUPPORT: Doc =
 
 /// Forms that show the reply in a frame send `format=xml`.
 pub(crate) async fn set_support(call: Call) -> Result<Reply, Failure> {
-    let licence = licence_of(&call.params)?;
+    let licence = read_license(&call.params)?;
     let as_xml = call.params.text("format").is_some_and(|format| format.eq_ignore_ascii_case("xml"));
     match call.run(SetSupport { licence }).await {
         Ok(()) if as_xml => Ok(xml_success("True", &[])),

@@ -14,10 +14,10 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_api_http::settings::BODY_BYTES_MAX;
 use tessera_core::decide::users::resolver::ImportUsers;
 use tessera_core::decision::Refusal;
-use tessera_core::managed::{Differences, FileForm, ManagedUser, parse, stored_form};
-use tessera_core::text_file::decoded;
+use tessera_core::managed_users::{ManagedUser, UserDiff, UserFileFormat, parse, serialize_users};
+use tessera_core::text_file::decode_text;
 use tessera_core::user::ResolverName;
-use tessera_node::{apart, check_passwords, has_password};
+use tessera_node::{check_passwords, has_password, run_blocking};
 
 /// Users by ID. `updated` lists the unchanged users.
 #[derive(Serialize, JsonSchema)]
@@ -31,31 +31,34 @@ struct ImportResponse {
     first: Vec<BTreeMap<String, String>>,
 }
 
-const SHOWN: usize = 5;
+const PREVIEW_USERS: usize = 5;
 
 pub(crate) const IMPORT_USERS: Doc =
-    Doc::new("Replaces a managed resolver's users with those in a file.", &[value::<ImportResponse>()]).takes(
-        &[&[
+    Doc::new("Replaces a managed resolver's users with those in a file.", &[value::<ImportResponse>()])
+        .takes(&[&[
             required("file", ParamType::File, "the users"),
             required("resolver", ParamType::Text, "resolver name; created if it does not exist"),
-            optional("format", ParamType::OneOf(&["csv", "passwd", "password"]), "file format (default: `csv`)"),
+            optional(
+                "format",
+                ParamType::OneOf(&["csv", "passwd", "password"]),
+                "file format (default: `csv`)",
+            ),
             optional("dryrun", ParamType::Flag, "only report what would change"),
             optional("encoding", ParamType::Text, "encoding of a non-Unicode file, such as `windows-1252`"),
-            optional("passwords_in_plaintext", ParamType::Flag, "whether the passwords are plaintext rather than hashes"),
+            optional(
+                "passwords_in_plaintext",
+                ParamType::Flag,
+                "whether the passwords are plaintext rather than hashes",
+            ),
             optional("skip_header", ParamType::Flag, "csv: the first line is a header"),
             optional("delimiter", ParamType::Text, "csv: column delimiter; detected if omitted"),
-            optional(
-                "quotechar",
-                ParamType::Text,
-                "csv: quote character (default: double quote)",
-            ),
+            optional("quotechar", ParamType::Text, "csv: quote character (default: double quote)"),
             optional(
                 "column_mapping",
                 ParamType::Text,
                 "csv: JSON object that maps fields to zero-based columns",
             ),
-        ]],
-    );
+        ]]);
 
 pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
     let content = match call.params.take_file("file") {
@@ -65,64 +68,64 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
             None => return Err(Refusal::MissingParameter("file").into()),
         },
     };
-    let resolver = call.params.filled("resolver").ok_or(Refusal::MissingParameter("resolver"))?;
+    let resolver = call.params.non_empty("resolver").ok_or(Refusal::MissingParameter("resolver"))?;
     let resolver = ResolverName::from(resolver);
     // Parsed users take many times the file size in memory, so large files share the token import permits.
-    let turn = if content.len() > BODY_BYTES_MAX {
+    let import_permit = if content.len() > BODY_BYTES_MAX {
         let Some(permit) = call.shared.import_permit().await else { return Ok(Reply::busy()) };
         Some(permit)
     } else {
         None
     };
     let is_plain = call.params.is_set("passwords_in_plaintext");
-    let mut users = apart(|| read(&call.params, content, is_plain))?;
-    drop(turn);
+    let mut users = run_blocking(|| read(&call.params, content, is_plain))?;
+    drop(import_permit);
     let dry_run = call.params.is_set("dryrun");
     if is_plain {
         let hashing = call.shared.node.hash_passwords(&resolver, users, dry_run).await;
         users = hashing.map_err(|problem| Refusal::Other(problem.to_string()))?;
     }
-    let first = users.iter().take(if dry_run { SHOWN } else { 0 }).map(shown).collect();
+    let first = users.iter().take(if dry_run { PREVIEW_USERS } else { 0 }).map(preview).collect();
     let differences = call.run(ImportUsers { resolver, users: users.into(), dry_run }).await?;
-    let Differences { created, updated, modified, deleted } = differences;
+    let UserDiff { created, updated, modified, deleted } = differences;
     Ok(reply::value(ImportResponse { created, updated, modified, deleted, first }))
 }
 
 /// Parses the users and checks that they fit within the storage limit.
 fn read(params: &Params, content: Vec<u8>, is_plain: bool) -> Result<Vec<ManagedUser>, Refusal> {
     let refused = |problem: &dyn Display| Refusal::Other(problem.to_string());
-    let form = form(params)?;
-    let text =
-        decoded(content, params.text("encoding").unwrap_or_default()).map_err(|problem| refused(&problem))?;
+    let form = file_format(params)?;
+    let text = decode_text(content, params.text("encoding").unwrap_or_default())
+        .map_err(|problem| refused(&problem))?;
     let users = parse(&text, &form).map_err(|problem| refused(&problem))?;
-    if is_plain || matches!(form, FileForm::Csv { .. }) {
+    if is_plain || matches!(form, UserFileFormat::Csv { .. }) {
         check_passwords(&users, is_plain).map_err(|problem| refused(&problem))?;
     } else {
-        stored_form(&users).map_err(|problem| refused(&problem))?;
+        serialize_users(&users).map_err(|problem| refused(&problem))?;
     }
     Ok(users)
 }
 
 /// Returns a user's attributes, with a `has_password` flag in place of the password.
-fn shown(user: &ManagedUser) -> BTreeMap<String, String> {
+fn preview(user: &ManagedUser) -> BTreeMap<String, String> {
     let mut attributes = user.attributes();
     attributes.insert("has_password".to_owned(), has_password(user).to_string());
     attributes
 }
 
-fn form(params: &Params) -> Result<FileForm, Refusal> {
-    match params.filled("format").unwrap_or("csv") {
-        "passwd" | "password" => return Ok(FileForm::Passwd),
+fn file_format(params: &Params) -> Result<UserFileFormat, Refusal> {
+    match params.non_empty("format").unwrap_or("csv") {
+        "passwd" | "password" => return Ok(UserFileFormat::Passwd),
         "csv" => {}
         _ => return Err(invalid("format", "expected csv or passwd")),
     }
-    let mut form = FileForm::default();
-    if let FileForm::Csv { delimiter, quote, skip_header, columns } = &mut form {
+    let mut form = UserFileFormat::default();
+    if let UserFileFormat::Csv { delimiter, quote, skip_header, columns } = &mut form {
         *delimiter = character(params, "delimiter")?;
         *quote = character(params, "quotechar")?.unwrap_or(*quote);
         *skip_header = params.is_set("skip_header");
-        if let Some(mapping) = params.filled("column_mapping") {
-            *columns = Some(mapped(mapping)?);
+        if let Some(mapping) = params.non_empty("column_mapping") {
+            *columns = Some(parse_column_mapping(mapping)?);
         }
     }
     Ok(form)
@@ -138,7 +141,7 @@ fn character(params: &Params, name: &str) -> Result<Option<char>, Refusal> {
 }
 
 /// Accepts columns as numbers or as numeric strings, which LinOTP's web interface sends.
-fn mapped(text: &str) -> Result<BTreeMap<String, usize>, Refusal> {
+fn parse_column_mapping(text: &str) -> Result<BTreeMap<String, usize>, Refusal> {
     let wrong =
         || invalid("column_mapping", "expected a JSON object such as {\"username\": 0, \"userid\": 1}");
     let mapping: BTreeMap<String, Value> = serde_json::from_str(text).map_err(|_| wrong())?;

@@ -6,7 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Doc, ParamType, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::decide::users::resolver::{MigrateResolver, Migrated};
+use tessera_core::decide::users::resolver::{MigrateResolver, MigrationSummary};
 
 use crate::linotp::system::resolver::ResolverSummary;
 
@@ -29,7 +29,7 @@ pub(crate) const MIGRATE_RESOLVER: Doc = Doc::new(
 
 pub(crate) async fn migrate_resolver(call: Call) -> Result<Reply, Failure> {
     let request = MigrateResolver { from: call.params.owned("from"), to: call.params.owned("to") };
-    let Migrated { from, to, tokens, of } = call.run(request).await?;
+    let MigrationSummary { from, to, tokens, total: of } = call.run(request).await?;
     let message = format!("{tokens} tokens of {of} migrated");
     Ok(reply::value(MigrationResponse { src: from.into(), target: to.into(), value: true, message }))
 }

@@ -2,66 +2,68 @@
 
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Anything, Content, Doc, ONE_SERIAL, ParamType, optional, required, value};
+use tessera_api_http::describe::{AnyJson, Content, Doc, ONE_SERIAL, ParamType, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::selfservice::change::{Change, ChangeToken};
-use tessera_core::decide::selfservice::stock::{FindInStock, TakeToken};
+use tessera_core::decide::selfservice::unassigned::{ClaimToken, FindUnassigned};
 use tessera_core::decision::Refusal;
 use tessera_core::user::Serial;
 
 use super::SESSION;
 
-const DONE: &[Content] = &[value::<Members<Anything>>()];
+const DONE: &[Content] = &[value::<Members<AnyJson>>()];
 
-const fn of_token(summary: &'static str) -> Doc {
+const fn token_doc(summary: &'static str) -> Doc {
     Doc::new(summary, DONE)
         .notes("The value is `{}` if the token is not the user's.")
         .takes(&[SESSION, ONE_SERIAL])
 }
 
-async fn run(call: &Call, change: Change, word: &str) -> Result<Reply, Failure> {
+async fn run(call: &Call, change: Change, key: &str) -> Result<Reply, Failure> {
     let name = call.caller.action.trim_start_matches("userservice/");
-    let (is_flag, is_silent) =
-        (matches!(change, Change::Unassign(_) | Change::Resync(..)), !matches!(change, Change::Describe(_)));
+    let (is_flag, is_silent) = (
+        matches!(change, Change::Unassign(_) | Change::Resync(..)),
+        !matches!(change, Change::Description(_)),
+    );
     match call.run_in_session(name, ChangeToken { serial: call.params.owned("serial"), change }).await {
         Ok(done) => {
-            let told =
-                reply::value(json!({ word: if is_flag { Value::from(done) } else { Value::from(1) } }));
-            Ok(told.ending(if done { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }))
+            let response =
+                reply::value(json!({ key: if is_flag { Value::from(done) } else { Value::from(1) } }));
+            Ok(response.outcome(if done { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }))
         }
         Err(Failure::Refused { refusal: Refusal::UnknownSerial(_), .. }) if is_silent => {
-            Ok(reply::value(json!({})).ending(ReplyOutcome::Rejected))
+            Ok(reply::value(json!({})).outcome(ReplyOutcome::Rejected))
         }
         Err(other) => Err(other),
     }
 }
 
-pub(crate) const ENABLE: Doc = of_token("Enables one of the user's tokens.");
+pub(crate) const ENABLE: Doc = token_doc("Enables one of the user's tokens.");
 
 pub(crate) async fn enable(call: Call) -> Result<Reply, Failure> {
     run(&call, Change::Enable, "enable token").await
 }
 
-pub(crate) const DISABLE: Doc = of_token("Disables one of the user's tokens.");
+pub(crate) const DISABLE: Doc = token_doc("Disables one of the user's tokens.");
 
 pub(crate) async fn disable(call: Call) -> Result<Reply, Failure> {
     run(&call, Change::Disable, "disable token").await
 }
 
-pub(crate) const DELETE: Doc = of_token("Deletes one of the user's tokens.");
+pub(crate) const DELETE: Doc = token_doc("Deletes one of the user's tokens.");
 
 pub(crate) async fn delete(call: Call) -> Result<Reply, Failure> {
     run(&call, Change::Delete, "delete token").await
 }
 
-pub(crate) const RESET: Doc = of_token("Resets the fail counter of one of the user's tokens.");
+pub(crate) const RESET: Doc = token_doc("Resets the fail counter of one of the user's tokens.");
 
 pub(crate) async fn reset(call: Call) -> Result<Reply, Failure> {
     run(&call, Change::Reset, "reset Failcounter").await
 }
 
-pub(crate) const UNASSIGN: Doc = of_token("Unassigns one of the user's tokens.").takes(&[
+pub(crate) const UNASSIGN: Doc = token_doc("Unassigns one of the user's tokens.").takes(&[
     SESSION,
     ONE_SERIAL,
     &[optional("pin", ParamType::Secret, "new PIN; cleared if omitted")],
@@ -72,7 +74,7 @@ pub(crate) async fn unassign(mut call: Call) -> Result<Reply, Failure> {
     run(&call, change, "unassign token").await
 }
 
-pub(crate) const SET_PIN: Doc = of_token("Sets the PIN of one of the user's tokens.").takes(&[
+pub(crate) const SET_PIN: Doc = token_doc("Sets the PIN of one of the user's tokens.").takes(&[
     SESSION,
     ONE_SERIAL,
     &[required("userpin", ParamType::Secret, "the PIN")],
@@ -83,7 +85,7 @@ pub(crate) async fn set_pin(mut call: Call) -> Result<Reply, Failure> {
     run(&call, change, "set userpin").await
 }
 
-pub(crate) const SET_MPIN: Doc = of_token("Sets the PIN that the user types into an mOTP app.").takes(&[
+pub(crate) const SET_MPIN: Doc = token_doc("Sets the PIN that the user types into an mOTP app.").takes(&[
     SESSION,
     ONE_SERIAL,
     &[required("pin", ParamType::Secret, "the PIN")],
@@ -94,7 +96,7 @@ pub(crate) async fn set_mpin(mut call: Call) -> Result<Reply, Failure> {
     run(&call, change, "set userpin").await
 }
 
-pub(crate) const RESYNC: Doc = of_token("Resyncs one of the user's tokens.").takes(&[
+pub(crate) const RESYNC: Doc = token_doc("Resyncs one of the user's tokens.").takes(&[
     SESSION,
     ONE_SERIAL,
     &[required("otp1", ParamType::Secret, "an OTP"), required("otp2", ParamType::Secret, "the next OTP")],
@@ -105,14 +107,12 @@ pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
     run(&call, change, "resync Token").await
 }
 
-pub(crate) const DESCRIBE: Doc = Doc::new("Sets the description of one of the user's tokens.", DONE).takes(&[
-    SESSION,
-    ONE_SERIAL,
-    &[required("description", ParamType::Text, "the description")],
-]);
+pub(crate) const DESCRIBE: Doc = Doc::new("Sets the description of one of the user's tokens.", DONE)
+    .takes(&[SESSION, ONE_SERIAL, &[required("description", ParamType::Text, "the description")]]);
 
 pub(crate) async fn describe(call: Call) -> Result<Reply, Failure> {
-    run(&call, Change::Describe(call.params.text("description").map(str::to_owned)), "set description").await
+    run(&call, Change::Description(call.params.text("description").map(str::to_owned)), "set description")
+        .await
 }
 
 pub(crate) const ASSIGN: Doc = Doc::new("Assigns an unassigned token to the user.", DONE).takes(&[
@@ -126,12 +126,12 @@ pub(crate) const ASSIGN: Doc = Doc::new("Assigns an unassigned token to the user
 
 pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
     let params = &mut call.params;
-    let errand = TakeToken {
+    let action = ClaimToken {
         serial: params.owned("serial"),
         description: params.owned("description"),
         pin: params.take_secret("pin"),
     };
-    call.run_in_session("assign", errand).await?;
+    call.run_in_session("assign", action).await?;
     Ok(reply::value(json!({ "assign token": true })))
 }
 
@@ -144,8 +144,9 @@ pub(crate) const FIND: Doc = Doc::new("Finds the unassigned token that generated
 ]);
 
 pub(crate) async fn find(mut call: Call) -> Result<Reply, Failure> {
-    let errand = FindInStock { otp: call.params.take_secret("otp"), token_type: call.params.owned("type") };
-    let found = call.run_in_session("getSerialByOtp", errand).await?;
-    let ending = if found.is_some() { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
-    Ok(reply::value(json!({ "serial": found.as_ref().map_or("", Serial::as_str) })).ending(ending))
+    let action =
+        FindUnassigned { otp: call.params.take_secret("otp"), token_type: call.params.owned("type") };
+    let found = call.run_in_session("getSerialByOtp", action).await?;
+    let outcome = if found.is_some() { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
+    Ok(reply::value(json!({ "serial": found.as_ref().map_or("", Serial::as_str) })).outcome(outcome))
 }

@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Anything, Content, Doc, ParamType, optional, value, value_with};
+use tessera_api_http::describe::{AnyJson, Content, Doc, ParamType, optional, value, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, PRODUCT, Reply};
 use tessera_core::decide::directory::user::KnownUser;
 use tessera_core::decide::selfservice::account::{Account, ListTokens, ShowAccount};
-use tessera_core::decide::selfservice::entrance::{Entrance, ShowEntrance};
+use tessera_core::decide::selfservice::login_page::{GetLoginPageInfo, LoginPageInfo};
 use tessera_core::decision::Refusal;
-use tessera_core::record::Stage;
+use tessera_core::record::SessionStage;
 use tessera_core::user::RealmName;
 
 use super::{SESSION, response};
@@ -19,11 +19,11 @@ use crate::linotp::manage::context;
 
 pub(crate) const PRE_CONTEXT: Doc = Doc::new(
     "Returns the settings for the self-service login page.",
-    &[value_with::<bool, Anything>(), Content::Failure],
+    &[value_with::<bool, AnyJson>(), Content::Failure],
 );
 
 pub(crate) async fn pre_context(call: Call) -> Result<Reply, Failure> {
-    Ok(reply::success(true, 1, Some(public(&call.run(ShowEntrance).await?, Map::new()))))
+    Ok(reply::success(true, 1, Some(public_context(&call.run(GetLoginPageInfo).await?, Map::new()))))
 }
 
 fn members<const N: usize>(named: [(&str, Value); N]) -> Map<String, Value> {
@@ -31,25 +31,25 @@ fn members<const N: usize>(named: [(&str, Value); N]) -> Map<String, Value> {
 }
 
 /// Builds the context that is visible without a session, plus the settings in `extra`.
-fn public(entrance: &Entrance, more: Map<String, Value>) -> Map<String, Value> {
-    let default = entrance.default_realm.as_ref();
+fn public_context(options: &LoginPageInfo, extra: Map<String, Value>) -> Map<String, Value> {
+    let default = options.default_realm.as_ref();
     let realm = |name: &RealmName| {
         (name.to_string(), json!({ "realmname": name.as_str(), "default": Some(name) == default }))
     };
     let realms: Map<String, Value> =
-        entrance.realms.as_deref().unwrap_or(entrance.default_realm.as_slice()).iter().map(realm).collect();
+        options.realms.as_deref().unwrap_or(options.default_realm.as_slice()).iter().map(realm).collect();
     let mut settings = members([
         ("default_realm", default.map_or("", RealmName::as_str).into()),
-        ("realm_box", entrance.realms.is_some().into()),
-        ("mfa_login", entrance.wants_factor.into()),
-        ("mfa_3_fields", entrance.has_code_field.into()),
-        ("autoassign", entrance.assigns.into()),
-        ("autoenroll", entrance.enrolls.into()),
-        ("footer_text", entrance.footer.as_deref().into()),
-        ("imprint_url", entrance.imprint.as_deref().into()),
-        ("privacy_notice_url", entrance.privacy.as_deref().into()),
+        ("realm_box", options.realms.is_some().into()),
+        ("mfa_login", options.requires_mfa.into()),
+        ("mfa_3_fields", options.has_code_field.into()),
+        ("autoassign", options.auto_assigns.into()),
+        ("autoenroll", options.auto_enrolls.into()),
+        ("footer_text", options.footer.as_deref().into()),
+        ("imprint_url", options.imprint.as_deref().into()),
+        ("privacy_notice_url", options.privacy.as_deref().into()),
     ]);
-    settings.extend(more);
+    settings.extend(extra);
     members([
         ("version", PRODUCT.into()),
         ("copyright", context::COPYRIGHT.into()),
@@ -59,29 +59,29 @@ fn public(entrance: &Entrance, more: Map<String, Value>) -> Map<String, Value> {
 }
 
 pub(crate) const CONTEXT: Doc =
-    Doc::new("Returns the user's identity and permissions.", &[value_with::<bool, Anything>()])
+    Doc::new("Returns the user's identity and permissions.", &[value_with::<bool, AnyJson>()])
         .takes(&[SESSION]);
 
 pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
     let account = signed_in(&call, "context").await?;
-    let of_types: Vec<Value> = account
+    let type_limits: Vec<Value> = account
         .types_max
         .iter()
-        .map(|(known, most)| json!({ "token_type": known.name(), "max_token": most }))
+        .map(|(token_type, limit)| json!({ "token_type": token_type.name(), "max_token": limit }))
         .collect();
     let mut settings = members([
-        ("last_access", account.dates_logins.into()),
-        ("token_limits", json!({ "all_token": account.tokens_max, "token_types": of_types })),
+        ("last_access", account.tracks_last_login.into()),
+        ("token_limits", json!({ "all_token": account.tokens_max, "token_types": type_limits })),
     ]);
     settings.extend(account.values.iter().map(|(name, value)| ((*name).to_owned(), value.clone())));
-    let mut detail = public(&account.entrance, settings);
+    let mut detail = public_context(&account.login_page, settings);
     detail.extend(members([
-        ("user", json!(person(&account.user))),
+        ("user", json!(user_attributes(&account.user))),
         (
             "tokenArray",
             account.tokens.iter().filter(|token| token.is_finished()).map(response::token).collect(),
         ),
-        ("actions", json!(account.listed)),
+        ("actions", json!(account.advertised_actions)),
     ]));
     Ok(reply::success(true, 1, Some(detail)))
 }
@@ -89,10 +89,10 @@ pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
 /// Returns the account if the user has completed every login step.
 async fn signed_in(call: &Call, name: &str) -> Result<Box<Account>, Failure> {
     let account = call.run_in_session(name, ShowAccount).await?;
-    if account.stage == Stage::Complete { Ok(account) } else { Err(Refusal::NoSession.into()) }
+    if account.stage == SessionStage::Complete { Ok(account) } else { Err(Refusal::NoSession.into()) }
 }
 
-fn person(user: &KnownUser) -> BTreeMap<&str, &str> {
+fn user_attributes(user: &KnownUser) -> BTreeMap<&str, &str> {
     let own = [
         ("realm", user.realm.as_str()),
         ("resolver", user.owner.resolver.as_str()),
@@ -107,14 +107,11 @@ pub(crate) const USERINFO: Doc =
         .takes(&[SESSION]);
 
 pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
-    Ok(reply::value(person(&signed_in(&call, "userinfo").await?.user)))
+    Ok(reply::value(user_attributes(&signed_in(&call, "userinfo").await?.user)))
 }
 
-pub(crate) const TOKENS: Doc =
-    Doc::new("Lists the user's own tokens.", &[value::<Vec<Anything>>()]).takes(&[
-        SESSION,
-        &[optional("active", ParamType::Flag, "filter by enabled state")],
-    ]);
+pub(crate) const TOKENS: Doc = Doc::new("Lists the user's own tokens.", &[value::<Vec<AnyJson>>()])
+    .takes(&[SESSION, &[optional("active", ParamType::Flag, "filter by enabled state")]]);
 
 pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
     let active = call.params.flag("active")?;

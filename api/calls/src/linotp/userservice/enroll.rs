@@ -3,80 +3,84 @@
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{
-    Anything, Doc, ONE_SERIAL, ParamType, QR, optional, required, value, value_with,
+    AnyJson, Doc, ONE_SERIAL, ParamType, QR, optional, required, value, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, image_tag};
 use tessera_api_ops::enroll;
 use tessera_core::decide::selfservice::account::ShowAccount;
-use tessera_core::decide::selfservice::enroll::SetUp;
+use tessera_core::decide::selfservice::enroll::EnrollmentStep;
 use tessera_core::record::TokenType;
 
 use super::SESSION;
-use crate::linotp::admin::init::{self, ReplyForm};
+use crate::linotp::admin::init::{self, ReplyFormat};
 
 pub(crate) const ENROLL: Doc = Doc::new("Enrolls a token for the user.", init::INIT.replies)
     .takes(&[
         SESSION,
         &[
             required("type", ParamType::Text, "token type"),
-            optional("pin", ParamType::Secret, "required with the `setOTPPIN` permission, rejected without it"),
+            optional(
+                "pin",
+                ParamType::Secret,
+                "required with the `setOTPPIN` permission, rejected without it",
+            ),
         ],
         QR,
     ])
-    .others("as for `/admin/init`; owner, realm, scope and state are ignored");
+    .extra_params("as for `/admin/init`; owner, realm, scope and state are ignored");
 
 pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
-    let (wish, form) = (Box::new(enroll::read(&mut call)?), ReplyForm::read(&call.params)?);
-    let is_password = wish.token_type.as_deref().and_then(TokenType::find) == Some(TokenType::Pw);
-    let mut enrolled = call.run_in_session("enroll", SetUp::Enroll(wish)).await?;
+    let (options, form) = (Box::new(enroll::read(&mut call)?), ReplyFormat::read(&call.params)?);
+    let is_password = options.token_type.as_deref().and_then(TokenType::find) == Some(TokenType::Pw);
+    let mut enrolled = call.run_in_session("enroll", EnrollmentStep::Enroll(options)).await?;
     // Do not echo the password: the user just typed it, and no device needs to scan it.
     enrolled.seed_text.take_if(|_| is_password);
     Ok(form.reply(&enrolled))
 }
 
-pub(crate) const BEGIN: Doc = Doc::new(
-    "Returns fresh passkey creation options for a token.",
-    &[value_with::<bool, Anything>()],
-)
-.takes(&[SESSION, ONE_SERIAL]);
+pub(crate) const BEGIN: Doc =
+    Doc::new("Returns fresh passkey creation options for a token.", &[value_with::<bool, AnyJson>()])
+        .takes(&[SESSION, ONE_SERIAL]);
 
 pub(crate) async fn begin(call: Call) -> Result<Reply, Failure> {
     Ok(init::json(
-        &call.run_in_session("fido2_activate_begin", SetUp::Renew(call.params.owned("serial"))).await?,
+        &call
+            .run_in_session("fido2_activate_begin", EnrollmentStep::Renew(call.params.owned("serial")))
+            .await?,
     ))
 }
 
 pub(crate) const FINISH: Doc =
-    Doc::new("Registers a passkey created by the browser.", &[value_with::<bool, Anything>()]).takes(&[
+    Doc::new("Registers a passkey created by the browser.", &[value_with::<bool, AnyJson>()]).takes(&[
         SESSION,
         ONE_SERIAL,
         &[required("attestationResponse", ParamType::Text, "the browser's response as JSON")],
     ]);
 
 pub(crate) async fn finish(call: Call) -> Result<Reply, Failure> {
-    let errand = SetUp::Register {
+    let action = EnrollmentStep::Register {
         serial: call.params.owned("serial"),
-        made: call.params.owned("attestationResponse"),
+        attestation: call.params.owned("attestationResponse"),
         pin: None,
     };
-    Ok(init::json(&call.run_in_session("fido2_activate_finish", errand).await?))
+    Ok(init::json(&call.run_in_session("fido2_activate_finish", action).await?))
 }
 
-pub(crate) const OCRA: Doc =
-    Doc::new("Runs the second step of an OCRA2 rollout.", &[value::<Anything>()]).takes(&[
+pub(crate) const OCRA: Doc = Doc::new("Runs the second step of an OCRA2 rollout.", &[value::<AnyJson>()])
+    .takes(&[
         SESSION,
         ONE_SERIAL,
         &[required("activationcode", ParamType::Secret, "the code shown by the app")],
     ]);
 
 pub(crate) async fn ocra(mut call: Call) -> Result<Reply, Failure> {
-    let errand = SetUp::ActivateOcra {
+    let action = EnrollmentStep::ActivateOcra {
         serial: call.params.owned("serial"),
         code: call.params.take_secret("activationcode"),
     };
     let user = call.run_in_session("activateocratoken", ShowAccount).await?.user;
-    let texts = enroll::texts(&call.run_in_session("activateocratoken", errand).await?);
+    let texts = enroll::detail_pairs(&call.run_in_session("activateocratoken", action).await?);
     let text = |name: &str| texts.iter().find(|(known, _)| known == name).map_or("", |(_, text)| text);
     Ok(reply::value(json!({
         "activate": true,

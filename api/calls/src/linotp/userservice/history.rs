@@ -8,7 +8,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::audit::history::own_rows;
 use tessera_core::audit::search::timestamp;
-use tessera_node::audit::TrailRow;
+use tessera_node::audit::AuditLogRow;
 
 use super::SESSION;
 use crate::linotp::audit::search;
@@ -27,20 +27,21 @@ struct Row {
     cell: [String; 8],
 }
 
-pub(crate) const HISTORY: Doc = Doc::new(
-    "Lists the user's audit log entries, at most 500 at a time.",
-    &[bare::<Grid>()],
-)
-.takes(&[
-    SESSION,
-    &[optional("page", ParamType::Text, "page number, starting at 1"), optional("rp", ParamType::Text, "rows per page")],
-])
-.others("as for `/audit/search`");
+pub(crate) const HISTORY: Doc =
+    Doc::new("Lists the user's audit log entries, at most 500 at a time.", &[bare::<Grid>()])
+        .takes(&[
+            SESSION,
+            &[
+                optional("page", ParamType::Text, "page number, starting at 1"),
+                optional("rp", ParamType::Text, "rows per page"),
+            ],
+        ])
+        .extra_params("as for `/audit/search`");
 
 pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
     let (query, page) = search::read(&call.params)?;
     let (rows, total) = own_rows(&call, query).await?;
-    let row = |TrailRow { number, row, .. }: TrailRow| {
+    let row = |AuditLogRow { number, row, .. }: AuditLogRow| {
         let date = timestamp(row.at).replace('T', " ").replace("+00:00", "000");
         let success = if row.success { "1" } else { "0" };
         let cell = [

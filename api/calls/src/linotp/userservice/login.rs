@@ -4,25 +4,27 @@ use data_encoding::BASE32;
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{
-    Anything, Content, Doc, ParamType, TRANSACTION, optional, value, value_with,
+    AnyJson, Content, Doc, ParamType, TRANSACTION, optional, value, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::Reply;
 use tessera_api_http::user_session::{AUTH_COOKIE, LOGIN_COOKIE};
-use tessera_core::decide::rejected::Rejected;
+use tessera_core::decide::rejected::RejectedRequest;
 use tessera_core::decide::selfservice::account::ShowAccount;
-use tessera_core::decide::selfservice::prove::{Aim, Move, Prove, Proven, Watch};
 use tessera_core::decide::selfservice::session::SignOut;
-use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, Typed};
-use tessera_core::decide::stored::sessions::Door;
+use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFields};
+use tessera_core::decide::selfservice::verify::{
+    PollChallenges, VerifyFactor, VerifyOutcome, VerifyPurpose, VerifyStep,
+};
+use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decision::Refusal;
-use tessera_core::record::Stage;
+use tessera_core::record::SessionStage;
 use tessera_core::secret::SecretText;
 
 use super::{SESSION, response};
 
-pub(crate) const LOGIN: Doc = Doc::new("Signs a user in to self-service, in one or more steps.", &[value_with::<bool, Anything>()])
+pub(crate) const LOGIN: Doc = Doc::new("Signs a user in to self-service, in one or more steps.", &[value_with::<bool, AnyJson>()])
     .notes("Pass `session` to continue: `serial` issues a challenge, `otp` answers it, and `transactionid` polls for a phone's response.")
     .takes(&[
         SESSION,
@@ -41,34 +43,34 @@ pub(crate) const LOGIN: Doc = Doc::new("Signs a user in to self-service, in one 
 
 pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     let otp = call.params.take_secret("otp").filter(|otp| !otp.expose().is_empty());
-    if call.presented().is_none() {
+    if call.user_session().is_none() {
         return first_step(call, otp.unwrap_or_default()).await;
     }
-    let no = response::verdict(false, 0, None);
+    let rejected = response::verdict(false, 0, None);
     match next_step(&call, otp).await {
         Err(Failure::Refused { refusal: Refusal::NoSession, .. }) => {
-            Ok(call.with_linotps_cookie(no, LOGIN_COOKIE, None))
+            Ok(call.with_linotp_cookie(rejected, LOGIN_COOKIE, None))
         }
-        Err(Failure::Refused { .. }) => Ok(no),
+        Err(Failure::Refused { .. }) => Ok(rejected),
         done => done,
     }
 }
 
-fn typed(call: &Call, password: SecretText, otp: SecretText) -> Typed {
+fn read_credentials(call: &Call, password: SecretText, otp: SecretText) -> SignInFields {
     let login = call.params.owned("username").or_else(|| call.params.owned("login")).unwrap_or_default();
-    Typed { login, realm: call.params.owned("realm"), password, otp }
+    SignInFields { login, realm: call.params.owned("realm"), password, otp }
 }
 
 async fn first_step(mut call: Call, otp: SecretText) -> Result<Reply, Failure> {
     let password = call.params.take_secret("password").unwrap_or_default();
-    let credentials = Credentials::Password(typed(&call, password, otp));
+    let credentials = Credentials::Password(read_credentials(&call, password, otp));
     let Some((issued, stage)) =
-        call.sign_in("login", SignIn { door: Door::Userservice, credentials }).await?
+        call.sign_in("login", SignIn { kind: SessionKind::Userservice, credentials }).await?
     else {
         return Ok(response::verdict(false, 0, None));
     };
     let mut detail = None;
-    if stage != Stage::Complete {
+    if stage != SessionStage::Complete {
         let account = call.run_in_session("login", ShowAccount).await?;
         let tokens: Vec<_> =
             account.tokens.iter().filter(|token| token.row.active).map(response::token).collect();
@@ -76,30 +78,39 @@ async fn first_step(mut call: Call, otp: SecretText) -> Result<Reply, Failure> {
             json!({ "message": "credential verified - additional authentication parameter required", "tokenList": tokens }),
         );
     }
-    Ok(call.with_linotps_cookie(response::verdict(detail.is_none(), 0, detail), LOGIN_COOKIE, Some(&issued)))
+    Ok(call.with_linotp_cookie(response::verdict(detail.is_none(), 0, detail), LOGIN_COOKIE, Some(&issued)))
 }
 
 async fn next_step(call: &Call, otp: Option<SecretText>) -> Result<Reply, Failure> {
-    let prove =
-        |step| call.run_in_session("login", Prove::new(Aim::SignIn, step, call.params.owned("serial")));
+    let prove = |step| {
+        call.run_in_session(
+            "login",
+            VerifyFactor::new(VerifyPurpose::SignIn, step, call.params.owned("serial")),
+        )
+    };
     let (proven, detail) = match (otp, call.params.transaction()) {
-        (Some(otp), _) => (prove(Move::Answer(otp)).await?, None),
+        (Some(otp), _) => (prove(VerifyStep::Answer(otp)).await?, None),
         (None, Some(id)) => {
             let watched = call
                 .run_in_session(
                     "login",
-                    Watch { transaction: Some(id.to_owned()), offline: false, signs_in: true },
+                    PollChallenges { transaction: Some(id.to_owned()), offline: false, is_sign_in: true },
                 )
                 .await?;
-            let proven = if watched.is_due { prove(Move::Collect).await? } else { Proven::default() };
-            (proven, watched.challenges.first().map(response::state))
+            let proven = if watched.can_collect {
+                prove(VerifyStep::Collect).await?
+            } else {
+                VerifyOutcome::default()
+            };
+            (proven, watched.challenges.first().map(response::challenge_state))
         }
-        (None, None) => (prove(Move::Ask).await?, None),
+        (None, None) => (prove(VerifyStep::Challenge).await?, None),
     };
-    let detail = detail.or_else(|| proven.asked.as_ref().map(|asked| response::asked(asked).into()));
+    let detail =
+        detail.or_else(|| proven.prompt.as_ref().map(|asked| response::challenge_detail(asked).into()));
     let reply = response::verdict(proven.accepted, 0, detail);
-    Ok(match &proven.issued {
-        Some(issued) => call.with_linotps_cookie(reply, LOGIN_COOKIE, Some(issued)),
+    Ok(match &proven.new_session {
+        Some(issued) => call.with_linotp_cookie(reply, LOGIN_COOKIE, Some(issued)),
         None => reply,
     })
 }
@@ -122,13 +133,16 @@ pub(crate) async fn auth(mut call: Call) -> Result<Reply, Failure> {
     let parts = both.expose().split_once(':').and_then(|(otp, password)| decode(otp).zip(decode(password)));
     let Some((otp, password)) = parts else {
         match call
-            .run(Rejected::new(invalid("password", "expected two base32 strings separated by a colon")))
+            .run(RejectedRequest::new(invalid(
+                "password",
+                "expected two base32 strings separated by a colon",
+            )))
             .await? {}
     };
-    let credentials = Credentials::AtOnce(typed(&call, password, otp));
-    Ok(match call.sign_in("auth", SignIn { door: Door::Userservice, credentials }).await? {
+    let credentials = Credentials::SingleStep(read_credentials(&call, password, otp));
+    Ok(match call.sign_in("auth", SignIn { kind: SessionKind::Userservice, credentials }).await? {
         Some((issued, _)) => {
-            call.with_linotps_cookie(response::verdict(true, 0, None), AUTH_COOKIE, Some(&issued))
+            call.with_linotp_cookie(response::verdict(true, 0, None), AUTH_COOKIE, Some(&issued))
         }
         None => response::verdict(false, 0, None),
     })
@@ -137,13 +151,14 @@ pub(crate) async fn auth(mut call: Call) -> Result<Reply, Failure> {
 pub(crate) const LOGOUT: Doc = Doc::new("Ends a user's session on all nodes.", &[value::<bool>()]);
 
 pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
-    let secret = call.user_cookie.as_ref().map(|cookie| cookie.presented.secret.clone()).unwrap_or_default();
-    call.run(SignOut(tessera_core::decide::selfservice::session::Presented {
-        door: Door::Userservice,
+    let secret =
+        call.user_cookie.as_ref().map(|cookie| cookie.credentials.secret.clone()).unwrap_or_default();
+    call.run(SignOut(tessera_core::decide::selfservice::session::SessionCredential {
+        kind: SessionKind::Userservice,
         secret,
     }))
     .await?;
     Ok([LOGIN_COOKIE, AUTH_COOKIE]
         .iter()
-        .fold(response::verdict(true, 0, None), |reply, name| call.with_linotps_cookie(reply, name, None)))
+        .fold(response::verdict(true, 0, None), |reply, name| call.with_linotp_cookie(reply, name, None)))
 }

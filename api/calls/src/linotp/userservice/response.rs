@@ -6,7 +6,7 @@ use tessera_core::audit::search::timestamp;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::transaction::ChallengeStatus;
 use tessera_core::decide::selfservice::account::OwnToken;
-use tessera_core::decide::selfservice::prove::{Asked, answers_online};
+use tessera_core::decide::selfservice::verify::{FactorPrompt, responds_out_of_band};
 use tessera_core::record::TokenType;
 use tessera_core::time::UnixMillis;
 
@@ -16,13 +16,13 @@ use crate::linotp::validate::response;
 pub(super) fn token(own: &OwnToken) -> Map<String, Value> {
     let row = &own.row;
     let date = |at: Option<UnixMillis>| json!(at.map(timestamp).unwrap_or_default());
-    let enrollment = match (&own.unfinished, own.token_type.name()) {
+    let enrollment = match (&own.pairing_state, own.token_type.name()) {
         (None, _) => json!({ "status": "completed" }),
         (Some(state), "fido2" | "u2f") => json!({ "status": state }),
         (Some(state), "ocra2") => json!({ "status": "not completed", "rollout": state }),
         (Some(state), _) => json!({ "status": "not completed", "detail": state }),
     };
-    let different = [
+    let overrides = [
         ("LinOtp.TokenInfo", if row.info.0.is_empty() { json!("") } else { json!(row.info.object()) }),
         ("LinOtp.CreationDate", date(Some(row.created_at))),
         ("LinOtp.LastAuthSuccess", date(row.last_success_at)),
@@ -30,12 +30,12 @@ pub(super) fn token(own: &OwnToken) -> Map<String, Value> {
         ("Enrollment", enrollment),
     ];
     let listed = show::token_members(row.clone()).into_iter().map(|(name, cell)| (name, json!(cell)));
-    listed.chain(different.map(|(name, value)| (name.to_owned(), value))).collect()
+    listed.chain(overrides.map(|(name, value)| (name.to_owned(), value))).collect()
 }
 
-pub(super) fn asked(asked: &Asked) -> Map<String, Value> {
+pub(super) fn challenge_detail(asked: &FactorPrompt) -> Map<String, Value> {
     let offline = asked.types.iter().any(|known| *known != TokenType::Push).then_some("offline");
-    let online = asked.types.iter().copied().any(answers_online).then_some("online");
+    let online = asked.types.iter().copied().any(responds_out_of_band).then_some("online");
     let mut detail = asked.challenge.as_ref().map(response::challenge_members).unwrap_or_default();
     detail.remove("transaction_id");
     if let Some(id) = detail.remove("transactionid") {
@@ -51,7 +51,7 @@ pub(super) fn asked(asked: &Asked) -> Map<String, Value> {
     detail
 }
 
-pub(super) fn state(status: &ChallengeStatus) -> Value {
+pub(super) fn challenge_state(status: &ChallengeStatus) -> Value {
     json!({
         "received_count": status.received_count,
         "received_tan": status.received,
@@ -66,7 +66,7 @@ pub(super) fn state(status: &ChallengeStatus) -> Value {
 /// Renders a result. The application treats any `detail` as another step, so a final reply has none, regardless of
 /// policy.
 pub(super) fn verdict(accepted: bool, id: u64, detail: Option<Value>) -> Reply {
-    reply::success(accepted, id, detail).ending(if accepted {
+    reply::success(accepted, id, detail).outcome(if accepted {
         ReplyOutcome::Ok
     } else {
         ReplyOutcome::Rejected

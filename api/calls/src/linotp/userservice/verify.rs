@@ -3,18 +3,20 @@
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{
-    Anything, Doc, ONE_SERIAL, ParamType, TRANSACTION, optional, required, value, value_with,
+    AnyJson, Doc, ONE_SERIAL, ParamType, TRANSACTION, optional, required, value, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::login::transaction::TransactionStatus;
-use tessera_core::decide::selfservice::prove::{Aim, Move, Prove, Watch, Watched};
+use tessera_core::decide::selfservice::verify::{
+    PollChallenges, PollResult, VerifyFactor, VerifyPurpose, VerifyStep,
+};
 use tessera_core::decision::Refusal;
 
 use super::{SESSION, response};
 use crate::linotp::validate::{self, check_status};
 
-pub(crate) const VERIFY: Doc = Doc::new("Tests one of the user's tokens.", &[value_with::<bool, Anything>()])
+pub(crate) const VERIFY: Doc = Doc::new("Tests one of the user's tokens.", &[value_with::<bool, AnyJson>()])
     .notes("`serial` alone issues a challenge; a transaction ID alone returns its status. A test counts as a login.")
     .takes(&[SESSION, TRANSACTION, &[optional("serial", ParamType::Text, "the token"), optional("otp", ParamType::Secret, "the OTP or challenge response")]]);
 
@@ -24,57 +26,69 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
         let proven = call
             .run_in_session(
                 "verify",
-                Prove { transaction, ..Prove::new(Aim::Try, Move::Answer(otp), serial) },
+                VerifyFactor {
+                    transaction,
+                    ..VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Answer(otp), serial)
+                },
             )
             .await?;
         return Ok(response::verdict(proven.accepted, 1, None));
     }
     if transaction.is_none() {
-        let asked = call.run_in_session("verify", Prove::new(Aim::Try, Move::Ask, serial)).await?.asked;
+        let asked = call
+            .run_in_session("verify", VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Challenge, serial))
+            .await?
+            .prompt;
         let refusal = Refusal::Other("the token cannot be challenged".to_owned());
         return Ok(response::verdict(
             false,
             1,
-            Some(response::asked(&asked.ok_or(Failure::Refused { refusal, id: 1 })?).into()),
+            Some(response::challenge_detail(&asked.ok_or(Failure::Refused { refusal, id: 1 })?).into()),
         ));
     }
-    let watched = call.run_in_session("verify", Watch { transaction, ..Watch::default() }).await?;
+    let watched =
+        call.run_in_session("verify", PollChallenges { transaction, ..PollChallenges::default() }).await?;
     let [status] = watched.challenges.as_slice() else {
-        return Err(Refusal::Other("the transaction id does not match exactly one open challenge".to_owned()).into());
+        return Err(Refusal::Other(
+            "the transaction id does not match exactly one open challenge".to_owned(),
+        )
+        .into());
     };
-    if watched.is_due {
-        call.run_in_session("verify", Prove::new(Aim::Try, Move::Collect, None)).await?;
+    if watched.can_collect {
+        call.run_in_session("verify", VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Collect, None))
+            .await?;
     }
-    Ok(response::verdict(status.valid, 1, Some(response::state(status))))
+    Ok(response::verdict(status.valid, 1, Some(response::challenge_state(status))))
 }
 
 /// Maps a refusal to `false`, because these endpoints give no reason.
-fn or_no(done: Result<Reply, Failure>) -> Result<Reply, Failure> {
-    match done {
+fn refusal_as_false(result: Result<Reply, Failure>) -> Result<Reply, Failure> {
+    match result {
         Err(Failure::Refused { refusal, .. }) if refusal != Refusal::NoSession => {
             Ok(response::verdict(false, 0, None))
         }
-        done => done,
+        result => result,
     }
 }
 
 pub(crate) const ACTIVATE: Doc =
-    Doc::new("Issues the first challenge to a paired phone.", &[value_with::<bool, Anything>()])
+    Doc::new("Issues the first challenge to a paired phone.", &[value_with::<bool, AnyJson>()])
         .takes(&[SESSION, ONE_SERIAL]);
 
 pub(crate) async fn activate(call: Call) -> Result<Reply, Failure> {
-    let errand = Prove::new(Aim::Activate, Move::Ask, call.params.owned("serial"));
-    or_no(call.run_in_session("activate_init", errand).await.map(|proven| {
+    let action =
+        VerifyFactor::new(VerifyPurpose::Activate, VerifyStep::Challenge, call.params.owned("serial"));
+    refusal_as_false(call.run_in_session("activate_init", action).await.map(|proven| {
         let detail = proven
-            .asked
+            .prompt
             .and_then(|asked| asked.challenge)
-            .map(|posed| validate::response::challenge_members(&posed).into());
+            .map(|issued| validate::response::challenge_members(&issued).into());
         response::verdict(detail.is_some(), 0, detail)
     }))
 }
 
 pub(crate) const STATUS: Doc =
-    Doc::new("Checks whether a phone has answered its first challenge.", &[value_with::<bool, Anything>()])
+    Doc::new("Checks whether a phone has answered its first challenge.", &[value_with::<bool, AnyJson>()])
         .takes(&[
             SESSION,
             TRANSACTION,
@@ -83,14 +97,14 @@ pub(crate) const STATUS: Doc =
 
 pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
     let transaction = Some(call.params.transaction().unwrap_or_default().to_owned());
-    let errand = Watch { transaction, offline: call.params.has("use_offline"), signs_in: false };
-    or_no(call.run_in_session("activate_check_status", errand).await.map(|Watched { challenges, .. }| {
-        check_status::render(&TransactionStatus { challenges, detail: None })
-    }))
+    let action = PollChallenges { transaction, offline: call.params.has("use_offline"), is_sign_in: false };
+    refusal_as_false(call.run_in_session("activate_check_status", action).await.map(
+        |PollResult { challenges, .. }| check_status::render(&TransactionStatus { challenges, detail: None }),
+    ))
 }
 
 pub(crate) const FINISH_OCRA: Doc =
-    Doc::new("Runs the last step of an OCRA2 rollout.", &[value::<Anything>()]).takes(&[
+    Doc::new("Runs the last step of an OCRA2 rollout.", &[value::<AnyJson>()]).takes(&[
         SESSION,
         TRANSACTION,
         &[required("pass", ParamType::Secret, "the app's response")],
@@ -103,7 +117,10 @@ pub(crate) async fn finish_ocra(mut call: Call) -> Result<Reply, Failure> {
     let proven = call
         .run_in_session(
             "finishocra2token",
-            Prove { transaction, ..Prove::new(Aim::FinishOcra, Move::Answer(pass), None) },
+            VerifyFactor {
+                transaction,
+                ..VerifyFactor::new(VerifyPurpose::FinishOcra, VerifyStep::Answer(pass), None)
+            },
         )
         .await?;
     Ok(reply::value(json!({ "value": proven.accepted, "failcount": proven.fail_count })))

@@ -5,19 +5,19 @@ use std::convert::identity;
 
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{
-    Anything, Content, Doc, Param, ParamType, QR, USER, optional, required, value_with,
+    AnyJson, Content, Doc, Param, ParamType, QR, USER, optional, required, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Members, Reply};
-use tessera_core::decide::authentication::{Source, Station};
+use tessera_core::decide::authentication::{LoginSource, Station};
 use tessera_core::decide::login::validate::Check;
 
-use super::idempotency::{self, Checked};
+use super::idempotency::{self, CheckOutcome};
 use super::passkey;
-use super::response::{QrOptions, no, render};
+use super::response::{QrOptions, login_failed, render};
 
 /// Parameters that have a dedicated request field.
-const OWN: [&str; 10] = [
+const RESERVED_PARAMS: [&str; 10] = [
     "user",
     "pass",
     "realm",
@@ -30,12 +30,16 @@ const OWN: [&str; 10] = [
     "auth_info",
 ];
 
-const CHECKED: &[Content] =
-    &[value_with::<bool, Members<Anything>>(), Content::Other("text/html"), Content::Other("image/png")];
+const CHECK_REPLIES: &[Content] =
+    &[value_with::<bool, Members<AnyJson>>(), Content::Other("text/html"), Content::Other("image/png")];
 
 /// Parameters shared by all checks, apart from the user.
 pub(super) const OPTIONS: &[Param] = &[
-    required("pass", ParamType::Secret, "PIN and OTP, the PIN alone to trigger a challenge, or a challenge response"),
+    required(
+        "pass",
+        ParamType::Secret,
+        "PIN and OTP, the PIN alone to trigger a challenge, or a challenge response",
+    ),
     optional("serial", ParamType::Text, "only this token"),
     optional("token_type", ParamType::Text, "only tokens of this type"),
     optional("state", ParamType::Text, "transaction ID of the challenge being answered"),
@@ -45,36 +49,39 @@ pub(super) const OPTIONS: &[Param] = &[
     optional("message", ParamType::Text, "text for the challenge of an SMS token"),
     optional("challenge", ParamType::Text, "if not empty, all other options are ignored"),
     optional("auth_info", ParamType::Flag, "return the PIN and OTP lengths"),
-    STATION,
+    CALLING_STATION_ID,
 ];
 
-pub(crate) const STATION: Param = optional(
+pub(crate) const CALLING_STATION_ID: Param = optional(
     "calling_station_id",
     ParamType::Text,
     "the end user's address; must be the same in every request of a login",
 );
 
 /// Returns the end user's origin as reported by the client.
-pub(crate) fn source(call: &Call) -> Source {
-    Source { station: call.params.text("calling_station_id").and_then(Station::new), ..Source::default() }
+pub(crate) fn source(call: &Call) -> LoginSource {
+    LoginSource {
+        station: call.params.text("calling_station_id").and_then(Station::new),
+        ..LoginSource::default()
+    }
 }
 
-pub(crate) const CHECK: Doc = Doc::new("Checks a user's OTP.", CHECKED)
+pub(crate) const CHECK: Doc = Doc::new("Checks a user's OTP.", CHECK_REPLIES)
     .notes("Every failure returns `false`. A `detail` indicates that a challenge was triggered.")
-    .takes(&[USER, OPTIONS, QR, passkey::ANSWER])
-    .others("an option specific to the token type")
-    .repeatable();
+    .takes(&[USER, OPTIONS, QR, passkey::ASSERTION])
+    .extra_params("an option specific to the token type")
+    .idempotent();
 
 pub(crate) async fn check(mut call: Call) -> Result<Reply, Failure> {
-    if call.params.filled("credential_id").is_some() {
+    if call.params.non_empty("credential_id").is_some() {
         return Box::pin(passkey::check(&call)).await;
     }
-    let request = Check { repeat_key: call.idempotency_key.clone(), ..read(&mut call) };
+    let request = Check { idempotency_key: call.idempotency_key.clone(), ..read(&mut call) };
     let qr = QrOptions::read(&call.params);
     Ok(match idempotency::run(&call, request, identity).await? {
-        Checked::Verdict(verdict) => render(&verdict, qr.as_ref()),
-        Checked::Refused => no(),
-        Checked::Reply(reply) => reply,
+        CheckOutcome::Verdict(verdict) => render(&verdict, qr.as_ref()),
+        CheckOutcome::Refused => login_failed(),
+        CheckOutcome::Reply(reply) => reply,
     })
 }
 
@@ -96,13 +103,13 @@ pub(super) fn read(call: &mut Call) -> Check {
         transaction_id: params.transaction().map(str::to_owned),
         auth_info: params.text("auth_info").is_some_and(|text| text.eq_ignore_ascii_case("true")),
         options: options(call),
-        repeat_key: None,
+        idempotency_key: None,
         source: source(call),
     }
 }
 
 /// Collects the remaining parameters for the token type.
 pub(super) fn options(call: &Call) -> BTreeMap<String, String> {
-    let others = call.params.iter().filter(|(name, _)| !OWN.contains(name));
+    let others = call.params.iter().filter(|(name, _)| !RESERVED_PARAMS.contains(name));
     others.map(|(name, text)| (name.to_owned(), text.to_owned())).collect()
 }

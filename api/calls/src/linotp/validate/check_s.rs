@@ -1,27 +1,27 @@
 //! `ANY /validate/check_s`: check by serial.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Anything, Content, Doc, QR, USER, value_with};
+use tessera_api_http::describe::{AnyJson, Content, Doc, QR, USER, value_with};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Members, Reply, third_shape};
+use tessera_api_http::reply::{Members, Reply, false_status};
 use tessera_core::decide::login::validate::{Check, CheckSerial};
 
 use super::check::{OPTIONS, options, source};
-use super::idempotency::{self, Checked};
+use super::idempotency::{self, CheckOutcome};
 use super::response::{QrOptions, render};
 
 pub(crate) const CHECK_S: Doc = Doc::new(
     "Checks the OTP of a token.",
     &[
-        value_with::<bool, Members<Anything>>(),
-        Content::Neither,
+        value_with::<bool, Members<AnyJson>>(),
+        Content::FalseStatus,
         Content::Other("text/html"),
         Content::Other("image/png"),
     ],
 )
 .takes(&[USER, OPTIONS, QR])
-.others("an option specific to the token type")
-.repeatable();
+.extra_params("an option specific to the token type")
+.idempotent();
 
 pub(crate) async fn check_s(mut call: Call) -> Result<Reply, Failure> {
     let pass = call.params.take_secret("pass");
@@ -35,13 +35,13 @@ pub(crate) async fn check_s(mut call: Call) -> Result<Reply, Failure> {
         transaction_id: params.transaction().map(str::to_owned),
         auth_info: params.text("auth_info").is_some_and(|text| text.eq_ignore_ascii_case("true")),
         options: options(&call),
-        repeat_key: idempotency_key,
+        idempotency_key,
         source: source(&call),
     });
     let qr = QrOptions::read(&call.params);
     Ok(match idempotency::run(&call, request, CheckSerial).await? {
-        Checked::Verdict(verdict) => render(&verdict, qr.as_ref()),
-        Checked::Refused => third_shape(),
-        Checked::Reply(reply) => reply,
+        CheckOutcome::Verdict(verdict) => render(&verdict, qr.as_ref()),
+        CheckOutcome::Refused => false_status(),
+        CheckOutcome::Reply(reply) => reply,
     })
 }

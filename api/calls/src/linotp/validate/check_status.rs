@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Anything, Doc, ParamType, TRANSACTION, USER, optional, value_with};
+use tessera_api_http::describe::{AnyJson, Doc, ParamType, TRANSACTION, USER, optional, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::login::transaction::{CheckStatus, TransactionStatus};
 
-use super::detail::{merged, named};
-use super::response::no;
+use super::detail::{fields, merged};
+use super::response::login_failed;
 
 #[derive(Serialize)]
 struct Status<'a> {
@@ -37,7 +37,7 @@ struct Token<'a> {
 }
 
 pub(crate) const CHECK_STATUS: Doc =
-    Doc::new("Returns the status of challenges.", &[value_with::<bool, Members<Anything>>()])
+    Doc::new("Returns the status of challenges.", &[value_with::<bool, Members<AnyJson>>()])
         .notes("`true` means that challenges exist; `detail.transactions` lists them by ID. A login is complete when one is `closed` with `valid_tan`.")
         .takes(&[
             TRANSACTION,
@@ -61,21 +61,21 @@ pub(crate) async fn check_status(mut call: Call) -> Result<Reply, Failure> {
     };
     match call.run(request).await {
         Ok(found) => Ok(render(&found)),
-        Err(Failure::Refused { .. }) => Ok(no()),
+        Err(Failure::Refused { .. }) => Ok(login_failed()),
         Err(other) => Err(other),
     }
 }
 
 pub(crate) fn render(found: &TransactionStatus) -> Reply {
     if found.challenges.is_empty() {
-        let told = found.detail.as_ref().map(|told| merged(Vec::new(), Some(told)));
-        return reply::success(false, 0, told).ending(ReplyOutcome::Rejected);
+        let detail = found.detail.as_ref().map(|detail| merged(Vec::new(), Some(detail)));
+        return reply::success(false, 0, detail).outcome(ReplyOutcome::Rejected);
     }
     let transactions: BTreeMap<&str, Status<'_>> = found
         .challenges
         .iter()
         .map(|challenge| {
-            let shown = Status {
+            let status = Status {
                 received_count: challenge.received_count,
                 received_tan: challenge.received,
                 valid_tan: challenge.valid,
@@ -89,9 +89,9 @@ pub(crate) fn render(found: &TransactionStatus) -> Reply {
                     offline_info: challenge.offline.as_ref(),
                 },
             };
-            (challenge.transaction_id.as_str(), shown)
+            (challenge.transaction_id.as_str(), status)
         })
         .collect();
-    let own = named([("transactions", json!(transactions))]);
+    let own = fields([("transactions", json!(transactions))]);
     reply::success(true, 0, Some(merged(own, found.detail.as_ref())))
 }

@@ -5,16 +5,16 @@ use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{
-    Anything, Content, Doc, ParamType, QR, TRANSACTION, optional, required, value_with,
+    AnyJson, Content, Doc, ParamType, QR, TRANSACTION, optional, required, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::login::authorize::LoginDetail;
 use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerdict};
 
-use super::check::{STATION, options, source};
-use super::detail::{Member, merged, named, own_members};
-use super::response::{QrOptions, no, render};
+use super::check::{CALLING_STATION_ID, options, source};
+use super::detail::{Member, fields, merged, verdict_fields};
+use super::response::{QrOptions, login_failed, render};
 
 #[derive(Serialize, JsonSchema)]
 struct Value {
@@ -25,8 +25,8 @@ struct Value {
 pub(crate) const CHECK_T: Doc = Doc::new(
     "Checks the answer to a challenge.",
     &[
-        value_with::<Value, Members<Anything>>(),
-        value_with::<bool, Members<Anything>>(),
+        value_with::<Value, Members<AnyJson>>(),
+        value_with::<bool, Members<AnyJson>>(),
         Content::Other("text/html"),
         Content::Other("image/png"),
     ],
@@ -37,11 +37,11 @@ pub(crate) const CHECK_T: Doc = Doc::new(
         required("pass", ParamType::Secret, "the answer"),
         optional("token_type", ParamType::Text, "only challenges of tokens of this type"),
         optional("auth_info", ParamType::Flag, "return the PIN and OTP lengths"),
-        STATION,
+        CALLING_STATION_ID,
     ],
     QR,
 ])
-.others("an option specific to the token type");
+.extra_params("an option specific to the token type");
 
 pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
     let pass = call.params.take_secret("pass");
@@ -57,13 +57,13 @@ pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
     let transaction = request.transaction_id.clone().unwrap_or_default();
     let qr = QrOptions::read(&call.params);
     match call.run(request).await {
-        Ok(TransactionVerdict::Unknown(told)) => Ok(unknown(&transaction, told.as_ref())),
+        Ok(TransactionVerdict::Unknown(policy_detail)) => Ok(unknown(&transaction, policy_detail.as_ref())),
         Ok(TransactionVerdict::Checked { verdict, .. }) if verdict.challenge.is_some() => {
             Ok(render(&verdict, qr.as_ref()))
         }
-        Ok(TransactionVerdict::OtherType(told)) => {
+        Ok(TransactionVerdict::OtherType(policy_detail)) => {
             let own = [("value", json!(false)), ("failcount", json!(0)), ("token_type", json!(""))];
-            Ok(refused(merged(named(own), told.as_ref())))
+            Ok(refused(merged(fields(own), policy_detail.as_ref())))
         }
         Ok(TransactionVerdict::Checked { verdict, token: (serial, token_type), fail_count }) => {
             let (value, failcount) = (verdict.accepted, fail_count);
@@ -73,21 +73,21 @@ pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
                 ("token_type", json!(token_type)),
                 ("serial", json!(serial.as_str())),
             ];
-            let further = own_members(&verdict);
-            let detail = merged(named(own).into_iter().chain(further).collect(), verdict.detail.as_ref());
+            let further = verdict_fields(&verdict);
+            let detail = merged(fields(own).into_iter().chain(further).collect(), verdict.detail.as_ref());
             let reply = reply::success(Value { value, failcount }, 1, Some(detail));
-            Ok(reply.ending(if value { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }))
+            Ok(reply.outcome(if value { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }))
         }
-        Err(Failure::Refused { .. }) => Ok(no()),
+        Err(Failure::Refused { .. }) => Ok(login_failed()),
         Err(other) => Err(other),
     }
 }
 
-fn unknown(transaction: &str, told: Option<&LoginDetail>) -> Reply {
+fn unknown(transaction: &str, policy_detail: Option<&LoginDetail>) -> Reply {
     let failure = format!("No challenge for transaction '{transaction}' found");
-    refused(merged(named([("value", json!(false)), ("failure", json!(failure))]), told))
+    refused(merged(fields([("value", json!(false)), ("failure", json!(failure))]), policy_detail))
 }
 
 fn refused(detail: Members<Member>) -> Reply {
-    reply::success(Value { value: false, failcount: 0 }, 1, Some(detail)).ending(ReplyOutcome::Rejected)
+    reply::success(Value { value: false, failcount: 0 }, 1, Some(detail)).outcome(ReplyOutcome::Rejected)
 }

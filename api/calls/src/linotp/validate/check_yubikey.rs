@@ -2,23 +2,23 @@
 
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Anything, Doc, ParamType, required, value_with};
+use tessera_api_http::describe::{AnyJson, Doc, ParamType, required, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::login::transaction::CheckYubikey;
 
 use super::check::options;
-use super::detail::{merged, named};
-use super::response::no;
+use super::detail::{fields, merged};
+use super::response::login_failed;
 
 pub(crate) const CHECK_YUBIKEY: Doc =
-    Doc::new("Checks a YubiKey OTP.", &[value_with::<bool, Members<Anything>>()])
+    Doc::new("Checks a YubiKey OTP.", &[value_with::<bool, Members<AnyJson>>()])
         .takes(&[&[required(
             "pass",
             ParamType::Secret,
             "PIN followed by the YubiKey OTP, which identifies the token",
         )]])
-        .others("an option specific to the token type");
+        .extra_params("an option specific to the token type");
 
 pub(crate) async fn check_yubikey(mut call: Call) -> Result<Reply, Failure> {
     let pass = call.params.take_secret("pass");
@@ -26,13 +26,13 @@ pub(crate) async fn check_yubikey(mut call: Call) -> Result<Reply, Failure> {
     match call.run(request).await {
         Ok(verdict) => {
             let owner = verdict.owner.as_ref();
-            let owner = owner.map(|(user, realm)| named([("user", json!(user)), ("realm", json!(realm))]));
+            let owner = owner.map(|(user, realm)| fields([("user", json!(user)), ("realm", json!(realm))]));
             let detail = merged(owner.unwrap_or_default(), verdict.detail.as_ref());
             let detail = Some(detail).filter(|Members(members)| !members.is_empty());
-            let ending = if verdict.accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
-            Ok(reply::success(verdict.accepted, 0, detail).ending(ending))
+            let outcome = if verdict.accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
+            Ok(reply::success(verdict.accepted, 0, detail).outcome(outcome))
         }
-        Err(Failure::Refused { .. }) => Ok(no()),
+        Err(Failure::Refused { .. }) => Ok(login_failed()),
         Err(other) => Err(other),
     }
 }

@@ -6,7 +6,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use tessera_api_http::reply::Members;
 use tessera_core::decide::login::authorize::{LoginDetail, SuccessDetail};
-use tessera_core::decide::login::offline::Offline;
+use tessera_core::decide::login::offline::OfflineData;
 use tessera_core::decide::login::validate::Verdict;
 
 /// The value of a `detail` field.
@@ -19,10 +19,10 @@ pub(super) enum Member {
 }
 
 /// Returns the extra fields of a successful login: offline data and a warning for the user.
-pub(super) fn own_members(verdict: &Verdict) -> Vec<(String, Value)> {
+pub(super) fn verdict_fields(verdict: &Verdict) -> Vec<(String, Value)> {
     let mut own = Vec::new();
     own.extend(verdict.offline.as_ref().map(|offline| {
-        let Offline { serial, token_type, info } = offline;
+        let OfflineData { serial, token_type, info } = offline;
         let data = json!({ "serial": serial.as_str(), "type": token_type, "offline_info": info });
         ("offline".to_owned(), data)
     }));
@@ -32,7 +32,7 @@ pub(super) fn own_members(verdict: &Verdict) -> Vec<(String, Value)> {
 
 /// Returns the `detail` fields, if there are any besides `auth_info`. The verdict's own fields come first.
 pub(super) fn members(verdict: &Verdict) -> Option<Members<Member>> {
-    let mut own = own_members(verdict);
+    let mut own = verdict_fields(verdict);
     if verdict.detail.is_none() && own.is_empty() {
         return None;
     }
@@ -41,27 +41,29 @@ pub(super) fn members(verdict: &Verdict) -> Option<Members<Member>> {
 }
 
 /// LinOTP's order of user attributes. Any others follow.
-const USER: [&str; 8] =
+const ATTRIBUTE_ORDER: [&str; 8] =
     ["username", "userid", "description", "email", "givenname", "surname", "phone", "mobile"];
 
 fn in_order(user: &BTreeMap<String, Option<String>>) -> Member {
     let mut members: Vec<(String, Option<String>)> = user.clone().into_iter().collect();
-    members.sort_by_key(|(name, _)| USER.iter().position(|known| known == name).unwrap_or(USER.len()));
+    members.sort_by_key(|(name, _)| {
+        ATTRIBUTE_ORDER.iter().position(|known| known == name).unwrap_or(ATTRIBUTE_ORDER.len())
+    });
     Member::User(Members(members))
 }
 
-pub(super) fn named<const N: usize>(members: [(&str, Value); N]) -> Vec<(String, Value)> {
+pub(super) fn fields<const N: usize>(members: [(&str, Value); N]) -> Vec<(String, Value)> {
     members.map(|(name, value)| (name.to_owned(), value)).to_vec()
 }
 
 /// Merges the endpoint's fields with those added by policies. Policy fields win on conflict.
-pub(super) fn merged(own: Vec<(String, Value)>, told: Option<&LoginDetail>) -> Members<Member> {
-    let added: Vec<(String, Member)> = match told {
+pub(super) fn merged(own: Vec<(String, Value)>, policy_detail: Option<&LoginDetail>) -> Members<Member> {
+    let added: Vec<(String, Member)> = match policy_detail {
         None => Vec::new(),
         Some(LoginDetail::Failure(reason)) => vec![("error".to_owned(), Member::Json(json!(reason)))],
         Some(LoginDetail::Remote(text)) => match serde_json::from_str(text) {
-            Ok(Value::Object(told)) => {
-                told.into_iter().map(|(name, value)| (name, Member::Json(value))).collect()
+            Ok(Value::Object(policy_detail)) => {
+                policy_detail.into_iter().map(|(name, value)| (name, Member::Json(value))).collect()
             }
             Ok(_) | Err(_) => Vec::new(),
         },
@@ -75,10 +77,10 @@ pub(super) fn merged(own: Vec<(String, Value)>, told: Option<&LoginDetail>) -> M
         .map(|(name, value)| (name.to_owned(), value))
         .into(),
     };
-    let stays = |name: &String| added.iter().all(|(other, _)| other != name);
+    let is_kept = |name: &String| added.iter().all(|(other, _)| other != name);
     let mut members: Vec<(String, Member)> = own
         .into_iter()
-        .filter(|(name, _)| stays(name))
+        .filter(|(name, _)| is_kept(name))
         .map(|(name, value)| (name, Member::Json(value)))
         .collect();
     members.extend(added);
@@ -95,15 +97,15 @@ mod tests {
 
     /// Both sources have a `user` field.
     #[test]
-    fn what_policies_tell_takes_the_place_of_what_a_call_tells() {
-        let own = || named([("user", json!("hans")), ("value", json!(true))]);
+    fn policy_fields_override_endpoint_fields() {
+        let own = || fields([("user", json!("hans")), ("value", json!(true))]);
         assert_eq!(json!(merged(own(), None)), json!({"user": "hans", "value": true}));
-        let told = LoginDetail::Remote("{\"user\":{\"username\":\"hans\"}}".to_owned());
-        assert_eq!(json!(merged(own(), Some(&told))), json!({"value": true, "user": {"username": "hans"}}));
+        let detail = LoginDetail::Remote("{\"user\":{\"username\":\"hans\"}}".to_owned());
+        assert_eq!(json!(merged(own(), Some(&detail))), json!({"value": true, "user": {"username": "hans"}}));
     }
 
     #[test]
-    fn details_have_linotps_members() {
+    fn detail_fields_match_linotp() {
         assert_eq!(value(&Verdict::default()), Value::Null);
         let failure = Some(LoginDetail::Failure("wrong otp value".to_owned()));
         assert_eq!(

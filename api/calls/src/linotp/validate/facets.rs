@@ -5,7 +5,7 @@ use http::header::CONTENT_TYPE;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, at, bare_as};
+use tessera_api_http::describe::{Doc, bare_as, path_param};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::login::facets::TrustedFacets;
@@ -32,11 +32,9 @@ struct Version {
     minor: u32,
 }
 
-pub(crate) const FACETS: Doc = Doc::new(
-    "Lists the trusted U2F facets of the default realm.",
-    &[bare_as::<Trusted>(MEDIA)],
-)
-.notes("Set by the `u2f_valid_facets` policy.");
+pub(crate) const FACETS: Doc =
+    Doc::new("Lists the trusted U2F facets of the default realm.", &[bare_as::<Trusted>(MEDIA)])
+        .notes("Set by the `u2f_valid_facets` policy.");
 
 pub(crate) async fn facets(call: Call) -> Result<Reply, Failure> {
     trusted(&call, None).await
@@ -44,11 +42,11 @@ pub(crate) async fn facets(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const FACETS_OF_REALM: Doc =
     Doc::new("Lists the trusted U2F facets of a realm.", &[bare_as::<Trusted>(MEDIA)])
-        .takes(&[&[at("realm", "the realm")]])
+        .takes(&[&[path_param("realm", "the realm")]])
         .notes("Set by the `u2f_valid_facets` policy.");
 
 pub(crate) async fn facets_of_realm(call: Call) -> Result<Reply, Failure> {
-    trusted(&call, Some(call.at("realm").to_owned())).await
+    trusted(&call, Some(call.path_param("realm").to_owned())).await
 }
 
 async fn trusted(call: &Call, realm: Option<String>) -> Result<Reply, Failure> {

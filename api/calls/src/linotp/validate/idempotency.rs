@@ -8,9 +8,9 @@ use tessera_core::context::Request;
 use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::decision::Refusal;
 
-use super::wait::{self, Phone};
+use super::wait::{self, PhoneConfirmation};
 
-pub(super) enum Checked {
+pub(super) enum CheckOutcome {
     Verdict(Box<Verdict>),
     /// Reported as a failed login.
     Refused,
@@ -19,30 +19,30 @@ pub(super) enum Checked {
 }
 
 /// Runs a check on the node. `wrap` converts a follow-up check into the same request type.
-pub(super) async fn run<R>(call: &Call, request: R, again: fn(Check) -> R) -> Result<Checked, Failure>
+pub(super) async fn run<R>(call: &Call, request: R, wrap: fn(Check) -> R) -> Result<CheckOutcome, Failure>
 where
     R: Request<Reply = Verdict>,
 {
     let checked = decide(call, request).await?;
-    let Checked::Verdict(verdict) = &checked else { return Ok(checked) };
+    let CheckOutcome::Verdict(verdict) = &checked else { return Ok(checked) };
     match wait::for_phone(call, verdict).await? {
-        Phone::Unasked => Ok(checked),
-        Phone::Confirmed(check) => decide(call, again(*check)).await,
-        Phone::Unconfirmed => Ok(Checked::Verdict(Box::default())),
+        PhoneConfirmation::NotRequired => Ok(checked),
+        PhoneConfirmation::Confirmed(check) => decide(call, wrap(*check)).await,
+        PhoneConfirmation::Unconfirmed => Ok(CheckOutcome::Verdict(Box::default())),
     }
 }
 
-async fn decide<R>(call: &Call, request: R) -> Result<Checked, Failure>
+async fn decide<R>(call: &Call, request: R) -> Result<CheckOutcome, Failure>
 where
     R: Request<Reply = Verdict>,
 {
     match call.run(request).await {
-        Ok(verdict) => Ok(Checked::Verdict(Box::new(verdict))),
+        Ok(verdict) => Ok(CheckOutcome::Verdict(Box::new(verdict))),
         Err(Failure::Refused { refusal: refusal @ Refusal::KeyReused(_), .. }) => {
             // The status that the draft "The Idempotency-Key HTTP Header Field" specifies.
-            Ok(Checked::Reply(plain_page(StatusCode::UNPROCESSABLE_ENTITY, &format!("{refusal}."))))
+            Ok(CheckOutcome::Reply(plain_page(StatusCode::UNPROCESSABLE_ENTITY, &format!("{refusal}."))))
         }
-        Err(Failure::Refused { .. }) => Ok(Checked::Refused),
+        Err(Failure::Refused { .. }) => Ok(CheckOutcome::Refused),
         Err(other) => Err(other),
     }
 }

@@ -4,18 +4,18 @@ use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Doc, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_core::decide::login::validate::Constant;
+use tessera_core::decide::login::validate::FixedResult;
 
 use super::response::render;
 
 pub(crate) const OK: Doc = Doc::new("Always returns true, for probes.", &[value::<bool>()]);
 
 pub(crate) async fn ok(call: Call) -> Result<Reply, Failure> {
-    Ok(render(&call.run(Constant(true)).await?, None))
+    Ok(render(&call.run(FixedResult(true)).await?, None))
 }
 
 pub(crate) const FAIL: Doc = Doc::new("Always returns false, for probes.", &[value::<bool>()]);
 
 pub(crate) async fn fail(call: Call) -> Result<Reply, Failure> {
-    Ok(render(&call.run(Constant(false)).await?, None))
+    Ok(render(&call.run(FixedResult(false)).await?, None))
 }

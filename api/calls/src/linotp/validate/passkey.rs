@@ -14,8 +14,8 @@ use tessera_core::decide::login::passkey::{
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 
-use super::detail::{members, merged, named};
-use super::response::no;
+use super::detail::{fields, members, merged};
+use super::response::login_failed;
 
 /// The prompt shown to the user.
 const MESSAGE: &str = "Please log in with your passkey";
@@ -50,7 +50,7 @@ pub(crate) async fn initialize(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) async fn begin(call: &Call) -> Result<PasskeyChallenge, Failure> {
-    if let Some(wanted) = call.params.filled("type").filter(|wanted| *wanted != "passkey") {
+    if let Some(wanted) = call.params.non_empty("type").filter(|wanted| *wanted != "passkey") {
         let problem = format!("unknown type '{wanted}', expected passkey");
         return Err(Refusal::InvalidParameter { name: "type".to_owned(), problem }.into());
     }
@@ -58,16 +58,16 @@ pub(crate) async fn begin(call: &Call) -> Result<PasskeyChallenge, Failure> {
 }
 
 impl<'a> Detail<'a> {
-    pub(crate) fn of(asked: &'a PasskeyChallenge) -> Self {
+    pub(crate) fn of(issued: &'a PasskeyChallenge) -> Self {
         Self {
             passkey: RequestOptions {
-                transaction_id: &asked.challenge,
-                challenge: &asked.challenge,
-                rp_id: &asked.rp_id,
-                user_verification: asked.user_verification,
+                transaction_id: &issued.challenge,
+                challenge: &issued.challenge,
+                rp_id: &issued.rp_id,
+                user_verification: issued.user_verification,
                 message: MESSAGE,
             },
-            transaction_id: &asked.challenge,
+            transaction_id: &issued.challenge,
         }
     }
 }
@@ -78,18 +78,16 @@ struct Related {
     origins: Vec<String>,
 }
 
-pub(crate) const RELATED: Doc = Doc::new(
-    "Lists the other origins on which this site's passkeys may be used.",
-    &[bare::<Related>()],
-)
-.notes("Set by the `fido2_origins` policy. Must be reachable on the passkeys' domain.");
+pub(crate) const RELATED: Doc =
+    Doc::new("Lists the other origins on which this site's passkeys may be used.", &[bare::<Related>()])
+        .notes("Set by the `fido2_origins` policy. Must be reachable on the passkeys' domain.");
 
 pub(crate) async fn related(call: Call) -> Result<Reply, Failure> {
     Ok(Reply::bare_json(&Related { origins: call.run(RelatedOrigins).await? }))
 }
 
 /// The browser's assertion, sent instead of a user and password.
-pub(super) const ANSWER: &[Param] = &[
+pub(super) const ASSERTION: &[Param] = &[
     optional("credential_id", ParamType::Text, "passkey ID; replaces `user` and `pass`"),
     optional("clientDataJSON", ParamType::Text, "client data of the assertion"),
     optional("authenticatorData", ParamType::Text, "authenticator data of the assertion"),
@@ -98,14 +96,14 @@ pub(super) const ANSWER: &[Param] = &[
 ];
 
 pub(super) async fn check(call: &Call) -> Result<Reply, Failure> {
-    let sent = |name: &str| call.params.text(name).unwrap_or_default();
+    let param = |name: &str| call.params.text(name).unwrap_or_default();
     let answer = json!({
-        "id": sent("credential_id"),
+        "id": param("credential_id"),
         "response": {
-            "clientDataJSON": sent("clientDataJSON"),
-            "authenticatorData": sent("authenticatorData"),
-            "signature": sent("signature"),
-            "userHandle": call.params.filled("userHandle"),
+            "clientDataJSON": param("clientDataJSON"),
+            "authenticatorData": param("authenticatorData"),
+            "signature": param("signature"),
+            "userHandle": call.params.non_empty("userHandle"),
         },
     });
     let request = CheckPasskey {
@@ -122,13 +120,13 @@ pub(super) async fn check(call: &Call) -> Result<Reply, Failure> {
                 ("realm", json!(user.realm.as_str())),
                 ("serial", json!(user.serial.as_str())),
             ];
-            let detail = merged(named(own), verdict.detail.as_ref());
-            Ok(reply::success(true, 1, Some(detail)).ending(ReplyOutcome::Ok))
+            let detail = merged(fields(own), verdict.detail.as_ref());
+            Ok(reply::success(true, 1, Some(detail)).outcome(ReplyOutcome::Ok))
         }
         Ok(PasskeyVerdict { verdict, user: None }) => {
-            Ok(reply::success(false, 1, members(&verdict)).ending(ReplyOutcome::Rejected))
+            Ok(reply::success(false, 1, members(&verdict)).outcome(ReplyOutcome::Rejected))
         }
-        Err(Failure::Refused { .. }) => Ok(no()),
+        Err(Failure::Refused { .. }) => Ok(login_failed()),
         Err(other) => Err(other),
     }
 }

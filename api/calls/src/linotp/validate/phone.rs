@@ -3,20 +3,24 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Content, Doc, Param, ParamType, TRANSACTION, required, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply, ReplyOutcome, third_shape};
-use tessera_core::decide::login::phone::{Decide, Pair};
+use tessera_api_http::reply::{self, Reply, ReplyOutcome, false_status};
+use tessera_core::decide::login::phone::{LinotpPushResponse, Pair};
 
-use super::response::no;
+use super::response::login_failed;
 
 pub(crate) const PAIR: Doc =
-    Doc::new("Pairs a token with the calling app.", &[value::<bool>(), Content::Neither])
+    Doc::new("Pairs a token with the calling app.", &[value::<bool>(), Content::FalseStatus])
         .notes("On success, `status` is `true` but `value` is still `false`.")
-        .takes(&[&[required("pairing_response", ParamType::Text, "the app's key, encrypted for the server")]]);
+        .takes(&[&[required(
+            "pairing_response",
+            ParamType::Text,
+            "the app's key, encrypted for the server",
+        )]]);
 
 pub(crate) async fn pair(call: Call) -> Result<Reply, Failure> {
     match call.run(Pair { response: call.params.owned("pairing_response") }).await {
         Ok(()) => Ok(reply::value(false)),
-        Err(Failure::Refused { .. }) => Ok(third_shape()),
+        Err(Failure::Refused { .. }) => Ok(false_status()),
         Err(other) => Err(other),
     }
 }
@@ -41,18 +45,18 @@ pub(crate) async fn reject(call: Call) -> Result<Reply, Failure> {
 }
 
 async fn decide(call: &Call, accepts: bool) -> Result<Reply, Failure> {
-    let request = Decide {
+    let request = LinotpPushResponse {
         transaction_id: call.params.transaction().map(str::to_owned),
         signature: call.params.owned("signature"),
         accepts,
     };
     match call.run(request).await {
-        Ok(is_taken) => Ok(reply::value(is_taken).ending(if is_taken {
+        Ok(is_recorded) => Ok(reply::value(is_recorded).outcome(if is_recorded {
             ReplyOutcome::Ok
         } else {
             ReplyOutcome::Rejected
         })),
-        Err(Failure::Refused { .. }) => Ok(no()),
+        Err(Failure::Refused { .. }) => Ok(login_failed()),
         Err(other) => Err(other),
     }
 }

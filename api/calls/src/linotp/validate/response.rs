@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::Value;
 use tessera_api_http::params::Params;
-use tessera_api_http::reply::{self, Members, NO_DETAIL, QrForm, Reply, ReplyOutcome, image_tag, qr_reply};
+use tessera_api_http::reply::{self, Members, NO_DETAIL, QrFormat, Reply, ReplyOutcome, image_tag, qr_reply};
 use tessera_core::decide::challenge::{ChallengeReply, ChallengedToken};
 use tessera_core::decide::login::authorize::LoginDetail;
 use tessera_core::decide::login::validate::Verdict;
@@ -14,7 +14,7 @@ use tessera_core::token::challenge::Attribute;
 use super::detail;
 
 /// Clients match on this string.
-pub(super) const SEVERAL: &str = "Multiple challenges submitted.";
+pub(super) const MULTIPLE_CHALLENGES: &str = "Multiple challenges submitted.";
 
 #[derive(Serialize)]
 struct Challenge<'a> {
@@ -64,7 +64,7 @@ impl<'a> From<&'a ChallengedToken> for Challenge<'a> {
             linotp_tokentype: token.token_type,
             linotp_tokendescription: &token.description,
             attributes: Members(
-                token.attributes.iter().map(|(name, shown)| (name.clone(), shown.into())).collect(),
+                token.attributes.iter().map(|(name, attribute)| (name.clone(), attribute.into())).collect(),
             ),
         }
     }
@@ -95,13 +95,13 @@ struct AuthInfo<'a> {
 pub(super) fn prompt(challenge: &ChallengeReply) -> (&str, &str) {
     match challenge {
         ChallengeReply::One(token) => (token.transaction_id.as_str(), &token.message),
-        ChallengeReply::Several { transaction_id, .. } => (transaction_id.as_str(), SEVERAL),
+        ChallengeReply::Several { transaction_id, .. } => (transaction_id.as_str(), MULTIPLE_CHALLENGES),
     }
 }
 
 /// Options for returning a challenge as a QR code.
 pub(super) struct QrOptions {
-    form: QrForm,
+    form: QrFormat,
     width: Option<u32>,
     alt: Option<String>,
 }
@@ -109,7 +109,7 @@ pub(super) struct QrOptions {
 impl QrOptions {
     /// Reads `qr`, `width` and `alt`; an empty `qr` counts as absent.
     pub(super) fn read(params: &Params) -> Option<Self> {
-        let form = QrForm::parse(params.filled("qr")?);
+        let form = QrFormat::parse(params.non_empty("qr")?);
         Some(Self { form, width: params.number("width").unwrap_or(None), alt: params.owned("alt") })
     }
 
@@ -136,7 +136,7 @@ impl QrOptions {
         let alt = self.alt.as_deref().or(Some(message));
         Some(qr_reply(
             self.form,
-            challenge.tokens().iter().find_map(ChallengedToken::seed).unwrap_or(message),
+            challenge.tokens().iter().find_map(ChallengedToken::enrollment_url).unwrap_or(message),
             self.width,
             alt,
             &details,
@@ -145,31 +145,32 @@ impl QrOptions {
 }
 
 /// Returns a failed login without a reason.
-pub(super) fn no() -> Reply {
-    reply::yes_or_no(false).ending(ReplyOutcome::Rejected)
+pub(super) fn login_failed() -> Reply {
+    reply::login_result(false).outcome(ReplyOutcome::Rejected)
 }
 
 /// Renders a verdict as JSON or as a QR code.
 pub(super) fn render(verdict: &Verdict, qr: Option<&QrOptions>) -> Reply {
-    let reply = detailed(verdict.accepted, verdict, qr);
-    reply.unwrap_or_else(|| reply::yes_or_no(verdict.accepted)).ending(ending(verdict))
+    let reply = render_with_detail(verdict.accepted, verdict, qr);
+    reply.unwrap_or_else(|| reply::login_result(verdict.accepted)).outcome(outcome(verdict))
 }
 
 /// Renders a verdict with a custom `result.value`.
 pub(super) fn render_as<V: Serialize>(value: &V, verdict: &Verdict) -> Reply {
-    let reply = detailed(value, verdict, None);
-    reply.unwrap_or_else(|| reply::success(value, 0, NO_DETAIL)).ending(ending(verdict))
+    let reply = render_with_detail(value, verdict, None);
+    reply.unwrap_or_else(|| reply::success(value, 0, NO_DETAIL)).outcome(outcome(verdict))
 }
 
-const fn ending(verdict: &Verdict) -> ReplyOutcome {
+const fn outcome(verdict: &Verdict) -> ReplyOutcome {
     if verdict.accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }
 }
 
 /// Renders the reply if it has a `detail`.
-fn detailed<V: Serialize>(value: V, verdict: &Verdict, qr: Option<&QrOptions>) -> Option<Reply> {
+fn render_with_detail<V: Serialize>(value: V, verdict: &Verdict, qr: Option<&QrOptions>) -> Option<Reply> {
     if let Some(challenge) = &verdict.challenge {
         return Some(
-            qr.and_then(|qr| qr.reply(challenge)).unwrap_or_else(|| challenged(value, challenge, verdict)),
+            qr.and_then(|qr| qr.reply(challenge))
+                .unwrap_or_else(|| render_challenge(value, challenge, verdict)),
         );
     }
     match detail::members(verdict) {
@@ -180,7 +181,7 @@ fn detailed<V: Serialize>(value: V, verdict: &Verdict, qr: Option<&QrOptions>) -
     }
 }
 
-fn challenged<V: Serialize>(value: V, challenge: &ChallengeReply, verdict: &Verdict) -> Reply {
+fn render_challenge<V: Serialize>(value: V, challenge: &ChallengeReply, verdict: &Verdict) -> Reply {
     let error = match &verdict.detail {
         Some(LoginDetail::Failure(reason)) => Some(reason.as_str()),
         Some(LoginDetail::Success(_) | LoginDetail::Remote(_)) | None => None,
@@ -207,7 +208,7 @@ impl<'a> From<&'a ChallengeReply> for IssuedChallenges<'a> {
                     challenges,
                     transactionid: id,
                     transaction_id: id,
-                    message: SEVERAL,
+                    message: MULTIPLE_CHALLENGES,
                 })
             }
         }
@@ -263,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn challenge_objects_have_linotps_members() {
+    fn challenge_fields_match_linotp() {
         let challenge = Some(ChallengeReply::One(token("HA", "18318002572596029")));
         let value = json_of(&Verdict { challenge, ..Verdict::default() });
         assert_eq!(
@@ -295,7 +296,7 @@ mod tests {
 
     /// LinOTP's wording.
     #[test]
-    fn policies_let_the_client_know_why_a_challenge_is_no_success() {
+    fn policy_adds_failure_reason_to_challenge() {
         let detail = Some(LoginDetail::Failure("challenge created".to_owned()));
         let one = ChallengeReply::One(token("HA", "1"));
         let transaction_id = TransactionId::from("2");
@@ -313,11 +314,11 @@ mod tests {
     fn qr_form_needs_a_value_and_a_challenge() {
         let params = |query: &str| decode(Some(query), BodyKind::None, b"").unwrap();
         assert!(QrOptions::read(&params("qr=")).is_none());
-        let wish = QrOptions::read(&params("qr=img&width=99")).unwrap();
-        let plain = render(&Verdict::default(), Some(&wish));
+        let options = QrOptions::read(&params("qr=img&width=99")).unwrap();
+        let plain = render(&Verdict::default(), Some(&options));
         assert!(plain.body.starts_with(b"{"));
         let challenge = Some(ChallengeReply::One(token("HA", "1")));
-        let image = render(&Verdict { challenge, ..Verdict::default() }, Some(&wish));
+        let image = render(&Verdict { challenge, ..Verdict::default() }, Some(&options));
         let text = std::str::from_utf8(&image.body).unwrap();
         assert!(
             text.starts_with(

@@ -9,26 +9,28 @@ use tessera_api_http::reply::{Reply, ReplyOutcome};
 use tessera_core::decide::login::validate::{Check, Verdict};
 
 use super::check::{self, OPTIONS};
-use super::idempotency::{self, Checked};
+use super::idempotency::{self, CheckOutcome};
 use super::response::prompt;
 
 const ACCEPTED: &str = ":-)";
 const REJECTED: &str = ":-(";
 
-pub(crate) const SIMPLECHECK: Doc =
-    Doc::new("Checks the OTP of a user and answers `:-)` or `:-(`.", &[Content::Other("Checks a user's OTP and returns `:-)` or `:-(`.")])
-        .notes("A challenge returns `:-(` followed by the transaction ID and the prompt.")
-        .takes(&[USER, OPTIONS])
-        .others("an option specific to the token type")
-        .repeatable();
+pub(crate) const SIMPLECHECK: Doc = Doc::new(
+    "Checks the OTP of a user and answers `:-)` or `:-(`.",
+    &[Content::Other("Checks a user's OTP and returns `:-)` or `:-(`.")],
+)
+.notes("A challenge returns `:-(` followed by the transaction ID and the prompt.")
+.takes(&[USER, OPTIONS])
+.extra_params("an option specific to the token type")
+.idempotent();
 
 pub(crate) async fn simplecheck(mut call: Call) -> Result<Reply, Failure> {
-    let mut request = Check { repeat_key: call.idempotency_key.clone(), ..check::read(&mut call) };
+    let mut request = Check { idempotency_key: call.idempotency_key.clone(), ..check::read(&mut call) };
     request.source.is_text_only = true;
     Ok(match idempotency::run(&call, request, identity).await? {
-        Checked::Verdict(verdict) => render(&verdict),
-        Checked::Refused => Reply::html(REJECTED).ending(ReplyOutcome::Rejected),
-        Checked::Reply(reply) => reply,
+        CheckOutcome::Verdict(verdict) => render(&verdict),
+        CheckOutcome::Refused => Reply::html(REJECTED).outcome(ReplyOutcome::Rejected),
+        CheckOutcome::Reply(reply) => reply,
     })
 }
 
@@ -43,7 +45,7 @@ fn render(verdict: &Verdict) -> Reply {
             format!("{REJECTED} {transaction} {message}").trim_end().to_owned()
         }
     };
-    Reply::html(text).ending(ReplyOutcome::Rejected)
+    Reply::html(text).outcome(ReplyOutcome::Rejected)
 }
 
 #[cfg(test)]

@@ -1,24 +1,22 @@
 //! `ANY /validate/smspin`: sends an SMS if the PIN is correct.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Anything, Doc, USER, value_with};
+use tessera_api_http::describe::{AnyJson, Doc, USER, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Members, Reply};
 use tessera_core::decide::login::validate::{Check, Verdict};
 
 use super::check::{self, OPTIONS};
-use super::response::{no, render};
+use super::response::{login_failed, render};
 
 /// Only tokens of this type are considered.
 const TOKEN_TYPE: &str = "sms";
 
-pub(crate) const SMSPIN: Doc = Doc::new(
-    "Sends an OTP by SMS if the PIN is correct.",
-    &[value_with::<bool, Members<Anything>>()],
-)
-.notes("`true` means that the SMS is being sent.")
-.takes(&[USER, OPTIONS])
-.others("an option specific to the token type");
+pub(crate) const SMSPIN: Doc =
+    Doc::new("Sends an OTP by SMS if the PIN is correct.", &[value_with::<bool, Members<AnyJson>>()])
+        .notes("`true` means that the SMS is being sent.")
+        .takes(&[USER, OPTIONS])
+        .extra_params("an option specific to the token type");
 
 pub(crate) async fn smspin(mut call: Call) -> Result<Reply, Failure> {
     let request = Check { token_type: Some(TOKEN_TYPE.to_owned()), ..check::read(&mut call) };
@@ -27,7 +25,7 @@ pub(crate) async fn smspin(mut call: Call) -> Result<Reply, Failure> {
         Ok(Verdict { challenge: Some(challenge), .. }) => {
             Ok(render(&Verdict { accepted: true, challenge: Some(challenge), ..Verdict::default() }, None))
         }
-        Ok(_) | Err(Failure::Refused { .. }) => Ok(no()),
+        Ok(_) | Err(Failure::Refused { .. }) => Ok(login_failed()),
         Err(other) => Err(other),
     }
 }

@@ -10,9 +10,9 @@ use tessera_core::secret::SecretText;
 use super::check;
 
 /// The result of waiting for confirmation on a phone.
-pub(crate) enum Phone {
+pub(crate) enum PhoneConfirmation {
     /// No policy requires waiting.
-    Unasked,
+    NotRequired,
     /// Confirmed; continue with this check.
     Confirmed(Box<Check>),
     /// Declined or timed out.
@@ -20,22 +20,22 @@ pub(crate) enum Phone {
 }
 
 /// Waits for the phone if a policy requires it.
-pub(crate) async fn for_phone(call: &Call, verdict: &Verdict) -> Result<Phone, Failure> {
-    let Some((token, seconds)) = verdict.awaited() else { return Ok(Phone::Unasked) };
+pub(crate) async fn for_phone(call: &Call, verdict: &Verdict) -> Result<PhoneConfirmation, Failure> {
+    let Some((token, seconds)) = verdict.awaited_push() else { return Ok(PhoneConfirmation::NotRequired) };
     let limit = Duration::from_secs(seconds);
     call.extend_timeout(limit);
     // Boxed to keep the future small for other logins.
     if !Box::pin(call.shared.node.is_confirmed(&token.transaction_id, limit)).await? {
-        return Ok(Phone::Unconfirmed);
+        return Ok(PhoneConfirmation::Unconfirmed);
     }
-    Ok(Phone::Confirmed(Box::new(Check {
+    Ok(PhoneConfirmation::Confirmed(Box::new(Check {
         user: call.user(),
         pass: Some(SecretText::default()),
         serial: Some(token.serial.to_string()),
         transaction_id: Some(token.transaction_id.to_string()),
         // A retry may wait on another node and must get the same result. The space separates this key from the ones
         // that clients send.
-        repeat_key: call.idempotency_key.as_ref().map(|key| format!("{key} {}", token.transaction_id)),
+        idempotency_key: call.idempotency_key.as_ref().map(|key| format!("{key} {}", token.transaction_id)),
         source: check::source(call),
         ..Check::default()
     })))

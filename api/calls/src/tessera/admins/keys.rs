@@ -62,8 +62,9 @@ pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(Created { key: new.key.expose(), expires: new.expires_at.map(UnixMillis::seconds) }))
 }
 
-pub(crate) const REVOKE: Doc = Doc::new("Revokes an API key. Returns `false` if it does not exist.", &[value::<bool>()])
-    .takes(&[&[required("name", ParamType::Text, "key name")]]);
+pub(crate) const REVOKE: Doc =
+    Doc::new("Revokes an API key. Returns `false` if it does not exist.", &[value::<bool>()])
+        .takes(&[&[required("name", ParamType::Text, "key name")]]);
 
 pub(crate) async fn revoke(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(call.run(RevokeApiKey { name: call.params.owned("name") }).await?))

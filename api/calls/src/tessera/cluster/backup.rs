@@ -13,7 +13,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Content, Doc, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_node::backup::{BackupStream, NoBackup};
+use tessera_node::backup::{BackupStream, StartBackupError};
 
 /// The content type; readers also recognise the archive by its first bytes.
 const ARCHIVE: HeaderValue = HeaderValue::from_static("application/vnd.tessera.archive");
@@ -25,15 +25,15 @@ pub(crate) const BACKUP: Doc = Doc::new(
 
 pub(crate) async fn backup(call: Call) -> Result<Reply, Failure> {
     match call.shared.node.backup(call.caller.clone()).await {
-        Ok(stream) => Ok(Reply::streamed(ARCHIVE, Pieces(stream))),
-        Err(NoBackup::Refused(refusal)) => Err(Failure::Unread(refusal)),
-        Err(NoBackup::Run(error)) => Err(Failure::Run(error)),
+        Ok(stream) => Ok(Reply::streamed(ARCHIVE, BackupBody(stream))),
+        Err(StartBackupError::Refused(refusal)) => Err(Failure::Unaudited(refusal)),
+        Err(StartBackupError::Run(error)) => Err(Failure::Run(error)),
     }
 }
 
-struct Pieces(BackupStream);
+struct BackupBody(BackupStream);
 
-impl HttpBody for Pieces {
+impl HttpBody for BackupBody {
     type Data = Bytes;
     type Error = io::Error;
 

@@ -42,11 +42,10 @@ struct Holder {
     keys: Vec<u32>,
 }
 
-pub(crate) const STATUS: Doc =
-    Doc::new("Lists the cluster keys and their usage.", &[value::<Status>()]);
+pub(crate) const STATUS: Doc = Doc::new("Lists the cluster keys and their usage.", &[value::<Status>()]);
 
 pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
-    Ok(reply::value(rendered(&call.shared.node.key_status().await)))
+    Ok(reply::value(render(&call.shared.node.key_status().await)))
 }
 
 pub(crate) const ROTATE: Doc = Doc::new("Rotates to a new cluster key.", &[value::<Members<u32>>()])
@@ -60,10 +59,10 @@ pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(Members(members.into())))
 }
 
-fn rendered(status: &KeyStatus) -> Status {
+fn render(status: &KeyStatus) -> Status {
     let held: BTreeMap<KeyId, &str> =
         status.nodes.values().flatten().flatten().map(|(id, check)| (*id, check.as_str())).collect();
-    let found = &status.found;
+    let found = &status.usage;
     let needed: BTreeSet<KeyId> = found.needed().chain(status.current).collect();
     let ids: BTreeSet<KeyId> = held
         .keys()

@@ -6,7 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Doc, ParamType, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::decide::cluster::membership::Ordered;
+use tessera_core::decide::cluster::membership::AuditClusterCommand;
 
 #[derive(Serialize, JsonSchema)]
 struct SnapshotStarted {
@@ -15,11 +15,9 @@ struct SnapshotStarted {
     problem: Option<String>,
 }
 
-pub(crate) const SNAPSHOT: Doc = Doc::new(
-    "Triggers a snapshot on cluster members.",
-    &[value::<Vec<SnapshotStarted>>()],
-)
-.takes(&[&[optional("node", ParamType::Number, "only this node")]]);
+pub(crate) const SNAPSHOT: Doc =
+    Doc::new("Triggers a snapshot on cluster members.", &[value::<Vec<SnapshotStarted>>()])
+        .takes(&[&[optional("node", ParamType::Number, "only this node")]]);
 
 pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();
@@ -27,11 +25,11 @@ pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
         Some(node) => vec![node],
         None => store.status().members.into_keys().collect(),
     };
-    call.run(Ordered { what: "snapshot ordered".to_owned() }).await?;
-    let mut begun = Vec::with_capacity(nodes.len());
+    call.run(AuditClusterCommand { description: "snapshot ordered".to_owned() }).await?;
+    let mut started = Vec::with_capacity(nodes.len());
     for node in nodes {
-        let problem = store.snapshot_of(node).await.err().map(|error| error.to_string());
-        begun.push(SnapshotStarted { node, problem });
+        let problem = store.trigger_snapshot_on(node).await.err().map(|error| error.to_string());
+        started.push(SnapshotStarted { node, problem });
     }
-    Ok(reply::value(begun))
+    Ok(reply::value(started))
 }

@@ -7,7 +7,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Doc, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_node::Condition;
+use tessera_node::MembershipState;
 
 /// A member as seen by the responding node.
 #[derive(Serialize, JsonSchema)]
@@ -77,9 +77,9 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
         .collect();
     let nodes = members.nodes.into_iter().map(|(node, condition)| {
         let (condition, hindrance) = match condition {
-            Condition::Settled => ("settled", None),
-            Condition::Joining => ("joining", None),
-            Condition::Leaving(hindrance) => ("leaving", hindrance),
+            MembershipState::Settled => ("settled", None),
+            MembershipState::Joining => ("joining", None),
+            MembershipState::Leaving(hindrance) => ("leaving", hindrance),
         };
         Member {
             id: node.id,

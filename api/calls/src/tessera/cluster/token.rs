@@ -6,7 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Doc, ParamType, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::decide::cluster::membership::Invite;
+use tessera_core::decide::cluster::membership::InviteNode;
 
 #[derive(Serialize, JsonSchema)]
 struct Token {
@@ -19,14 +19,15 @@ struct Token {
     replaces: Option<u64>,
 }
 
-pub(crate) const TOKEN: Doc = Doc::new("Issues a join token for a new node.", &[value::<Token>()]).takes(&[&[
-    optional("replaces", ParamType::Number, "the member that the new node replaces"),
-    optional("lifetime", ParamType::Number, "token lifetime in seconds"),
-]]);
+pub(crate) const TOKEN: Doc =
+    Doc::new("Issues a join token for a new node.", &[value::<Token>()]).takes(&[&[
+        optional("replaces", ParamType::Number, "the member that the new node replaces"),
+        optional("lifetime", ParamType::Number, "token lifetime in seconds"),
+    ]]);
 
 pub(crate) async fn token(call: Call) -> Result<Reply, Failure> {
     let replaces = call.params.number("replaces")?;
-    let request = Invite { replaces, lifetime_seconds: call.params.number("lifetime")? };
+    let request = InviteNode { replaces, lifetime_seconds: call.params.number("lifetime")? };
     let invited = call.run(request).await?;
     Ok(reply::value(Token {
         node: invited.node,

@@ -41,14 +41,14 @@ impl StateRead for Revoked {
 fn admin() -> Administrator {
     Administrator {
         login: "admin".to_owned(),
-        folded: None,
+        lowercase_login: None,
         realm: "linotp_admins".to_owned(),
         resolver: ResolverSpec::from("useridresolver.SQLIdResolver.IdResolver.LinOTP_local_admins"),
     }
 }
 
-fn basis() -> Basis {
-    Basis {
+fn identity() -> SessionIdentity {
+    SessionIdentity {
         jti: "a session".to_owned(),
         standing: String::new(),
         credential: String::new(),
@@ -57,7 +57,7 @@ fn basis() -> Basis {
     }
 }
 
-fn headers(issued: &Issued, csrf: Option<&str>) -> HeaderMap {
+fn headers(issued: &IssuedSession, csrf: Option<&str>) -> HeaderMap {
     let mut headers = HeaderMap::new();
     let cookie = format!("access_token_cookie={}", issued.token);
     headers.insert(COOKIE, HeaderValue::from_str(&cookie).unwrap());
@@ -69,15 +69,15 @@ fn headers(issued: &Issued, csrf: Option<&str>) -> HeaderMap {
 
 #[track_caller]
 fn accepted(method: &Method, headers: &HeaderMap, form_csrf: Option<&str>, state: &Revoked) -> bool {
-    match (Presented { method, headers, form_csrf, legacy: None }).check(state, KEY, NOW) {
+    match (RequestCredentials { method, headers, form_csrf, legacy: None }).check(state, KEY, NOW) {
         Ok(session) => session.claims.administrator() == admin(),
-        Err(Refused) => false,
+        Err(InvalidToken) => false,
     }
 }
 
 #[test]
-fn changing_methods_need_the_csrf_value() {
-    let issued = issue(&admin(), basis(), KEY, NOW, LIFETIME).unwrap();
+fn unsafe_methods_require_the_csrf_token() {
+    let issued = issue(&admin(), identity(), KEY, NOW, LIFETIME).unwrap();
     let nothing = Revoked(None);
     let bare = headers(&issued, None);
     assert!(accepted(&Method::GET, &bare, None, &nothing));
@@ -92,11 +92,11 @@ fn changing_methods_need_the_csrf_value() {
 
 /// Version 0.1.0 knows only the common cookie names, and leaves the others as they are.
 #[test]
-fn of_two_sessions_the_newest_counts_for_all_methods() {
+fn newest_session_wins_for_all_methods() {
     let eve = Administrator { login: "eve".to_owned(), ..admin() };
-    let older = issue(&eve, basis(), KEY, UnixMillis::from_seconds(999_000), LIFETIME).unwrap();
-    let newer = issue(&admin(), basis(), KEY, NOW, LIFETIME).unwrap();
-    let [own, _] = Names::new(KEY).own();
+    let older = issue(&eve, identity(), KEY, UnixMillis::from_seconds(999_000), LIFETIME).unwrap();
+    let newer = issue(&admin(), identity(), KEY, NOW, LIFETIME).unwrap();
+    let [own, _] = CookieNames::new(KEY).cluster_specific();
     for (first, second) in [(&older, &newer), (&newer, &older)] {
         let mut headers = headers(second, Some(&newer.csrf));
         headers.append(COOKIE, HeaderValue::from_str(&format!("{own}={}", first.token)).unwrap());
@@ -107,52 +107,56 @@ fn of_two_sessions_the_newest_counts_for_all_methods() {
 }
 
 #[test]
-fn a_session_takes_over_what_it_was_begun_without() {
-    let stored = |password: Option<&str>| Admitted {
-        administrator: Administrator { login: "eve".to_owned(), folded: Some("eve".to_owned()), ..admin() },
+fn revalidation_fills_in_missing_claims() {
+    let stored = |password: Option<&str>| AuthenticatedAdmin {
+        administrator: Administrator {
+            login: "eve".to_owned(),
+            lowercase_login: Some("eve".to_owned()),
+            ..admin()
+        },
         credential: password.map(SecretText::from),
         user_id: "eve".into(),
         at: NOW,
     };
     let typed = Administrator { login: "EVE".to_owned(), ..admin() };
-    let issued = issue(&typed, basis(), KEY, NOW, LIFETIME).unwrap();
+    let issued = issue(&typed, identity(), KEY, NOW, LIFETIME).unwrap();
     let mut claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
-    assert!(claims.take_over(KEY, &stored(None)) && claims.credential.is_empty());
+    assert!(claims.update_from(KEY, &stored(None)) && claims.credential.is_empty());
     assert_eq!(claims.administrator(), stored(None).administrator);
-    assert!(claims.take_over(KEY, &stored(Some("first"))));
-    assert!(claims.take_over(KEY, &stored(Some("first"))) && claims.take_over(KEY, &stored(None)));
-    assert!(!claims.take_over(KEY, &stored(Some("second"))));
+    assert!(claims.update_from(KEY, &stored(Some("first"))));
+    assert!(claims.update_from(KEY, &stored(Some("first"))) && claims.update_from(KEY, &stored(None)));
+    assert!(!claims.update_from(KEY, &stored(Some("second"))));
 }
 
 #[test]
 fn a_revoked_session_is_refused() {
-    let issued = issue(&admin(), basis(), KEY, NOW, LIFETIME).unwrap();
+    let issued = issue(&admin(), identity(), KEY, NOW, LIFETIME).unwrap();
     let claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
     assert!(!accepted(&Method::GET, &headers(&issued, None), None, &Revoked(Some(claims.jti))));
     assert!(accepted(&Method::GET, &headers(&issued, None), None, &Revoked(Some("other".to_owned()))));
 }
 
 #[test]
-fn sessions_are_renewed_only_near_their_end() {
-    let issued = issue(&admin(), basis(), KEY, NOW, LIFETIME).unwrap();
+fn sessions_are_renewed_only_near_expiry() {
+    let issued = issue(&admin(), identity(), KEY, NOW, LIFETIME).unwrap();
     let claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
     assert_eq!(claims.exp, Some(1_001_800));
-    assert!(!claims.due(NOW.plus_seconds(1500), LIFETIME));
-    assert!(claims.due(NOW.plus_seconds(1501), LIFETIME));
-    assert!(!claims.due(NOW.plus_seconds(1799), Lifetime { refresh: 0, ..LIFETIME }));
-    let endless = issue(&admin(), basis(), KEY, NOW, Lifetime { expires: 0, ..LIFETIME }).unwrap();
+    assert!(!claims.needs_renewal(NOW.plus_seconds(1500), LIFETIME));
+    assert!(claims.needs_renewal(NOW.plus_seconds(1501), LIFETIME));
+    assert!(!claims.needs_renewal(NOW.plus_seconds(1799), Lifetime { refresh: 0, ..LIFETIME }));
+    let endless = issue(&admin(), identity(), KEY, NOW, Lifetime { expires: 0, ..LIFETIME }).unwrap();
     let claims = jwt::verify(&endless.token, KEY, NOW.seconds()).unwrap();
-    assert!(claims.exp.is_none() && !claims.due(NOW.plus_seconds(1 << 40), LIFETIME));
+    assert!(claims.exp.is_none() && !claims.needs_renewal(NOW.plus_seconds(1 << 40), LIFETIME));
 }
 
 #[test]
 fn renewal_does_not_extend_the_absolute_lifetime() {
-    let renewed = |seconds: u64| claims(&admin(), basis(), NOW.plus_seconds(seconds), LIFETIME);
+    let renewed = |seconds: u64| claims(&admin(), identity(), NOW.plus_seconds(seconds), LIFETIME);
     assert_eq!(renewed(40_000).exp, Some(1_041_800));
-    assert!(renewed(40_000).due(NOW.plus_seconds(41_700), LIFETIME));
+    assert!(renewed(40_000).needs_renewal(NOW.plus_seconds(41_700), LIFETIME));
     let last = renewed(43_000);
     assert_eq!(last.exp, Some(1_043_200));
-    assert!(!last.due(NOW.plus_seconds(43_100), LIFETIME));
+    assert!(!last.needs_renewal(NOW.plus_seconds(43_100), LIFETIME));
     assert!(!last.is_too_old(NOW.plus_seconds(43_199), LIFETIME));
     assert!(last.is_too_old(NOW.plus_seconds(43_200), LIFETIME));
 }

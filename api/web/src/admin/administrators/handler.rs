@@ -10,8 +10,8 @@ use tessera_core::decide::admins::accounts::{AddAdmin, ListAdmins, RemoveAdmin, 
 use tessera_core::decide::admins::own_password::ChangeOwnPassword;
 use tessera_core::decide::admins::permissions::AdminView;
 use tessera_core::decide::admins::session::AdminLogin;
-use tessera_core::decide::users::people::{FindPeople, People};
 use tessera_core::decide::users::realm::GetRealms;
+use tessera_core::decide::users::search::{FindUsers, UserSearchResult};
 use tessera_core::decision::Refusal;
 use tessera_core::facts::{Administrator, Caller};
 use tessera_core::policy::Scope;
@@ -19,20 +19,20 @@ use tessera_core::policy::catalogue::definitions;
 use tessera_core::resolver_name::{ADMIN_REALM, is_local_admins, name_of};
 use tessera_core::user::{RealmName, ResolverSpec};
 
-use super::view::{AdminResolver, AdminRights, Administrators, Dialog, Local, Reach};
+use super::view::{AdminResolver, AdminRights, AdministratorsPage, Dialog, LocalAdmin, TokenAccess};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
 use crate::admin::tokens::row::full_name;
 use crate::layout::Section;
 
-const PAGE: &str = Tab::Administrators.address();
+const PAGE: &str = Tab::Administrators.url();
 /// Maximum number of users listed per resolver.
-const PEOPLE: usize = 10;
+const MAX_LISTED_USERS: usize = 10;
 /// The scopes that together make up full access.
 const SCOPES: [Scope; 5] = [Scope::Admin, Scope::Audit, Scope::Cluster, Scope::System, Scope::Tools];
 /// Read-only token permissions.
-const ONLY_SHOWS: [&str; 5] =
+const READ_ONLY_RIGHTS: [&str; 5] =
     ["admin/show", "admin/userlist", "admin/tokenowner", "admin/checkstatus", "admin/getserial"];
 
 /// `ANY /manage/administrators`.
@@ -40,13 +40,13 @@ pub(crate) async fn administrators(mut call: Call) -> Result<Reply, Failure> {
     let about =
         call.params.text("username").or(call.params.text("about")).unwrap_or_default().trim().to_owned();
     let Some(action) = call.params.owned("action") else {
-        let ask = call.params.text("ask").map(Dialog::of).unwrap_or_default();
-        return shown(&call, ask, &about, None).await;
+        let ask = call.params.text("ask").map(Dialog::parse).unwrap_or_default();
+        return render_page(&call, ask, &about, None).await;
     };
-    match act(&mut call, &action, &about).await {
+    match run_action(&mut call, &action, &about).await {
         Ok(reply) => Ok(reply),
-        Err(Failure::Refused { refusal, .. } | Failure::Unread(refusal)) => {
-            shown(&call, Dialog::of(&action), &about, Some(message(&refusal))).await
+        Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
+            render_page(&call, Dialog::parse(&action), &about, Some(message(&refusal))).await
         }
         Err(other) => Err(other),
     }
@@ -58,7 +58,7 @@ fn own_login(call: &Call) -> Option<&str> {
     own.map(|own| own.login.as_str())
 }
 
-async fn act(call: &mut Call, action: &str, about: &str) -> Result<Reply, Failure> {
+async fn run_action(call: &mut Call, action: &str, about: &str) -> Result<Reply, Failure> {
     let login = Some(about.to_owned()).filter(|login| !login.is_empty());
     let password = call.params.take_secret("password");
     let what = match action {
@@ -67,7 +67,10 @@ async fn act(call: &mut Call, action: &str, about: &str) -> Result<Reply, Failur
             "create"
         }
         "password" if own_login(call) == Some(about) => {
-            return Err(Refusal::Other("changing your own password requires the current password".to_owned()).into());
+            return Err(Refusal::Other(
+                "changing your own password requires the current password".to_owned(),
+            )
+            .into());
         }
         "password" => {
             call.run_as("admins/password", SetAdminPassword { login, password }).await?;
@@ -77,7 +80,7 @@ async fn act(call: &mut Call, action: &str, about: &str) -> Result<Reply, Failur
             let old = call.params.take_secret("old_password");
             call.run_as("tools/setPassword", ChangeOwnPassword { old, new: password.clone() }).await?;
             let login = own_login(call).unwrap_or_default().to_owned();
-            let next = Flash { what: "password", about: &login, count: 1 }.back_to(PAGE);
+            let next = Flash { action: "password", subject: &login, count: 1 }.redirect_to(PAGE);
             let request = AdminLogin { login, password: password.unwrap_or_default() };
             return sign_in_again(call, request, next).await;
         }
@@ -87,7 +90,7 @@ async fn act(call: &mut Call, action: &str, about: &str) -> Result<Reply, Failur
         }
         _ => return Err(Refusal::Other(format!("unknown action '{action}'")).into()),
     };
-    Ok(Flash { what, about, count: 1 }.back_to(PAGE))
+    Ok(Flash { action: what, subject: about, count: 1 }.redirect_to(PAGE))
 }
 
 /// Starts a new session, because changing the password ended the current one.
@@ -103,24 +106,29 @@ async fn sign_in_again(call: &Call, request: AdminLogin, next: Reply) -> Result<
     })
 }
 
-async fn shown(call: &Call, ask: Dialog, about: &str, problem: Option<String>) -> Result<Reply, Failure> {
+async fn render_page(
+    call: &Call,
+    ask: Dialog,
+    about: &str,
+    problem: Option<String>,
+) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
     // Any administrator may change their own password.
-    let sees_all = ask != Dialog::Own || ctx.may("system/read");
+    let sees_all = ask != Dialog::OwnPassword || ctx.may("system/read");
     let (locals, stores) = match sees_all {
-        true => (locals(call).await?, stores(call, &ctx).await?),
+        true => (local_admins(call).await?, admin_resolvers(call, &ctx).await?),
         false => (Vec::new(), Vec::new()),
     };
-    let page = Administrators {
+    let page = AdministratorsPage {
         locals: &locals,
-        stores: &stores,
-        ask,
-        about,
+        resolvers: &stores,
+        dialog: ask,
+        username: about,
         problem: problem.as_deref(),
         may_write: ctx.may("system/write"),
         csrf: &ctx.csrf,
     };
-    Ok(ctx.answer(call, Tab::Administrators.name(ctx.language), &page.show(ctx.language)))
+    Ok(ctx.page_with_flash(call, Tab::Administrators.name(ctx.language), &page.render(ctx.language)))
 }
 
 /// Returns the resolvers of the admin realm.
@@ -129,7 +137,7 @@ async fn resolvers(call: &Call) -> Result<Vec<ResolverSpec>, Failure> {
     Ok(realms.into_iter().find(|realm| realm.admin).map(|realm| realm.resolvers).unwrap_or_default())
 }
 
-async fn locals(call: &Call) -> Result<Vec<Local>, Failure> {
+async fn local_admins(call: &Call) -> Result<Vec<LocalAdmin>, Failure> {
     let all = call.run_as("admins/list", ListAdmins).await?;
     let resolver = resolvers(call).await?.into_iter().find(is_local_admins);
     let mut locals = Vec::new();
@@ -137,7 +145,7 @@ async fn locals(call: &Call) -> Result<Vec<Local>, Failure> {
         let login = login.to_string();
         let administrator = resolver.clone().map(|resolver| Administrator {
             login: login.clone(),
-            folded: None,
+            lowercase_login: None,
             realm: ADMIN_REALM.to_owned(),
             resolver,
         });
@@ -145,12 +153,12 @@ async fn locals(call: &Call) -> Result<Vec<Local>, Failure> {
         let caller = Caller { administrator, ..call.caller.clone() };
         let rights = call.shared.node.rights_of(&caller).await?.unwrap_or_default();
         let is_own = own_login(call) == Some(&login);
-        locals.push(Local { login, powers: powers(&rights), is_own });
+        locals.push(LocalAdmin { login, rights: summarize_rights(&rights), is_own });
     }
     Ok(locals)
 }
 
-fn powers(rights: &AdminView) -> AdminRights {
+fn summarize_rights(rights: &AdminView) -> AdminRights {
     let has = |name: &str| rights.global.contains(name);
     let has_all = |scope: Scope| {
         let mut all = definitions(scope).map(|action| format!("{}/{}", scope.name(), action.name));
@@ -168,52 +176,52 @@ fn powers(rights: &AdminView) -> AdminRights {
         .collect();
     let mut all = everywhere.iter().chain(somewhere.iter().flat_map(|(_, all)| all));
     AdminRights {
-        everything: SCOPES.into_iter().all(has_all),
-        only_shows: all.all(|right| ONLY_SHOWS.contains(&right.as_str())),
+        full_access: SCOPES.into_iter().all(has_all),
+        read_only: all.all(|right| READ_ONLY_RIGHTS.contains(&right.as_str())),
         tokens: match (everywhere.is_empty(), somewhere.is_empty()) {
-            (false, _) => Reach::Everywhere,
-            (true, false) => Reach::In(somewhere.iter().map(|(realm, _)| realm.to_string()).collect()),
-            (true, true) => Reach::Nowhere,
+            (false, _) => TokenAccess::Everywhere,
+            (true, false) => TokenAccess::In(somewhere.iter().map(|(realm, _)| realm.to_string()).collect()),
+            (true, true) => TokenAccess::Nowhere,
         },
-        changes_settings: has("system/write"),
-        sees_settings: has("system/read"),
-        sees_trail: has("audit/view"),
-        commands_cluster: has("cluster/members"),
+        can_edit_settings: has("system/write"),
+        can_view_settings: has("system/read"),
+        can_view_audit_log: has("audit/view"),
+        can_manage_cluster: has("cluster/members"),
     }
 }
 
-async fn stores(call: &Call, ctx: &AdminContext) -> Result<Vec<AdminResolver>, Failure> {
+async fn admin_resolvers(call: &Call, ctx: &AdminContext) -> Result<Vec<AdminResolver>, Failure> {
     let specs: Vec<ResolverSpec> =
         resolvers(call).await?.into_iter().filter(|spec| !is_local_admins(spec)).collect();
     if specs.is_empty() {
         return Ok(Vec::new());
     }
-    let may_look = ctx.rights.has_in("admin/userlist", &[RealmName::from(ADMIN_REALM)]);
-    let found = match may_look {
+    let may_view = ctx.rights.has_in("admin/userlist", &[RealmName::from(ADMIN_REALM)]);
+    let found = match may_view {
         true => {
-            let request = FindPeople { text: String::new(), realm: Some(ADMIN_REALM.to_owned()) };
+            let request = FindUsers { text: String::new(), realm: Some(ADMIN_REALM.to_owned()) };
             Some(call.run_as("admin/userlist", request).await?)
         }
         false => None,
     };
-    Ok(specs.iter().map(|spec| store(spec, found.as_ref())).collect())
+    Ok(specs.iter().map(|spec| admin_resolver(spec, found.as_ref())).collect())
 }
 
-fn store(spec: &ResolverSpec, found: Option<&People>) -> AdminResolver {
+fn admin_resolver(spec: &ResolverSpec, found: Option<&UserSearchResult>) -> AdminResolver {
     let name = name_of(spec).to_owned();
     let Some(found) = found else {
-        return AdminResolver { name, answers: true, people: Vec::new(), total: None };
+        return AdminResolver { name, is_reachable: true, users: Vec::new(), total: None };
     };
-    let people = found.found.iter().filter(|person| person.owner.resolver == *spec);
+    let people = found.users.iter().filter(|person| person.owner.resolver == *spec);
     let total = u64::try_from(people.clone().count()).unwrap_or(u64::MAX);
-    let named = people.take(PEOPLE).map(|person| {
+    let named = people.take(MAX_LISTED_USERS).map(|person| {
         let field = |name: &str| person.entry.attributes.get(name).map_or("", String::as_str);
         let login = person.entry.login.clone();
         (full_name(field("givenname"), field("surname"), &login), login)
     });
     AdminResolver {
-        answers: !found.silent.contains(&name),
-        people: named.collect(),
+        is_reachable: !found.unavailable.contains(&name),
+        users: named.collect(),
         total: Some(total),
         name,
     }
@@ -234,11 +242,11 @@ mod tests {
     }
 
     #[test]
-    fn rights_are_summed_up() {
-        let some = powers(&rights(&["admin/show", "admin/enable"], &["audit/view"]));
-        assert_eq!(some.tokens, Reach::In(vec!["lab".to_owned()]));
-        assert!(some.sees_trail && !some.only_shows && !some.everything && !some.changes_settings);
-        assert!(powers(&rights(&["admin/show"], &[])).only_shows);
-        assert_eq!(powers(&rights(&[], &[])).tokens, Reach::Nowhere);
+    fn summarizes_rights() {
+        let some = summarize_rights(&rights(&["admin/show", "admin/enable"], &["audit/view"]));
+        assert_eq!(some.tokens, TokenAccess::In(vec!["lab".to_owned()]));
+        assert!(some.can_view_audit_log && !some.read_only && !some.full_access && !some.can_edit_settings);
+        assert!(summarize_rights(&rights(&["admin/show"], &[])).read_only);
+        assert_eq!(summarize_rights(&rights(&[], &[])).tokens, TokenAccess::Nowhere);
     }
 }

@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use crate::admin::settings::view::Tab;
-use crate::components::form::encoded;
+use crate::components::form::url_encode;
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, button, field, hidden};
 
@@ -14,26 +14,30 @@ const PAGE: &str = "/manage/administrators";
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Dialog {
     #[default]
-    Nothing,
+    Closed,
     Add,
     Password,
     /// Change the caller's own password.
-    Own,
+    OwnPassword,
     Remove,
 }
 
 impl Dialog {
-    const ALL: [(Self, &'static str); 4] =
-        [(Self::Add, "add"), (Self::Password, "password"), (Self::Own, "own"), (Self::Remove, "remove")];
+    const ALL: [(Self, &'static str); 4] = [
+        (Self::Add, "add"),
+        (Self::Password, "password"),
+        (Self::OwnPassword, "own"),
+        (Self::Remove, "remove"),
+    ];
 
-    pub(crate) fn of(name: &str) -> Self {
-        Self::ALL.into_iter().find(|(_, known)| *known == name).map_or(Self::Nothing, |(ask, _)| ask)
+    pub(crate) fn parse(name: &str) -> Self {
+        Self::ALL.into_iter().find(|(_, known)| *known == name).map_or(Self::Closed, |(ask, _)| ask)
     }
 }
 
 /// The realms in which an administrator may manage tokens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Reach {
+pub(crate) enum TokenAccess {
     #[default]
     Nowhere,
     In(Vec<String>),
@@ -43,32 +47,32 @@ pub(crate) enum Reach {
 /// A summary of an administrator's permissions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct AdminRights {
-    pub(crate) everything: bool,
-    pub(crate) tokens: Reach,
-    pub(crate) only_shows: bool,
-    pub(crate) changes_settings: bool,
-    pub(crate) sees_settings: bool,
-    pub(crate) sees_trail: bool,
-    pub(crate) commands_cluster: bool,
+    pub(crate) full_access: bool,
+    pub(crate) tokens: TokenAccess,
+    pub(crate) read_only: bool,
+    pub(crate) can_edit_settings: bool,
+    pub(crate) can_view_settings: bool,
+    pub(crate) can_view_audit_log: bool,
+    pub(crate) can_manage_cluster: bool,
 }
 
 impl AdminRights {
     pub(crate) fn sentence(&self, language: Language) -> String {
-        if self.everything {
+        if self.full_access {
             return language.say("Has full access.", "Hat Vollzugriff.").to_owned();
         }
         let whose = match &self.tokens {
-            Reach::Nowhere => None,
-            Reach::In(realms) => {
-                Some(say!(language, "tokens in {0}", "Token in {0}", listed(language, realms)))
+            TokenAccess::Nowhere => None,
+            TokenAccess::In(realms) => {
+                Some(say!(language, "tokens in {0}", "Token in {0}", join_list(language, realms)))
             }
-            Reach::Everywhere => Some(language.say("all tokens", "alle Token").to_owned()),
+            TokenAccess::Everywhere => Some(language.say("all tokens", "alle Token").to_owned()),
         };
-        let tokens = whose.map(|whose| match self.only_shows {
+        let tokens = whose.map(|whose| match self.read_only {
             true => say!(language, "view {whose}", "{whose} sehen"),
             false => say!(language, "manage {whose}", "{whose} verwalten"),
         });
-        let settings = match (self.changes_settings, self.sees_settings) {
+        let settings = match (self.can_edit_settings, self.can_view_settings) {
             (true, _) => {
                 Some(language.say("change settings and policies", "Einstellungen und Richtlinien ändern"))
             }
@@ -77,23 +81,22 @@ impl AdminRights {
             }
             (false, false) => None,
         };
-        let trail = self.sees_trail.then(|| language.say("view the audit log", "das Audit-Log sehen"));
+        let audit_log =
+            self.can_view_audit_log.then(|| language.say("view the audit log", "das Audit-Log sehen"));
         let cluster = self
-            .commands_cluster
+            .can_manage_cluster
             .then(|| language.say("add and remove nodes", "Knoten hinzufügen und entfernen"));
-        let others = [settings, trail, cluster].into_iter().flatten().map(str::to_owned);
+        let others = [settings, audit_log, cluster].into_iter().flatten().map(str::to_owned);
         let all: Vec<String> = tokens.into_iter().chain(others).collect();
         if all.is_empty() {
-            return language
-                .say("Has no permissions.", "Hat keine Berechtigungen.")
-                .to_owned();
+            return language.say("Has no permissions.", "Hat keine Berechtigungen.").to_owned();
         }
-        say!(language, "May {0}.", "Darf {0}.", listed(language, &all))
+        say!(language, "May {0}.", "Darf {0}.", join_list(language, &all))
     }
 }
 
 /// Joins items as "a, b and c".
-fn listed(language: Language, all: &[String]) -> String {
+fn join_list(language: Language, all: &[String]) -> String {
     match all {
         [first @ .., last] if !first.is_empty() => {
             say!(language, "{0} and {last}", "{0} und {last}", first.join(", "))
@@ -103,61 +106,61 @@ fn listed(language: Language, all: &[String]) -> String {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Local {
+pub(crate) struct LocalAdmin {
     pub(crate) login: String,
-    pub(crate) powers: AdminRights,
+    pub(crate) rights: AdminRights,
     pub(crate) is_own: bool,
 }
 
 #[derive(Clone, Debug)]
 pub(crate) struct AdminResolver {
     pub(crate) name: String,
-    pub(crate) answers: bool,
+    pub(crate) is_reachable: bool,
     /// Full name and username of the first few users.
-    pub(crate) people: Vec<(String, String)>,
+    pub(crate) users: Vec<(String, String)>,
     /// `None` if the caller may not list users.
     pub(crate) total: Option<u64>,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Administrators<'a> {
-    pub(crate) locals: &'a [Local],
-    pub(crate) stores: &'a [AdminResolver],
-    pub(crate) ask: Dialog,
-    pub(crate) about: &'a str,
+pub(crate) struct AdministratorsPage<'a> {
+    pub(crate) locals: &'a [LocalAdmin],
+    pub(crate) resolvers: &'a [AdminResolver],
+    pub(crate) dialog: Dialog,
+    pub(crate) username: &'a str,
     pub(crate) problem: Option<&'a str>,
     pub(crate) may_write: bool,
     pub(crate) csrf: &'a str,
 }
 
-impl Administrators<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
+impl AdministratorsPage<'_> {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         html! {
             div.work.person.settings {
                 div.head {
                     h1 { (Tab::Administrators.name(language)) }
-                    @if self.may_write && self.ask == Dialog::Nothing {
+                    @if self.may_write && self.dialog == Dialog::Closed {
                         (button("main", &format!("{PAGE}?ask=add"), Some(Icon::Plus), language.say("New administrator", "Neuer Administrator")))
                     }
                 }
                 (Tab::Administrators.links(language))
-                @if self.ask == Dialog::Nothing {
+                @if self.dialog == Dialog::Closed {
                     @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
                 } @else {
-                    (self.question(language))
+                    (self.render_dialog(language))
                 }
-                (self.local(language))
-                (self.of_stores(language))
+                (self.local_section(language))
+                (self.resolver_section(language))
             }
         }
     }
 
-    fn local(&self, language: Language) -> Markup {
+    fn local_section(&self, language: Language) -> Markup {
         html! {
             section {
                 div.head { h2 { (language.say("Local administrators", "Lokale Administratoren")) } }
                 ul.card.items.lines {
-                    @for local in self.locals { (self.one(language, local)) }
+                    @for local in self.locals { (self.local_row(language, local)) }
                 }
                 p.soft.small {
                     (language.say("Local administrators can sign in even when all resolvers are down, so the last one cannot be removed.",
@@ -169,16 +172,16 @@ impl Administrators<'_> {
         }
     }
 
-    fn one(&self, language: Language, local: &Local) -> Markup {
+    fn local_row(&self, language: Language, local: &LocalAdmin) -> Markup {
         let ask = |class: &str, ask: &str, text: &str| {
-            button(class, &format!("{PAGE}?ask={ask}&about={}", encoded(&local.login)), None, text)
+            button(class, &format!("{PAGE}?ask={ask}&about={}", url_encode(&local.login)), None, text)
         };
         html! {
             li {
                 (Icon::People)
                 div {
                     h3 { (local.login) @if local.is_own { " " span.soft { (language.say("that’s you", "das sind Sie")) } } }
-                    p.soft { (local.powers.sentence(language)) }
+                    p.soft { (local.rights.sentence(language)) }
                 }
                 div.buttons {
                     @if local.is_own {
@@ -192,14 +195,14 @@ impl Administrators<'_> {
         }
     }
 
-    fn of_stores(&self, language: Language) -> Markup {
+    fn resolver_section(&self, language: Language) -> Markup {
         html! {
             section {
                 div.head {
                     h2 { (language.say("From resolvers", "Aus Resolvern")) }
                     a href="/manage/stores" { (language.say("Resolvers", "Resolver")) }
                 }
-                @if self.stores.is_empty() {
+                @if self.resolvers.is_empty() {
                     p.soft {
                         (language.say("None. To make all users of a resolver administrators, add it to the realm ",
                             "Keine. Alle Benutzer eines Resolvers werden Administratoren, wenn Sie ihn diesem Realm \
@@ -207,7 +210,7 @@ impl Administrators<'_> {
                         span.code { "linotp_admins" } "."
                     }
                 } @else {
-                    ul.card.items.lines { @for store in self.stores { (store.show(language)) } }
+                    ul.card.items.lines { @for store in self.resolvers { (store.render(language)) } }
                     p.soft.small {
                         (language.say("The resolver checks their passwords. Their permissions are set by ",
                             "Der Resolver prüft ihre Passwörter. Ihre Berechtigungen ergeben sich aus ")) (policies(language)) "."
@@ -217,10 +220,10 @@ impl Administrators<'_> {
         }
     }
 
-    fn question(&self, language: Language) -> Markup {
-        let about = self.about;
-        let (title, text, fields, class, action, verb) = match self.ask {
-            Dialog::Nothing => return html! {},
+    fn render_dialog(&self, language: Language) -> Markup {
+        let about = self.username;
+        let (title, text, fields, class, action, verb) = match self.dialog {
+            Dialog::Closed => return html! {},
             Dialog::Add => (
                 language.say("New administrator", "Neuer Administrator").to_owned(),
                 language.say(
@@ -234,14 +237,13 @@ impl Administrators<'_> {
             ),
             Dialog::Password => (
                 say!(language, "New password for {about}", "Neues Passwort für {about}"),
-                language
-                    .say("Existing sessions end immediately.", "Bestehende Sitzungen enden sofort."),
+                language.say("Existing sessions end immediately.", "Bestehende Sitzungen enden sofort."),
                 html! { (hidden("username", about)) (new_password(language, true)) },
                 "main",
                 "password",
                 language.say("Save", "Speichern"),
             ),
-            Dialog::Own => (
+            Dialog::OwnPassword => (
                 language.say("Change your password", "Passwort ändern").to_owned(),
                 language.say(
                     "You stay signed in here. Your other sessions end.",
@@ -254,7 +256,7 @@ impl Administrators<'_> {
             ),
             Dialog::Remove => (
                 say!(language, "Remove {about}?", "{about} entfernen?"),
-                self.loss(language),
+                self.removal_warning(language),
                 hidden("username", about),
                 "stop",
                 "remove",
@@ -271,13 +273,15 @@ impl Administrators<'_> {
                 a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
             }
         };
-        Form { action: PAGE, csrf: self.csrf }.around("question card ask", &content)
+        Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
     }
 
-    fn loss(&self, language: Language) -> &'static str {
-        if self.locals.iter().any(|local| local.is_own && local.login == self.about) {
-            language
-                .say("This is your own account. You will be signed out immediately.", "Das ist Ihr eigenes Konto. Sie werden sofort abgemeldet.")
+    fn removal_warning(&self, language: Language) -> &'static str {
+        if self.locals.iter().any(|local| local.is_own && local.login == self.username) {
+            language.say(
+                "This is your own account. You will be signed out immediately.",
+                "Das ist Ihr eigenes Konto. Sie werden sofort abgemeldet.",
+            )
         } else {
             language.say("Their sessions end immediately.", "Die Sitzungen enden sofort.")
         }
@@ -285,20 +289,19 @@ impl Administrators<'_> {
 }
 
 impl AdminResolver {
-    fn show(&self, language: Language) -> Markup {
-        let names: Vec<String> =
-            self.people.iter().map(|(name, login)| format!("{name} ({login})")).collect();
+    fn render(&self, language: Language) -> Markup {
+        let names: Vec<String> = self.users.iter().map(|(name, login)| format!("{name} ({login})")).collect();
         let more =
             self.total.unwrap_or_default().saturating_sub(u64::try_from(names.len()).unwrap_or(u64::MAX));
         html! {
             li {
-                (Icon::Store)
+                (Icon::Database)
                 div {
                     h3 { (self.name) }
                     p.soft {
                         @if self.total.is_none() {
                             (language.say("All users of this resolver.", "Alle Benutzer dieses Resolvers."))
-                        } @else if !self.answers {
+                        } @else if !self.is_reachable {
                             (language.say("These users cannot sign in right now.", "Diese Benutzer können sich derzeit nicht anmelden."))
                         } @else {
                             (names.join(", "))
@@ -306,18 +309,18 @@ impl AdminResolver {
                         }
                     }
                 }
-                @if !self.answers {
-                    (StatusStyle::Stop.state(&language.say("Unreachable", "Nicht erreichbar")))
+                @if !self.is_reachable {
+                    (StatusStyle::Error.badge(&language.say("Unreachable", "Nicht erreichbar")))
                 } @else if let Some(total) = self.total {
-                    @if total == 0 { (StatusStyle::Warn.state(&language.say("No users", "Keine Benutzer"))) }
-                    @else { span.soft { (people(language, total)) } }
+                    @if total == 0 { (StatusStyle::Warn.badge(&language.say("No users", "Keine Benutzer"))) }
+                    @else { span.soft { (user_count(language, total)) } }
                 }
             }
         }
     }
 }
 
-fn people(language: Language, total: u64) -> String {
+fn user_count(language: Language, total: u64) -> String {
     match total {
         1 => language.say("1 user", "1 Benutzer").to_owned(),
         _ => say!(language, "{0} users", "{0} Benutzer", language.number(total)),
@@ -359,14 +362,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn powers_are_a_sentence() {
-        let realms = |names: &[&str]| Reach::In(names.iter().map(|name| (*name).to_owned()).collect());
+    fn describes_rights_in_one_sentence() {
+        let realms = |names: &[&str]| TokenAccess::In(names.iter().map(|name| (*name).to_owned()).collect());
         for (powers, english, german) in [
-            (AdminRights { everything: true, ..AdminRights::default() }, "Has full access.", "Hat Vollzugriff."),
+            (
+                AdminRights { full_access: true, ..AdminRights::default() },
+                "Has full access.",
+                "Hat Vollzugriff.",
+            ),
             (
                 AdminRights {
                     tokens: realms(&["lab", "office", "shop"]),
-                    sees_trail: true,
+                    can_view_audit_log: true,
                     ..AdminRights::default()
                 },
                 "May manage tokens in lab, office and shop and view the audit log.",
@@ -374,10 +381,10 @@ mod tests {
             ),
             (
                 AdminRights {
-                    tokens: Reach::Everywhere,
-                    only_shows: true,
-                    sees_settings: true,
-                    commands_cluster: true,
+                    tokens: TokenAccess::Everywhere,
+                    read_only: true,
+                    can_view_settings: true,
+                    can_manage_cluster: true,
                     ..AdminRights::default()
                 },
                 "May view all tokens, view settings and policies and add and remove nodes.",

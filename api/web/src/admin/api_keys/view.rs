@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use crate::admin::settings::view::Tab;
-use crate::components::form::{choice, encoded, tick};
+use crate::components::form::{checkbox, dropdown, url_encode};
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden};
 
@@ -38,20 +38,8 @@ const SCOPES: [(&str, [&str; 2]); 10] = [
             "Benutzer importieren und Token zu einem anderen Resolver verschieben",
         ],
     ),
-    (
-        "gettoken",
-        [
-            "Retrieve future codes, if enabled",
-            "Künftige Codes abrufen, falls aktiviert",
-        ],
-    ),
-    (
-        "manage",
-        [
-            "Lists used by LinOTP’s web interface",
-            "Listen für die Oberfläche von LinOTP",
-        ],
-    ),
+    ("gettoken", ["Retrieve future codes, if enabled", "Künftige Codes abrufen, falls aktiviert"]),
+    ("manage", ["Lists used by LinOTP’s web interface", "Listen für die Oberfläche von LinOTP"]),
     ("maintenance", ["Log level of the nodes", "Log-Level der Knoten"]),
 ];
 
@@ -69,19 +57,19 @@ pub(crate) struct Key {
     pub(crate) name: String,
     pub(crate) scopes: Vec<String>,
     pub(crate) created: Timestamp,
-    pub(crate) by: String,
-    pub(crate) ends: Option<Timestamp>,
-    pub(crate) end: Expiry,
+    pub(crate) created_by: String,
+    pub(crate) expires_at: Option<Timestamp>,
+    pub(crate) expiry: Expiry,
     /// `None` if the key was not used within the lookback period.
-    pub(crate) last: Option<Timestamp>,
+    pub(crate) last_used: Option<Timestamp>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Expiry {
-    Far,
+    Distant,
     /// Within two weeks.
-    Near,
-    Over,
+    Soon,
+    Expired,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -89,7 +77,7 @@ pub(crate) struct Draft {
     pub(crate) name: String,
     /// Scope names without the `:read` suffix.
     pub(crate) scopes: Vec<String>,
-    pub(crate) only_reads: bool,
+    pub(crate) read_only: bool,
     /// Lifetime in days; empty for no expiry.
     pub(crate) days: String,
 }
@@ -97,41 +85,41 @@ pub(crate) struct Draft {
 #[derive(Clone, Debug, Default)]
 pub(crate) enum Dialog {
     #[default]
-    Nothing,
+    Closed,
     Create(Draft),
     Revoke(String),
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Keys<'a> {
+pub(crate) struct ApiKeysPage<'a> {
     pub(crate) keys: &'a [Key],
     /// `None` if the caller may not view the audit log.
-    pub(crate) looked_back: Option<u64>,
-    pub(crate) ask: &'a Dialog,
+    pub(crate) lookback_days: Option<u64>,
+    pub(crate) dialog: &'a Dialog,
     pub(crate) problem: Option<&'a str>,
     pub(crate) may_write: bool,
     pub(crate) csrf: &'a str,
 }
 
-impl Keys<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
-        let asks = !matches!(self.ask, Dialog::Nothing);
+impl ApiKeysPage<'_> {
+    pub(crate) fn render(&self, language: Language) -> Markup {
+        let has_dialog = !matches!(self.dialog, Dialog::Closed);
         html! {
             div.work.person.settings {
                 div.head {
                     h1 { (Tab::Keys.name(language)) }
-                    @if self.may_write && !asks {
+                    @if self.may_write && !has_dialog {
                         (button("main", &format!("{PAGE}?ask=create"), Some(Icon::Plus), language.say("New key", "Neuer Schlüssel")))
                     }
                 }
                 (Tab::Keys.links(language))
-                @match self.ask {
-                    Dialog::Nothing => { @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } } }
+                @match self.dialog {
+                    Dialog::Closed => { @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } } }
                     Dialog::Create(draft) => { (self.create(language, draft)) }
                     Dialog::Revoke(name) => { (self.revoke(language, name)) }
                 }
                 @if self.keys.is_empty() {
-                    @if !asks {
+                    @if !has_dialog {
                         div.empty {
                             h2 { (language.say("No keys yet", "Noch keine Schlüssel")) }
                             p.soft { (language.say("Applications use an API key instead of a username and password. Give each key only the scopes it needs.",
@@ -156,8 +144,8 @@ impl Keys<'_> {
                     h3 { (key.name) " " span.code.soft { (key.scopes.join(", ")) } }
                     p.soft {
                         (language.say("Created ", "Erstellt ")) (key.created.short(language))
-                        @if !key.by.is_empty() { (say!(language, " by {0}", " von {0}", key.by)) }
-                        @match (&key.last, self.looked_back) {
+                        @if !key.created_by.is_empty() { (say!(language, " by {0}", " von {0}", key.created_by)) }
+                        @match (&key.last_used, self.lookback_days) {
                             (Some(last), _) => { " · " (language.say("last used ", "zuletzt benutzt ")) (last.long(language)) }
                             (None, Some(days)) => { " · " (say!(language, "not used for {days} days", "seit {days} Tagen nicht benutzt")) }
                             (None, None) => {}
@@ -166,7 +154,7 @@ impl Keys<'_> {
                 }
                 (key.state(language))
                 @if self.may_write {
-                    (button("stop", &format!("{PAGE}?ask=revoke&about={}", encoded(&key.name)), None, language.say("Revoke…", "Widerrufen…")))
+                    (button("stop", &format!("{PAGE}?ask=revoke&about={}", url_encode(&key.name)), None, language.say("Revoke…", "Widerrufen…")))
                 }
             }
         }
@@ -192,14 +180,14 @@ impl Keys<'_> {
                     }
                 }
             }
-            (tick("read", "1", draft.only_reads, language.say("Read-only", "Nur Lesezugriff")))
-            (field("days", language.say("Valid for", "Gültig für"), "", None, &choice("days", &lifetimes, &draft.days)))
+            (checkbox("read", "1", draft.read_only, language.say("Read-only", "Nur Lesezugriff")))
+            (field("days", language.say("Valid for", "Gültig für"), "", None, &dropdown("days", &lifetimes, &draft.days)))
             div.buttons {
                 button.button.main name="action" value="create" { (language.say("Create key", "Schlüssel erstellen")) }
                 a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
             }
         };
-        Form { action: PAGE, csrf: self.csrf }.around("question card ask", &content)
+        Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
     }
 
     fn revoke(&self, language: Language, name: &str) -> Markup {
@@ -215,30 +203,30 @@ impl Keys<'_> {
                 a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
             }
         };
-        Form { action: PAGE, csrf: self.csrf }.around("question card ask", &content)
+        Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
     }
 }
 
 impl Key {
     fn state(&self, language: Language) -> Markup {
-        let Some(ends) = &self.ends else {
+        let Some(ends) = &self.expires_at else {
             return html! { span.soft { (language.say("Never expires", "Unbefristet")) } };
         };
-        let (look, before) = match self.end {
-            Expiry::Far => {
+        let (look, before) = match self.expiry {
+            Expiry::Distant => {
                 return html! { span.soft { (language.say("Until ", "Bis ")) (ends.short(language)) } };
             }
-            Expiry::Near => (StatusStyle::Warn, language.say("Expires ", "Gültig bis ")),
-            Expiry::Over => (StatusStyle::Stop, language.say("Expired ", "Abgelaufen ")),
+            Expiry::Soon => (StatusStyle::Warn, language.say("Expires ", "Gültig bis ")),
+            Expiry::Expired => (StatusStyle::Error, language.say("Expired ", "Abgelaufen ")),
         };
-        look.state(&html! { (before) (ends.short(language)) })
+        look.badge(&html! { (before) (ends.short(language)) })
     }
 }
 
 /// Renders a new key. No other response contains it.
 pub(crate) fn created(language: Language, name: &str, key: &str) -> Markup {
     let note = Note {
-        tone: Tone::Good,
+        tone: Tone::Success,
         title: &say!(language, "API key {name}", "API-Schlüssel {name}"),
         text: language.say(
             "Copy the key now. It is shown only once and cannot be recovered.",
@@ -248,7 +236,7 @@ pub(crate) fn created(language: Language, name: &str, key: &str) -> Markup {
     };
     html! {
         div.work.person.settings {
-            (note.answer())
+            (note.banner())
             p.secret.code { (key) }
             p.soft { (language.say("Send it with every request in this header:", "Senden Sie ihn bei jeder Anfrage in diesem Header:"))
                 " " span.code { "Authorization: Bearer …" } }
@@ -262,7 +250,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_is_in_the_reply_once() {
+    fn shows_new_key_exactly_once() {
         let page = created(Language::English, "deploy", "tsk.deploy.secret").0;
         assert_eq!(page.matches("tsk.deploy.secret").count(), 1);
     }

@@ -3,11 +3,11 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_ops::audit::last_login::LOGINS;
-use tessera_api_ops::audit::{patterns, unreadable};
+use tessera_api_ops::audit::{patterns, search_failure};
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
-use tessera_core::audit::{HistoryRow, Login};
+use tessera_core::audit::{HistoryRow, LoginLabels};
 use tessera_core::decide::selfservice::sign_in::SECOND_FACTOR_NEEDED;
-use tessera_node::audit::TrailRow;
+use tessera_node::audit::AuditLogRow;
 
 use crate::admin::context::AdminContext;
 use crate::components::event::{Event, EventKind};
@@ -39,25 +39,25 @@ pub(crate) async fn newest(
         take: ROWS,
         ..Query::default()
     };
-    let trail = call.shared.node.trail().await?;
-    let found = trail.search(query).await.map_err(unreadable)?;
-    let rows = trail.rows(found.numbers).await.map_err(unreadable)?;
+    let audit_log = call.shared.node.audit_log().await?;
+    let found = audit_log.search(query).await.map_err(search_failure)?;
+    let rows = audit_log.rows(found.numbers).await.map_err(search_failure)?;
     Ok(Some(rows.into_iter().map(|row| event(call, row)).collect()))
 }
 
-pub(crate) fn event(call: &Call, row: TrailRow) -> Event {
-    let TrailRow { row, .. } = row;
+pub(crate) fn event(call: &Call, row: AuditLogRow) -> Event {
+    let AuditLogRow { row, .. } = row;
     Event {
-        when: local_time::format_timestamp(call, row.at),
+        timestamp: local_time::format_timestamp(call, row.at),
         client: row.client.to_string(),
         serial: row.serial.to_string(),
         node: row.server.to_string(),
-        what: what(HistoryRow::Audit(row)),
+        kind: classify(HistoryRow::Audit(row)),
     }
 }
 
 /// Endpoints under `validate/` that are not login attempts.
-const NO_LOGINS: [&str; 6] = [
+const NON_LOGIN_ACTIONS: [&str; 6] = [
     "validate/offlinerefill",
     "validate/check_status",
     "validate/initialize",
@@ -66,26 +66,26 @@ const NO_LOGINS: [&str; 6] = [
     "validate/fail",
 ];
 
-fn what(row: HistoryRow) -> EventKind {
-    let is_login = !matches!(&row, HistoryRow::Audit(row) if NO_LOGINS.contains(&&*row.action));
-    let login = Login::of(std::slice::from_ref(&row)).filter(|_| is_login);
+fn classify(row: HistoryRow) -> EventKind {
+    let is_login = !matches!(&row, HistoryRow::Audit(row) if NON_LOGIN_ACTIONS.contains(&&*row.action));
+    let login = LoginLabels::from_history(std::slice::from_ref(&row)).filter(|_| is_login);
     let HistoryRow::Audit(row) = row else { return EventKind::Refused(String::new()) };
     if matches!(&*row.action_detail, SECOND_FACTOR_NEEDED | "challenge created")
         && row.action.starts_with("userservice/")
     {
-        return EventKind::Asked;
+        return EventKind::Challenged;
     }
     let Some(login) = login else {
         return EventKind::Call {
             path: row.action.into(),
-            by: login_of(&row.administrator).to_owned(),
+            administrator: login_of(&row.administrator).to_owned(),
             success: row.success,
         };
     };
     let detail = &*row.action_detail;
     match login.result {
         "accepted" => EventKind::LoggedIn,
-        "challenged" => EventKind::Asked,
+        "challenged" => EventKind::Challenged,
         _ if detail.ends_with("wrong otp value") => EventKind::WrongCode,
         _ if detail.ends_with("wrong otp pin -1") || detail.ends_with("wrong user password -1") => {
             EventKind::WrongPin
@@ -107,19 +107,19 @@ mod tests {
 
     /// The permissions table lists every endpoint.
     #[test]
-    fn every_call_has_its_words() {
+    fn every_endpoint_has_a_label() {
         let table = include_str!("../../../../tests/it/rights/table.txt");
         let lines = table.lines().filter(|line| line.starts_with("GET ") || line.starts_with("POST "));
         let paths: Vec<&str> = lines.filter_map(|line| line.split_whitespace().nth(1)).collect();
         assert!(paths.len() > 100);
-        let silent =
+        let unreachable =
             ["/", "/healthz", "/readyz", "/healthcheck/status", "/openapi.json", "/.well-known/webauthn"];
-        let is_loud = |path: &&str| {
-            !silent.contains(path) && !path.starts_with("/static/") && !path.starts_with("/u2f/")
+        let is_audited = |path: &&str| {
+            !unreachable.contains(path) && !path.starts_with("/static/") && !path.starts_with("/u2f/")
         };
-        for path in paths.into_iter().filter(is_loud) {
+        for path in paths.into_iter().filter(is_audited) {
             for language in Language::ALL {
-                assert!(labels::text(language, path.trim_start_matches('/')).is_some(), "{path}");
+                assert!(labels::action_label(language, path.trim_start_matches('/')).is_some(), "{path}");
             }
         }
     }

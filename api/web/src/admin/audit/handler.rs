@@ -3,11 +3,11 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_api_ops::audit::{filter, find, unreadable};
+use tessera_api_ops::audit::{filter, find, search_failure};
 use tessera_core::audit::AuditRowV1;
 use tessera_core::audit::search::Query;
 use tessera_core::time::UnixMillis;
-use tessera_node::audit::TrailRow;
+use tessera_node::audit::AuditLogRow;
 
 use super::events;
 use super::view::{AuditPage, Row};
@@ -30,15 +30,15 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         descending: true,
         skip: (page - 1).saturating_mul(ROWS),
         take: ROWS,
-        ..filter::narrowed(Query::default(), &search, &call.shared.node)
+        ..filter::apply(Query::default(), &search, &call.shared.node)
     };
     // Viewing the log appends an entry, so later pages are pinned to the time of the first page.
     let until = call.params.number::<u64>("until")?.filter(|_| page > 1);
-    query.written.end = query.written.end.min(UnixMillis(until.unwrap_or(u64::MAX)));
+    query.time_range.end = query.time_range.end.min(UnixMillis(until.unwrap_or(u64::MAX)));
     let (trail, found, _turns) = find(&call, query).await?;
-    let rows = trail.rows(found.numbers).await.map_err(unreadable)?;
+    let rows = trail.rows(found.numbers).await.map_err(search_failure)?;
     let newest = rows.first().map_or(0, |row| row.row.at.0.saturating_add(1));
-    let rows: Vec<Row> = rows.into_iter().map(|row| shown(&call, row)).collect();
+    let rows: Vec<Row> = rows.into_iter().map(|row| to_row(&call, row)).collect();
     let content = AuditPage {
         search: &search,
         rows: &rows,
@@ -46,27 +46,27 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         until: until.unwrap_or(newest),
     };
     let title = ctx.language.say("Audit log", "Audit-Log");
-    Ok(ctx.answer(&call, title, &content.show(ctx.language)))
+    Ok(ctx.page_with_flash(&call, title, &content.render(ctx.language)))
 }
 
-fn shown(call: &Call, TrailRow { number, row, proven }: TrailRow) -> Row {
-    let event = events::event(call, TrailRow { number, row: row.clone(), proven });
-    let (who, about) = concerned(&row, &event.what);
+fn to_row(call: &Call, AuditLogRow { number, row, proven }: AuditLogRow) -> Row {
+    let event = events::event(call, AuditLogRow { number, row: row.clone(), proven });
+    let (who, about) = actor_and_target(&row, &event.kind);
     Row {
         number,
         at: row.at.seconds(),
-        when: event.when,
-        what: event.what,
-        who,
-        about,
+        timestamp: event.timestamp,
+        kind: event.kind,
+        actor: who,
+        target: about,
         client: event.client,
-        is_proven: proven,
+        is_verified: proven,
         stored: row,
     }
 }
 
 /// Returns the actor and the target of an entry.
-fn concerned(row: &AuditRowV1, what: &EventKind) -> (String, String) {
+fn actor_and_target(row: &AuditRowV1, what: &EventKind) -> (String, String) {
     let user = match &*row.realm {
         "" => row.user.to_string(),
         realm if row.user.is_empty() => realm.to_owned(),

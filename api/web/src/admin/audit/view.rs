@@ -3,34 +3,34 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_api_ops::audit::search::{Search, Show, Time};
+use tessera_api_ops::audit::search::{EventFilter, Search, TimeFilter};
 use tessera_core::audit::AuditRowV1;
 use tessera_core::audit::search::timestamp;
 
 use crate::components::event::EventKind;
-use crate::components::form::{choice, encoded};
+use crate::components::form::{dropdown, url_encode};
 use crate::components::pager::Pager;
 use crate::components::status::StatusStyle;
 use crate::components::timestamp::Day;
 use crate::components::{Icon, Timestamp};
 
 /// Entries further apart than this are never collapsed.
-const PAUSE_MAX: u64 = 600;
+const MAX_GAP_SECONDS: u64 = 600;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Row {
     pub(crate) number: u64,
     /// Unix time in seconds.
     pub(crate) at: u64,
-    pub(crate) when: Timestamp,
-    pub(crate) what: EventKind,
+    pub(crate) timestamp: Timestamp,
+    pub(crate) kind: EventKind,
     /// A user or administrator. Empty for the cluster itself and for unknown callers.
-    pub(crate) who: String,
+    pub(crate) actor: String,
     /// The target of the action, or the reason it failed.
-    pub(crate) about: String,
+    pub(crate) target: String,
     pub(crate) client: String,
     /// Whether a valid signature covers the entry.
-    pub(crate) is_proven: bool,
+    pub(crate) is_verified: bool,
     pub(crate) stored: AuditRowV1,
 }
 
@@ -39,20 +39,21 @@ impl Row {
     fn repeats(&self, earlier: &Self) -> bool {
         let english = Language::English;
         // A bulk action on many tokens is shown as one line.
-        let same_about = self.about == earlier.about || self.is_successful_call();
+        let same_about = self.target == earlier.target || self.is_successful_call();
         same_about
-            && self.at.saturating_sub(earlier.at) <= PAUSE_MAX
-            && (&self.who, &self.client, self.is_proven) == (&earlier.who, &earlier.client, earlier.is_proven)
-            && self.what.words(english) == earlier.what.words(english)
+            && self.at.saturating_sub(earlier.at) <= MAX_GAP_SECONDS
+            && (&self.actor, &self.client, self.is_verified)
+                == (&earlier.actor, &earlier.client, earlier.is_verified)
+            && self.kind.label(english) == earlier.kind.label(english)
     }
 
     const fn is_successful_call(&self) -> bool {
-        matches!(self.what, EventKind::Call { success: true, .. })
+        matches!(self.kind, EventKind::Call { success: true, .. })
     }
 
     /// Renders the local time. The seconds come from UTC, since zone offsets are whole minutes.
     fn clock(&self) -> Markup {
-        let Timestamp { exact, hour, minute, .. } = &self.when;
+        let Timestamp { exact, hour, minute, .. } = &self.timestamp;
         let seconds = exact.get(17..19).unwrap_or("00");
         html! { time datetime=(exact) title=(exact) { (format!("{hour:02}:{minute:02}")) span.soft { ":" (seconds) } } }
     }
@@ -68,25 +69,25 @@ pub(crate) struct AuditPage<'a> {
 }
 
 impl AuditPage<'_> {
-    fn address(&self, show: Show) -> String {
+    fn url(&self, show: EventFilter) -> String {
         format!("/manage/audit?{}", self.search.query(show))
     }
 
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         html! {
             div.work {
                 div.head { h1 { (language.say("Audit log", "Audit-Log")) } }
                 (self.form(language))
                 div #found {
-                    input type="hidden" form="seek" name="show" value=(self.search.show.code());
+                    input type="hidden" form="seek" name="show" value=(self.search.events.code());
                     div.tools {
                         (self.chips(language))
                         (self.buttons(language))
                     }
-                    @if self.rows.is_empty() { (self.nothing(language)) }
-                    @for day in self.rows.chunk_by(|row, next| row.when.day == next.when.day) { (of_day(language, day)) }
+                    @if self.rows.is_empty() { (self.empty_state(language)) }
+                    @for day in self.rows.chunk_by(|row, next| row.timestamp.day == next.timestamp.day) { (day_section(language, day)) }
                     footer.under.soft.small {
-                        (self.pager.links(language, &format!("{}until={}&page=", self.address(self.search.show), self.until)))
+                        (self.pager.links(language, &format!("{}until={}&page=", self.url(self.search.events), self.until)))
                     }
                 }
             }
@@ -94,8 +95,8 @@ impl AuditPage<'_> {
     }
 
     fn form(&self, language: Language) -> Markup {
-        let Search { text, time, from, to, looked, .. } = self.search;
-        let times = Time::ALL.map(|time| (time.code(), time.name(language)));
+        let Search { text, time, from, to, include_reads: looked, .. } = self.search;
+        let times = TimeFilter::ALL.map(|time| (time.code(), time.label(language)));
         let day = |name: &str, label: &str, value: &str| {
             html! { label { (label) input.input type="date" name=(name) value=(value); } }
         };
@@ -110,7 +111,7 @@ impl AuditPage<'_> {
                 }
                 label.span {
                     span.hidden { (language.say("Time", "Zeit")) }
-                    (choice("time", &times, time.code()))
+                    (dropdown("time", &times, time.code()))
                 }
                 div.days {
                     (day("from", language.say("From", "Von"), from))
@@ -128,9 +129,9 @@ impl AuditPage<'_> {
     fn chips(&self, language: Language) -> Markup {
         html! {
             nav.chips aria-label=(language.say("Filter", "Filter")) {
-                @for show in Show::ALL {
-                    a.chip href=(self.address(show)) aria-current=[(show == self.search.show).then_some("true")] data-part="found" {
-                        (show.name(language))
+                @for show in EventFilter::ALL {
+                    a.chip href=(self.url(show)) aria-current=[(show == self.search.events).then_some("true")] data-part="found" {
+                        (show.label(language))
                     }
                 }
             }
@@ -139,10 +140,10 @@ impl AuditPage<'_> {
 
     fn buttons(&self, language: Language) -> Markup {
         // The endpoint includes read-only events by default.
-        let looked = if self.search.looked { "" } else { "looked=false&" };
+        let preview = if self.search.include_reads { "" } else { "looked=false&" };
         let export = format!(
-            "/audit/search?{}{looked}outform=csv&headers=true&sortorder=desc",
-            self.search.query(self.search.show)
+            "/audit/search?{}{preview}outform=csv&headers=true&sortorder=desc",
+            self.search.query(self.search.events)
         );
         html! {
             div.buttons {
@@ -154,12 +155,12 @@ impl AuditPage<'_> {
         }
     }
 
-    fn nothing(&self, language: Language) -> Markup {
+    fn empty_state(&self, language: Language) -> Markup {
         html! {
             div.empty {
                 h2 { (language.say("No matching events", "Keine Treffer")) }
                 p.soft {
-                    @if self.search.looked {
+                    @if self.search.include_reads {
                         (language.say("The search covers usernames, serials, IP addresses, actions and notes.",
                             "Durchsucht wurden Benutzernamen, Seriennummern, IP-Adressen, Aktionen und Anmerkungen."))
                     } @else {
@@ -172,8 +173,8 @@ impl AuditPage<'_> {
     }
 }
 
-fn of_day(language: Language, rows: &[Row]) -> Markup {
-    let Some(when) = rows.first().map(|row| &row.when) else { return html! {} };
+fn day_section(language: Language, rows: &[Row]) -> Markup {
+    let Some(when) = rows.first().map(|row| &row.timestamp) else { return html! {} };
     html! {
         section.day {
             h2 {
@@ -186,8 +187,8 @@ fn of_day(language: Language, rows: &[Row]) -> Markup {
             ol.trail {
                 @for equal in rows.chunk_by(Row::repeats) {
                     @match equal {
-                        [only] => (one(language, only)),
-                        several => (folded(language, several)),
+                        [only] => (single_row(language, only)),
+                        several => (collapsed_rows(language, several)),
                     }
                 }
             }
@@ -197,23 +198,23 @@ fn of_day(language: Language, rows: &[Row]) -> Markup {
 
 /// Renders the summary line of an entry. `times` describes how often it was repeated.
 fn line(language: Language, row: &Row, times: Option<&str>) -> Markup {
-    let words = row.what.words(language);
+    let words = row.kind.label(language);
     html! {
         summary {
             (row.clock())
-            span.who { (row.who) }
+            span.who { (row.actor) }
             span.what {
-                (row.what.look().state(&words))
+                (row.kind.style().badge(&words))
                 @if let Some(times) = times { " " span.soft { (times) } }
-                @if !row.is_proven { " " (StatusStyle::Stop.state(&language.say("not signed", "nicht signiert"))) }
+                @if !row.is_verified { " " (StatusStyle::Error.badge(&language.say("not signed", "nicht signiert"))) }
             }
-            span.about.soft { @if times.is_none() || !row.is_successful_call() { (row.about) } }
+            span.about.soft { @if times.is_none() || !row.is_successful_call() { (row.target) } }
             span.from.soft { (row.client) }
         }
     }
 }
 
-fn one(language: Language, row: &Row) -> Markup {
+fn single_row(language: Language, row: &Row) -> Markup {
     html! {
         li {
             details {
@@ -225,21 +226,21 @@ fn one(language: Language, row: &Row) -> Markup {
 }
 
 /// Renders repeated entries as one expandable line.
-fn folded(language: Language, rows: &[Row]) -> Markup {
+fn collapsed_rows(language: Language, rows: &[Row]) -> Markup {
     let (Some(newest), Some(oldest)) = (rows.first(), rows.last()) else { return html! {} };
-    let (count, span) = (rows.len(), span(language, newest.at.saturating_sub(oldest.at)));
+    let (count, span) = (rows.len(), format_duration(language, newest.at.saturating_sub(oldest.at)));
     let times = say!(language, "{count} times in {span}", "{count}-mal in {span}");
     html! {
         li {
             details {
                 (line(language, newest, Some(&times)))
-                ol.trail { @for row in rows { (one(language, row)) } }
+                ol.trail { @for row in rows { (single_row(language, row)) } }
             }
         }
     }
 }
 
-fn span(language: Language, seconds: u64) -> String {
+fn format_duration(language: Language, seconds: u64) -> String {
     match seconds {
         0 | 1 => language.say("one second", "einer Sekunde").to_owned(),
         2..120 => say!(language, "{seconds} seconds", "{seconds} Sekunden"),
@@ -266,8 +267,8 @@ fn columns(language: Language, row: &Row) -> Markup {
         (language.say("Request", "Anfrage"), "X-Request-Id", &stored.request_id),
     ];
     let link = |code: &str, text: &str| match code {
-        "serial" if !text.contains(' ') => Some(format!("/manage/tokens/{}", encoded(text))),
-        "user" | "client" => Some(format!("/manage/audit?q={}", encoded(text))),
+        "serial" if !text.contains(' ') => Some(format!("/manage/tokens/{}", url_encode(text))),
+        "user" | "client" => Some(format!("/manage/audit?q={}", url_encode(text))),
         _ => None,
     };
     html! {
@@ -278,10 +279,10 @@ fn columns(language: Language, row: &Row) -> Markup {
             }
             dt { (language.say("Signature", "Signatur")) " " code { "sig_check" } }
             dd {
-                @if row.is_proven {
-                    (StatusStyle::Well.state(&language.say("Valid", "Gültig")))
+                @if row.is_verified {
+                    (StatusStyle::Healthy.badge(&language.say("Valid", "Gültig")))
                 } @else {
-                    (StatusStyle::Stop.state(&language.say("Invalid or missing", "Ungültig oder nicht vorhanden")))
+                    (StatusStyle::Error.badge(&language.say("Invalid or missing", "Ungültig oder nicht vorhanden")))
                     " " code { "tessera audit verify" }
                 }
             }
@@ -300,24 +301,24 @@ mod tests {
         Row {
             number: at,
             at,
-            when: Timestamp { exact, day: Day::Today, hour: 17, minute: 20 },
-            what,
-            who: "alice@office".to_owned(),
-            about: serial.to_owned(),
+            timestamp: Timestamp { exact, day: Day::Today, hour: 17, minute: 20 },
+            kind: what,
+            actor: "alice@office".to_owned(),
+            target: serial.to_owned(),
             client: "10.0.0.1".to_owned(),
-            is_proven: true,
+            is_verified: true,
             stored: AuditRowV1 { serial: serial.into(), ..AuditRowV1::default() },
         }
     }
 
     fn page(rows: &[Row], language: Language) -> String {
-        let search = Search { text: "a b".to_owned(), show: Show::Logins, ..Search::default() };
+        let search = Search { text: "a b".to_owned(), events: EventFilter::Logins, ..Search::default() };
         let pager = Pager { page: 1, size: 50, total: 3 };
-        AuditPage { search: &search, rows, pager, until: 7 }.show(language).0
+        AuditPage { search: &search, rows, pager, until: 7 }.render(language).0
     }
 
     #[test]
-    fn equal_rows_are_told_as_one() {
+    fn collapses_repeated_entries() {
         let wrong = |at| row(at, EventKind::WrongCode, "T1");
         let rows = [wrong(41), wrong(20), wrong(1), row(0, EventKind::LoggedIn, "T1")];
         let english = page(&rows, Language::English);
@@ -327,17 +328,21 @@ mod tests {
         for others in [
             [wrong(5000), wrong(1)],
             [wrong(2), row(1, EventKind::WrongCode, "T2")],
-            [wrong(2), Row { who: "bob".to_owned(), ..wrong(1) }],
-            [wrong(2), Row { is_proven: false, ..wrong(1) }],
+            [wrong(2), Row { actor: "bob".to_owned(), ..wrong(1) }],
+            [wrong(2), Row { is_verified: false, ..wrong(1) }],
         ] {
             assert!(!page(&others, Language::English).contains("times in"), "{others:?}");
         }
     }
 
     #[test]
-    fn the_same_done_to_many_tokens_is_one_deed() {
+    fn collapses_bulk_actions() {
         let disabled = |at, serial: &str, success| {
-            let what = EventKind::Call { path: "admin/disable".to_owned(), by: "admin".to_owned(), success };
+            let what = EventKind::Call {
+                path: "admin/disable".to_owned(),
+                administrator: "admin".to_owned(),
+                success,
+            };
             row(at, what, serial)
         };
         let (one, other) = ("T1", "T2");

@@ -7,15 +7,15 @@ use tessera_api_http::error::{Failure, message};
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_http::say;
 use tessera_api_ops::cluster::{self, leave_cluster, node_param, remove_node};
-use tessera_core::decide::cluster::membership::Ordered;
+use tessera_core::decide::cluster::membership::AuditClusterCommand;
 use tessera_core::decision::Refusal;
 use tessera_node::RunError;
 
-use super::handler::shown;
+use super::handler::render_page;
 use super::view::PAGE;
 use crate::admin::flash::Flash;
 
-const COMPARISON: Duration = Duration::from_secs(8);
+const COMPARE_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// `POST /manage/cluster/remove`: removes a node or cancels a pending join.
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
@@ -26,7 +26,7 @@ pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
         true => leave_cluster(&call).await,
         false => remove_node(&call, node).await.map(drop),
     };
-    told(&call, removed, "leave", node).await
+    report_result(&call, removed, "leave", node).await
 }
 
 /// `POST /manage/cluster/transfer`: transfers leadership to a node.
@@ -34,48 +34,54 @@ pub(crate) async fn transfer(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("cluster/transfer");
     let node = node_param(&call)?;
     let handed_over = cluster::transfer_leadership(&call, node).await.map(drop);
-    told(&call, handed_over, "lead", node).await
+    report_result(&call, handed_over, "lead", node).await
 }
 
 /// `POST /manage/cluster/snapshot`: triggers a snapshot on a node.
 pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
     let node = node_param(&call)?;
-    call.run_as("cluster/snapshot", Ordered { what: "snapshot ordered".to_owned() }).await?;
-    let begun = call.shared.node.store().snapshot_of(node).await;
-    let begun = begun.map_err(|error| Refusal::Other(error.to_string()).into());
-    told(&call, begun, "snapshot", node).await
+    call.run_as("cluster/snapshot", AuditClusterCommand { description: "snapshot ordered".to_owned() })
+        .await?;
+    let started = call.shared.node.store().trigger_snapshot_on(node).await;
+    let started = started.map_err(|error| Refusal::Other(error.to_string()).into());
+    report_result(&call, started, "snapshot", node).await
 }
 
 /// `POST /manage/cluster/compare`: compares the data of all nodes.
 pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
-    let compared = call.shared.node.store().compare_states(COMPARISON).await.map_err(RunError::from)?;
-    let (mut answered, mut silent) = (Vec::new(), 0);
+    let compared = call.shared.node.store().compare_states(COMPARE_TIMEOUT).await.map_err(RunError::from)?;
+    let (mut answered, mut unreachable) = (Vec::new(), 0);
     for state in compared {
         match state.checkpoint {
             Some(_) => answered.push(state.equal),
-            None => silent += 1,
+            None => unreachable += 1,
         }
     }
     // The cluster page shows which nodes have diverged.
     if answered.contains(&false) {
         return Ok(see_other(PAGE));
     }
-    let about = match silent {
+    let about = match unreachable {
         0 => call.page_request.language.say("All nodes", "Alle Knoten"),
         _ => call.page_request.language.say("All reachable nodes", "Alle erreichbaren Knoten"),
     };
-    Ok(Flash { what: "compare", about, count: 1 }.back_to(PAGE))
+    Ok(Flash { action: "compare", subject: about, count: 1 }.redirect_to(PAGE))
 }
 
 /// Redirects with a flash message on success, or renders the page with the error.
-async fn told(call: &Call, done: Result<(), Failure>, what: &str, node: u64) -> Result<Reply, Failure> {
+async fn report_result(
+    call: &Call,
+    done: Result<(), Failure>,
+    what: &str,
+    node: u64,
+) -> Result<Reply, Failure> {
     match done {
         Ok(()) => {
             let about = say!(call.page_request.language, "Node {node}", "Knoten {node}");
-            Ok(Flash { what, about: &about, count: 1 }.back_to(PAGE))
+            Ok(Flash { action: what, subject: &about, count: 1 }.redirect_to(PAGE))
         }
-        Err(Failure::Refused { refusal, .. } | Failure::Unread(refusal)) => {
-            shown(call, Some(&message(&refusal))).await
+        Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
+            render_page(call, Some(&message(&refusal))).await
         }
         Err(other) => Err(other),
     }

@@ -5,20 +5,20 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::calendar::DateTime;
-use tessera_core::secret::{SecretText, equal};
+use tessera_core::secret::{SecretText, constant_time_eq};
 use tessera_core::time::UnixMillis;
 use tessera_node::backup::container::PASSPHRASE_CHARACTERS_MIN;
-use tessera_node::backup::{self, BackupSecret, NoBackup};
+use tessera_node::backup::{self, BackupSecret, StartBackupError};
 
-use super::confirm::{Backup, BackupProblem};
+use super::confirm::{BackupForm, BackupProblem};
 use crate::admin::context::AdminContext;
 use crate::layout::Section;
 
-const FILE: HeaderValue = HeaderValue::from_static("application/octet-stream");
+const OCTET_STREAM: HeaderValue = HeaderValue::from_static("application/octet-stream");
 
-pub(crate) fn question(ctx: &AdminContext, problem: Option<BackupProblem>) -> Reply {
-    let question = Backup { characters_min: PASSPHRASE_CHARACTERS_MIN, problem, csrf: &ctx.csrf };
-    ctx.page(ctx.language.say("Back up now", "Jetzt sichern"), &question.show(ctx.language), None)
+pub(crate) fn passphrase_form(ctx: &AdminContext, problem: Option<BackupProblem>) -> Reply {
+    let question = BackupForm { min_length: PASSPHRASE_CHARACTERS_MIN, problem, csrf: &ctx.csrf };
+    ctx.page(ctx.language.say("Back up now", "Jetzt sichern"), &question.render(ctx.language), None)
 }
 
 /// `POST /manage/cluster/backup`.
@@ -28,8 +28,8 @@ pub(crate) async fn download(call: Call) -> Result<Reply, Failure> {
     let (passphrase, again) = (typed("passphrase"), typed("again"));
     let problem = if passphrase.expose().chars().count() < PASSPHRASE_CHARACTERS_MIN {
         Some(BackupProblem::TooShort)
-    } else if !equal(passphrase.expose().as_bytes(), again.expose().as_bytes()) {
-        Some(BackupProblem::Differ)
+    } else if !constant_time_eq(passphrase.expose().as_bytes(), again.expose().as_bytes()) {
+        Some(BackupProblem::Mismatch)
     } else {
         None
     };
@@ -37,18 +37,18 @@ pub(crate) async fn download(call: Call) -> Result<Reply, Failure> {
         Some(problem) => Err(problem),
         None => match call.shared.node.backup(call.caller.clone()).await {
             Ok(stream) => Ok(stream),
-            Err(NoBackup::Refused(_)) => Err(BackupProblem::Busy),
-            Err(NoBackup::Run(error)) => return Err(error.into()),
+            Err(StartBackupError::Refused(_)) => Err(BackupProblem::Busy),
+            Err(StartBackupError::Run(error)) => return Err(error.into()),
         },
     };
     let stream = match stream {
         Ok(stream) => stream,
         Err(problem) => {
-            return Ok(question(&AdminContext::open(&call, Section::Cluster).await?, Some(problem)));
+            return Ok(passphrase_form(&AdminContext::open(&call, Section::Cluster).await?, Some(problem)));
         }
     };
     let secret = BackupSecret::Passphrase(passphrase);
-    let reply = Reply::written(FILE, true, move |out| backup::seal(stream, &secret, out));
+    let reply = Reply::from_writer(OCTET_STREAM, true, move |out| backup::seal(stream, &secret, out));
     let name = HeaderValue::from_str(&disposition(call.shared.node.store().now()));
     Ok(match name {
         Ok(name) => reply.header(CONTENT_DISPOSITION, name),
@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_file_is_named_as_by_the_command() {
+    fn file_name_matches_cli() {
         let name = disposition(UnixMillis::from_seconds(1_795_316_394));
         assert_eq!(name, "attachment; filename=\"tessera-20261122T025954Z.backup\"");
     }

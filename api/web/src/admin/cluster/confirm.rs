@@ -8,10 +8,10 @@ use super::view::PAGE;
 use crate::components::{Form, field, hidden};
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Remove<'a> {
+pub(crate) struct RemoveNodeForm<'a> {
     pub(crate) node: u64,
     /// URL of the cluster page on another node, if the local node is being removed.
-    pub(crate) elsewhere: Option<&'a str>,
+    pub(crate) fallback_url: Option<&'a str>,
     pub(crate) csrf: &'a str,
 }
 
@@ -19,8 +19,8 @@ fn cancel(language: Language) -> Markup {
     html! { a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) } }
 }
 
-impl Remove<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
+impl RemoveNodeForm<'_> {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         let node = self.node;
         let form = html! {
             (hidden("node", &node.to_string()))
@@ -40,21 +40,21 @@ impl Remove<'_> {
                          sein Datenverzeichnis wird unbrauchbar. Für eine Wartung genügt es, ihn anzuhalten.",
                     ))
                 }
-                @if let Some(elsewhere) = self.elsewhere {
+                @if let Some(elsewhere) = self.fallback_url {
                     p.measure {
                         (language.say("You are connected to this node. After removing it, continue at ", "Sie sind mit diesem Knoten verbunden. Weiter geht es danach unter "))
                         a href=(elsewhere) { (elsewhere) } "."
                     }
                 }
-                (Form { action: "/manage/cluster/remove", csrf: self.csrf }.around("question", &form))
+                (Form { action: "/manage/cluster/remove", csrf: self.csrf }.wrap("question", &form))
             }
         }
     }
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Backup<'a> {
-    pub(crate) characters_min: usize,
+pub(crate) struct BackupForm<'a> {
+    pub(crate) min_length: usize,
     pub(crate) problem: Option<BackupProblem>,
     pub(crate) csrf: &'a str,
 }
@@ -62,14 +62,14 @@ pub(crate) struct Backup<'a> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BackupProblem {
     TooShort,
-    Differ,
+    Mismatch,
     /// Another backup is being taken from this node.
     Busy,
 }
 
-impl Backup<'_> {
+impl BackupForm<'_> {
     fn problem(&self, language: Language) -> Option<String> {
-        let least = self.characters_min;
+        let least = self.min_length;
         Some(match self.problem? {
             BackupProblem::TooShort => {
                 say!(
@@ -78,9 +78,9 @@ impl Backup<'_> {
                     "Geben Sie mindestens {least} Zeichen ein."
                 )
             }
-            BackupProblem::Differ => {
-                language.say("The passphrases do not match.", "Die Passphrasen stimmen nicht überein.").to_owned()
-            }
+            BackupProblem::Mismatch => language
+                .say("The passphrases do not match.", "Die Passphrasen stimmen nicht überein.")
+                .to_owned(),
             BackupProblem::Busy => language
                 .say(
                     "Another backup is in progress on this node. Wait for it to finish.",
@@ -90,11 +90,11 @@ impl Backup<'_> {
         })
     }
 
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         let secret = |name: &str, first: bool| {
             html! { input.input type="password" name=(name) id=(name) required autofocus[first] autocomplete="new-password"; }
         };
-        let least = self.characters_min;
+        let least = self.min_length;
         let help = say!(
             language,
             "At least {least} characters. The backup cannot be restored without it.",
@@ -121,7 +121,7 @@ impl Backup<'_> {
                          cluster.key an einem anderen Ort auf, sonst ist die Sicherung wertlos.",
                     ))
                 }
-                (Form { action: "/manage/cluster/backup", csrf: self.csrf }.around("question narrow-form", &form))
+                (Form { action: "/manage/cluster/backup", csrf: self.csrf }.wrap("question narrow-form", &form))
                 details {
                     summary { (language.say("Scheduled backups and restore", "Regelmäßig sichern und wiederherstellen")) }
                     pre.command tabindex="0" { code {

@@ -10,10 +10,10 @@ use tessera_api_ops::cluster;
 use tessera_core::record::IndexKey;
 use tessera_core::state::StateRead as _;
 
-use super::confirm::Remove;
+use super::confirm::RemoveNodeForm;
 use super::nodes::handler::{ClusterView, Rights};
 use super::safety::view::Load;
-use super::view::{Cluster, ClusterPermissions, PAGE};
+use super::view::{ClusterPage, ClusterPermissions, PAGE};
 use super::{backup, safety};
 use crate::admin::context::AdminContext;
 use crate::components::Tone;
@@ -22,34 +22,34 @@ use crate::layout::{Notice, Section};
 /// `GET /manage/cluster`.
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     match call.params.text("ask") {
-        Some("remove") => remove(&call).await,
+        Some("remove") => confirm_removal(&call).await,
         Some("backup") => {
             let ctx = AdminContext::open(&call, Section::Cluster).await?;
-            Ok(if ctx.may("cluster/backup") { backup::question(&ctx, None) } else { see_other(PAGE) })
+            Ok(if ctx.may("cluster/backup") { backup::passphrase_form(&ctx, None) } else { see_other(PAGE) })
         }
-        _ => shown(&call, None).await,
+        _ => render_page(&call, None).await,
     }
 }
 
-pub(super) async fn shown(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
+pub(super) async fn render_page(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Cluster).await?;
-    let cluster_view = ClusterView::of(&call.shared.node).await;
+    let cluster_view = ClusterView::fetch(&call.shared.node).await;
     let can_decide = cluster_view.members.tolerates.is_some();
     let may = |right: &str| can_decide && ctx.may(right);
     // Polling skips this panel because it is the slowest.
-    let safety = match call.page_request.is_part {
+    let safety = match call.page_request.is_fragment {
         true => None,
-        false => Some(safety::handler::found(call, &ctx, &cluster_view).await?),
+        false => Some(safety::handler::collect(call, &ctx, &cluster_view).await?),
     };
     let rights = Rights { members: may("cluster/members"), maintenance: may("cluster/maintenance") };
-    let content = Cluster {
-        votes: &cluster_view.votes(),
+    let content = ClusterPage {
+        quorum: &cluster_view.quorum_status(),
         warnings: &cluster_view.warnings(rights),
         nodes: &cluster_view.nodes(rights),
-        coming: &cluster_view.coming(call, &ctx, rights),
+        joining: &cluster_view.joining(call, &ctx, rights),
         safety: safety.as_ref(),
         load: &load(call),
-        may: ClusterPermissions {
+        permissions: ClusterPermissions {
             add: rights.members,
             backup: may("cluster/backup"),
             compare: rights.maintenance,
@@ -57,25 +57,25 @@ pub(super) async fn shown(call: &Call, problem: Option<&str>) -> Result<Reply, F
         },
         csrf: &ctx.csrf,
     };
-    let (title, content) = (Section::Cluster.name(ctx.language), content.show(ctx.language));
+    let (title, content) = (Section::Cluster.name(ctx.language), content.render(ctx.language));
     Ok(match problem {
-        Some(text) => ctx.page(title, &content, Some(Notice { tone: Tone::Stop, text, undo: None })),
-        None => ctx.answer(call, title, &content),
+        Some(text) => ctx.page(title, &content, Some(Notice { tone: Tone::Error, text, undo: None })),
+        None => ctx.page_with_flash(call, title, &content),
     })
 }
 
-async fn remove(call: &Call) -> Result<Reply, Failure> {
+async fn confirm_removal(call: &Call) -> Result<Reply, Failure> {
     let node = cluster::node_param(call)?;
     let ctx = AdminContext::open(call, Section::Cluster).await?;
-    let cluster_view = ClusterView::of(&call.shared.node).await;
+    let cluster_view = ClusterView::fetch(&call.shared.node).await;
     // The cluster may have changed since the link was rendered.
     if !ctx.may("cluster/members") || cluster_view.members.may_remove(node).is_err() {
         return Ok(see_other(PAGE));
     }
-    let elsewhere = cluster_view.page_elsewhere(node);
-    let question = Remove { node, elsewhere: elsewhere.as_deref(), csrf: &ctx.csrf };
+    let elsewhere = cluster_view.fallback_url(node);
+    let question = RemoveNodeForm { node, fallback_url: elsewhere.as_deref(), csrf: &ctx.csrf };
     let title = ctx.language.say("Remove a node", "Knoten entfernen");
-    Ok(ctx.page(title, &question.show(ctx.language), None))
+    Ok(ctx.page(title, &question.render(ctx.language), None))
 }
 
 fn load(call: &Call) -> Load {
@@ -84,10 +84,10 @@ fn load(call: &Call) -> Load {
     let waiting = shared.node.store().view().index_len(&IndexKey::Outbox);
     Load {
         node: shared.node.config().node.id,
-        lately: load.lately,
+        window: load.window,
         per_minute: load.per_minute(shared.started.elapsed()),
-        half: load.within(50, longest),
-        most: load.within(99, longest),
+        p50: load.percentile(50, longest),
+        p99: load.percentile(99, longest),
         waiting: u64::try_from(waiting).unwrap_or(u64::MAX),
     }
 }

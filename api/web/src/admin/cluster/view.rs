@@ -14,9 +14,9 @@ use crate::components::{Icon, Note, Tone, button};
 pub(crate) const PAGE: &str = "/manage/cluster";
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Votes {
-    pub(crate) all: usize,
-    pub(crate) silent: Vec<u64>,
+pub(crate) struct QuorumStatus {
+    pub(crate) voters: usize,
+    pub(crate) unreachable: Vec<u64>,
     /// How many more failures the cluster tolerates; `None` without a quorum.
     pub(crate) tolerates: Option<usize>,
 }
@@ -30,27 +30,27 @@ pub(crate) struct ClusterPermissions {
 }
 
 #[derive(Debug)]
-pub(crate) struct Cluster<'a> {
-    pub(crate) votes: &'a Votes,
+pub(crate) struct ClusterPage<'a> {
+    pub(crate) quorum: &'a QuorumStatus,
     pub(crate) warnings: &'a [Warning],
     pub(crate) nodes: &'a [Node],
-    pub(crate) coming: &'a [JoiningNode],
+    pub(crate) joining: &'a [JoiningNode],
     /// `None` when a script is polling for updates.
     pub(crate) safety: Option<&'a Safety>,
     pub(crate) load: &'a Load,
-    pub(crate) may: ClusterPermissions,
+    pub(crate) permissions: ClusterPermissions,
     pub(crate) csrf: &'a str,
 }
 
-impl Votes {
-    const fn needed(&self) -> usize {
-        self.all / 2 + 1
+impl QuorumStatus {
+    const fn quorum_size(&self) -> usize {
+        self.voters / 2 + 1
     }
 
     /// Returns the tone, headline and explanation of the cluster's status.
-    fn answer(&self, language: Language, is_well: bool) -> (Tone, String, String) {
-        let (all, needed) = (self.all, self.needed());
-        let live = all.saturating_sub(self.silent.len());
+    fn summary(&self, language: Language, is_healthy: bool) -> (Tone, String, String) {
+        let (all, needed) = (self.voters, self.quorum_size());
+        let live = all.saturating_sub(self.unreachable.len());
         let say = |english: &str, german: &str| language.say(english, german).to_owned();
         let answering = say!(
             language,
@@ -59,7 +59,7 @@ impl Votes {
         );
         match self.tolerates {
             None => (
-                Tone::Stop,
+                Tone::Error,
                 say(
                     "No quorum. Logins on this node fail.",
                     "Kein Quorum. Anmeldungen an diesem Knoten schlagen fehl.",
@@ -67,14 +67,14 @@ impl Votes {
                 format!("{answering} {}", self.remedy(language)),
             ),
             Some(0) if all < 2 => (
-                if is_well { Tone::Plain } else { Tone::Warn },
+                if is_healthy { Tone::Info } else { Tone::Warn },
                 say("Running on a single node.", "Betrieb mit einem einzelnen Knoten."),
                 say(
                     "Users cannot log in while it is down. Three nodes tolerate 1 failure.",
                     "Fällt er aus, sind keine Anmeldungen möglich. Drei Knoten verkraften 1 Ausfall.",
                 ),
             ),
-            Some(0) if self.silent.is_empty() => (
+            Some(0) if self.unreachable.is_empty() => (
                 Tone::Warn,
                 say("Running without fault tolerance.", "In Betrieb, aber ohne Redundanz."),
                 say(
@@ -90,83 +90,87 @@ impl Votes {
                 ),
                 answering,
             ),
-            Some(spare) if is_well => (
-                Tone::Good,
-                spared(language, spare, is_well),
+            Some(spare) if is_healthy => (
+                Tone::Success,
+                tolerance_headline(language, spare, is_healthy),
                 say!(
                     language,
                     "{live} voters are in sync. Logins continue with any {spare} of them down.",
                     "{live} Knoten sind synchron. Anmeldungen sind auch beim Ausfall von {spare} Knoten möglich."
                 ),
             ),
-            Some(spare) => (Tone::Warn, spared(language, spare, is_well), String::new()),
+            Some(spare) => (Tone::Warn, tolerance_headline(language, spare, is_healthy), String::new()),
         }
     }
 
     /// Returns advice for restoring the quorum.
     fn remedy(&self, language: Language) -> String {
-        let silent = node_list(language, &self.silent);
+        let unreachable = node_list(language, &self.unreachable);
         say!(
             language,
-            "Restart {silent} or check the network. No data is lost, and logins resume automatically.",
-            "Starten Sie {silent} neu oder prüfen Sie das Netzwerk. Es gehen keine Daten verloren, und Anmeldungen \
+            "Restart {unreachable} or check the network. No data is lost, and logins resume automatically.",
+            "Starten Sie {unreachable} neu oder prüfen Sie das Netzwerk. Es gehen keine Daten verloren, und Anmeldungen \
              sind danach automatisch wieder möglich."
         )
     }
 }
 
-fn spared(language: Language, spare: usize, is_well: bool) -> String {
-    let begin = match is_well {
+fn tolerance_headline(language: Language, tolerated: usize, is_healthy: bool) -> String {
+    let begin = match is_healthy {
         true => language.say("Healthy.", "Alles in Ordnung."),
         false => language.say("Running with warnings.", "In Betrieb, mit Warnungen."),
     };
-    match spare {
+    match tolerated {
         1 => say!(language, "{begin} Tolerates 1 failure.", "{begin} Verkraftet 1 Ausfall."),
         2 => say!(language, "{begin} Tolerates 2 failures.", "{begin} Verkraftet 2 Ausfälle."),
         3 => say!(language, "{begin} Tolerates 3 failures.", "{begin} Verkraftet 3 Ausfälle."),
-        _ => say!(language, "{begin} Tolerates {spare} failures.", "{begin} Verkraftet {spare} Ausfälle."),
+        _ => say!(
+            language,
+            "{begin} Tolerates {tolerated} failures.",
+            "{begin} Verkraftet {tolerated} Ausfälle."
+        ),
     }
 }
 
-impl Cluster<'_> {
+impl ClusterPage<'_> {
     /// Renders the page. A script refreshes the elements marked with `data-again`.
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         html! {
             div.work.cluster {
                 div.person #cluster data-again=(PAGE) {
-                    (self.head(language))
-                    (self.answer(language))
-                    @for warning in self.warnings { (warning.show(language)) }
+                    (self.header(language))
+                    (self.summary(language))
+                    @for warning in self.warnings { (warning.render(language)) }
                     (nodes::view::table(language, self.nodes, self.csrf))
-                    @for coming in self.coming { (coming.card(language, self.csrf)) }
+                    @for joining in self.joining { (joining.card(language, self.csrf)) }
                 }
                 div.person {
                     div.halves {
-                        @if let Some(safety) = self.safety { (safety.show(language, self.may, self.csrf)) }
-                        (self.load.show(language))
+                        @if let Some(safety) = self.safety { (safety.render(language, self.permissions, self.csrf)) }
+                        (self.load.render(language))
                     }
                 }
             }
         }
     }
 
-    fn head(&self, language: Language) -> Markup {
+    fn header(&self, language: Language) -> Markup {
         html! {
             header.head {
                 h1 { (language.say("Cluster", "Cluster")) }
-                @if self.may.backup {
+                @if self.permissions.backup {
                     (button("", "/manage/cluster?ask=backup", None, language.say("Back up now…", "Jetzt sichern…")))
                 }
-                @if self.may.add {
+                @if self.permissions.add {
                     (button("main", "/manage/cluster/add", Some(Icon::Plus), language.say("Add a node", "Knoten hinzufügen")))
                 }
             }
         }
     }
 
-    fn answer(&self, language: Language) -> Markup {
-        let (tone, title, text) = self.votes.answer(language, self.warnings.is_empty());
-        Note { tone, title: &title, text: &text, buttons: None }.answer()
+    fn summary(&self, language: Language) -> Markup {
+        let (tone, title, text) = self.quorum.summary(language, self.warnings.is_empty());
+        Note { tone, title: &title, text: &text, buttons: None }.banner()
     }
 }
 
@@ -174,30 +178,30 @@ impl Cluster<'_> {
 mod tests {
     use super::*;
 
-    fn told(all: usize, silent: &[u64], tolerates: Option<usize>) -> (Tone, String) {
-        let votes = Votes { all, silent: silent.to_vec(), tolerates };
-        let (tone, title, text) = votes.answer(Language::English, silent.is_empty());
+    fn summary_text(all: usize, unreachable: &[u64], tolerates: Option<usize>) -> (Tone, String) {
+        let votes = QuorumStatus { voters: all, unreachable: unreachable.to_vec(), tolerates };
+        let (tone, title, text) = votes.summary(Language::English, unreachable.is_empty());
         (tone, format!("{title} {text}"))
     }
 
     #[test]
-    fn the_first_sentence_says_how_many_nodes_may_fail() {
+    fn summary_states_fault_tolerance() {
         for (all, silent, tolerates, expected) in [
-            (1, vec![], Some(0), (Tone::Plain, "a single node")),
+            (1, vec![], Some(0), (Tone::Info, "a single node")),
             (2, vec![], Some(0), (Tone::Warn, "Two nodes are no safer than one")),
-            (3, vec![], Some(1), (Tone::Good, "Healthy. Tolerates 1 failure.")),
+            (3, vec![], Some(1), (Tone::Success, "Healthy. Tolerates 1 failure.")),
             (3, vec![2], Some(0), (Tone::Warn, "Only 2 of 3 voters")),
-            (3, vec![2, 3], None, (Tone::Stop, "Restart nodes 2 and 3")),
-            (5, vec![], Some(2), (Tone::Good, "Tolerates 2 failures.")),
+            (3, vec![2, 3], None, (Tone::Error, "Restart nodes 2 and 3")),
+            (5, vec![], Some(2), (Tone::Success, "Tolerates 2 failures.")),
             (5, vec![4], Some(1), (Tone::Warn, "Running with warnings. Tolerates 1 failure.")),
         ] {
-            let (tone, text) = told(all, &silent, tolerates);
+            let (tone, text) = summary_text(all, &silent, tolerates);
             assert!(tone == expected.0 && text.contains(expected.1), "{all} {silent:?}: {text}");
         }
     }
 
     #[test]
-    fn nodes_are_listed_as_people_do() {
+    fn formats_node_lists() {
         for (nodes, english, german) in [
             (vec![3], "node 3", "Knoten 3"),
             (vec![1, 3], "nodes 1 and 3", "Knoten 1 und 3"),

@@ -11,11 +11,11 @@ use crate::components::{Note, Tone, button};
 pub(crate) enum Warning {
     /// A quorum is reachable, but there is no leader.
     NoLeader,
-    Silent {
+    Unreachable {
         node: u64,
         may_replace: bool,
     },
-    Differ([u64; 2]),
+    Diverged([u64; 2]),
     Disk {
         node: u64,
         /// Free space in bytes.
@@ -27,32 +27,31 @@ pub(crate) enum Warning {
         is_behind: bool,
     },
     /// A pending removal is blocked because the remaining nodes would have no quorum.
-    Stuck {
+    RemovalBlocked {
         node: u64,
-        silent: Vec<u64>,
+        unreachable: Vec<u64>,
     },
 }
 
 impl Warning {
-    pub(crate) fn show(&self, language: Language) -> Markup {
-        let replaced = if let Self::Silent { node, may_replace: true } = self { Some(node) } else { None };
+    pub(crate) fn render(&self, language: Language) -> Markup {
+        let replaced =
+            if let Self::Unreachable { node, may_replace: true } = self { Some(node) } else { None };
         let buttons = replaced.map(|node| {
             let address = format!("/manage/cluster/add?replaces={node}");
             html! { (button("", &address, None, language.say("Replace…", "Ersetzen…"))) }
         });
-        let tone = if matches!(self, Self::Differ(_)) { Tone::Stop } else { Tone::Warn };
-        Note { tone, title: &self.title(language), text: &self.help(language), buttons }.small()
+        let tone = if matches!(self, Self::Diverged(_)) { Tone::Error } else { Tone::Warn };
+        Note { tone, title: &self.title(language), text: &self.help(language), buttons }.inline()
     }
 
     fn title(&self, language: Language) -> String {
         match self {
-            Self::NoLeader => language
-                .say("Leader election in progress", "Leader-Wahl läuft")
-                .to_owned(),
-            Self::Silent { node, .. } => {
+            Self::NoLeader => language.say("Leader election in progress", "Leader-Wahl läuft").to_owned(),
+            Self::Unreachable { node, .. } => {
                 say!(language, "Node {node} is unreachable", "Knoten {node} ist nicht erreichbar")
             }
-            Self::Differ([one, other]) => say!(
+            Self::Diverged([one, other]) => say!(
                 language,
                 "Data differs between node {one} and node {other}",
                 "Knoten {one} und Knoten {other} haben verschiedene Daten"
@@ -72,7 +71,7 @@ impl Warning {
                 "The clock on node {node} is {seconds} s ahead",
                 "Die Uhr von Knoten {node} geht {seconds} s vor"
             ),
-            Self::Stuck { node, .. } => say!(
+            Self::RemovalBlocked { node, .. } => say!(
                 language,
                 "Node {node} cannot be removed yet",
                 "Knoten {node} kann noch nicht entfernt werden"
@@ -88,11 +87,11 @@ impl Warning {
                 "Anmeldungen warten auf die Wahl, meist weniger als eine Sekunde. Dauert es länger, prüfen Sie das \
                  Netzwerk zwischen den Knoten.",
             ),
-            Self::Silent { .. } => (
+            Self::Unreachable { .. } => (
                 "Restart the node and it will catch up automatically. If its data is lost, replace it.",
                 "Starten Sie den Knoten neu, er holt automatisch auf. Sind seine Daten verloren, ersetzen Sie ihn.",
             ),
-            Self::Differ(_) => (
+            Self::Diverged(_) => (
                 "Take the node that differs from all the others out of the load balancer and replace it. Keep its \
                  data directory for analysis.",
                 "Nehmen Sie den Knoten, der von allen anderen abweicht, aus dem Load-Balancer und ersetzen Sie ihn. \
@@ -107,11 +106,10 @@ impl Warning {
                      wieder Platz ist."
                 );
             }
-            Self::Clock { .. } => (
-                "Synchronize the host’s clock with NTP.",
-                "Synchronisieren Sie die Uhr des Hosts per NTP.",
-            ),
-            Self::Stuck { silent, .. } => {
+            Self::Clock { .. } => {
+                ("Synchronize the host’s clock with NTP.", "Synchronisieren Sie die Uhr des Hosts per NTP.")
+            }
+            Self::RemovalBlocked { unreachable: silent, .. } => {
                 let others = node_list(language, silent);
                 return say!(
                     language,

@@ -7,10 +7,10 @@ use tessera_api_ops::doctor::cache::DoctorCache;
 use tessera_api_ops::doctor::{Description, Object, describe};
 use tessera_core::decide::system::doctor::Severity;
 
-use super::view::{self, Doctor};
+use super::view::{self, DoctorPage};
 use crate::admin::context::AdminContext;
 use crate::admin::settings::view::Tab;
-use crate::components::form::encoded;
+use crate::components::form::url_encode;
 use crate::layout::Section;
 
 /// `GET /manage/doctor`.
@@ -22,30 +22,26 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         view::Finding {
             code: finding.code(),
             is_serious: finding.severity() == Severity::Serious,
-            address: address(&ctx, &description),
+            address: url(&ctx, &description),
             message: description.message,
             fix: description.fix,
             command: description.command,
         }
     });
-    let page = Doctor { findings: &shown.collect::<Vec<_>>() };
-    Ok(ctx.answer(&call, Tab::Doctor.name(ctx.language), &page.show(ctx.language)))
+    let page = DoctorPage { findings: &shown.collect::<Vec<_>>() };
+    Ok(ctx.page_with_flash(&call, Tab::Doctor.name(ctx.language), &page.render(ctx.language)))
 }
 
 /// Returns the URL of the affected object, if the administrator may view it.
-fn address(ctx: &AdminContext, description: &Description) -> Option<String> {
-    let name = encoded(description.names.first().map_or("", String::as_str));
+fn url(ctx: &AdminContext, description: &Description) -> Option<String> {
+    let name = url_encode(description.names.first().map_or("", String::as_str));
     match description.object {
-        Object::Setting => Some(format!("{}?q={name}", Tab::Settings.address())),
-        Object::Policy => Some(format!("{}/{name}", Section::Policies.address())),
-        Object::Administrator => Some(Tab::Administrators.address().to_owned()),
-        Object::Resolver => Some(format!("{}/{name}", Section::Stores.address())),
-        Object::RadiusClient => Some(Tab::Radius.address().to_owned()),
-        Object::Token => {
-            (!description.names.is_empty()).then(|| format!("{}/{name}", Section::Tokens.address()))
-        }
-        Object::Node | Object::Cluster => {
-            ctx.may("cluster/read").then(|| Section::Cluster.address().to_owned())
-        }
+        Object::Setting => Some(format!("{}?q={name}", Tab::Settings.url())),
+        Object::Policy => Some(format!("{}/{name}", Section::Policies.url())),
+        Object::Administrator => Some(Tab::Administrators.url().to_owned()),
+        Object::Resolver => Some(format!("{}/{name}", Section::Resolvers.url())),
+        Object::RadiusClient => Some(Tab::Radius.url().to_owned()),
+        Object::Token => (!description.names.is_empty()).then(|| format!("{}/{name}", Section::Tokens.url())),
+        Object::Node | Object::Cluster => ctx.may("cluster/read").then(|| Section::Cluster.url().to_owned()),
     }
 }

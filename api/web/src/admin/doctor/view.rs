@@ -21,20 +21,20 @@ pub(crate) struct Finding {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Doctor<'a> {
+pub(crate) struct DoctorPage<'a> {
     /// Serious findings come first.
     pub(crate) findings: &'a [Finding],
 }
 
-impl Doctor<'_> {
-    pub(crate) fn show(self, language: Language) -> Markup {
+impl DoctorPage<'_> {
+    pub(crate) fn render(self, language: Language) -> Markup {
         html! {
             div.work.person.settings {
                 div.head { h1 { (Tab::Doctor.name(language)) } }
                 (Tab::Doctor.links(language))
                 (self.summary(language))
                 @if !self.findings.is_empty() {
-                    ul.card.findings { @for finding in self.findings { (finding.show(language)) } }
+                    ul.card.findings { @for finding in self.findings { (finding.render(language)) } }
                 }
             }
         }
@@ -48,7 +48,7 @@ impl Doctor<'_> {
                 "Ein ernster Befund heißt: Der zweite Faktor lässt sich umgehen, oder Anmeldungen drohen auszufallen.",
             );
             (
-                Tone::Stop,
+                Tone::Error,
                 say!(language, "Fix the serious findings first.", "Beheben Sie zuerst die ernsten Befunde."),
                 text,
             )
@@ -58,7 +58,7 @@ impl Doctor<'_> {
                 "Geprüft wurden Richtlinien, Einstellungen, Administratoren, RADIUS-Clients, Token, Zertifikate, Sicherungen \
                  und Knoten.",
             );
-            (Tone::Good, say!(language, "No weaknesses found.", "Keine Schwachstellen gefunden."), text)
+            (Tone::Success, say!(language, "No weaknesses found.", "Keine Schwachstellen gefunden."), text)
         } else {
             let text = language.say(
                 "A warning is a risk that you may accept, for example during a rollout.",
@@ -66,15 +66,15 @@ impl Doctor<'_> {
             );
             (Tone::Warn, say!(language, "Nothing serious found.", "Nichts Ernstes gefunden."), text)
         };
-        Note { tone, title: &title, text, buttons: None }.answer()
+        Note { tone, title: &title, text, buttons: None }.banner()
     }
 }
 
 impl Finding {
-    fn show(&self, language: Language) -> Markup {
+    fn render(&self, language: Language) -> Markup {
         let severity = match self.is_serious {
-            true => StatusStyle::Stop.state(&language.say("Serious", "Ernst")),
-            false => StatusStyle::Warn.state(&language.say("Warning", "Warnung")),
+            true => StatusStyle::Error.badge(&language.say("Serious", "Ernst")),
+            false => StatusStyle::Warn.badge(&language.say("Warning", "Warnung")),
         };
         html! {
             li {

@@ -14,11 +14,11 @@ pub(crate) struct Pairing<'a> {
     pub(crate) image: &'a str,
     /// The QR code's content, offered as a link for use on the phone itself.
     pub(crate) url: &'a str,
-    pub(crate) back: &'a str,
+    pub(crate) return_url: &'a str,
 }
 
 impl Pairing<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         html! {
             div.work.person {
                 header.head { h1 { (language.say("Pair the phone", "Handy koppeln")) } }
@@ -38,7 +38,7 @@ impl Pairing<'_> {
                         }
                     }
                 }
-                p { a.button.main href=(self.back) { (Icon::Check) (language.say("Done", "Fertig")) } }
+                p { a.button.main href=(self.return_url) { (Icon::Check) (language.say("Done", "Fertig")) } }
             }
         }
     }
@@ -48,7 +48,7 @@ impl Pairing<'_> {
 pub(crate) struct Passkey<'a> {
     pub(crate) serial: &'a str,
     /// The credential creation options, as JSON.
-    pub(crate) wished: &'a str,
+    pub(crate) creation_options: &'a str,
     pub(crate) domain: &'a str,
     /// Username and realm.
     pub(crate) owner: (&'a str, &'a str),
@@ -58,7 +58,7 @@ pub(crate) struct Passkey<'a> {
 
 impl Passkey<'_> {
     /// Renders the page, including hidden error messages that the script reveals as needed.
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         let elsewhere = say!(
             language,
             "This page is not served from {0}. Open it under that domain, or have the user register in the \
@@ -89,14 +89,17 @@ impl Passkey<'_> {
             (
                 "",
                 language
-                    .say("This browser does not support passkeys.", "Dieser Browser unterstützt keine Passkeys.")
+                    .say(
+                        "This browser does not support passkeys.",
+                        "Dieser Browser unterstützt keine Passkeys.",
+                    )
                     .to_owned(),
             ),
         ];
         html! {
             div.work.person {
                 header.head { h1 { (language.say("Register the security key", "Schlüssel registrieren")) } }
-                form.card.door method="post" action="/manage/tokens/new" data-passkey=(self.wished) {
+                form.card.door method="post" action="/manage/tokens/new" data-passkey=(self.creation_options) {
                     (hidden("csrf_token", self.csrf))
                     (hidden("type", "fido2"))
                     (hidden("serial", self.serial))

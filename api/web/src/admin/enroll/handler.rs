@@ -3,36 +3,36 @@
 use maud::Markup;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::{Failure, message};
-use tessera_api_http::page::own_page;
+use tessera_api_http::page::local_redirect;
 use tessera_api_http::reply::{Reply, svg_uri};
 use tessera_api_ops::enroll;
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::tokens::enroll::Enrolled;
+use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decide::tokens::find::SerialByOtp;
-use tessera_core::decide::tokens::first_code::FirstCode;
 use tessera_core::decide::tokens::invite::Invite;
 use tessera_core::decide::tokens::lifecycle::Assign;
-use tessera_core::decide::tokens::show::{Group, Show};
+use tessera_core::decide::tokens::show::{ShowTokens, TokenGroup};
+use tessera_core::decide::tokens::verify_enrollment::VerifyEnrollment;
 use tessera_core::decide::users::userlist::UserList;
 use tessera_core::decision::Refusal;
 use tessera_core::facts::SearchTerm;
 use tessera_core::record::TokenType;
 use tessera_core::secret::SecretText;
 use tessera_core::serial::NextSerial;
-use tessera_core::token::init::{Init, Shown};
+use tessera_core::token::init::{EnrollmentDetail, Init};
 
 use super::devices::{Pairing, Passkey, codes, link};
-use super::view::{Confirm, EnrollForm, EnrollMethod, Scan, shown_once};
+use super::view::{EnrollForm, EnrollMethod, FirstCodeForm, ScanPage, shown_once};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::admin::tokens::row::{full_name, person_address};
-use crate::components::token::grouped;
-use crate::components::token::token_address;
+use crate::admin::tokens::row::{full_name, user_url};
+use crate::components::token::grouped_secret;
+use crate::components::token::token_url;
 use crate::layout::Section;
 
 /// Maximum number of unassigned tokens to suggest. Any other serial can be typed in.
-const STOCK: u64 = 50;
-const DIGITS: u32 = 6;
+const MAX_SUGGESTIONS: u64 = 50;
+const DEFAULT_DIGITS: u32 = 6;
 
 /// `ANY /manage/tokens/new`.
 pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
@@ -43,12 +43,12 @@ pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
         "invite" => invite(&mut call).await,
         "assign" => assign(&call).await,
         "register" => register(&mut call).await,
-        "confirm" => return first_code(&mut call).await,
+        "confirm" => return verify_first_code(&mut call).await,
         _ => Err(Refusal::Other(format!("unknown action '{action}'")).into()),
     };
     match done {
         Ok(reply) => Ok(reply),
-        Err(Failure::Refused { refusal, .. } | Failure::Unread(refusal)) => {
+        Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
             form(&call, Some(&message(&refusal))).await
         }
         Err(other) => Err(other),
@@ -58,7 +58,7 @@ pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
 /// Returns the new owner's username and realm.
 fn owner(call: &Call) -> (String, String) {
     let user = call.params.text("user").unwrap_or_default().trim();
-    match call.params.filled("realm") {
+    match call.params.non_empty("realm") {
         Some(realm) => (user.to_owned(), realm.to_owned()),
         None => {
             let (login, realm) = user.rsplit_once('@').unwrap_or((user, ""));
@@ -74,33 +74,33 @@ async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
             Refusal::NotAllowed("you do not have permission to enroll or assign tokens".to_owned()).into()
         );
     }
-    let way = EnrollMethod::of(call.params.text("type").unwrap_or_default());
+    let method = EnrollMethod::parse(call.params.text("type").unwrap_or_default());
     let (login, realm) = owner(call);
     let person = Contact::find(call, &ctx, &login, &realm).await?;
-    let serial = match call.params.filled("serial") {
+    let serial = match call.params.non_empty("serial") {
         Some(sent) => sent.to_owned(),
-        None => proposal(call, way).await?,
+        None => next_serial(call, method).await?,
     };
-    let stock = if way == EnrollMethod::Stock { stock(call).await? } else { Vec::new() };
+    let stock = if method == EnrollMethod::Hardware { unassigned_serials(call).await? } else { Vec::new() };
     let realms: Vec<String> = ctx.realms().map(ToString::to_string).collect();
     let content = EnrollForm {
-        way,
+        method,
         name: &person.name,
         login: if problem.is_some() && person.name.is_empty() { "" } else { &login },
         realm: &realm,
         realms: &realms,
         serial: &serial,
-        target: if way == EnrollMethod::Email { &person.email } else { &person.mobile },
-        stock: &stock,
+        target: if method == EnrollMethod::Email { &person.email } else { &person.mobile },
+        unassigned: &stock,
         problem,
         csrf: &ctx.csrf,
     };
-    Ok(ctx.answer(call, ctx.language.say("New token", "Neues Token"), &content.show(ctx.language)))
+    Ok(ctx.page_with_flash(call, ctx.language.say("New token", "Neues Token"), &content.render(ctx.language)))
 }
 
 /// Returns an unused serial. The form posts it back, so submitting twice creates only one token.
-async fn proposal(call: &Call, way: EnrollMethod) -> Result<String, Failure> {
-    match TokenType::find(way.code()).filter(|_| way.has_code()) {
+async fn next_serial(call: &Call, method: EnrollMethod) -> Result<String, Failure> {
+    match TokenType::find(method.code()).filter(|_| method.has_code()) {
         Some(token_type) => {
             Ok(call.run_as("admin/check_serial", NextSerial { token_type }).await?.to_string())
         }
@@ -108,13 +108,13 @@ async fn proposal(call: &Call, way: EnrollMethod) -> Result<String, Failure> {
     }
 }
 
-async fn stock(call: &Call) -> Result<Vec<String>, Failure> {
-    let show = Show {
-        groups: Some(vec![Group::Stock]),
+async fn unassigned_serials(call: &Call) -> Result<Vec<String>, Failure> {
+    let show = ShowTokens {
+        groups: Some(vec![TokenGroup::Unassigned]),
         page: Some("1".to_owned()),
-        page_size: Some(STOCK.to_string()),
+        page_size: Some(MAX_SUGGESTIONS.to_string()),
         sort_by: Some("TokenSerialnumber".to_owned()),
-        ..Show::default()
+        ..ShowTokens::default()
     };
     Ok(call
         .run_as("admin/show", show)
@@ -159,70 +159,77 @@ impl Contact {
 }
 
 /// Returns the owner's page, or the token's page if it is unassigned.
-fn page_of_owner(login: &str, realm: &str, serial: &str) -> String {
-    if login.is_empty() { token_address(serial) } else { person_address(realm, login) }
+fn return_url(login: &str, realm: &str, serial: &str) -> String {
+    if login.is_empty() { token_url(serial) } else { user_url(realm, login) }
 }
 
 async fn create(call: &mut Call) -> Result<Reply, Failure> {
-    let way = EnrollMethod::of(call.params.text("type").unwrap_or_default());
+    let method = EnrollMethod::parse(call.params.text("type").unwrap_or_default());
     let (login, realm) = owner(call);
-    let mut request = Init { verify: way.has_code().then_some(true), ..enroll::read(call)? };
+    let mut request = Init { verify: method.has_code().then_some(true), ..enroll::read(call)? };
     let is_known = request.seed.given.is_some();
-    request.seed.generate |= way.has_code() && !is_known;
-    let digits = request.otplen.unwrap_or(DIGITS);
+    request.seed.generate |= method.has_code() && !is_known;
+    let digits = request.otplen.unwrap_or(DEFAULT_DIGITS);
     let enrolled = call.run_as("admin/init", request).await?;
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let (serial, language) = (enrolled.serial.as_str(), ctx.language);
-    let back = page_of_owner(&login, &realm, serial);
-    if way.has_code() && is_known {
-        let confirm = Confirm { serial, digits, back: &back, problem: None, csrf: &ctx.csrf };
+    let back = return_url(&login, &realm, serial);
+    if method.has_code() && is_known {
+        let confirm = FirstCodeForm { serial, digits, return_url: &back, problem: None, csrf: &ctx.csrf };
         return Ok(ctx.page(language.say("New token", "Neues Token"), &confirm.page(language), None));
     }
-    if let (true, Some(url)) = (way.has_code(), &enrolled.otpauth_url) {
+    if let (true, Some(url)) = (method.has_code(), &enrolled.otpauth_url) {
         let person = Contact::find(call, &ctx, &login, &realm).await?;
-        let scan = Scan {
+        let scan = ScanPage {
             serial,
             name: &person.name,
             image: &svg_uri(url.expose()),
             url: url.expose(),
-            key: &grouped(url.expose()),
+            key: &grouped_secret(url.expose()),
             digits,
-            back: &back,
+            return_url: &back,
             csrf: &ctx.csrf,
         };
-        return Ok(ctx.page(language.say("New token", "Neues Token"), &scan.show(language), None));
+        return Ok(ctx.page(language.say("New token", "Neues Token"), &scan.render(language), None));
     }
-    if let Some(page) = own_key(&enrolled, (&login, &realm), &back, &ctx) {
+    if let Some(page) = device_page(&enrolled, (&login, &realm), &back, &ctx) {
         return Ok(ctx.page(language.say("New token", "Neues Token"), &page, None));
     }
-    let texts = once(&enrolled);
+    let texts = one_time_details(&enrolled);
     if !texts.is_empty() {
         let page = shown_once(language, serial, &texts, &back);
         return Ok(ctx.page(language.say("New token", "Neues Token"), &page, None));
     }
-    Ok(Flash { what: "create", about: serial, count: 1 }.back_to(&back))
+    Ok(Flash { action: "create", subject: serial, count: 1 }.redirect_to(&back))
 }
 
 /// Creates an enrollment link for a user who is not present.
 async fn invite(call: &mut Call) -> Result<Reply, Failure> {
     let (login, realm) = owner(call);
-    let request = Invite { token: enroll::read(call)?, sends: true };
+    let request = Invite { token: enroll::read(call)?, send_email: true };
     let made = call.run_as("admin/invite", request).await?;
     let ctx = AdminContext::open(call, Section::Tokens).await?;
-    let (until, back) = (ctx.when(call, made.expires_at), person_address(&realm, &login));
+    let (until, back) = (ctx.timestamp(call, made.expires_at), user_url(&realm, &login));
     let page = link(ctx.language, made.link.expose(), made.sent_to.as_deref(), &until, &back);
     Ok(ctx.page(ctx.language.say("New token", "Neues Token"), &page, None))
 }
 
 /// Renders the follow-up page for phone pairing, passkeys and recovery codes.
-fn own_key(enrolled: &Enrolled, owner: (&str, &str), back: &str, ctx: &AdminContext) -> Option<Markup> {
+fn device_page(
+    enrolled: &EnrolledToken,
+    owner: (&str, &str),
+    back: &str,
+    ctx: &AdminContext,
+) -> Option<Markup> {
     let (serial, language) = (enrolled.serial.as_str(), ctx.language);
     enrolled.detail.iter().find_map(|(name, shown)| match (*name, shown) {
-        ("lse_qr_url", Shown::Pairing(_, _, url)) => {
-            Some(Pairing { serial, image: &svg_uri(url), url, back }.show(language))
+        ("lse_qr_url", EnrollmentDetail::Pairing(_, _, url)) => {
+            Some(Pairing { serial, image: &svg_uri(url), url, return_url: back }.render(language))
         }
-        ("registerrequest", Shown::Json(wished)) => Some(passkey(serial, wished, owner, None, ctx)),
-        ("codes", Shown::Json(list)) => {
+        ("registerrequest", EnrollmentDetail::Json(wished)) => {
+            Some(passkey(serial, wished, owner, None, ctx))
+        }
+        ("codes", EnrollmentDetail::Json(list)) => {
             let list: Vec<String> = serde_json::from_str(list).ok()?;
             Some(codes(language, serial, &list, back))
         }
@@ -232,14 +239,14 @@ fn own_key(enrolled: &Enrolled, owner: (&str, &str), back: &str, ctx: &AdminCont
 
 fn passkey(
     serial: &str,
-    wished: &str,
+    creation_options: &str,
     owner: (&str, &str),
     problem: Option<&str>,
     ctx: &AdminContext,
 ) -> Markup {
-    let options: serde_json::Value = serde_json::from_str(wished).unwrap_or_default();
+    let options: serde_json::Value = serde_json::from_str(creation_options).unwrap_or_default();
     let domain = options.pointer("/rp/id").and_then(serde_json::Value::as_str).unwrap_or_default();
-    Passkey { serial, wished, domain, owner, problem, csrf: &ctx.csrf }.show(ctx.language)
+    Passkey { serial, creation_options, domain, owner, problem, csrf: &ctx.csrf }.render(ctx.language)
 }
 
 /// Registers the passkey that the browser created. If it is rejected, offers another attempt.
@@ -250,26 +257,26 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
     let problem = match call.run_as("admin/init", request).await {
         Ok(enrolled) => {
             let serial = enrolled.serial.as_str();
-            let back = page_of_owner(&login, &realm, serial);
-            return Ok(Flash { what: "create", about: serial, count: 1 }.back_to(&back));
+            let back = return_url(&login, &realm, serial);
+            return Ok(Flash { action: "create", subject: serial, count: 1 }.redirect_to(&back));
         }
         Err(Failure::Refused { refusal, .. }) => message(&refusal),
         Err(other) => return Err(other),
     };
     let enrolled = call.run_as("admin/init", again).await?;
     let ctx = AdminContext::open(call, Section::Tokens).await?;
-    let wished = enrolled.detail.iter().find_map(|(_, shown)| match shown {
-        Shown::Json(wished) => Some(wished.as_str()),
-        Shown::Text(_) | Shown::Code(_) | Shown::Pairing(..) => None,
+    let creation_options = enrolled.detail.iter().find_map(|(_, shown)| match shown {
+        EnrollmentDetail::Json(creation_options) => Some(creation_options.as_str()),
+        EnrollmentDetail::Text(_) | EnrollmentDetail::Code(_) | EnrollmentDetail::Pairing(..) => None,
     });
     let serial = enrolled.serial.as_str();
-    let page = passkey(serial, wished.unwrap_or_default(), (&login, &realm), Some(&problem), &ctx);
+    let page = passkey(serial, creation_options.unwrap_or_default(), (&login, &realm), Some(&problem), &ctx);
     Ok(ctx.page(ctx.language.say("New token", "Neues Token"), &page, None))
 }
 
 /// Returns the enrollment details that are shown only once.
-fn once(enrolled: &Enrolled) -> Vec<(String, String)> {
-    let shown = enroll::texts(enrolled);
+fn one_time_details(enrolled: &EnrolledToken) -> Vec<(String, String)> {
+    let shown = enroll::detail_pairs(enrolled);
     shown
         .into_iter()
         .filter(|(name, text)| name != "serial" && name != "googleurl" && !text.is_empty())
@@ -295,17 +302,17 @@ async fn assign(call: &Call) -> Result<Reply, Failure> {
     let serial = by_code.unwrap_or(typed);
     let user = UserParams { user: login.clone(), realm: Some(realm.clone()), res_conf: None };
     call.run_as("admin/assign", Assign { serials: vec![serial.clone()], user, pin: None }).await?;
-    Ok(Flash { what: "assign", about: &serial, count: 1 }.back_to(&person_address(&realm, &login)))
+    Ok(Flash { action: "assign", subject: &serial, count: 1 }.redirect_to(&user_url(&realm, &login)))
 }
 
 /// Verifies the first code and activates the token, or shows the form again with an error.
-async fn first_code(call: &mut Call) -> Result<Reply, Failure> {
+async fn verify_first_code(call: &mut Call) -> Result<Reply, Failure> {
     let otp = call.params.take_secret("otp").unwrap_or_default();
     let serial = call.params.owned("serial").unwrap_or_default();
-    let back = call.params.text("back").and_then(own_page).unwrap_or("/manage/tokens").to_owned();
-    let digits = call.params.number("digits")?.unwrap_or(DIGITS);
-    if call.run_as("admin/verify", FirstCode { serial: Some(serial.clone()), otp }).await? {
-        return Ok(Flash { what: "create", about: &serial, count: 1 }.back_to(&back));
+    let back = call.params.text("back").and_then(local_redirect).unwrap_or("/manage/tokens").to_owned();
+    let digits = call.params.number("digits")?.unwrap_or(DEFAULT_DIGITS);
+    if call.run_as("admin/verify", VerifyEnrollment { serial: Some(serial.clone()), otp }).await? {
+        return Ok(Flash { action: "create", subject: &serial, count: 1 }.redirect_to(&back));
     }
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let language = ctx.language;
@@ -313,7 +320,8 @@ async fn first_code(call: &mut Call) -> Result<Reply, Failure> {
         "Incorrect code. Wait for the next one and try again.",
         "Der Code ist falsch. Warten Sie auf den nächsten und versuchen Sie es erneut.",
     );
-    let page = Confirm { serial: &serial, digits, back: &back, problem: Some(problem), csrf: &ctx.csrf }
-        .page(language);
+    let page =
+        FirstCodeForm { serial: &serial, digits, return_url: &back, problem: Some(problem), csrf: &ctx.csrf }
+            .page(language);
     Ok(ctx.page(language.say("New token", "Neues Token"), &page, None))
 }

@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-use crate::components::form::{choice, encoded, text};
+use crate::components::form::{dropdown, text, url_encode};
 use crate::components::{Form, Icon, field, hidden};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -13,7 +13,7 @@ pub(crate) enum EnrollMethod {
     #[default]
     App,
     /// An existing, unassigned hardware token.
-    Stock,
+    Hardware,
     Sms,
     Email,
     Voice,
@@ -21,7 +21,7 @@ pub(crate) enum EnrollMethod {
     Yubikey,
     /// A YubiKey validated by Yubico's service.
     Yubico,
-    Counter,
+    Hotp,
     Motp,
     Password,
     PinOnly,
@@ -34,16 +34,17 @@ pub(crate) enum EnrollMethod {
     Push,
     Qr,
     Passkey,
-    Codes,
+    RecoveryCodes,
 }
 
 impl EnrollMethod {
-    const FREQUENT: [Self; 6] = [Self::App, Self::Stock, Self::Push, Self::Passkey, Self::Sms, Self::Codes];
+    const COMMON: [Self; 6] =
+        [Self::App, Self::Hardware, Self::Push, Self::Passkey, Self::Sms, Self::RecoveryCodes];
     const OTHERS: [Self; 14] = [
         Self::Email,
         Self::Yubikey,
         Self::Qr,
-        Self::Counter,
+        Self::Hotp,
         Self::Yubico,
         Self::Voice,
         Self::Motp,
@@ -60,13 +61,13 @@ impl EnrollMethod {
     pub(crate) const fn code(self) -> &'static str {
         match self {
             Self::App => "totp",
-            Self::Stock => "stock",
+            Self::Hardware => "stock",
             Self::Sms => "sms",
             Self::Email => "email",
             Self::Voice => "voice",
             Self::Yubikey => "yubikey",
             Self::Yubico => "yubico",
-            Self::Counter => "hmac",
+            Self::Hotp => "hmac",
             Self::Motp => "motp",
             Self::Password => "pw",
             Self::PinOnly => "spass",
@@ -78,25 +79,25 @@ impl EnrollMethod {
             Self::Push => "push",
             Self::Qr => "qr",
             Self::Passkey => "fido2",
-            Self::Codes => "tan",
+            Self::RecoveryCodes => "tan",
         }
     }
 
-    pub(crate) fn of(code: &str) -> Self {
-        let mut all = Self::FREQUENT.into_iter().chain(Self::OTHERS);
-        all.find(|way| way.code() == code).unwrap_or_default()
+    pub(crate) fn parse(code: &str) -> Self {
+        let mut all = Self::COMMON.into_iter().chain(Self::OTHERS);
+        all.find(|method| method.code() == code).unwrap_or_default()
     }
 
     const fn name(self, language: Language) -> &'static str {
         match self {
             Self::App => language.say("Authenticator app", "Authenticator-App"),
-            Self::Stock => language.say("Hardware token", "Hardware-Token"),
+            Self::Hardware => language.say("Hardware token", "Hardware-Token"),
             Self::Sms => "SMS",
             Self::Email => language.say("Email", "E-Mail"),
             Self::Voice => language.say("Phone call", "Anruf"),
             Self::Yubikey => "YubiKey",
             Self::Yubico => language.say("YubiKey (YubiCloud)", "YubiKey (YubiCloud)"),
-            Self::Counter => language.say("Counter-based app (HOTP)", "Zählerbasierte App (HOTP)"),
+            Self::Hotp => language.say("Counter-based app (HOTP)", "Zählerbasierte App (HOTP)"),
             Self::Motp => "mOTP",
             Self::Password => language.say("Password", "Passwort"),
             Self::PinOnly => language.say("PIN only", "Nur PIN"),
@@ -108,19 +109,19 @@ impl EnrollMethod {
             Self::Push => language.say("Push notification", "Push-Nachricht"),
             Self::Qr => language.say("QR code login", "QR-Code-Anmeldung"),
             Self::Passkey => language.say("Security key", "Sicherheitsschlüssel"),
-            Self::Codes => language.say("Recovery codes", "Notfallcodes"),
+            Self::RecoveryCodes => language.say("Recovery codes", "Notfallcodes"),
         }
     }
 
     /// Returns true if the token generates codes that can be verified immediately.
     pub(crate) const fn has_code(self) -> bool {
-        matches!(self, Self::App | Self::Counter)
+        matches!(self, Self::App | Self::Hotp)
     }
 }
 
 #[derive(Clone, Debug)]
 pub(crate) struct EnrollForm<'a> {
-    pub(crate) way: EnrollMethod,
+    pub(crate) method: EnrollMethod,
     pub(crate) name: &'a str,
     pub(crate) login: &'a str,
     pub(crate) realm: &'a str,
@@ -129,7 +130,7 @@ pub(crate) struct EnrollForm<'a> {
     pub(crate) serial: &'a str,
     /// The owner's phone number or email address.
     pub(crate) target: &'a str,
-    pub(crate) stock: &'a [String],
+    pub(crate) unassigned: &'a [String],
     pub(crate) problem: Option<&'a str>,
     pub(crate) csrf: &'a str,
 }
@@ -139,7 +140,7 @@ impl EnrollForm<'_> {
         if self.login.is_empty() { String::new() } else { format!("{}@{}", self.login, self.realm) }
     }
 
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         let title = match self.name {
             "" => language.say("New token", "Neues Token").to_owned(),
             name => say!(language, "New token for {name}", "Neues Token für {name}"),
@@ -148,28 +149,28 @@ impl EnrollForm<'_> {
             div.work.person {
                 header.head { h1 { (title) } }
                 nav.chips.ways aria-label=(language.say("Token type", "Token-Typ")) {
-                    @for way in EnrollMethod::FREQUENT { (self.way(language, way)) }
-                    details open[EnrollMethod::OTHERS.contains(&self.way)] {
+                    @for method in EnrollMethod::COMMON { (self.method_link(language, method)) }
+                    details open[EnrollMethod::OTHERS.contains(&self.method)] {
                         summary.chip { (language.say("More", "Mehr")) }
-                        @for way in EnrollMethod::OTHERS { (self.way(language, way)) }
+                        @for method in EnrollMethod::OTHERS { (self.method_link(language, method)) }
                     }
                 }
-                (Form { action: "/manage/tokens/new", csrf: self.csrf }.around("card door enrol", &self.fields(language)))
+                (Form { action: "/manage/tokens/new", csrf: self.csrf }.wrap("card door enrol", &self.fields(language)))
             }
         }
     }
 
-    fn way(&self, language: Language, way: EnrollMethod) -> Markup {
-        let address = format!("/manage/tokens/new?type={}&user={}", way.code(), encoded(&self.user()));
-        html! { a.chip href=(address) aria-current=[(way == self.way).then_some("true")] { (way.name(language)) } }
+    fn method_link(&self, language: Language, way: EnrollMethod) -> Markup {
+        let address = format!("/manage/tokens/new?type={}&user={}", way.code(), url_encode(&self.user()));
+        html! { a.chip href=(address) aria-current=[(way == self.method).then_some("true")] { (way.name(language)) } }
     }
 
     fn fields(&self, language: Language) -> Markup {
-        let (action, verb) = match self.way {
-            EnrollMethod::App | EnrollMethod::Counter => {
+        let (action, verb) = match self.method {
+            EnrollMethod::App | EnrollMethod::Hotp => {
                 ("create", language.say("Show QR code", "QR-Code anzeigen"))
             }
-            EnrollMethod::Stock => ("assign", language.say("Assign", "Zuweisen")),
+            EnrollMethod::Hardware => ("assign", language.say("Assign", "Zuweisen")),
             EnrollMethod::Sms
             | EnrollMethod::Email
             | EnrollMethod::Voice
@@ -185,17 +186,17 @@ impl EnrollForm<'_> {
             | EnrollMethod::Push
             | EnrollMethod::Qr
             | EnrollMethod::Passkey
-            | EnrollMethod::Codes
+            | EnrollMethod::RecoveryCodes
             | EnrollMethod::Radius => ("create", language.say("Enroll", "Ausrollen")),
         };
-        let has_pin = !matches!(self.way, EnrollMethod::Stock);
+        let has_pin = !matches!(self.method, EnrollMethod::Hardware);
         html! {
             @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
-            (hidden("type", self.way.code()))
+            (hidden("type", self.method.code()))
             (self.owner(language))
-            (self.special(language))
+            (self.type_specific_fields(language))
             @if has_pin {
-                details open[self.way == EnrollMethod::PinOnly] {
+                details open[self.method == EnrollMethod::PinOnly] {
                     summary { (language.say("PIN and description", "PIN und Beschreibung")) }
                     (field("pin", "PIN", language.say("Optional. Entered before the code.", "Optional. Wird vor dem Code eingegeben."), None,
                         &html! { input.input type="password" name="pin" id="pin" autocomplete="new-password"; }))
@@ -205,7 +206,7 @@ impl EnrollForm<'_> {
             }
             div.buttons {
                 button.button.main name="action" value=(action) { (verb) }
-                @if matches!(self.way, EnrollMethod::App | EnrollMethod::Counter | EnrollMethod::Push | EnrollMethod::Qr | EnrollMethod::Passkey) {
+                @if matches!(self.method, EnrollMethod::App | EnrollMethod::Hotp | EnrollMethod::Push | EnrollMethod::Qr | EnrollMethod::Passkey) {
                     button.button name="action" value="invite" { (language.say("Send a link instead", "Stattdessen Link senden")) }
                 }
             }
@@ -222,37 +223,40 @@ impl EnrollForm<'_> {
             div.pair {
                 (field("user", language.say("Username", "Benutzername"), language.say("Leave empty to create an unassigned token.", "Leer lassen, um das Token nicht zuzuweisen."), None,
                     &html! { input.input name="user" id="user" autocomplete="off" autocapitalize="none" spellcheck="false" autofocus; }))
-                (field("realm", "Realm", "", None, &choice("realm", &realms, self.realm)))
+                (field("realm", "Realm", "", None, &dropdown("realm", &realms, self.realm)))
             }
         }
     }
 
-    fn special(&self, language: Language) -> Markup {
-        match self.way {
+    fn type_specific_fields(&self, language: Language) -> Markup {
+        match self.method {
             EnrollMethod::App => html! {
                 p.soft { (language.say("Works with any authenticator app, such as Google Authenticator, Microsoft Authenticator, Aegis or 2FAS.", "Funktioniert mit jeder Authenticator-App, etwa Google Authenticator, Microsoft Authenticator, Aegis oder 2FAS.")) }
-                (device(language, true))
+                (advanced_options(language, true))
             },
-            EnrollMethod::Counter => html! {
+            EnrollMethod::Hotp => html! {
                 p.soft { (language.say("For apps and devices that show the next code at the press of a button.", "Für Apps und Geräte, die den nächsten Code auf Knopfdruck zeigen.")) }
-                (device(language, false))
+                (advanced_options(language, false))
             },
-            EnrollMethod::Stock => self.stock_item(language),
+            EnrollMethod::Hardware => self.serial_field(language),
             EnrollMethod::Sms | EnrollMethod::Voice => html! {
-                (line("phone", language.say("Phone number", "Telefonnummer"), "", self.target))
+                (text_field("phone", language.say("Phone number", "Telefonnummer"), "", self.target))
                 (hidden("genkey", "1"))
             },
             EnrollMethod::Email => html! {
-                (line("email_address", language.say("Email address", "E-Mail-Adresse"), "", self.target))
+                (text_field("email_address", language.say("Email address", "E-Mail-Adresse"), "", self.target))
                 (hidden("genkey", "1"))
             },
             EnrollMethod::Yubikey => html! {
                 (secret("otpkey", language.say("Secret key (hexadecimal)", "Geheimer Schlüssel (hexadezimal)"), language.say("From the file written by YubiKey Manager. For many keys, use Import or run tessera token program-yubikeys.", "Aus der Datei des YubiKey Managers. Für viele Schlüssel nutzen Sie den Import oder tessera token program-yubikeys.")))
-                (line("public_uid", language.say("Public ID", "Öffentliche Kennung"), language.say("The fixed prefix of every code, if any", "Das feste Präfix jedes Codes, falls vorhanden"), ""))
+                (text_field("public_uid", language.say("Public ID", "Öffentliche Kennung"), language.say("The fixed prefix of every code, if any", "Das feste Präfix jedes Codes, falls vorhanden"), ""))
             },
-            EnrollMethod::Yubico => line(
+            EnrollMethod::Yubico => text_field(
                 "yubico.tokenid",
-                language.say("Public ID (first 12 characters of a code)", "Öffentliche Kennung (die ersten 12 Zeichen eines Codes)"),
+                language.say(
+                    "Public ID (first 12 characters of a code)",
+                    "Öffentliche Kennung (die ersten 12 Zeichen eines Codes)",
+                ),
                 "",
                 "",
             ),
@@ -266,11 +270,11 @@ impl EnrollForm<'_> {
             }
             EnrollMethod::DayPassword => secret("otpkey", language.say("Secret", "Secret"), ""),
             EnrollMethod::Ocra => html! {
-                (line("ocrasuite", language.say("Suite", "Suite"), "OCRA-1:HOTP-SHA256-8:QN08", ""))
+                (text_field("ocrasuite", language.say("Suite", "Suite"), "OCRA-1:HOTP-SHA256-8:QN08", ""))
                 (hidden("genkey", "1"))
                 (hidden("sharedsecret", "1"))
             },
-            EnrollMethod::Forward => line(
+            EnrollMethod::Forward => text_field(
                 "forward.serial",
                 language.say("Target token serial", "Seriennummer des Ziel-Tokens"),
                 "",
@@ -287,17 +291,17 @@ impl EnrollForm<'_> {
             EnrollMethod::Passkey => html! {
                 p.soft { (language.say("Register a key on this computer, then hand it to the user. Users add passkeys on their own phones themselves.", "Registrieren Sie einen Schlüssel an diesem Computer und übergeben Sie ihn dann. Passkeys auf dem eigenen Handy richten Benutzer selbst ein.")) }
             },
-            EnrollMethod::Codes => html! {
+            EnrollMethod::RecoveryCodes => html! {
                 p.soft { (language.say("Ten printable single-use codes.", "Zehn Einmalcodes zum Ausdrucken.")) }
             },
         }
     }
 
-    fn stock_item(&self, language: Language) -> Markup {
+    fn serial_field(&self, language: Language) -> Markup {
         let input = html! {
             input.input name="serial" id="serial" list="stock" autocomplete="off" autocapitalize="none" spellcheck="false" required
-                value=(self.stock.first().filter(|_| self.stock.len() == 1).map_or("", String::as_str));
-            datalist #stock { @for serial in self.stock { option value=(serial) {} } }
+                value=(self.unassigned.first().filter(|_| self.unassigned.len() == 1).map_or("", String::as_str));
+            datalist #stock { @for serial in self.unassigned { option value=(serial) {} } }
         };
         let help = language.say(
             "It is printed on the back. You can also enter a code from the token.",
@@ -307,7 +311,7 @@ impl EnrollForm<'_> {
     }
 }
 
-fn line(name: &str, label: &str, help: &str, value: &str) -> Markup {
+fn text_field(name: &str, label: &str, help: &str, value: &str) -> Markup {
     field(name, label, help, None, &text(name, "text", value))
 }
 
@@ -317,7 +321,7 @@ fn secret(name: &str, label: &str, help: &str) -> Markup {
 }
 
 /// Renders the options for an existing seed and the code format.
-fn device(language: Language, has_clock: bool) -> Markup {
+fn advanced_options(language: Language, has_clock: bool) -> Markup {
     let usual = language.say("Default", "Standard");
     html! {
         details {
@@ -326,12 +330,12 @@ fn device(language: Language, has_clock: bool) -> Markup {
                 language.say("Hexadecimal. Leave empty to generate one.", "Hexadezimal. Leer lassen, um einen zu erzeugen.")))
             div.pair {
                 (field("otplen", language.say("Code length", "Code-Länge"), "", None,
-                    &choice("otplen", &[("", usual), ("6", "6"), ("8", "8")], "")))
+                    &dropdown("otplen", &[("", usual), ("6", "6"), ("8", "8")], "")))
                 (field("hashlib", "Hash", "", None,
-                    &choice("hashlib", &[("", usual), ("sha1", "SHA-1"), ("sha256", "SHA-256"), ("sha512", "SHA-512")], "")))
+                    &dropdown("hashlib", &[("", usual), ("sha1", "SHA-1"), ("sha256", "SHA-256"), ("sha512", "SHA-512")], "")))
                 @if has_clock {
                     (field("timeStep", language.say("Time step (seconds)", "Zeitschritt (Sekunden)"), "", None,
-                        &choice("timeStep", &[("", usual), ("30", "30"), ("60", "60")], "")))
+                        &dropdown("timeStep", &[("", usual), ("30", "30"), ("60", "60")], "")))
                 }
             }
         }
@@ -340,17 +344,17 @@ fn device(language: Language, has_clock: bool) -> Markup {
 
 fn remote(language: Language) -> Markup {
     html! {
-        (line("remote.server", language.say("Server URL", "Server-URL"), "https://otp.example.com", ""))
-        (line("remote.serial", language.say("Remote serial", "Remote-Seriennummer"), language.say("Or enter a remote user below", "Oder unten einen Benutzer angeben"), ""))
-        (line("remote.user", language.say("Remote user", "Remote-Benutzer"), "", ""))
-        (line("remote.realm", language.say("Remote realm", "Remote-Realm"), "", ""))
+        (text_field("remote.server", language.say("Server URL", "Server-URL"), "https://otp.example.com", ""))
+        (text_field("remote.serial", language.say("Remote serial", "Remote-Seriennummer"), language.say("Or enter a remote user below", "Oder unten einen Benutzer angeben"), ""))
+        (text_field("remote.user", language.say("Remote user", "Remote-Benutzer"), "", ""))
+        (text_field("remote.realm", language.say("Remote realm", "Remote-Realm"), "", ""))
     }
 }
 
 fn radius(language: Language) -> Markup {
     html! {
-        (line("radius.server", "Server", "radius.example.com:1812", ""))
-        (line("radius.user", language.say("Remote user", "Remote-Benutzer"), "", ""))
+        (text_field("radius.server", "Server", "radius.example.com:1812", ""))
+        (text_field("radius.user", language.say("Remote user", "Remote-Benutzer"), "", ""))
         (secret("radius.secret", language.say("Shared secret", "Shared Secret"), ""))
     }
 }
@@ -358,7 +362,7 @@ fn radius(language: Language) -> Markup {
 /// The page that shows a new seed. No other response contains the seed.
 #[derive(Clone, Copy)]
 // Not `Debug`: it holds a seed.
-pub(crate) struct Scan<'a> {
+pub(crate) struct ScanPage<'a> {
     pub(crate) serial: &'a str,
     pub(crate) name: &'a str,
     /// The QR code as a `data:` URL.
@@ -368,17 +372,17 @@ pub(crate) struct Scan<'a> {
     /// The key for manual entry, split into groups.
     pub(crate) key: &'a str,
     pub(crate) digits: u32,
-    pub(crate) back: &'a str,
+    pub(crate) return_url: &'a str,
     pub(crate) csrf: &'a str,
 }
 
-impl Scan<'_> {
-    const fn confirm(&self) -> Confirm<'_> {
-        let Self { serial, digits, back, csrf, .. } = *self;
-        Confirm { serial, digits, back, problem: None, csrf }
+impl ScanPage<'_> {
+    const fn confirm(&self) -> FirstCodeForm<'_> {
+        let Self { serial, digits, return_url: back, csrf, .. } = *self;
+        FirstCodeForm { serial, digits, return_url: back, problem: None, csrf }
     }
 
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         html! {
             div.work.person {
                 header.head {
@@ -400,7 +404,7 @@ impl Scan<'_> {
                         }
                         img.qr data-secret src=(self.image) alt=(language.say("QR code", "QR-Code"));
                     }
-                    li.card.step { (self.confirm().show(language)) }
+                    li.card.step { (self.confirm().render(language)) }
                 }
                 p.soft.small { (language.say("The token is activated once you enter a valid code.", "Das Token wird aktiviert, sobald Sie einen gültigen Code eingeben.")) }
             }
@@ -410,22 +414,22 @@ impl Scan<'_> {
 
 /// The prompt for a token's first code. It stays on the page until a valid code is entered.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Confirm<'a> {
+pub(crate) struct FirstCodeForm<'a> {
     pub(crate) serial: &'a str,
     pub(crate) digits: u32,
-    pub(crate) back: &'a str,
+    pub(crate) return_url: &'a str,
     pub(crate) problem: Option<&'a str>,
     pub(crate) csrf: &'a str,
 }
 
-impl Confirm<'_> {
+impl FirstCodeForm<'_> {
     /// Renders the prompt as a full page for browsers without JavaScript. The seed is not shown again.
     pub(crate) fn page(&self, language: Language) -> Markup {
-        html! { div.work.person { div.card.step { (self.show(language)) } } }
+        html! { div.work.person { div.card.step { (self.render(language)) } } }
     }
 
-    fn show(&self, language: Language) -> Markup {
-        let Self { serial, digits, back, problem, csrf } = self;
+    fn render(&self, language: Language) -> Markup {
+        let Self { serial, digits, return_url: back, problem, csrf } = self;
         html! {
             form.text #confirm method="post" action="/manage/tokens/new" data-part="confirm" {
                 (hidden("csrf_token", csrf))

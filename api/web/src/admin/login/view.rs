@@ -6,7 +6,7 @@ use tessera_api_http::language::Language;
 use crate::components::{Form, field, hidden};
 
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Login<'a> {
+pub(crate) struct LoginPage<'a> {
     pub(crate) login: &'a str,
     pub(crate) next: &'a str,
     pub(crate) problem: Option<Problem>,
@@ -15,15 +15,15 @@ pub(crate) struct Login<'a> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Problem {
     /// The username or password is wrong. The page does not reveal which.
-    Wrong,
+    WrongCredentials,
     WrongCode,
-    Ended,
+    SessionExpired,
 }
 
 impl Problem {
     const fn text(self, language: Language) -> &'static str {
         match self {
-            Self::Wrong => language.say(
+            Self::WrongCredentials => language.say(
                 "Incorrect username or password. Try again.",
                 "Benutzername oder Passwort ist falsch. Versuchen Sie es erneut.",
             ),
@@ -31,7 +31,7 @@ impl Problem {
                 "Incorrect code. Wait for the next one and try again.",
                 "Der Code ist falsch. Warten Sie auf den nächsten und versuchen Sie es erneut.",
             ),
-            Self::Ended => language.say(
+            Self::SessionExpired => language.say(
                 "You have been signed out. Sign in to continue.",
                 "Sie wurden abgemeldet. Melden Sie sich an, um fortzufahren.",
             ),
@@ -43,8 +43,8 @@ fn problem(language: Language, problem: Option<Problem>) -> Markup {
     html! { @if let Some(problem) = problem { p.problem role="alert" { (problem.text(language)) } } }
 }
 
-impl Login<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
+impl LoginPage<'_> {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         let name = html! {
             input.input type="text" name="username" id="username" value=(self.login) autocomplete="username"
                 autocapitalize="none" spellcheck="false" required autofocus[self.login.is_empty()];
@@ -69,7 +69,7 @@ impl Login<'_> {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct SecondPage<'a> {
+pub(crate) struct SecondFactorPage<'a> {
     pub(crate) prompt: &'a str,
     /// Proves that the password step succeeded.
     pub(crate) proof: &'a str,
@@ -79,8 +79,8 @@ pub(crate) struct SecondPage<'a> {
     pub(crate) problem: Option<Problem>,
 }
 
-impl SecondPage<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
+impl SecondFactorPage<'_> {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         let content = html! {
             (problem(language, self.problem))
             (hidden("next", self.next))
@@ -99,7 +99,7 @@ impl SecondPage<'_> {
                     @if self.prompt.is_empty() { (language.say("Password accepted. One more step.", "Das Passwort stimmt. Noch ein Schritt.")) }
                     @else { (self.prompt) }
                 }
-                (Form { action: "/manage/login", csrf: "" }.around("card door", &content))
+                (Form { action: "/manage/login", csrf: "" }.wrap("card door", &content))
             }
         }
     }

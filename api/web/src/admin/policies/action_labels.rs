@@ -4,26 +4,31 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 /// An English and a German string.
-type Both = [&'static str; 2];
+type Bilingual = [&'static str; 2];
 
 /// Equivalent stored values and their label.
-type Value = (&'static [&'static str], Both);
+type Value = (&'static [&'static str], Bilingual);
 
 /// A sentence template, with `{}` as the placeholder for the value.
 struct Phrase {
     scope: &'static str,
     action: &'static str,
-    text: Both,
+    text: Bilingual,
     values: &'static [Value],
 }
 
-const fn phrase(scope: &'static str, action: &'static str, text: Both, values: &'static [Value]) -> Phrase {
+const fn phrase(
+    scope: &'static str,
+    action: &'static str,
+    text: Bilingual,
+    values: &'static [Value],
+) -> Phrase {
     Phrase { scope, action, text, values }
 }
 
-const LOGIN: &str = "authentication";
-const PERMIT: &str = "authorization";
-const ENROL: &str = "enrollment";
+const AUTHENTICATION: &str = "authentication";
+const AUTHORIZATION: &str = "authorization";
+const ENROLLMENT: &str = "enrollment";
 const SELF: &str = "selfservice";
 
 const ON: &[&str] = &["true"];
@@ -31,42 +36,40 @@ const OFF: &[&str] = &["false"];
 
 const PIN: &[Value] = &[
     (&["0", "token_pin"], ["the token PIN, then the code", "die Token-PIN und dann den Code"]),
-    (
-        &["1", "password"],
-        [
-            "their password, then the code",
-            "ihr Passwort und dann den Code",
-        ],
-    ),
+    (&["1", "password"], ["their password, then the code", "ihr Passwort und dann den Code"]),
     (&["2", "only_otp"], ["only the code", "nur den Code"]),
     (&["3", "ignore_pin"], ["any PIN, then the code", "eine beliebige PIN und dann den Code"]),
 ];
-const LET_IN: &[Value] = &[(ON, ["can log in", "können sich"]), (OFF, ["cannot log in", "können sich nicht"])];
+const CAN_LOG_IN: &[Value] =
+    &[(ON, ["can log in", "können sich"]), (OFF, ["cannot log in", "können sich nicht"])];
 const IS_SENT: &[Value] = &[(ON, ["is sent", "wird"]), (OFF, ["is not sent", "wird nicht"])];
 const IS_TOLD: &[Value] = &[(ON, ["is told", "wird"]), (OFF, ["is not told", "wird nicht"])];
-const GETS_IT: &[Value] = &[(ON, ["is assigned that token", "bekommt es"]), (OFF, ["is not assigned that token", "bekommt es nicht"])];
+const IS_ASSIGNED: &[Value] = &[
+    (ON, ["is assigned that token", "bekommt es"]),
+    (OFF, ["is not assigned that token", "bekommt es nicht"]),
+];
 const MAY: &[Value] = &[(ON, ["may", "dürfen"]), (OFF, ["may not", "dürfen nicht"])];
 const RIGHT: &[Value] = &[(ON, ["may", "dürfen sie"]), (OFF, ["may not", "dürfen sie nicht"])];
 
 const PHRASES: &[Phrase] = &[
-    phrase(LOGIN, "otppin", ["Users enter {}", "Benutzer geben {} ein"], PIN),
+    phrase(AUTHENTICATION, "otppin", ["Users enter {}", "Benutzer geben {} ein"], PIN),
     phrase(
-        LOGIN,
+        AUTHENTICATION,
         "passthru",
         [
             "Users without a token {} with their password",
             "Benutzer ohne Token {} mit ihrem Passwort anmelden",
         ],
-        LET_IN,
+        CAN_LOG_IN,
     ),
     phrase(
-        LOGIN,
+        AUTHENTICATION,
         "passOnNoToken",
         ["Users without a token {} with any input", "Benutzer ohne Token {} mit beliebiger Eingabe anmelden"],
-        LET_IN,
+        CAN_LOG_IN,
     ),
     phrase(
-        LOGIN,
+        AUTHENTICATION,
         "challenge_response",
         [
             "Challenge-response is enabled for tokens of type {}",
@@ -75,14 +78,14 @@ const PHRASES: &[Phrase] = &[
         &[],
     ),
     phrase(
-        LOGIN,
+        AUTHENTICATION,
         "lock_ends",
         ["Locked tokens are unlocked after {}", "Gesperrte Token werden nach {} entsperrt"],
         &[],
     ),
-    phrase(LOGIN, "smstext", ["The SMS text is {}", "Der SMS-Text lautet {}"], &[]),
+    phrase(AUTHENTICATION, "smstext", ["The SMS text is {}", "Der SMS-Text lautet {}"], &[]),
     phrase(
-        LOGIN,
+        AUTHENTICATION,
         "autosms",
         [
             "Right after a login, the next code {} by SMS",
@@ -90,13 +93,28 @@ const PHRASES: &[Phrase] = &[
         ],
         IS_SENT,
     ),
-    phrase(LOGIN, "sms_provider", ["SMS messages are sent via {}", "SMS werden über {} gesendet"], &[]),
-    phrase(LOGIN, "emailtext", ["The email text is {}", "Der E-Mail-Text lautet {}"], &[]),
-    phrase(LOGIN, "emailsubject", ["The email subject is {}", "Der E-Mail-Betreff lautet {}"], &[]),
-    phrase(LOGIN, "email_provider", ["Emails are sent via {}", "E-Mails werden über {} gesendet"], &[]),
-    phrase(LOGIN, "forward_server", ["Logins are forwarded to {}", "Anmeldungen werden an {} weitergeleitet"], &[]),
     phrase(
-        PERMIT,
+        AUTHENTICATION,
+        "sms_provider",
+        ["SMS messages are sent via {}", "SMS werden über {} gesendet"],
+        &[],
+    ),
+    phrase(AUTHENTICATION, "emailtext", ["The email text is {}", "Der E-Mail-Text lautet {}"], &[]),
+    phrase(AUTHENTICATION, "emailsubject", ["The email subject is {}", "Der E-Mail-Betreff lautet {}"], &[]),
+    phrase(
+        AUTHENTICATION,
+        "email_provider",
+        ["Emails are sent via {}", "E-Mails werden über {} gesendet"],
+        &[],
+    ),
+    phrase(
+        AUTHENTICATION,
+        "forward_server",
+        ["Logins are forwarded to {}", "Anmeldungen werden an {} weitergeleitet"],
+        &[],
+    ),
+    phrase(
+        AUTHORIZATION,
         "authorize",
         [
             "They {} log in; others need a policy like this one",
@@ -105,19 +123,19 @@ const PHRASES: &[Phrase] = &[
         MAY,
     ),
     phrase(
-        PERMIT,
+        AUTHORIZATION,
         "tokentype",
         ["They log in with tokens of type {}", "Sie melden sich mit Token vom Typ {} an"],
         &[],
     ),
     phrase(
-        PERMIT,
+        AUTHORIZATION,
         "setrealm",
         ["They are looked up in the realm {}", "Sie werden im Realm {} gesucht"],
         &[],
     ),
     phrase(
-        PERMIT,
+        AUTHORIZATION,
         "detail_on_success",
         [
             "The client {} who logged in, and with which token",
@@ -126,25 +144,25 @@ const PHRASES: &[Phrase] = &[
         IS_TOLD,
     ),
     phrase(
-        PERMIT,
+        AUTHORIZATION,
         "detail_on_fail",
         ["The client {} why a login failed", "Dem Client {} mitgeteilt, warum eine Anmeldung scheiterte"],
         IS_TOLD,
     ),
     phrase(
-        ENROL,
+        ENROLLMENT,
         "maxtoken",
         ["Each user can have up to {} tokens", "Jeder Benutzer hat höchstens {} Token"],
         &[],
     ),
     phrase(
-        ENROL,
+        ENROLLMENT,
         "tokencount",
         ["A realm has at most {} active tokens", "Ein Realm hat höchstens {} aktive Token"],
         &[],
     ),
     phrase(
-        ENROL,
+        ENROLLMENT,
         "otp_pin_random",
         [
             "A new token gets a random PIN of {} characters",
@@ -152,16 +170,26 @@ const PHRASES: &[Phrase] = &[
         ],
         &[],
     ),
-    phrase(ENROL, "tokenlabel", ["The token label in the app is {}", "In der App heißt ein Token {}"], &[]),
-    phrase(ENROL, "tokenissuer", ["The issuer shown in the app is {}", "Als Aussteller nennt die App {}"], &[]),
     phrase(
-        ENROL,
+        ENROLLMENT,
+        "tokenlabel",
+        ["The token label in the app is {}", "In der App heißt ein Token {}"],
+        &[],
+    ),
+    phrase(
+        ENROLLMENT,
+        "tokenissuer",
+        ["The issuer shown in the app is {}", "Als Aussteller nennt die App {}"],
+        &[],
+    ),
+    phrase(
+        ENROLLMENT,
         "autoassignment",
         [
             "A user without a token who enters their password and the code of an unassigned token {}",
             "Wer kein Token hat und sein Passwort mit dem Code eines freien Tokens eingibt, {}",
         ],
-        GETS_IT,
+        IS_ASSIGNED,
     ),
     phrase(
         SELF,
@@ -190,7 +218,7 @@ const PHRASES: &[Phrase] = &[
 ];
 
 /// Scope, action and a verb phrase for each permission.
-const RIGHTS: &[(&str, &str, Both)] = &[
+const RIGHTS: &[(&str, &str, Bilingual)] = &[
     ("admin", "show", ["view tokens", "Token sehen"]),
     ("admin", "enable", ["enable tokens", "Token aktivieren"]),
     ("admin", "disable", ["disable tokens", "Token deaktivieren"]),
@@ -232,14 +260,7 @@ const RIGHTS: &[(&str, &str, Both)] = &[
         ["view and change settings and policies", "Einstellungen und Richtlinien sehen und ändern"],
     ),
     ("audit", "view", ["view the audit log", "das Audit-Log sehen"]),
-    (
-        "tools",
-        "migrate_resolver",
-        [
-            "move tokens between resolvers",
-            "Token zwischen Resolvern verschieben",
-        ],
-    ),
+    ("tools", "migrate_resolver", ["move tokens between resolvers", "Token zwischen Resolvern verschieben"]),
     ("tools", "import_users", ["import users", "Benutzer importieren"]),
     ("cluster", "read", ["view nodes and keys", "Knoten und Schlüssel sehen"]),
     ("cluster", "backup", ["take backups", "Sicherungen anlegen"]),
@@ -289,21 +310,21 @@ const RIGHTS: &[(&str, &str, Both)] = &[
 ];
 
 /// Permissions whose names end in a token type.
-const FAMILIES: [(&str, &str, Both); 2] = [
+const PER_TYPE_RIGHTS: [(&str, &str, Bilingual); 2] = [
     ("admin", "init", ["enroll tokens of type ", "Token ausrollen vom Typ "]),
     (SELF, "enroll", ["set up their own tokens of type ", "eigene Token einrichten vom Typ "]),
 ];
 
 /// Describes a permission as a verb phrase.
 pub(crate) fn right(language: Language, scope: &str, action: &str) -> Option<String> {
-    let say = |[english, german]: Both| language.say(english, german);
+    let say = |[english, german]: Bilingual| language.say(english, german);
     if let Some((.., text)) = RIGHTS.iter().find(|(of, name, _)| (*of, *name) == (scope, action)) {
         return Some(say(*text).to_owned());
     }
     if action == "*" {
         return Some(language.say("do everything in this scope", "in diesem Bereich alles tun").to_owned());
     }
-    FAMILIES.iter().filter(|(of, ..)| *of == scope).find_map(|(_, prefix, text)| {
+    PER_TYPE_RIGHTS.iter().filter(|(of, ..)| *of == scope).find_map(|(_, prefix, text)| {
         let kind = action.strip_prefix(prefix)?;
         let is_type =
             !kind.is_empty() && kind.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit());
@@ -373,23 +394,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn actions_are_told_as_sentences() {
+    fn describes_actions_as_sentences() {
         let (english, german) = (Language::English, Language::German);
         for (language, scope, action, value, expected) in [
-            (
-                english,
-                "authentication",
-                "otppin",
-                "1",
-                "Users enter their password, then the code",
-            ),
-            (
-                english,
-                "authentication",
-                "otppin",
-                "password",
-                "Users enter their password, then the code",
-            ),
+            (english, "authentication", "otppin", "1", "Users enter their password, then the code"),
+            (english, "authentication", "otppin", "password", "Users enter their password, then the code"),
             (german, "authentication", "otppin", "2", "Benutzer geben nur den Code ein"),
             (german, "enrollment", "maxtoken", "3", "Jeder Benutzer hat höchstens 3 Token"),
             (english, "authentication", "smstext", "Hello, <otp>", "The SMS text is “Hello, <otp>”"),
@@ -405,7 +414,7 @@ mod tests {
     }
 
     #[test]
-    fn every_phrase_has_one_blank_in_both_languages() {
+    fn every_phrase_has_one_placeholder() {
         for phrase in PHRASES {
             for text in phrase.text {
                 assert_eq!(text.matches("{}").count(), 1, "{text}");

@@ -7,26 +7,26 @@ use super::view::Policy;
 
 /// The text before each input and after the last one. `None` marks a condition that the scope ignores.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Lead {
+pub(crate) struct ConditionLabels {
     pub(crate) user: &'static str,
     pub(crate) realm: Option<&'static str>,
     pub(crate) client: Option<&'static str>,
     pub(crate) time: &'static str,
     pub(crate) end: &'static str,
-    pub(crate) nobody_named: &'static str,
-    pub(crate) anywhere: &'static str,
+    pub(crate) user_placeholder: &'static str,
+    pub(crate) client_placeholder: &'static str,
 }
 
-pub(crate) fn is_about_administrators(scope: &str) -> bool {
+pub(crate) fn is_admin_scope(scope: &str) -> bool {
     ["admin", "system", "audit", "cluster", "monitoring", "reporting.access", "tools"].contains(&scope)
 }
 
 /// Returns true if an empty user field matches all users in this scope.
-pub(crate) fn knows_everybody(scope: &str) -> bool {
+pub(crate) fn defaults_to_all_users(scope: &str) -> bool {
     ["admin", "authentication", "authorization", "enrollment", "selfservice"].contains(&scope)
 }
 
-pub(crate) fn lead(language: Language, scope: &str) -> Lead {
+pub(crate) fn condition_labels(language: Language, scope: &str) -> ConditionLabels {
     let say = |english, german| language.say(english, german);
     let (anybody, nobody) = (say("any user", "ein Benutzer"), say("no user yet", "noch niemand"));
     let (logs_in, end) = match scope {
@@ -36,29 +36,29 @@ pub(crate) fn lead(language: Language, scope: &str) -> Lead {
             (say(" manages their tokens from ", " von "), say(":", " um die eigenen Token kümmert:"))
         }
         "admin" => (say("", ""), say(":", " arbeitet:")),
-        scope if is_about_administrators(scope) => (say(" works from ", " von "), say(":", " arbeitet:")),
+        scope if is_admin_scope(scope) => (say(" works from ", " von "), say(":", " arbeitet:")),
         _ => (say(", from ", ", von "), ":"),
     };
     let begins = match scope {
         "authentication" | "authorization" | "selfservice" => say("When ", "Wenn sich "),
         "enrollment" => say("When ", "Wenn "),
-        scope if is_about_administrators(scope) => say("When ", "Wenn "),
+        scope if is_admin_scope(scope) => say("When ", "Wenn "),
         _ => say("For ", "Für "),
     };
-    let is_global = is_about_administrators(scope) && scope != "admin";
+    let is_global = is_admin_scope(scope) && scope != "admin";
     let realm = if scope == "admin" { say(" works in ", " in ") } else { say(" in ", " aus ") };
-    Lead {
+    ConditionLabels {
         user: begins,
         realm: (!is_global).then_some(realm),
         client: (scope != "admin").then_some(logs_in),
         time: " ",
         end,
-        nobody_named: match scope {
+        user_placeholder: match scope {
             "admin" => say("any administrator", "irgendein Administrator"),
-            scope if knows_everybody(scope) => anybody,
+            scope if defaults_to_all_users(scope) => anybody,
             _ => nobody,
         },
-        anywhere: if scope == "notification" {
+        client_placeholder: if scope == "notification" {
             say("nowhere yet", "noch nirgends")
         } else {
             say("anywhere", "überall")
@@ -77,30 +77,30 @@ pub(crate) fn times(language: Language) -> [(&'static str, &'static str); 4] {
 }
 
 /// Returns true if `text` contains only wildcards and separators.
-pub(crate) fn is_open(text: &str) -> bool {
+pub(crate) fn is_wildcard(text: &str) -> bool {
     text.contains('*') && text.chars().all(|letter| matches!(letter, '*' | ' ' | ';'))
 }
 
-pub(crate) fn whom(language: Language, policy: &Policy) -> String {
+pub(crate) fn summarize(language: Language, policy: &Policy) -> String {
     let Policy { scope, user, realm, client, time, .. } = policy;
-    let about_administrators = is_about_administrators(scope);
-    let mut text = match (is_open(user), about_administrators) {
+    let about_administrators = is_admin_scope(scope);
+    let mut text = match (is_wildcard(user), about_administrators) {
         (true, false) => language.say("all users", "alle Benutzer").to_owned(),
         (true, true) => language.say("every administrator", "alle Administratoren").to_owned(),
         (false, _) if user.is_empty() => language.say("no users", "keine Benutzer").to_owned(),
         (false, _) => user.clone(),
     };
-    let names_realm = !is_open(realm) && (!about_administrators || scope == "admin");
+    let names_realm = !is_wildcard(realm) && (!about_administrators || scope == "admin");
     if names_realm {
         text.push_str(&match about_administrators {
             true => say!(language, ", for {realm}", ", für {realm}"),
             false => say!(language, " in {realm}", " aus {realm}"),
         });
     }
-    if !is_open(client) && scope != "admin" {
+    if !is_wildcard(client) && scope != "admin" {
         text.push_str(&say!(language, ", from {client}", ", von {client}"));
     }
-    if !is_open(time) {
+    if !is_wildcard(time) {
         let known = times(language).into_iter().find(|(stored, _)| stored == time);
         text.push_str(", ");
         text.push_str(
@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_few_words_tell_whom_a_policy_is_for() {
+    fn summarizes_conditions() {
         let policy = |scope: &str, user: &str, realm: &str, client: &str, time: &str| Policy {
             scope: scope.to_owned(),
             user: user.to_owned(),
@@ -140,8 +140,8 @@ mod tests {
             ),
             (policy("audit", "", "*", "*", always), "no users", "keine Benutzer"),
         ] {
-            assert_eq!(whom(Language::English, &policy), english);
-            assert_eq!(whom(Language::German, &policy), german);
+            assert_eq!(summarize(Language::English, &policy), english);
+            assert_eq!(summarize(Language::German, &policy), german);
         }
     }
 }

@@ -1,15 +1,15 @@
 //! Converts core policy types into page data.
 
-use tessera_core::policy::catalogue::{self, Definition, Values, definitions};
-use tessera_core::policy::value::Kind;
-use tessera_core::policy::{Fields, Policy, Scope};
+use tessera_core::policy::catalogue::{self, AllowedValues, Definition, definitions};
+use tessera_core::policy::value::ValueType;
+use tessera_core::policy::{Policy, PolicyFields, Scope};
 
 use super::draft::actions_of;
 use super::editor::{Action, ValueInput};
 use super::view;
 
 pub(crate) fn policy(policy: &Policy) -> view::Policy {
-    let Fields { active, scope, action, realm, user, client, time } = &policy.fields;
+    let PolicyFields { active, scope, action, realm, user, client, time } = &policy.fields;
     let actions = actions_of(policy.scope, action).into_iter().map(|entry| (entry.key, entry.value));
     view::Policy {
         name: policy.name.to_string(),
@@ -24,8 +24,8 @@ pub(crate) fn policy(policy: &Policy) -> view::Policy {
 }
 
 /// Returns the name and both values of each field that differs.
-pub(crate) fn differences(one: &Fields, other: &Fields) -> Vec<(&'static str, String, String)> {
-    let active = |fields: &Fields| if fields.active { "True" } else { "False" }.to_owned();
+pub(crate) fn differences(one: &PolicyFields, other: &PolicyFields) -> Vec<(&'static str, String, String)> {
+    let active = |fields: &PolicyFields| if fields.active { "True" } else { "False" }.to_owned();
     let texts = [
         ("scope", one.scope.to_string(), other.scope.to_string()),
         ("action", one.action.to_string(), other.action.to_string()),
@@ -40,20 +40,20 @@ pub(crate) fn differences(one: &Fields, other: &Fields) -> Vec<(&'static str, St
 
 fn action(definition: Option<&Definition>, name: &str, value: String) -> Action {
     let blank = match definition.map(|known| (known.values, known.kind)) {
-        Some((Values::OneOf(list), _)) => ValueInput::Choice(list),
-        Some((Values::Within(least, most), _)) => ValueInput::Number(Some((least, most))),
-        Some((_, Kind::Int)) => ValueInput::Number(None),
-        Some((_, Kind::Bool)) => ValueInput::Switch,
-        Some((_, Kind::Text | Kind::Set | Kind::IntOrDuration)) => ValueInput::Text,
+        Some((AllowedValues::OneOf(list), _)) => ValueInput::Choice(list),
+        Some((AllowedValues::Within(least, most), _)) => ValueInput::Number(Some((least, most))),
+        Some((_, ValueType::Int)) => ValueInput::Number(None),
+        Some((_, ValueType::Bool)) => ValueInput::Switch,
+        Some((_, ValueType::Text | ValueType::Set | ValueType::IntOrDuration)) => ValueInput::Text,
         None if matches!(value.as_str(), "true" | "false") => ValueInput::Switch,
         None => ValueInput::Text,
     };
     Action {
         name: name.to_owned(),
         value,
-        blank,
-        about: definition.map(Definition::description).unwrap_or_default(),
-        waits_for: definition.and_then(Definition::waits_for).map(catalogue::Feature::name),
+        input: blank,
+        description: definition.map(Definition::description).unwrap_or_default(),
+        required_feature: definition.and_then(Definition::missing_feature).map(catalogue::Feature::name),
     }
 }
 
@@ -64,13 +64,13 @@ pub(crate) fn actions(scope: Option<Scope>, text: &str) -> Vec<Action> {
 }
 
 /// Returns the scope's actions that the policy does not use yet.
-pub(crate) fn offers(scope: Option<Scope>, text: &str) -> Vec<Action> {
+pub(crate) fn available_actions(scope: Option<Scope>, text: &str) -> Vec<Action> {
     let Some(scope) = scope else { return Vec::new() };
     let taken = actions_of(Some(scope), text);
     let is_free = |name: &str| !taken.iter().any(|entry| entry.key == name);
     let example =
-        |definition: &Definition| if definition.kind == Kind::Bool { "true" } else { "" }.to_owned();
-    let all = (scope.knows_star() && is_free("*")).then(|| action(None, "*", "true".to_owned()));
+        |definition: &Definition| if definition.kind == ValueType::Bool { "true" } else { "" }.to_owned();
+    let all = (scope.allows_wildcard_action() && is_free("*")).then(|| action(None, "*", "true".to_owned()));
     let others = definitions(scope).filter(|definition| is_free(definition.name));
     all.into_iter().chain(others.map(|known| action(Some(known), known.name, example(known)))).collect()
 }

@@ -3,13 +3,13 @@
 use std::net::IpAddr;
 
 use tessera_api_http::params::Params;
-use tessera_core::decide::system::policy::Text;
-use tessera_core::decide::system::policy::{SetPolicy, TryPolicy};
-use tessera_core::policy::catalogue::{self, Values};
-use tessera_core::policy::exchange::export;
-use tessera_core::policy::form::{Entry, column, entries};
-use tessera_core::policy::value::Kind;
-use tessera_core::policy::{Fields, Policy, Scope};
+use tessera_core::decide::system::policy::PolicyField;
+use tessera_core::decide::system::policy::{PreviewPolicy, SetPolicy};
+use tessera_core::policy::catalogue::{self, AllowedValues};
+use tessera_core::policy::form::{Entry, entries, to_action_string};
+use tessera_core::policy::import_export::export;
+use tessera_core::policy::value::ValueType;
+use tessera_core::policy::{Policy, PolicyFields, Scope};
 
 use super::editor::{FieldError, OTHER};
 
@@ -17,18 +17,18 @@ use super::editor::{FieldError, OTHER};
 pub(crate) struct Draft {
     pub(crate) policy: SetPolicy,
     /// The stored policy as it was when the form was opened.
-    pub(crate) seen: String,
+    pub(crate) original: String,
     pub(crate) is_new: bool,
     /// Whether the last action was just added.
     pub(crate) is_added: bool,
-    pub(crate) find: String,
+    pub(crate) action_query: String,
     /// The user and client address for the dry run.
     pub(crate) user: String,
     pub(crate) client: String,
-    pub(crate) faults: Vec<FieldError>,
+    pub(crate) errors: Vec<FieldError>,
 }
 
-fn set(name: &str, fields: &Fields) -> SetPolicy {
+fn to_request(name: &str, fields: &PolicyFields) -> SetPolicy {
     let some = |text: &str| Some(text.to_owned());
     SetPolicy {
         name: some(name),
@@ -45,17 +45,21 @@ fn set(name: &str, fields: &Fields) -> SetPolicy {
 
 impl Draft {
     pub(crate) fn stored(policy: &Policy) -> Self {
-        Self { policy: set(policy.name.as_str(), &policy.fields), seen: export([policy]), ..Self::default() }
+        Self {
+            policy: to_request(policy.name.as_str(), &policy.fields),
+            original: export([policy]),
+            ..Self::default()
+        }
     }
 
-    pub(crate) fn copy(fields: &Fields, name: &str) -> Self {
-        Self { policy: set(name, fields), is_new: true, ..Self::default() }
+    pub(crate) fn copy(fields: &PolicyFields, name: &str) -> Self {
+        Self { policy: to_request(name, fields), is_new: true, ..Self::default() }
     }
 
     /// Creates a draft with the given action. It applies to all users if that is the scope's default.
-    pub(crate) fn begin(scope: &str, action: &str, name: &str) -> Self {
-        let everybody = Scope::find(scope).is_some_and(Scope::completes_empty_fields);
-        let fields = Fields {
+    pub(crate) fn from_template(scope: &str, action: &str, name: &str) -> Self {
+        let everybody = Scope::find(scope).is_some_and(Scope::empty_means_wildcard);
+        let fields = PolicyFields {
             active: true,
             scope: scope.into(),
             action: action.into(),
@@ -68,30 +72,30 @@ impl Draft {
     }
 
     /// Reads a submitted form. `name` is set when an existing policy is being edited.
-    pub(crate) fn sent(params: &Params, name: Option<&str>) -> Self {
-        let sent = Sent(params);
+    pub(crate) fn from_form(params: &Params, name: Option<&str>) -> Self {
+        let sent = FormFields(params);
         let text = |name: &str| params.text(name).unwrap_or_default().to_owned();
-        let mut faults = Vec::new();
+        let mut errors = Vec::new();
         let scope = sent.text("scope", |shown| shown);
         let known = Scope::find(&scope);
-        let everybody = known.is_some_and(Scope::completes_empty_fields);
+        let everybody = known.is_some_and(Scope::empty_means_wildcard);
         let or_star = |typed: Option<&str>, shown: String, completes: bool| match typed.map(str::trim) {
             None => shown,
             Some("") if completes => "*".to_owned(),
             Some(typed) => typed.to_owned(),
         };
-        let action = sent.text("action", |shown| match column(known, &shown, &sent.actions()) {
+        let action = sent.text("action", |shown| match to_action_string(known, &shown, &sent.actions()) {
             Ok(column) => column,
             Err(problem) => {
-                let place = Some(Text::Action(problem.0.as_str().into()));
-                faults.push(FieldError { place, reason: problem.to_string() });
+                let place = Some(PolicyField::Action(problem.0.as_str().into()));
+                errors.push(FieldError { field: place, reason: problem.to_string() });
                 shown
             }
         });
         let client = text("try_client");
         if !client.trim().is_empty() && client.trim().parse::<IpAddr>().is_err() {
             let reason = format!("'{}' is not a valid IP address", client.trim());
-            faults.push(FieldError { place: None, reason });
+            errors.push(FieldError { field: None, reason });
         }
         let policy = SetPolicy {
             name: Some(name.map_or_else(|| text("name").trim().to_owned(), str::to_owned)),
@@ -110,13 +114,13 @@ impl Draft {
         let seen = text("seen");
         Self {
             policy,
-            seen,
+            original: seen,
             is_new: name.is_none(),
             is_added,
-            find: text("find"),
+            action_query: text("find"),
             user: text("try_user"),
             client,
-            faults,
+            errors,
         }
     }
 
@@ -124,8 +128,8 @@ impl Draft {
         self.policy.name.clone().unwrap_or_default()
     }
 
-    pub(crate) fn trial(&self) -> TryPolicy {
-        TryPolicy {
+    pub(crate) fn dry_run(&self) -> PreviewPolicy {
+        PreviewPolicy {
             policy: self.policy.clone(),
             is_new: self.is_new,
             user: self.user.clone(),
@@ -134,17 +138,17 @@ impl Draft {
     }
 }
 
-struct Sent<'a>(&'a Params);
+struct FormFields<'a>(&'a Params);
 
 /// Converts the CRLF line endings that browsers submit.
-fn lines(text: &str) -> String {
+fn normalize_newlines(text: &str) -> String {
     text.replace("\r\n", "\n")
 }
 
-impl Sent<'_> {
+impl FormFields<'_> {
     /// Returns the raw field if it was edited, and otherwise applies `sentence` to its original value.
     fn text(&self, name: &str, sentence: impl FnOnce(String) -> String) -> String {
-        let read = |prefix: &str| self.0.text(&format!("{prefix}.{name}")).map(lines);
+        let read = |prefix: &str| self.0.text(&format!("{prefix}.{name}")).map(normalize_newlines);
         let shown = read("s").unwrap_or_default();
         match read("t") {
             Some(typed) if typed != shown => typed,
@@ -164,28 +168,33 @@ impl Sent<'_> {
         let dropped = self.0.text("drop").and_then(|place| place.parse().ok());
         let fields = self.0.iter().filter_map(|(name, value)| {
             let (place, key) = name.strip_prefix("do.")?.split_once('.')?;
-            Some((place.parse::<usize>().ok()?, Entry { key: key.to_owned(), value: lines(value) }))
+            Some((
+                place.parse::<usize>().ok()?,
+                Entry { key: key.to_owned(), value: normalize_newlines(value) },
+            ))
         });
         let mut fields: Vec<_> = fields.filter(|(place, _)| Some(*place) != dropped).collect();
         fields.sort_by_key(|(place, _)| *place);
         let scope = self.0.text("s.scope").and_then(Scope::find);
         let added =
-            self.0.text("add").map(|key| Entry { key: key.to_owned(), value: first_value(scope, key) });
+            self.0.text("add").map(|key| Entry { key: key.to_owned(), value: initial_value(scope, key) });
         fields.into_iter().map(|(_, entry)| entry).chain(added).collect()
     }
 }
 
-fn first_value(scope: Option<Scope>, key: &str) -> String {
+fn initial_value(scope: Option<Scope>, key: &str) -> String {
     let Some(definition) = scope.and_then(|scope| catalogue::find(scope, key)) else {
         return "true".to_owned();
     };
     match (definition.values, definition.kind) {
-        (Values::OneOf(list), _) => list.first().copied().unwrap_or_default().to_owned(),
-        (Values::Within(least, _), _) => least.max(1).to_string(),
-        (Values::Parts(_), _) | (Values::Any, Kind::Text | Kind::Set) => String::new(),
-        (Values::Any, Kind::Bool) => "true".to_owned(),
-        (Values::Any, Kind::Int) => "1".to_owned(),
-        (Values::Any, Kind::IntOrDuration) => "1d".to_owned(),
+        (AllowedValues::OneOf(list), _) => list.first().copied().unwrap_or_default().to_owned(),
+        (AllowedValues::Within(least, _), _) => least.max(1).to_string(),
+        (AllowedValues::ListOf(_), _) | (AllowedValues::Any, ValueType::Text | ValueType::Set) => {
+            String::new()
+        }
+        (AllowedValues::Any, ValueType::Bool) => "true".to_owned(),
+        (AllowedValues::Any, ValueType::Int) => "1".to_owned(),
+        (AllowedValues::Any, ValueType::IntOrDuration) => "1d".to_owned(),
     }
 }
 
@@ -202,7 +211,7 @@ mod tests {
     use super::*;
 
     /// Submits the form for `otppin=1, smstext='a, b'` in realm `office`, with `changes` applied.
-    fn sent(changes: &[(&str, &str)]) -> Draft {
+    fn submit(changes: &[(&str, &str)]) -> Draft {
         let mut fields = vec![
             ("who", ""),
             ("where", "office"),
@@ -229,33 +238,33 @@ mod tests {
         fields.extend(changes);
         let mut form = form_urlencoded::Serializer::new(String::new());
         form.extend_pairs(fields);
-        Draft::sent(&decode(None, BodyKind::Form, form.finish().as_bytes()).unwrap(), Some("p"))
+        Draft::from_form(&decode(None, BodyKind::Form, form.finish().as_bytes()).unwrap(), Some("p"))
     }
 
     #[test]
-    fn what_nobody_touched_stays_as_it_is() {
-        let policy = sent(&[]).policy;
+    fn preserves_unedited_fields() {
+        let policy = submit(&[]).policy;
         assert_eq!(policy.action.as_deref(), Some("otppin=1, smstext='a, b'"));
         assert_eq!((policy.user.as_deref(), policy.realm.as_deref()), (Some("*"), Some("office")));
         assert_eq!((policy.client.as_deref(), policy.active.as_deref()), (Some("*"), Some("True")));
     }
 
     #[test]
-    fn sentences_and_texts_change_the_policy_and_texts_win() {
-        let action = |changes: &[(&str, &str)]| sent(changes).policy.action.unwrap();
+    fn raw_text_overrides_sentence_editor() {
+        let action = |changes: &[(&str, &str)]| submit(changes).policy.action.unwrap();
         assert_eq!(action(&[("do.0.otppin", "2")]), "otppin=2, smstext='a, b'");
         assert_eq!(action(&[("drop", "0")]), "smstext='a, b'");
         assert_eq!(action(&[("add", "autosms")]), "otppin=1, smstext='a, b', autosms");
         assert_eq!(action(&[("do.0.otppin", "2"), ("t.action", "passthru")]), "passthru");
         let policy =
-            sent(&[("who", "eve"), ("where", OTHER), ("wheres", "a, b"), ("from", "10.0.0.0/8")]).policy;
+            submit(&[("who", "eve"), ("where", OTHER), ("wheres", "a, b"), ("from", "10.0.0.0/8")]).policy;
         assert_eq!((policy.user.as_deref(), policy.realm.as_deref()), (Some("eve"), Some("a, b")));
         assert_eq!(policy.client.as_deref(), Some("10.0.0.0/8"));
-        let both = sent(&[("do.1.smstext", "it's \"x\"")]);
+        let both = submit(&[("do.1.smstext", "it's \"x\"")]);
         assert_eq!(
-            both.faults.first().map(|fault| &fault.place),
-            Some(&Some(Text::Action("smstext".into())))
+            both.errors.first().map(|error| &error.field),
+            Some(&Some(PolicyField::Action("smstext".into())))
         );
-        assert_eq!(sent(&[("try_client", "vpn")]).faults.len(), 1);
+        assert_eq!(submit(&[("try_client", "vpn")]).errors.len(), 1);
     }
 }

@@ -3,14 +3,16 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::directory::user::Identified;
-use tessera_core::decide::system::policy::{Effect, Explained, Reach, Text, Trial, Writers};
-use tessera_core::policy::Fields;
+use tessera_core::decide::directory::user::UserResolution;
+use tessera_core::decide::system::policy::{
+    ActionEffect, PolicyExplanation, PolicyField, PolicyImpact, PolicyPreview, PolicyWriters,
+};
+use tessera_core::policy::PolicyFields;
 use tessera_core::policy::form::value;
 use tessera_core::policy::query::{Applicability, Column};
 
 use super::action_labels::{action_sentence, granted};
-use super::conditions::is_open;
+use super::conditions::is_wildcard;
 use super::editor::FieldError;
 use super::view::Policy;
 use crate::components::status::StatusStyle;
@@ -20,49 +22,49 @@ use crate::components::{Icon, Tone};
 pub(crate) struct DryRun<'a> {
     pub(crate) user: &'a str,
     pub(crate) client: &'a str,
-    pub(crate) result: &'a Trial,
+    pub(crate) result: &'a PolicyPreview,
 }
 
 impl DryRun<'_> {
-    pub(crate) fn show(&self, language: Language, policy: &Policy, faults: &[FieldError]) -> Markup {
+    pub(crate) fn render(&self, language: Language, policy: &Policy, errors: &[FieldError]) -> Markup {
         let is_empty = policy.actions.is_empty();
         html! {
-            @if !faults.is_empty() {
-                @if !is_empty || faults.iter().any(|fault| fault.place != Some(Text::Actions)) {
-                    ul.faults { @for fault in faults { li.problem { (place(language, fault.place.as_ref())) (fault.reason) } } }
+            @if !errors.is_empty() {
+                @if !is_empty || errors.iter().any(|error| error.field != Some(PolicyField::Actions)) {
+                    ul.faults { @for error in errors { li.problem { (error_prefix(language, error.field.as_ref())) (error.reason) } } }
                 }
             } @else if self.user.trim().is_empty() {
                 p.soft { (language.say("Enter a user to see the effective policies.",
                     "Geben Sie einen Benutzer ein, um die wirksamen Richtlinien zu sehen.")) }
             } @else {
-                (self.person(language))
+                (self.user_note(language))
                 @for (place, effect) in self.result.effects.iter().enumerate() { (self.effect(language, policy, place, effect)) }
             }
             @if let Some(writers) = &self.result.writers { (writers_note(language, writers)) }
-            @if let Some(reach) = self.result.reach { (reach_note(language, reach, policy)) }
+            @if let Some(reach) = self.result.impact { (impact_note(language, reach, policy)) }
         }
     }
 
-    fn person(&self, language: Language) -> Markup {
+    fn user_note(&self, language: Language) -> Markup {
         let user = self.user;
         let text = match self.result.user {
-            Identified::Unknown(_) => say!(
+            UserResolution::Unknown(_) => say!(
                 language,
                 "{user} was not found in any resolver. The result is based on the name alone.",
                 "{user} wurde in keinem Resolver gefunden. Das Ergebnis beruht nur auf dem Namen."
             ),
-            Identified::Ambiguous(_) => say!(
+            UserResolution::Ambiguous(_) => say!(
                 language,
                 "Several users have the username {user}.",
                 "Mehrere Benutzer haben den Benutzernamen {user}."
             ),
-            Identified::Known(_) | Identified::NoUser => return html! {},
+            UserResolution::Known(_) | UserResolution::NoUser => return html! {},
         };
         html! { p.soft { (text) } }
     }
 
-    fn effect(&self, language: Language, policy: &Policy, place: usize, effect: &Effect) -> Markup {
-        let Effect { action, before, after, explained } = effect;
+    fn effect(&self, language: Language, policy: &Policy, place: usize, effect: &ActionEffect) -> Markup {
+        let ActionEffect { action, before, after, explanations: explained } = effect;
         let text = |written| value(self.result.policy.scope, action, written);
         let (before, after) = (&before.as_ref().map(text), &after.as_ref().map(text));
         let user = self.user.trim();
@@ -97,93 +99,99 @@ impl DryRun<'_> {
         }
     }
 
-    fn reason(&self, language: Language, found: &Explained, draft: &Policy) -> Markup {
-        let (policy, verdict) = (&found.policy, &found.verdict);
+    fn reason(&self, language: Language, found: &PolicyExplanation, draft: &Policy) -> Markup {
+        let (policy, verdict) = (&found.policy, &found.applicability);
         let (look, state) = match verdict {
-            Applicability::Counts => (StatusStyle::Well, language.say("Applies", "Gilt")),
-            Applicability::Broken(_) => (StatusStyle::Stop, language.say("Invalid", "Ungültig")),
-            Applicability::Hidden(_)
-            | Applicability::Differs(_)
-            | Applicability::Never(_)
+            Applicability::Applies => (StatusStyle::Healthy, language.say("Applies", "Gilt")),
+            Applicability::Broken(_) => (StatusStyle::Error, language.say("Invalid", "Ungültig")),
+            Applicability::Overridden(_)
+            | Applicability::Mismatch(_)
+            | Applicability::NeverMatches(_)
             | Applicability::Inactive => (StatusStyle::Off, language.say("Skipped", "Gilt nicht")),
         };
-        let mut reason = self.why(language, &policy.fields, verdict);
+        let mut reason = self.explain(language, &policy.fields, verdict);
         if policy.name.as_str() == draft.name {
             let this = language.say("this policy", "diese Richtlinie");
             reason = if reason.is_empty() { this.to_owned() } else { format!("{this}: {reason}") };
         }
         html! {
-            li { (look.state(&state)) span.code { (policy.name) } span.soft { (reason) } }
+            li { (look.badge(&state)) span.code { (policy.name) } span.soft { (reason) } }
         }
     }
 
-    fn why(&self, language: Language, fields: &Fields, verdict: &Applicability) -> String {
-        let Fields { user, realm, client, time, .. } = fields;
+    fn explain(&self, language: Language, fields: &PolicyFields, verdict: &Applicability) -> String {
+        let PolicyFields { user, realm, client, time, .. } = fields;
         let (who, from) = (self.user, self.client);
         match verdict {
-            Applicability::Counts => String::new(),
+            Applicability::Applies => String::new(),
             Applicability::Inactive => language.say("it is disabled", "sie ist deaktiviert").to_owned(),
-            Applicability::Broken(problem) | Applicability::Never(problem) => problem.clone(),
-            Applicability::Differs(Column::Action) => {
+            Applicability::Broken(problem) | Applicability::NeverMatches(problem) => problem.clone(),
+            Applicability::Mismatch(Column::Action) => {
                 language.say("it disables this action", "sie deaktiviert diese Aktion").to_owned()
             }
-            Applicability::Differs(Column::User) => {
+            Applicability::Mismatch(Column::User) => {
                 say!(language, "{who} does not match: {user}", "{who} gehört nicht zu: {user}")
             }
-            Applicability::Differs(Column::Realm) => {
+            Applicability::Mismatch(Column::Realm) => {
                 say!(language, "it is for the realm {realm}", "sie ist für den Realm {realm}")
             }
-            Applicability::Differs(Column::Client) => {
+            Applicability::Mismatch(Column::Client) => {
                 say!(language, "{from} is not in {client}", "{from} ist nicht in {client}")
             }
-            Applicability::Differs(Column::Time) => {
+            Applicability::Mismatch(Column::Time) => {
                 say!(language, "outside the time window: {time}", "außerhalb des Zeitfensters: {time}")
             }
-            Applicability::Hidden(column) => closer(language, *column).to_owned(),
+            Applicability::Overridden(column) => precedence_reason(language, *column).to_owned(),
         }
     }
 }
 
-const fn closer(language: Language, column: Column) -> &'static str {
+const fn precedence_reason(language: Language, column: Column) -> &'static str {
     match column {
-        Column::User => language
-            .say("a policy that names the user takes precedence", "eine andere nennt den Benutzer und geht vor"),
-        Column::Realm => language
-            .say("a policy that names the realm takes precedence", "eine andere nennt den Realm und geht vor"),
+        Column::User => language.say(
+            "a policy that names the user takes precedence",
+            "eine andere nennt den Benutzer und geht vor",
+        ),
+        Column::Realm => language.say(
+            "a policy that names the realm takes precedence",
+            "eine andere nennt den Realm und geht vor",
+        ),
         Column::Client => language.say(
             "a policy that names the client takes precedence",
             "eine andere nennt die Adresse und geht vor",
         ),
-        Column::Action | Column::Time => language.say("another policy takes precedence", "eine andere geht vor"),
+        Column::Action | Column::Time => {
+            language.say("another policy takes precedence", "eine andere geht vor")
+        }
     }
 }
 
 /// Returns the field label that prefixes an error. Action errors already name the action.
-fn place(language: Language, place: Option<&Text>) -> &'static str {
+fn error_prefix(language: Language, place: Option<&PolicyField>) -> &'static str {
     match place {
-        Some(Text::Name) => language.say("Name: ", "Name: "),
-        Some(Text::Active) => "active: ",
-        Some(Text::Scope) => "scope: ",
-        Some(Text::Actions) => "action: ",
-        Some(Text::Action(_)) => "",
-        Some(Text::Realm) => language.say("Realm: ", "Realm: "),
-        Some(Text::User) => language.say("Users: ", "Benutzer: "),
-        Some(Text::Client) => language.say("Addresses: ", "Adressen: "),
-        Some(Text::Time) => language.say("Time: ", "Zeit: "),
+        Some(PolicyField::Name) => language.say("Name: ", "Name: "),
+        Some(PolicyField::Active) => "active: ",
+        Some(PolicyField::Scope) => "scope: ",
+        Some(PolicyField::Actions) => "action: ",
+        Some(PolicyField::Action(_)) => "",
+        Some(PolicyField::Realm) => language.say("Realm: ", "Realm: "),
+        Some(PolicyField::User) => language.say("Users: ", "Benutzer: "),
+        Some(PolicyField::Client) => language.say("Addresses: ", "Adressen: "),
+        Some(PolicyField::Time) => language.say("Time: ", "Zeit: "),
         None => language.say("Client IP: ", "Client-IP: "),
     }
 }
 
-fn reach_note(language: Language, reach: Reach, policy: &Policy) -> Markup {
+fn impact_note(language: Language, reach: PolicyImpact, policy: &Policy) -> Markup {
     let people = match reach.owners {
         1 => language.say("1 user", "1 Benutzer").to_owned(),
         many => say!(language, "{0} users", "{0} Benutzer", language.number(many as u64)),
     };
-    let there = match is_open(&policy.realm) {
+    let there = match is_wildcard(&policy.realm) {
         true => String::new(),
         false => say!(language, " in {0}", " aus {0}", policy.realm),
     };
-    let title = match (reach.is_for_all, reach.concerns_others) {
+    let title = match (reach.applies_to_all, reach.affects_tokenless_users) {
         (true, false) => {
             say!(language, "Affects {people} with tokens{there}", "Betrifft {people} mit Token{there}")
         }
@@ -196,12 +204,11 @@ fn reach_note(language: Language, reach: Reach, policy: &Policy) -> Markup {
             "Betrifft höchstens {people} mit Token{there}"
         ),
     };
-    let (english, german) = match (reach.is_for_all, reach.concerns_others) {
+    let (english, german) = match (reach.applies_to_all, reach.affects_tokenless_users) {
         (true, false) => ("", ""),
-        (true, true) => (
-            "Users without a token are not counted.",
-            "Benutzer ohne Token sind nicht mitgezählt.",
-        ),
+        (true, true) => {
+            ("Users without a token are not counted.", "Benutzer ohne Token sind nicht mitgezählt.")
+        }
         (false, true) => (
             "The exact number depends on the resolvers. Users without a token are not counted.",
             "Die genaue Zahl hängt von den Resolvern ab. Benutzer ohne Token sind nicht mitgezählt.",
@@ -212,31 +219,39 @@ fn reach_note(language: Language, reach: Reach, policy: &Policy) -> Markup {
     };
     let text = language.say(english, german);
     html! {
-        div.note.(Tone::Plain.class()) { (Icon::People) h3 { (title) } @if !text.is_empty() { p { (text) } } }
+        div.note.(Tone::Info.class()) { (Icon::People) h3 { (title) } @if !text.is_empty() { p { (text) } } }
     }
 }
 
 /// Lists the administrators who could still edit policies, and warns about a lockout.
-pub(crate) fn writers_note(language: Language, writers: &Writers) -> Markup {
+pub(crate) fn writers_note(language: Language, writers: &PolicyWriters) -> Markup {
     let names = writers.names().join(", ");
-    let (tone, title) = if writers.is_nobody() {
+    let (tone, title) = if writers.is_empty() {
         (
-            Tone::Stop,
-            language.say("No administrator would be able to change policies", "Niemand könnte mehr Richtlinien ändern"),
+            Tone::Error,
+            language.say(
+                "No administrator would be able to change policies",
+                "Niemand könnte mehr Richtlinien ändern",
+            ),
         )
     } else if !writers.caller {
         (
             Tone::Warn,
-            language
-                .say("You would no longer be able to change policies", "Sie könnten keine Richtlinien mehr ändern"),
+            language.say(
+                "You would no longer be able to change policies",
+                "Sie könnten keine Richtlinien mehr ändern",
+            ),
         )
     } else {
         (
-            Tone::Plain,
-            language.say("You would still be able to change policies", "Sie könnten weiterhin Richtlinien ändern"),
+            Tone::Info,
+            language.say(
+                "You would still be able to change policies",
+                "Sie könnten weiterhin Richtlinien ändern",
+            ),
         )
     };
-    let text = match (writers.is_nobody(), writers.everybody) {
+    let text = match (writers.is_empty(), writers.unrestricted) {
         (true, _) => language
             .say(
                 "This cannot be saved. Specify an existing administrator.",
@@ -246,7 +261,11 @@ pub(crate) fn writers_note(language: Language, writers: &Writers) -> Markup {
         (false, true) => language
             .say("So would all other administrators.", "Und jeder andere Administrator auch.")
             .to_owned(),
-        (false, false) => say!(language, "Administrators with write access: {names}.", "Administratoren mit Schreibzugriff: {names}."),
+        (false, false) => say!(
+            language,
+            "Administrators with write access: {names}.",
+            "Administratoren mit Schreibzugriff: {names}."
+        ),
     };
     html! { div.note.(tone.class()) { (tone.icon()) h3 { (title) } p { (text) } } }
 }

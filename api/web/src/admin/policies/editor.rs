@@ -3,13 +3,13 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::system::policy::Text;
+use tessera_core::decide::system::policy::PolicyField;
 
 use super::action_labels::{Sentence, action_sentence};
-use super::conditions::{self, is_open, lead, times};
+use super::conditions::{self, condition_labels, is_wildcard, times};
 use super::dry_run::DryRun;
-use super::view::{self, Policy, address};
-use crate::components::form::{choice, encoded, text};
+use super::view::{self, Policy, url};
+use crate::components::form::{dropdown, text, url_encode};
 use crate::components::status::StatusStyle;
 use crate::components::{Icon, button, field, hidden};
 
@@ -31,43 +31,43 @@ pub(crate) enum ValueInput {
 pub(crate) struct Action {
     pub(crate) name: String,
     pub(crate) value: String,
-    pub(crate) blank: ValueInput,
-    pub(crate) about: String,
+    pub(crate) input: ValueInput,
+    pub(crate) description: String,
     /// A missing feature that this action depends on.
-    pub(crate) waits_for: Option<&'static str>,
+    pub(crate) required_feature: Option<&'static str>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct FieldError {
     /// The field of the policy; `None` for the client address of the dry run.
-    pub(crate) place: Option<Text>,
+    pub(crate) field: Option<PolicyField>,
     pub(crate) reason: String,
 }
 
 /// A concurrent change by another administrator.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Version {
-    pub(crate) is_gone: bool,
+pub(crate) struct EditConflict {
+    pub(crate) is_deleted: bool,
     /// Name, stored value and form value of each field that differs.
-    pub(crate) texts: Vec<(&'static str, String, String)>,
+    pub(crate) differences: Vec<(&'static str, String, String)>,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Editor<'a> {
     pub(crate) policy: &'a Policy,
-    pub(crate) column: &'a str,
+    pub(crate) raw_actions: &'a str,
     pub(crate) is_new: bool,
     /// The stored policy as it was when the form was opened.
-    pub(crate) seen: &'a str,
+    pub(crate) original: &'a str,
     pub(crate) actions: &'a [Action],
-    pub(crate) offers: &'a [Action],
-    pub(crate) find: &'a str,
+    pub(crate) available_actions: &'a [Action],
+    pub(crate) action_query: &'a str,
     pub(crate) realms: &'a [String],
     pub(crate) scopes: &'a [&'static str],
-    pub(crate) faults: &'a [FieldError],
+    pub(crate) errors: &'a [FieldError],
     pub(crate) problem: Option<&'a str>,
-    pub(crate) overtaken: Option<&'a Version>,
-    pub(crate) trial: &'a DryRun<'a>,
+    pub(crate) conflict: Option<&'a EditConflict>,
+    pub(crate) dry_run: &'a DryRun<'a>,
     /// Index of the action that was just added.
     pub(crate) added: Option<usize>,
     pub(crate) csrf: &'a str,
@@ -75,44 +75,44 @@ pub(crate) struct Editor<'a> {
 
 pub(crate) fn state(language: Language, active: bool) -> Markup {
     let (look, text) = match active {
-        true => (StatusStyle::Well, language.say("Enabled", "Aktiviert")),
+        true => (StatusStyle::Healthy, language.say("Enabled", "Aktiviert")),
         false => (StatusStyle::Off, language.say("Disabled", "Deaktiviert")),
     };
-    look.state(&text)
+    look.badge(&text)
 }
 
 impl Editor<'_> {
-    fn address(&self) -> String {
-        if self.is_new { view::NEW.to_owned() } else { address(&self.policy.name) }
+    fn url(&self) -> String {
+        if self.is_new { view::NEW.to_owned() } else { url(&self.policy.name) }
     }
 
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         html! {
-            form.rule #rule method="post" action=(self.address()) data-draft="answer texts" {
+            form.rule #rule method="post" action=(self.url()) data-draft="answer texts" {
                 // Pressing Enter in a field activates the form's first button.
                 button.hidden name="action" value="look" data-draft="answer texts" tabindex="-1" aria-hidden="true" {}
                 (hidden("csrf_token", self.csrf))
-                (hidden("seen", self.seen))
-                (self.head(language))
+                (hidden("seen", self.original))
+                (self.header(language))
                 @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
-                @if let Some(version) = self.overtaken { (self.versions(language, version)) }
+                @if let Some(version) = self.conflict { (self.versions(language, version)) }
                 div {
-                    (self.lead(language))
+                    (self.condition_inputs(language))
                     ul.sentences { @for (place, action) in self.actions.iter().enumerate() {
                         (self.sentence(language, place, action)) } }
-                    (self.offers(language))
+                    (self.available_actions(language))
                 }
-                (self.try_out(language))
-                details.raw #as-text open[self.must_see_texts()] {
+                (self.dry_run_panel(language))
+                details.raw #as-text open[self.has_raw_field_errors()] {
                     summary { (language.say("Edit as text", "Als Text bearbeiten")) }
-                    div #texts { (self.texts(language)) }
+                    div #texts { (self.raw_fields(language)) }
                 }
                 (self.buttons(language))
             }
         }
     }
 
-    fn head(&self, language: Language) -> Markup {
+    fn header(&self, language: Language) -> Markup {
         let Policy { name, active, .. } = self.policy;
         html! {
             header.head {
@@ -126,43 +126,44 @@ impl Editor<'_> {
                     (state(language, *active))
                 }
             }
-            (self.fault(&Text::Name, ""))
+            (self.field_errors(&PolicyField::Name, ""))
         }
     }
 
-    fn fault(&self, place: &Text, label: &str) -> Markup {
+    fn field_errors(&self, place: &PolicyField, label: &str) -> Markup {
         html! {
-            @for fault in self.faults.iter().filter(|fault| fault.place.as_ref() == Some(place)) {
-                p.problem { @if !label.is_empty() { (label) ": " } (fault.reason) }
+            @for error in self.errors.iter().filter(|error| error.field.as_ref() == Some(place)) {
+                p.problem { @if !label.is_empty() { (label) ": " } (error.reason) }
             }
         }
     }
 
     /// Returns true if an error can only be shown next to a raw field.
-    fn must_see_texts(&self) -> bool {
-        let is_text =
-            |fault: &FieldError| matches!(fault.place, Some(Text::Scope | Text::Active | Text::Actions));
-        self.faults.iter().any(is_text) && !(self.is_new && self.actions.is_empty())
+    fn has_raw_field_errors(&self) -> bool {
+        let is_text = |error: &FieldError| {
+            matches!(error.field, Some(PolicyField::Scope | PolicyField::Active | PolicyField::Actions))
+        };
+        self.errors.iter().any(is_text) && !(self.is_new && self.actions.is_empty())
     }
 
-    fn lead(&self, language: Language) -> Markup {
+    fn condition_inputs(&self, language: Language) -> Markup {
         let Policy { scope, user, client, .. } = self.policy;
-        let lead = lead(language, scope);
-        let user = if conditions::knows_everybody(scope) && user == "*" { "" } else { user.as_str() };
-        let client = if is_open(client) { "" } else { client.as_str() };
+        let lead = condition_labels(language, scope);
+        let user = if conditions::defaults_to_all_users(scope) && user == "*" { "" } else { user.as_str() };
+        let client = if is_wildcard(client) { "" } else { client.as_str() };
         let [users, addresses] = [language.say("Users", "Benutzer"), language.say("Addresses", "Adressen")];
         html! {
             p.sentence {
                 (lead.user)
-                (typed("who", user, lead.nobody_named, users))
+                (inline_input("who", user, lead.user_placeholder, users))
                 @if let Some(before) = lead.realm { (before) (self.realm(language)) }
-                @if let Some(before) = lead.client { (before) (typed("from", client, lead.anywhere, addresses)) }
+                @if let Some(before) = lead.client { (before) (inline_input("from", client, lead.client_placeholder, addresses)) }
                 (lead.time) (self.time(language)) (lead.end)
             }
-            (self.fault(&Text::User, users))
-            (self.fault(&Text::Realm, "Realm"))
-            (self.fault(&Text::Client, addresses))
-            (self.fault(&Text::Time, language.say("Time", "Zeit")))
+            (self.field_errors(&PolicyField::User, users))
+            (self.field_errors(&PolicyField::Realm, "Realm"))
+            (self.field_errors(&PolicyField::Client, addresses))
+            (self.field_errors(&PolicyField::Time, language.say("Time", "Zeit")))
         }
     }
 
@@ -178,7 +179,7 @@ impl Editor<'_> {
 
     fn time(&self, language: Language) -> Markup {
         let time = self.policy.time.as_str();
-        let time = if is_open(time) { "* * * * * *;" } else { time };
+        let time = if is_wildcard(time) { "* * * * * *;" } else { time };
         let options: Vec<(String, String)> =
             times(language).into_iter().map(|(stored, name)| (stored.to_owned(), name.to_owned())).collect();
         let other = language.say("at these times:", "zu diesen Zeiten:");
@@ -188,10 +189,10 @@ impl Editor<'_> {
     }
 
     fn sentence(&self, language: Language, place: usize, action: &Action) -> Markup {
-        let Action { name, value, about, .. } = action;
+        let Action { name, value, description: about, .. } = action;
         let id = format!("do.{place}.{name}");
         let sentence = Sentence::of(language, &self.policy.scope, name, value);
-        let is_told = sentence.as_ref().is_some_and(|sentence| !sentence.values.is_empty());
+        let has_labels = sentence.as_ref().is_some_and(|sentence| !sentence.values.is_empty());
         let Sentence { before, after, values } = sentence.unwrap_or_else(|| Sentence {
             before: format!("{name} "),
             after: String::new(),
@@ -200,50 +201,50 @@ impl Editor<'_> {
         html! {
             li {
                 p.sentence {
-                    (before) (blank(language, &id, action, &values, self.added == Some(place))) (after) "."
+                    (before) (value_input(language, &id, action, &values, self.added == Some(place))) (after) "."
                     button.button.round name="drop" value=(place) data-draft="rule"
                         aria-label=(say!(language, "Remove {name}", "{name} entfernen")) { (Icon::Cross) }
                 }
-                (self.fault(&Text::Action(name.as_str().into()), ""))
+                (self.field_errors(&PolicyField::Action(name.as_str().into()), ""))
                 p.soft.small {
                     span.code { (name) }
-                    @if !is_told { " · " span lang="en" { (about) } }
-                    (waiting(language, action))
+                    @if !has_labels { " · " span lang="en" { (about) } }
+                    (required_feature_note(language, action))
                 }
             }
         }
     }
 
-    fn is_looked_for(&self, language: Language, action: &Action) -> bool {
-        let Action { name, value, about, .. } = action;
+    fn matches_query(&self, language: Language, action: &Action) -> bool {
+        let Action { name, value, description: about, .. } = action;
         let text = format!("{name} {about} {}", action_sentence(language, &self.policy.scope, name, value))
             .to_lowercase();
-        self.find.to_lowercase().split_whitespace().all(|word| text.contains(word))
+        self.action_query.to_lowercase().split_whitespace().all(|word| text.contains(word))
     }
 
     /// Renders the scope's remaining actions, starting with those that have a sentence template.
-    fn offers(&self, language: Language) -> Markup {
+    fn available_actions(&self, language: Language) -> Markup {
         let has_words =
             |offer: &&Action| Sentence::of(language, &self.policy.scope, &offer.name, &offer.value).is_some();
-        let fitting = self.offers.iter().filter(|offer| self.is_looked_for(language, offer));
-        let (mut offers, others): (Vec<&Action>, Vec<&Action>) = fitting.partition(has_words);
+        let matching = self.available_actions.iter().filter(|offer| self.matches_query(language, offer));
+        let (mut offers, others): (Vec<&Action>, Vec<&Action>) = matching.partition(has_words);
         offers.extend(others);
         html! {
-            details.offers #more open[self.actions.is_empty() || !self.find.is_empty()] {
+            details.offers #more open[self.actions.is_empty() || !self.action_query.is_empty()] {
                 summary { (Icon::Plus) (language.say("Add another rule", "Weitere Regel hinzufügen")) }
-                input.input type="search" name="find" value=(self.find) data-draft="offers" autocomplete="off"
+                input.input type="search" name="find" value=(self.action_query) data-draft="offers" autocomplete="off"
                     aria-label=(language.say("Search rules", "Regeln suchen"))
                         placeholder=(language.say("Search by name or description", "Nach Name oder Beschreibung suchen"));
                 ul #offers {
-                    @for offer in &offers { (self.offer(language, offer)) }
+                    @for offer in &offers { (self.action_option(language, offer)) }
                     @if offers.is_empty() { li.soft { (language.say("No matching rules.", "Keine Treffer.")) } }
                 }
             }
         }
     }
 
-    fn offer(&self, language: Language, action: &Action) -> Markup {
-        let Action { name, value, about, .. } = action;
+    fn action_option(&self, language: Language, action: &Action) -> Markup {
+        let Action { name, value, description: about, .. } = action;
         let words =
             action_sentence(language, &self.policy.scope, name, if value.is_empty() { OTHER } else { value });
         let has_words = Sentence::of(language, &self.policy.scope, name, value).is_some();
@@ -253,14 +254,14 @@ impl Editor<'_> {
                     @if has_words { b { (words) } " " span.code.soft { (name) } } @else { b.code { (name) } }
                 }
                 @if !has_words { span.soft lang="en" { (about) } }
-                (waiting(language, action))
+                (required_feature_note(language, action))
             }
         }
     }
 
-    fn try_out(&self, language: Language) -> Markup {
-        let DryRun { user, client, .. } = self.trial;
-        let who = if conditions::is_about_administrators(&self.policy.scope) { "eve" } else { "bob@office" };
+    fn dry_run_panel(&self, language: Language) -> Markup {
+        let DryRun { user, client, .. } = self.dry_run;
+        let who = if conditions::is_admin_scope(&self.policy.scope) { "eve" } else { "bob@office" };
         html! {
             section.card.try-out aria-labelledby="try" {
                 h2 #try { (language.say("Test before saving", "Vor dem Speichern testen")) }
@@ -272,26 +273,26 @@ impl Editor<'_> {
                         &html! { input.input #try_client name="try_client" value=(client) placeholder="10.4.2.17"
                             autocomplete="off" spellcheck="false"; }))
                 }
-                div #answer aria-live="polite" { (self.trial.show(language, self.policy, self.faults)) }
+                div #answer aria-live="polite" { (self.dry_run.render(language, self.policy, self.errors)) }
             }
         }
     }
 
     /// Renders the raw fields, with hidden copies of their values so that edits can be detected.
-    fn texts(&self, language: Language) -> Markup {
+    fn raw_fields(&self, language: Language) -> Markup {
         let Policy { scope, user, realm, client, time, active, .. } = self.policy;
         let say = |english, german| language.say(english, german);
         let scopes: Vec<(&str, &str)> = self.scopes.iter().map(|scope| (*scope, *scope)).collect();
         let active = if *active { "True" } else { "False" };
-        let one = |name: &str, help: &str, place: &Text, value: &str| {
-            let reason = self.faults.iter().find(|fault| fault.place.as_ref() == Some(place));
+        let one = |name: &str, help: &str, place: &PolicyField, value: &str| {
+            let reason = self.errors.iter().find(|error| error.field.as_ref() == Some(place));
             let id = format!("t.{name}");
-            field(&id, name, help, reason.map(|fault| fault.reason.as_str()), &text(&id, "text", value))
+            field(&id, name, help, reason.map(|error| error.reason.as_str()), &text(&id, "text", value))
         };
-        let actions = self.faults.iter().find(|fault| fault.place == Some(Text::Actions));
+        let actions = self.errors.iter().find(|error| error.field == Some(PolicyField::Actions));
         let shown: [(&str, &str); 7] = [
             ("scope", scope),
-            ("action", self.column),
+            ("action", self.raw_actions),
             ("user", user),
             ("realm", realm),
             ("client", client),
@@ -300,19 +301,19 @@ impl Editor<'_> {
         ];
         html! {
             (field("t.scope", "scope", say("The part of the system that the policy applies to.",
-                "Der Bereich, für den die Richtlinie gilt."), None, &choice("t.scope", &scopes, scope)))
+                "Der Bereich, für den die Richtlinie gilt."), None, &dropdown("t.scope", &scopes, scope)))
             (field("t.action", "action", say("Comma-separated actions, such as otppin=1, autosms.",
                 "Aktionen, durch Kommas getrennt, etwa otppin=1, autosms."),
-                actions.map(|fault| fault.reason.as_str()),
-                &html! { textarea.input.code name="t.action" id="t.action" rows="2" spellcheck="false" { (self.column) } }))
+                actions.map(|error| error.reason.as_str()),
+                &html! { textarea.input.code name="t.action" id="t.action" rows="2" spellcheck="false" { (self.raw_actions) } }))
             (one("user", say("Comma-separated usernames. Use * for all, or the prefix ! to exclude.",
-                "Benutzernamen, durch Kommas getrennt. * für alle, ! davor zum Ausschließen."), &Text::User, user))
-            (one("realm", say("Comma-separated realms. Use * for all.", "Realms, durch Kommas getrennt. * für alle."), &Text::Realm, realm))
+                "Benutzernamen, durch Kommas getrennt. * für alle, ! davor zum Ausschließen."), &PolicyField::User, user))
+            (one("realm", say("Comma-separated realms. Use * for all.", "Realms, durch Kommas getrennt. * für alle."), &PolicyField::Realm, realm))
             (one("client", say("Comma-separated IP addresses and networks.",
-                "IP-Adressen und Netze, durch Kommas getrennt."), &Text::Client, client))
+                "IP-Adressen und Netze, durch Kommas getrennt."), &PolicyField::Client, client))
             (one("time", say("Minute, hour, day, month, weekday, year. Separate time windows with semicolons.",
-                "Minute, Stunde, Tag, Monat, Wochentag, Jahr. Zeitfenster durch Semikolons trennen."), &Text::Time, time))
-            (field("t.active", "active", "", None, &choice("t.active", &[("True", "True"), ("False", "False")], active)))
+                "Minute, Stunde, Tag, Monat, Wochentag, Jahr. Zeitfenster durch Semikolons trennen."), &PolicyField::Time, time))
+            (field("t.active", "active", "", None, &dropdown("t.active", &[("True", "True"), ("False", "False")], active)))
             @for (name, value) in shown { (hidden(&format!("s.{name}"), value)) }
         }
     }
@@ -328,17 +329,17 @@ impl Editor<'_> {
                 button.button.main name="action" value="save" { (language.say("Save", "Speichern")) }
                 @if !self.is_new {
                     button.button name="action" value=(switch) { (text) }
-                    (button("", &format!("{}?copy={}", view::NEW, encoded(name)), None, language.say("Duplicate",
+                    (button("", &format!("{}?copy={}", view::NEW, url_encode(name)), None, language.say("Duplicate",
                         "Duplizieren")))
-                    (button("stop", &format!("{}?ask=remove", self.address()), None, language.say("Delete…", "Löschen…")))
+                    (button("stop", &format!("{}?ask=remove", self.url()), None, language.say("Delete…", "Löschen…")))
                 }
             }
         }
     }
 
     /// Renders both versions side by side. Saving again overwrites the stored version.
-    fn versions(&self, language: Language, version: &Version) -> Markup {
-        let title = match version.is_gone {
+    fn versions(&self, language: Language, version: &EditConflict) -> Markup {
+        let title = match version.is_deleted {
             true => language.say(
                 "This policy was deleted while you were editing it",
                 "Jemand hat diese Richtlinie inzwischen gelöscht",
@@ -348,18 +349,18 @@ impl Editor<'_> {
                 "Jemand hat diese Richtlinie inzwischen geändert",
             ),
         };
-        let theirs = if version.is_gone { view::ADDRESS.to_owned() } else { self.address() };
+        let theirs = if version.is_deleted { view::ADDRESS.to_owned() } else { self.url() };
         html! {
             div.note.warn role="alert" {
                 (Icon::Warning)
                 h2 { (title) }
                 p { (language.say("Nothing was overwritten. Save again to apply your version.",
                     "Nichts wurde überschrieben. Speichern Sie erneut, um Ihre Fassung zu übernehmen.")) }
-                @if !version.texts.is_empty() {
+                @if !version.differences.is_empty() {
                     table.versions {
                         thead { tr { th {} th { (language.say("Current", "Aktuell")) } th { (language.say("Yours", "Ihre")) } } }
                         tbody {
-                            @for (name, stored, mine) in &version.texts { tr { th.code { (name) } td.code { (stored) }
+                            @for (name, stored, mine) in &version.differences { tr { th.code { (name) } td.code { (stored) }
                                 td.code { (mine) } } }
                         }
                     }
@@ -370,15 +371,15 @@ impl Editor<'_> {
     }
 }
 
-fn waiting(language: Language, action: &Action) -> Markup {
+fn required_feature_note(language: Language, action: &Action) -> Markup {
     html! {
-        @if let Some(feature) = action.waits_for {
+        @if let Some(feature) = action.required_feature {
             " " span.soft { (say!(language, "Requires: {feature}.", "Erfordert: {feature}.")) }
         }
     }
 }
 
-fn typed(name: &str, value: &str, hint: &str, label: &str) -> Markup {
+fn inline_input(name: &str, value: &str, hint: &str, label: &str) -> Markup {
     let size = value.chars().count().max(hint.chars().count()).clamp(4, 32);
     html! {
         input.blank name=(name) value=(value) placeholder=(hint) aria-label=(label) size=(size)
@@ -404,8 +405,14 @@ fn menu_or_text(
     }
 }
 
-fn blank(language: Language, id: &str, action: &Action, values: &[(String, &str)], is_first: bool) -> Markup {
-    let Action { name, value, blank, .. } = action;
+fn value_input(
+    language: Language,
+    id: &str,
+    action: &Action,
+    values: &[(String, &str)],
+    is_first: bool,
+) -> Markup {
+    let Action { name, value, input: blank, .. } = action;
     let switch =
         [("true".to_owned(), language.say("on", "an")), ("false".to_owned(), language.say("off", "aus"))];
     let plain: Vec<(String, &str)> = match blank {

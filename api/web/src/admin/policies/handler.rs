@@ -8,20 +8,20 @@ use tessera_api_http::csrf::has_valid_token;
 use tessera_api_http::error::{Failure, message};
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_http::say;
-use tessera_core::decide::system::policy::Problem;
-use tessera_core::decide::system::policy::{GetPolicy, RevisePolicy, Revised};
+use tessera_core::decide::system::policy::PolicyFieldError;
+use tessera_core::decide::system::policy::{GetPolicy, PolicyUpdateOutcome, UpdatePolicy};
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::definitions;
-use tessera_core::policy::exchange::export;
-use tessera_core::policy::{Fields, Policy, Scope};
+use tessera_core::policy::import_export::export;
+use tessera_core::policy::{Policy, PolicyFields, Scope};
 use tessera_core::resolver_name::ADMIN_REALM;
 
 use super::draft::Draft;
 use super::dry_run::DryRun;
 use super::editor::FieldError;
-use super::editor::{Editor, Version};
-use super::templates::start;
-use super::view::{self, Policies, address, ask_remove, shown, undo};
+use super::editor::{EditConflict, Editor};
+use super::templates::template_picker;
+use super::view::{self, Policies, confirm_removal, read_only_view, undo, url};
 use super::{convert, templates};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
@@ -33,39 +33,39 @@ pub(super) const WRITE: &str = "system/write";
 /// `GET /manage/policies`.
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Policies).await?;
-    let found = Found::run(&call, &ctx).await?;
+    let found = PolicySearch::run(&call, &ctx).await?;
     if let ([only], false, false) =
-        (found.fitting.as_slice(), found.query.is_empty(), call.page_request.is_part)
+        (found.matching.as_slice(), found.query.is_empty(), call.page_request.is_fragment)
     {
-        return Ok(see_other(&address(&only.name)));
+        return Ok(see_other(&url(&only.name)));
     }
     let begin = match ctx.may(WRITE) {
-        true => start(ctx.language, &scopes(), false),
+        true => template_picker(ctx.language, &scopes(), false),
         false => Markup::default(),
     };
-    let content = found.index(view::ADDRESS, "").alone(ctx.language, &begin);
-    Ok(answer(&call, &ctx, ctx.language.say("Policies", "Richtlinien"), &content, None))
+    let content = found.index(view::ADDRESS, "").render_main(ctx.language, &begin);
+    Ok(page_with_flash(&call, &ctx, ctx.language.say("Policies", "Richtlinien"), &content, None))
 }
 
 /// `ANY /manage/policies/new`.
 pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
     if has_valid_token(&call) {
-        return changed(&call, Draft::sent(&call.params, None)).await;
+        return submit(&call, Draft::from_form(&call.params, None)).await;
     }
     let ctx = AdminContext::open(&call, Section::Policies).await?;
-    ctx.need(WRITE)?;
-    let found = Found::run(&call, &ctx).await?;
+    ctx.require(WRITE)?;
+    let found = PolicySearch::run(&call, &ctx).await?;
     let copied = call.params.text("copy").and_then(|name| found.get(name));
     let draft = match (copied, call.params.text("scope")) {
         (Some(policy), _) => Draft::copy(&policy.fields, &found.free_name(policy.name.as_str())),
         (None, Some(scope)) => {
             let action = call.params.text("do").unwrap_or_default();
-            Draft::begin(scope, action, &found.free_name(action))
+            Draft::from_template(scope, action, &found.free_name(action))
         }
         (None, None) => {
-            let begin = start(ctx.language, &scopes(), true);
-            let content = found.index(view::ADDRESS, "").around(ctx.language, &begin);
-            return Ok(answer(
+            let begin = template_picker(ctx.language, &scopes(), true);
+            let content = found.index(view::ADDRESS, "").render_sidebar(ctx.language, &begin);
+            return Ok(page_with_flash(
                 &call,
                 &ctx,
                 ctx.language.say("New policy", "Neue Richtlinie"),
@@ -78,34 +78,34 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
 }
 
 /// `ANY /manage/policies/{name}`.
-pub(crate) async fn one(call: Call) -> Result<Reply, Failure> {
-    let name = call.at("name").to_owned();
+pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
+    let name = call.path_param("name").to_owned();
     if has_valid_token(&call) {
         return match (call.params.text("action"), call.params.has("s.action")) {
             (Some("remove"), _) => remove(&call, &name).await,
-            (_, true) => changed(&call, Draft::sent(&call.params, Some(&name))).await,
+            (_, true) => submit(&call, Draft::from_form(&call.params, Some(&name))).await,
             // The undo button submits only the original version, not the form fields.
             (_, false) => {
                 let stored = stored(&call, &name).await?;
                 let seen = call.params.text("seen").unwrap_or_default().to_owned();
-                changed(&call, Draft { seen, ..stored }).await
+                submit(&call, Draft { original: seen, ..stored }).await
             }
         };
     }
     let ctx = AdminContext::open(&call, Section::Policies).await?;
-    let found = Found::run(&call, &ctx).await?;
+    let found = PolicySearch::run(&call, &ctx).await?;
     let policy = found.get(&name).ok_or_else(|| missing(&name))?;
     if ctx.may(WRITE) && call.params.text("ask") != Some("remove") {
         let draft = Draft::stored(policy);
         return form(&call, &ctx, found, draft, SaveError::default()).await;
     }
-    let told = convert::policy(policy);
+    let description = convert::policy(policy);
     let content = match ctx.may(WRITE) {
-        true => ask_remove(ctx.language, &told, &export([policy]), &ctx.csrf),
-        false => shown(ctx.language, &told),
+        true => confirm_removal(ctx.language, &description, &export([policy]), &ctx.csrf),
+        false => read_only_view(ctx.language, &description),
     };
-    let content = found.index(&address(&name), &name).around(ctx.language, &content);
-    Ok(answer(&call, &ctx, &told.title(ctx.language), &content, Some(policy)))
+    let content = found.index(&url(&name), &name).render_sidebar(ctx.language, &content);
+    Ok(page_with_flash(&call, &ctx, &description.title(ctx.language), &content, Some(policy)))
 }
 
 fn scopes() -> Vec<templates::Scope> {
@@ -127,14 +127,24 @@ async fn stored(call: &Call, name: &str) -> Result<Draft, Failure> {
 
 async fn remove(call: &Call, name: &str) -> Result<Reply, Failure> {
     let seen = call.params.text("seen").unwrap_or_default().to_owned();
-    match call.run_as("system/delPolicy", RevisePolicy { name: name.to_owned(), seen, becomes: None }).await {
-        Ok(Revised::Done) => Ok(Flash { what: "remove", about: name, count: 1 }.back_to(view::ADDRESS)),
+    match call
+        .run_as("system/delPolicy", UpdatePolicy { name: name.to_owned(), expected: seen, replacement: None })
+        .await
+    {
+        Ok(PolicyUpdateOutcome::Done) => {
+            Ok(Flash { action: "remove", subject: name, count: 1 }.redirect_to(view::ADDRESS))
+        }
         // Ask again, showing the current version.
-        Ok(Revised::Overtaken(Some(_))) => Ok(see_other(&format!("{}?ask=remove", address(name)))),
-        Ok(Revised::Overtaken(None)) => Ok(see_other(view::ADDRESS)),
+        Ok(PolicyUpdateOutcome::Conflict(Some(_))) => Ok(see_other(&format!("{}?ask=remove", url(name)))),
+        Ok(PolicyUpdateOutcome::Conflict(None)) => Ok(see_other(view::ADDRESS)),
         Err(Failure::Refused { refusal, .. }) => {
             let draft = stored(call, name).await?;
-            edited(call, draft, SaveError { problem: Some(message(&refusal)), ..SaveError::default() }).await
+            redisplay_form(
+                call,
+                draft,
+                SaveError { problem: Some(message(&refusal)), ..SaveError::default() },
+            )
+            .await
         }
         Err(other) => Err(other),
     }
@@ -143,133 +153,150 @@ async fn remove(call: &Call, name: &str) -> Result<Reply, Failure> {
 #[derive(Default)]
 struct SaveError {
     problem: Option<String>,
-    overtaken: Option<Version>,
+    conflict: Option<EditConflict>,
 }
 
-async fn changed(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
+async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
     let action = call.params.text("action").unwrap_or_default();
     match action {
         "off" => draft.policy.active = Some("False".to_owned()),
         "on" => draft.policy.active = Some("True".to_owned()),
         "save" => {}
-        _ => return edited(call, draft, SaveError::default()).await,
+        _ => return redisplay_form(call, draft, SaveError::default()).await,
     }
     let language = call.page_request.language;
-    let trial = call.run_as("system/explainPolicy", draft.trial()).await?;
-    if !trial.problems.is_empty() || !draft.faults.is_empty() {
+    let trial = call.run_as("system/explainPolicy", draft.dry_run()).await?;
+    if !trial.problems.is_empty() || !draft.errors.is_empty() {
         let problem = language.say(
             "The policy was not saved. Fix the marked fields.",
             "Die Richtlinie wurde nicht gespeichert. Korrigieren Sie die markierten Felder.",
         );
-        return edited(call, draft, SaveError { problem: Some(problem.to_owned()), ..SaveError::default() })
-            .await;
+        return redisplay_form(
+            call,
+            draft,
+            SaveError { problem: Some(problem.to_owned()), ..SaveError::default() },
+        )
+        .await;
     }
     let name = draft.name();
     let becomes = Some(draft.policy.clone());
     match call
-        .run_as("system/setPolicy", RevisePolicy { name: name.clone(), seen: draft.seen.clone(), becomes })
+        .run_as(
+            "system/setPolicy",
+            UpdatePolicy { name: name.clone(), expected: draft.original.clone(), replacement: becomes },
+        )
         .await
     {
-        Ok(Revised::Done) => Ok(Flash { what: action, about: "", count: 1 }.back_to(&address(&name))),
-        Ok(Revised::Overtaken(now)) => {
+        Ok(PolicyUpdateOutcome::Done) => Ok(Flash { action, subject: "", count: 1 }.redirect_to(&url(&name))),
+        Ok(PolicyUpdateOutcome::Conflict(now)) => {
             let texts = now.as_ref().map(|now| convert::differences(&now.fields, &trial.policy.fields));
-            let version = Version { is_gone: now.is_none(), texts: texts.unwrap_or_default() };
-            draft.seen = now.map_or_else(String::new, |now| export([now.as_ref()]));
-            edited(call, draft, SaveError { overtaken: Some(version), ..SaveError::default() }).await
+            let version = EditConflict { is_deleted: now.is_none(), differences: texts.unwrap_or_default() };
+            draft.original = now.map_or_else(String::new, |now| export([now.as_ref()]));
+            redisplay_form(call, draft, SaveError { conflict: Some(version), ..SaveError::default() }).await
         }
         Err(Failure::Refused { refusal, .. }) => {
-            edited(call, draft, SaveError { problem: Some(message(&refusal)), ..SaveError::default() }).await
+            redisplay_form(
+                call,
+                draft,
+                SaveError { problem: Some(message(&refusal)), ..SaveError::default() },
+            )
+            .await
         }
         Err(other) => Err(other),
     }
 }
 
-async fn edited(call: &Call, draft: Draft, save_error: SaveError) -> Result<Reply, Failure> {
+async fn redisplay_form(call: &Call, draft: Draft, save_error: SaveError) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Policies).await?;
     // Live updates of the form do not need the policy list.
-    let found = if call.page_request.is_part { Found::default() } else { Found::run(call, &ctx).await? };
+    let found = if call.page_request.is_fragment {
+        PolicySearch::default()
+    } else {
+        PolicySearch::run(call, &ctx).await?
+    };
     form(call, &ctx, found, draft, save_error).await
 }
 
 async fn form(
     call: &Call,
     ctx: &AdminContext,
-    found: Found,
+    found: PolicySearch,
     draft: Draft,
     save_error: SaveError,
 ) -> Result<Reply, Failure> {
-    let trial = call.run_as("system/explainPolicy", draft.trial()).await?;
+    let trial = call.run_as("system/explainPolicy", draft.dry_run()).await?;
     let configuration = call.shared.node.configuration();
     let realms = configuration.realms.keys().map(ToString::to_string);
     let realms: Vec<String> = realms.filter(|realm| realm != ADMIN_REALM).collect();
-    let Fields { scope, action, .. } = &trial.policy.fields;
+    let PolicyFields { scope, action, .. } = &trial.policy.fields;
     let scope = Scope::find(scope);
-    let (actions, offers) = (convert::actions(scope, action), convert::offers(scope, action));
-    let fault =
-        |problem: &Problem| FieldError { place: Some(problem.text.clone()), reason: problem.reason.clone() };
-    let faults: Vec<_> = trial.problems.iter().map(fault).chain(draft.faults.iter().cloned()).collect();
+    let (actions, offers) = (convert::actions(scope, action), convert::available_actions(scope, action));
+    let error = |problem: &PolicyFieldError| FieldError {
+        field: Some(problem.field.clone()),
+        reason: problem.reason.clone(),
+    };
+    let errors: Vec<_> = trial.problems.iter().map(error).chain(draft.errors.iter().cloned()).collect();
     let policy = convert::policy(&trial.policy);
     let editor = Editor {
         policy: &policy,
-        column: action,
+        raw_actions: action,
         is_new: draft.is_new,
-        seen: &draft.seen,
+        original: &draft.original,
         actions: &actions,
-        offers: &offers,
-        find: &draft.find,
+        available_actions: &offers,
+        action_query: &draft.action_query,
         realms: &realms,
         scopes: &Scope::ALL.map(Scope::name),
-        faults: &faults,
+        errors: &errors,
         problem: save_error.problem.as_deref(),
-        overtaken: save_error.overtaken.as_ref(),
-        trial: &DryRun { user: &draft.user, client: &draft.client, result: &trial },
+        conflict: save_error.conflict.as_ref(),
+        dry_run: &DryRun { user: &draft.user, client: &draft.client, result: &trial },
         added: draft.is_added.then(|| actions.len().saturating_sub(1)),
         csrf: &ctx.csrf,
     };
     let (here, open) = match draft.is_new {
         true => (view::ADDRESS.to_owned(), ""),
-        false => (address(&policy.name), policy.name.as_str()),
+        false => (url(&policy.name), policy.name.as_str()),
     };
-    let content = found.index(&here, open).around(ctx.language, &editor.show(ctx.language));
+    let content = found.index(&here, open).render_sidebar(ctx.language, &editor.render(ctx.language));
     let title = if draft.is_new {
         ctx.language.say("New policy", "Neue Richtlinie").to_owned()
     } else {
         policy.title(ctx.language)
     };
     let is_stored = !draft.is_new && !has_valid_token(call);
-    Ok(answer(call, ctx, &title, &content, is_stored.then_some(&*trial.policy)))
+    Ok(page_with_flash(call, ctx, &title, &content, is_stored.then_some(&*trial.policy)))
 }
 
-pub(super) fn answer(
+pub(super) fn page_with_flash(
     call: &Call,
     ctx: &AdminContext,
     title: &str,
     content: &Markup,
     open: Option<&Policy>,
 ) -> Reply {
-    let told = match open {
-        Some(policy) => told_about(call, ctx, policy),
-        None => told_about_others(call, ctx).map(|text| (text, None)),
+    let description = match open {
+        Some(policy) => policy_flash(call, ctx, policy),
+        None => list_flash(call, ctx).map(|text| (text, None)),
     };
-    let notice = told.as_ref().map(|(text, undo)| Notice { tone: Tone::Good, text, undo: undo.clone() });
+    let notice =
+        description.as_ref().map(|(text, undo)| Notice { tone: Tone::Success, text, undo: undo.clone() });
     ctx.page(title, content, notice)
 }
 
-fn told_about(call: &Call, ctx: &AdminContext, policy: &Policy) -> Option<(String, Option<Markup>)> {
+fn policy_flash(call: &Call, ctx: &AdminContext, policy: &Policy) -> Option<(String, Option<Markup>)> {
     let (language, name) = (ctx.language, policy.name.as_str());
     let undo = |action| Some(undo(language, name, &export([policy]), action, &ctx.csrf));
     match (call.params.text("did")?, policy.fields.active) {
         ("save", _) => Some((say!(language, "{name} saved", "{name} gespeichert"), None)),
-        ("off", false) => {
-            Some((say!(language, "{name} disabled", "{name} deaktiviert"), undo("on")))
-        }
+        ("off", false) => Some((say!(language, "{name} disabled", "{name} deaktiviert"), undo("on"))),
         ("on", true) => Some((say!(language, "{name} enabled", "{name} aktiviert"), undo("off"))),
         _ => None,
     }
 }
 
 /// Returns the flash message for the list. The name comes from the URL and is untrusted, so it is validated.
-fn told_about_others(call: &Call, ctx: &AdminContext) -> Option<String> {
+fn list_flash(call: &Call, ctx: &AdminContext) -> Option<String> {
     let language = ctx.language;
     let name = call.params.text("about").unwrap_or_default();
     let is_name = !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
@@ -285,21 +312,21 @@ fn told_about_others(call: &Call, ctx: &AdminContext) -> Option<String> {
 }
 
 #[derive(Default)]
-pub(super) struct Found {
+pub(super) struct PolicySearch {
     all: Vec<Arc<Policy>>,
-    fitting: Vec<view::Policy>,
+    matching: Vec<view::Policy>,
     query: String,
     may_write: bool,
 }
 
-impl Found {
+impl PolicySearch {
     pub(super) async fn run(call: &Call, ctx: &AdminContext) -> Result<Self, Failure> {
         let all =
             call.run_as("system/getPolicy", GetPolicy { inactive: true, ..GetPolicy::default() }).await?;
         let query = call.params.text("q").unwrap_or_default().trim().to_owned();
-        let told = all.iter().map(|policy| convert::policy(policy));
-        let fitting = told.filter(|policy| policy.has(ctx.language, &query)).collect();
-        Ok(Self { all, fitting, query, may_write: ctx.may(WRITE) })
+        let description = all.iter().map(|policy| convert::policy(policy));
+        let matching = description.filter(|policy| policy.matches(ctx.language, &query)).collect();
+        Ok(Self { all, matching, query, may_write: ctx.may(WRITE) })
     }
 
     pub(super) fn get(&self, name: &str) -> Option<&Policy> {
@@ -317,7 +344,7 @@ impl Found {
     }
 
     pub(super) fn index<'a>(&'a self, here: &'a str, open: &'a str) -> Policies<'a> {
-        let Self { fitting, query, may_write, .. } = self;
-        Policies { list: fitting, query, here, open, may_write: *may_write }
+        let Self { matching: fitting, query, may_write, .. } = self;
+        Policies { list: fitting, query, current_url: here, open, may_write: *may_write }
     }
 }

@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 
 use super::action_labels::action_sentence;
 use super::view::NEW;
-use crate::components::form::encoded;
+use crate::components::form::url_encode;
 
 /// Scope, actions, and an optional label that replaces the generated sentence.
 type Template = (&'static str, &'static str, Option<[&'static str; 2]>);
@@ -57,11 +57,7 @@ const TOPICS: [([&str; 2], &[Template]); 4] = [
     (
         ["Tokens and PINs", "Token und PINs"],
         &[
-            (
-                "enrollment",
-                "maxtoken=3",
-                Some(["Limit tokens per user", "Token pro Benutzer begrenzen"]),
-            ),
+            ("enrollment", "maxtoken=3", Some(["Limit tokens per user", "Token pro Benutzer begrenzen"])),
             (
                 "selfservice",
                 "otp_pin_minlength=6, otp_pin_contents=n",
@@ -99,11 +95,7 @@ const TOPICS: [([&str; 2], &[Template]); 4] = [
                     "Der Helpdesk entsperrt und ersetzt Token",
                 ]),
             ),
-            (
-                "admin",
-                "*",
-                Some(["Grant full access to tokens", "Vollzugriff auf Token gewähren"]),
-            ),
+            ("admin", "*", Some(["Grant full access to tokens", "Vollzugriff auf Token gewähren"])),
             (
                 "system",
                 "read, write",
@@ -117,7 +109,7 @@ const TOPICS: [([&str; 2], &[Template]); 4] = [
     ),
 ];
 
-pub(crate) fn start(language: Language, scopes: &[Scope], is_page: bool) -> Markup {
+pub(crate) fn template_picker(language: Language, scopes: &[Scope], is_page: bool) -> Markup {
     let title = language.say("Choose a template", "Vorlage wählen");
     let say = |[english, german]: [&'static str; 2]| language.say(english, german);
     let words = |(scope, action, words): &Template| match words {
@@ -135,9 +127,9 @@ pub(crate) fn start(language: Language, scopes: &[Scope], is_page: bool) -> Mark
                     section {
                         h3 { (say(topic)) }
                         ul.card.lines {
-                            @for beginning in beginnings {
-                                li { a href={ (NEW) "?scope=" (beginning.0) "&do=" (encoded(beginning.1)) } {
-                                    (words(beginning)) } }
+                            @for template in beginnings {
+                                li { a href={ (NEW) "?scope=" (template.0) "&do=" (url_encode(template.1)) } {
+                                    (words(template)) } }
                             }
                         }
                     }

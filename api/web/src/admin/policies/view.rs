@@ -7,7 +7,7 @@ use tessera_api_http::say;
 use super::action_labels::{self, action_sentence};
 use super::{conditions, editor};
 use crate::admin::tokens::view::search;
-use crate::components::form::encoded;
+use crate::components::form::url_encode;
 use crate::components::{Form, Icon, Note, Tone, button, hidden};
 
 pub(crate) const ADDRESS: &str = "/manage/policies";
@@ -16,7 +16,7 @@ pub(super) const IMPORT: &str = "/manage/policies/import";
 const EXPORT: &str = "/system/getPolicy/policy.cfg?export=true&display_inactive=1";
 
 /// Maximum number of policies listed. The rest can be found by searching.
-const SHOWN_MAX: usize = 250;
+const MAX_LISTED: usize = 250;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Policy {
@@ -50,7 +50,7 @@ impl Topic {
             "authentication" | "authorization" => Self::Login,
             "enrollment" | "gettoken" | "notification" => Self::Tokens,
             "selfservice" => Self::Selfservice,
-            scope if conditions::is_about_administrators(scope) => Self::Administrators,
+            scope if conditions::is_admin_scope(scope) => Self::Administrators,
             _ => Self::Others,
         }
     }
@@ -67,12 +67,12 @@ impl Topic {
     }
 }
 
-pub(crate) fn address(name: &str) -> String {
+pub(crate) fn url(name: &str) -> String {
     match name {
         // These names collide with other routes, so percent-encode their first letter.
         "new" => format!("{ADDRESS}/%6Eew"),
         "import" => format!("{ADDRESS}/%69mport"),
-        _ => format!("{ADDRESS}/{}", encoded(name)),
+        _ => format!("{ADDRESS}/{}", url_encode(name)),
     }
 }
 
@@ -105,18 +105,22 @@ impl Policy {
         }
     }
 
-    pub(crate) fn whom(&self, language: Language) -> String {
-        conditions::whom(language, self)
+    pub(crate) fn conditions_summary(&self, language: Language) -> String {
+        conditions::summarize(language, self)
     }
 
     /// Returns true if every word of `query` occurs in the displayed or stored text.
-    pub(crate) fn has(&self, language: Language, query: &str) -> bool {
+    pub(crate) fn matches(&self, language: Language, query: &str) -> bool {
         let actions = self.actions.iter().flat_map(|(name, value)| {
             [name.clone(), value.clone(), action_sentence(language, &self.scope, name, value)]
         });
         let texts = [&self.name, &self.scope, &self.user, &self.realm, &self.client].map(Clone::clone);
-        let text =
-            actions.chain(texts).chain([self.whom(language)]).collect::<Vec<_>>().join(" ").to_lowercase();
+        let text = actions
+            .chain(texts)
+            .chain([self.conditions_summary(language)])
+            .collect::<Vec<_>>()
+            .join(" ")
+            .to_lowercase();
         query.to_lowercase().split_whitespace().all(|word| text.contains(word))
     }
 }
@@ -126,21 +130,21 @@ pub(crate) struct Policies<'a> {
     pub(crate) list: &'a [Policy],
     pub(crate) query: &'a str,
     /// URL of the current page, used as the target of the search form.
-    pub(crate) here: &'a str,
+    pub(crate) current_url: &'a str,
     pub(crate) open: &'a str,
     pub(crate) may_write: bool,
 }
 
 impl Policies<'_> {
     /// Renders the list as a sidebar next to `content`.
-    pub(crate) fn around(&self, language: Language, content: &Markup) -> Markup {
+    pub(crate) fn render_sidebar(&self, language: Language, content: &Markup) -> Markup {
         html! {
             div.rules { (self.index(language, true)) div.rule-page { (content) } }
         }
     }
 
     /// Renders the list as the main content. `content` appears next to it on wide screens.
-    pub(crate) fn alone(&self, language: Language, content: &Markup) -> Markup {
+    pub(crate) fn render_main(&self, language: Language, content: &Markup) -> Markup {
         html! {
             div.rules.alone { (self.index(language, false)) div.rule-page { (content) } }
         }
@@ -156,7 +160,7 @@ impl Policies<'_> {
                         a.button.round href=(NEW) aria-label=(language.say("New policy", "Neue Richtlinie")) { (Icon::Plus) }
                     }
                 }
-                (search(language, self.here, (self.query, !has_title), language.say("Name, action, user or realm", "Name, Aktion, Benutzer oder Realm")))
+                (search(language, self.current_url, (self.query, !has_title), language.say("Name, action, user or realm", "Name, Aktion, Benutzer oder Realm")))
                 div.groups #found { (self.groups(language)) }
                 footer.soft.small {
                     @if self.may_write { a href=(IMPORT) { (language.say("Import…", "Importieren…")) } }
@@ -167,7 +171,7 @@ impl Policies<'_> {
     }
 
     fn groups(&self, language: Language) -> Markup {
-        let shown = self.list.get(..SHOWN_MAX).unwrap_or(self.list);
+        let shown = self.list.get(..MAX_LISTED).unwrap_or(self.list);
         let about = |topic| shown.iter().filter(move |policy| Topic::of(policy) == topic).collect::<Vec<_>>();
         let groups = Topic::ALL.map(|topic| (topic, about(topic)));
         let hidden = self.list.len() - shown.len();
@@ -189,15 +193,15 @@ impl Policies<'_> {
 
     fn row(&self, language: Language, policy: &Policy) -> Markup {
         html! {
-            a href=(address(&policy.name)) aria-current=[(policy.name == self.open).then_some("true")] {
+            a href=(url(&policy.name)) aria-current=[(policy.name == self.open).then_some("true")] {
                 b { (policy.title(language)) }
-                span.soft { (policy.whom(language)) " · " span.code { (policy.name) } }
+                span.soft { (policy.conditions_summary(language)) " · " span.code { (policy.name) } }
             }
         }
     }
 }
 
-pub(crate) fn shown(language: Language, policy: &Policy) -> Markup {
+pub(crate) fn read_only_view(language: Language, policy: &Policy) -> Markup {
     let fact = |name: &str, value: &str| html! { dt { (name) } dd.code { (value) } };
     html! {
         article.rule {
@@ -205,7 +209,7 @@ pub(crate) fn shown(language: Language, policy: &Policy) -> Markup {
                 h1 { (policy.title(language)) " " span.code.soft { (policy.name) } }
                 (editor::state(language, policy.active))
             }
-            p { (action_labels::capitalised(&policy.whom(language))) ":" }
+            p { (action_labels::capitalised(&policy.conditions_summary(language))) ":" }
             ul.told { @for (action, value) in &policy.actions { li { (action_sentence(language, &policy.scope, action, value)) "." } } }
             dl.facts {
                 (fact("scope", &policy.scope))
@@ -219,18 +223,18 @@ pub(crate) fn shown(language: Language, policy: &Policy) -> Markup {
 }
 
 /// Renders the delete confirmation. `seen` is the displayed version, used to detect concurrent edits.
-pub(crate) fn ask_remove(language: Language, policy: &Policy, seen: &str, csrf: &str) -> Markup {
-    let address = address(&policy.name);
-    let whom = policy.whom(language);
+pub(crate) fn confirm_removal(language: Language, policy: &Policy, seen: &str, csrf: &str) -> Markup {
+    let address = url(&policy.name);
+    let whom = policy.conditions_summary(language);
     let buttons = html! {
-        (Form { action: &address, csrf }.around("", &html! {
+        (Form { action: &address, csrf }.wrap("", &html! {
             (hidden("seen", seen))
             button.button.stop name="action" value="remove" { (language.say("Delete", "Löschen")) }
         }))
         (button("", &address, None, language.say("Cancel", "Abbrechen")))
     };
     let note = Note {
-        tone: Tone::Stop,
+        tone: Tone::Error,
         title: &say!(language, "Delete {0}?", "{0} löschen?", policy.name),
         text: &say!(
             language,
@@ -241,15 +245,15 @@ pub(crate) fn ask_remove(language: Language, policy: &Policy, seen: &str, csrf: 
         ),
         buttons: Some(buttons),
     };
-    html! { div.rule { (note.answer()) } }
+    html! { div.rule { (note.banner()) } }
 }
 
 /// Renders the button that undoes enabling or disabling. It has no effect if the policy no longer matches `seen`.
 pub(crate) fn undo(language: Language, name: &str, seen: &str, action: &str, csrf: &str) -> Markup {
-    let address = address(name);
+    let address = url(name);
     let button = html! {
         (hidden("seen", seen))
         button.button.bare name="action" value=(action) { (language.say("Undo", "Rückgängig")) }
     };
-    Form { action: &address, csrf }.around("", &button)
+    Form { action: &address, csrf }.wrap("", &button)
 }

@@ -5,11 +5,11 @@ use tessera_api_http::params::{Params, invalid};
 use tessera_core::decision::Refusal;
 use tessera_core::message::class::ProviderClass;
 use tessera_core::message::mask::{is_secret, mask};
-use tessera_core::url::STARS;
+use tessera_core::url::SECRET_MASK;
 
 use super::fields::fields_of;
 use super::fields::{Field, Input};
-use super::form::{self, Filled};
+use super::form::{self, FormValues};
 
 pub(crate) fn initial(kind: ProviderClass) -> Value {
     match kind {
@@ -31,9 +31,9 @@ pub(crate) struct Draft {
     /// The settings as JSON, including newly entered passwords. Stored passwords are masked with asterisks.
     pub(crate) config: String,
     pub(crate) problem: Option<Refusal>,
-    filled: Filled,
+    values: FormValues,
     /// Whether the raw JSON was edited.
-    is_text: bool,
+    is_raw_edit: bool,
 }
 
 impl Draft {
@@ -58,31 +58,31 @@ impl Draft {
         filled.json = readable.unwrap_or_else(|_| without_secret_lines(sent));
         filled.timeout = params.text("timeout").unwrap_or_default().to_owned();
         filled.to = params.text("to").unwrap_or_default().to_owned();
-        Self { config, problem, filled, is_text }
+        Self { config, problem, values: filled, is_raw_edit: is_text }
     }
 
     /// Returns the submitted values, minus passwords, with `stored` as the new baseline.
-    pub(crate) fn again(self, stored: &Value) -> Filled {
-        let json = if self.is_text { self.filled.json } else { pretty(stored) };
-        Filled { json, seen: stored.to_string(), ..self.filled }
+    pub(crate) fn redisplay(self, stored: &Value) -> FormValues {
+        let json = if self.is_raw_edit { self.values.json } else { pretty(stored) };
+        FormValues { json, original: stored.to_string(), ..self.values }
     }
 }
 
-pub(crate) fn form(kind: ProviderClass, config: &Value) -> Filled {
+pub(crate) fn form(kind: ProviderClass, config: &Value) -> FormValues {
     let value = |field: &Field| {
         let text = text(config, field);
         match (matches!(field.input, Input::Secret(_)), text.as_str()) {
             (false, _) => form::Value::Text(text),
-            (true, "") if find(config, field.name).is_some() => form::Value::TypeAgain,
+            (true, "") if find(config, field.name).is_some() => form::Value::MustReenter,
             (true, "") => form::Value::Text(text),
             (true, _) => form::Value::Stored,
         }
     };
-    Filled {
+    FormValues {
         values: fields_of(kind).iter().map(|field| (field.name, value(field))).collect(),
         json: pretty(config),
-        seen: config.to_string(),
-        ..Filled::default()
+        original: config.to_string(),
+        ..FormValues::default()
     }
 }
 
@@ -115,7 +115,7 @@ fn text(config: &Value, field: &Field) -> String {
             (false, true) => "starttls".to_owned(),
             (false, false) => "none".to_owned(),
         },
-        (Input::Tick, _) => is_on(config, field.name).to_string(),
+        (Input::Checkbox, _) => is_on(config, field.name).to_string(),
         // HTTP methods and authentication schemes are case-insensitive.
         (Input::Choice(all), Some(value)) => {
             let value = plain(value);
@@ -138,7 +138,7 @@ fn text(config: &Value, field: &Field) -> String {
 fn fill(kind: ProviderClass, mut config: Value, params: &Params) -> (Value, Option<Refusal>) {
     let mut problem = None;
     for field in fields_of(kind) {
-        let is_tick = field.input == Input::Tick;
+        let is_tick = field.input == Input::Checkbox;
         let Some(sent) = params.text(field.name).or(is_tick.then_some("false")) else { continue };
         let sent = sent.replace("\r\n", "\n");
         let sent = sent.trim();
@@ -174,7 +174,7 @@ fn read(field: &Field, sent: &str, before: Option<&Value>) -> Result<Option<Valu
         return Ok(None);
     }
     Ok(Some(match field.input {
-        Input::Tick => Value::Bool(sent == "true"),
+        Input::Checkbox => Value::Bool(sent == "true"),
         Input::Number => {
             Value::from(sent.parse::<u16>().map_err(|_| invalid(field.name, "expected a whole number"))?)
         }
@@ -220,22 +220,22 @@ fn put(config: &mut Value, name: &str, value: Option<Value>) {
 fn without_passwords(config: &Value) -> Value {
     let mut shown = config.clone();
     mask(&mut shown);
-    emptied(config, shown)
+    clear_masked(config, shown)
 }
 
-fn emptied(sent: &Value, shown: Value) -> Value {
+fn clear_masked(sent: &Value, shown: Value) -> Value {
     match (sent, shown) {
         (Value::Object(sent), Value::Object(shown)) => {
             let member = |(name, shown): (String, Value)| {
-                let member = sent.get(&name).map_or(Value::Null, |sent| emptied(sent, shown));
+                let member = sent.get(&name).map_or(Value::Null, |sent| clear_masked(sent, shown));
                 (name, member)
             };
             Value::Object(shown.into_iter().map(member).collect())
         }
         (Value::Array(sent), Value::Array(shown)) => {
-            sent.iter().zip(shown).map(|(sent, shown)| emptied(sent, shown)).collect()
+            sent.iter().zip(shown).map(|(sent, shown)| clear_masked(sent, shown)).collect()
         }
-        (sent, shown) if *sent != shown && shown == STARS => Value::from(""),
+        (sent, shown) if *sent != shown && shown == SECRET_MASK => Value::from(""),
         (_, shown) => shown,
     }
 }
@@ -243,7 +243,7 @@ fn emptied(sent: &Value, shown: Value) -> Value {
 /// Redacts text that cannot be parsed, by dropping the value from each line that names a secret.
 fn without_secret_lines(text: &str) -> String {
     let line = |line: &str| match line.split_once(':') {
-        Some((name, value)) if is_secret(line) && !value.contains(STARS) => format!("{name}: "),
+        Some((name, value)) if is_secret(line) && !value.contains(SECRET_MASK) => format!("{name}: "),
         _ => line.to_owned(),
     };
     text.lines().map(line).collect::<Vec<_>>().join("\n")
@@ -256,7 +256,7 @@ mod tests {
 
     use super::*;
 
-    fn sent(kind: ProviderClass, seen: &Value, fields: &[(&str, &str)]) -> Draft {
+    fn submit(kind: ProviderClass, seen: &Value, fields: &[(&str, &str)]) -> Draft {
         let config = pretty(seen).replace('\n', "\r\n");
         let mut body = form_urlencoded::Serializer::new(String::new());
         body.append_pair("seen", &seen.to_string());
@@ -272,10 +272,10 @@ mod tests {
     }
 
     #[test]
-    fn a_form_that_comes_back_as_it_was_changes_nothing() {
+    fn unedited_form_changes_nothing() {
         let seen = json!({
-            "URL": "https://gw.example/", "USERNAME": "otp", "PASSWORD": STARS, "MSISDN": "True", "HTTP_Method": "get",
-            "PARAMETER": {"a": 1, "b": "x: y"}, "HEADERS": {"Authorization": STARS}, "SERVER_CERTIFICATE": false, "own": [1],
+            "URL": "https://gw.example/", "USERNAME": "otp", "PASSWORD": SECRET_MASK, "MSISDN": "True", "HTTP_Method": "get",
+            "PARAMETER": {"a": 1, "b": "x: y"}, "HEADERS": {"Authorization": SECRET_MASK}, "SERVER_CERTIFICATE": false, "own": [1],
         });
         let form = form(ProviderClass::HttpSms, &seen);
         let fields: Vec<(&str, &str)> = form
@@ -283,16 +283,17 @@ mod tests {
             .iter()
             .map(|(name, value)| match value {
                 form::Value::Text(text) => (*name, text.as_str()),
-                form::Value::Stored | form::Value::TypeAgain => (*name, ""),
+                form::Value::Stored | form::Value::MustReenter => (*name, ""),
             })
             .collect();
-        let draft = sent(ProviderClass::HttpSms, &seen, &fields);
+        let draft = submit(ProviderClass::HttpSms, &seen, &fields);
         assert_eq!((config(&draft), draft.problem), (seen, None));
     }
 
     #[test]
-    fn fields_change_settings_and_the_text_wins_if_it_was_changed() {
-        let seen = json!({"START_TLS": true, "SMTP_USER": "otp", "SMTP_PASSWORD": STARS, "SMTP_PORT": 25});
+    fn edited_json_overrides_fields() {
+        let seen =
+            json!({"START_TLS": true, "SMTP_USER": "otp", "SMTP_PASSWORD": SECRET_MASK, "SMTP_PORT": 25});
         let fields = [
             ("SMTP_SERVER", " mail.example "),
             ("encryption", "tls"),
@@ -301,25 +302,25 @@ mod tests {
             ("SMTP_PASSWORD", ""),
         ];
         let expected = json!({
-            "SMTP_SERVER": "mail.example", "USE_SSL": true, "SMTP_PORT": 465, "SMTP_USER": "otp", "SMTP_PASSWORD": STARS,
+            "SMTP_SERVER": "mail.example", "USE_SSL": true, "SMTP_PORT": 465, "SMTP_USER": "otp", "SMTP_PASSWORD": SECRET_MASK,
         });
-        assert_eq!(config(&sent(ProviderClass::SmtpEmail, &seen, &fields)), expected);
+        assert_eq!(config(&submit(ProviderClass::SmtpEmail, &seen, &fields)), expected);
         let without_account = [("SMTP_USER", ""), ("SMTP_PASSWORD", "")];
         let open = json!({"START_TLS": true, "SMTP_PORT": 25});
-        assert_eq!(config(&sent(ProviderClass::SmtpEmail, &seen, &without_account)), open);
+        assert_eq!(config(&submit(ProviderClass::SmtpEmail, &seen, &without_account)), open);
         let text = [("SMTP_PORT", "465"), ("config", r#"{"SMTP_SERVER": "other"}"#)];
-        assert_eq!(config(&sent(ProviderClass::SmtpEmail, &seen, &text)), json!({"SMTP_SERVER": "other"}));
+        assert_eq!(config(&submit(ProviderClass::SmtpEmail, &seen, &text)), json!({"SMTP_SERVER": "other"}));
     }
 
     #[test]
-    fn members_of_objects_are_settings_too() {
+    fn supports_nested_settings() {
         let fields = [("twilioConfig.accountSid", "AC1"), ("twilioConfig.authToken", "geheim")];
         let expected = json!({"twilioConfig": {"accountSid": "AC1", "authToken": "geheim"}});
-        assert_eq!(config(&sent(ProviderClass::CustomVoice, &json!({}), &fields)), expected);
+        assert_eq!(config(&submit(ProviderClass::CustomVoice, &json!({}), &fields)), expected);
     }
 
     #[test]
-    fn no_password_comes_back_to_the_browser() {
+    fn never_echoes_passwords() {
         let seen = json!({"URL": "https://gw.example/", "USERNAME": "me"});
         for fields in [
             vec![("USERNAME", "me"), ("PASSWORD", "geheim")],
@@ -328,20 +329,20 @@ mod tests {
             vec![("config", r#"{"PASSWORD": "geheim"}"#)],
             vec![("config", "{\n\"PASSWORD\": \"geheim\",\n\"URL\"")],
         ] {
-            let draft = sent(ProviderClass::HttpSms, &seen, &fields);
-            assert!(!format!("{:?}", draft.filled).contains("geheim"), "{fields:?}: {:?}", draft.filled);
+            let draft = submit(ProviderClass::HttpSms, &seen, &fields);
+            assert!(!format!("{:?}", draft.values).contains("geheim"), "{fields:?}: {:?}", draft.values);
         }
-        let typed = sent(ProviderClass::HttpSms, &seen, &[("USERNAME", "me"), ("PASSWORD", "geheim")]);
-        assert_eq!(typed.filled.values.get("PASSWORD"), Some(&form::Value::TypeAgain));
+        let typed = submit(ProviderClass::HttpSms, &seen, &[("USERNAME", "me"), ("PASSWORD", "geheim")]);
+        assert_eq!(typed.values.values.get("PASSWORD"), Some(&form::Value::MustReenter));
         assert!(typed.config.contains("geheim"));
     }
 
     #[test]
-    fn what_cannot_be_read_is_said_and_kept() {
+    fn reports_and_preserves_invalid_input() {
         for (name, text, problem) in [("PAYLOAD", "{\"to\":", "column"), ("HEADERS", "no colon", "colon")] {
-            let draft = sent(ProviderClass::RestSms, &json!({}), &[(name, text)]);
+            let draft = submit(ProviderClass::RestSms, &json!({}), &[(name, text)]);
             assert!(draft.problem.unwrap().to_string().contains(problem), "{name}");
-            assert_eq!(draft.filled.values.get(name), Some(&form::Value::Text(text.to_owned())));
+            assert_eq!(draft.values.values.get(name), Some(&form::Value::Text(text.to_owned())));
         }
     }
 }

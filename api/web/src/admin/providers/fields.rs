@@ -122,7 +122,7 @@ pub(crate) const fn fields_of(kind: ProviderClass) -> &'static [Field] {
 }
 
 /// Returns true if the timeout is part of the JSON settings rather than a separate field.
-pub(crate) const fn has_own_times(kind: ProviderClass) -> bool {
+pub(crate) const fn has_timeout_setting(kind: ProviderClass) -> bool {
     matches!(kind, ProviderClass::RestSms)
 }
 
@@ -135,7 +135,7 @@ pub(crate) enum Input {
     Number,
     /// A password. Holds the name of the matching username setting.
     Secret(&'static str),
-    Tick,
+    Checkbox,
     /// One `name: value` pair per line.
     Pairs,
     Json,
@@ -156,17 +156,17 @@ pub(crate) struct Field {
     /// The LinOTP setting name, with a dot for nested settings.
     pub(crate) name: &'static str,
     pub(crate) input: Input,
-    pub(crate) is_rare: bool,
+    pub(crate) is_advanced: bool,
     label: Text,
     help: Text,
 }
 
 const fn field(name: &'static str, input: Input, label: Text) -> Field {
-    Field { name, input, is_rare: false, label, help: ["", ""] }
+    Field { name, input, is_advanced: false, label, help: ["", ""] }
 }
 
-const fn rare(name: &'static str, input: Input, label: Text) -> Field {
-    Field { is_rare: true, ..field(name, input, label) }
+const fn advanced(name: &'static str, input: Input, label: Text) -> Field {
+    Field { is_advanced: true, ..field(name, input, label) }
 }
 
 impl Field {
@@ -174,35 +174,28 @@ impl Field {
         Self { help, ..self }
     }
 
-    pub(crate) const fn words(&self, language: Language) -> (&'static str, &'static str) {
+    pub(crate) const fn label_and_help(&self, language: Language) -> (&'static str, &'static str) {
         let ([label, label_german], [help, help_german]) = (self.label, self.help);
         (language.say(label, label_german), language.say(help, help_german))
     }
 }
 
-const HEADERS: Field = rare("HEADERS", Input::Pairs, ["Headers", "Header"])
+const HEADERS: Field = advanced("HEADERS", Input::Pairs, ["Headers", "Header"])
     .help(["One per line, such as X-Customer: 17", "Einer pro Zeile, etwa X-Kunde: 17"]);
-const PROXY: Field = rare("PROXY", Input::Line, ["Proxy", "Proxy"]);
-const AUTHORITY: Field = rare(
-    "SERVER_CERTIFICATE",
-    Input::Lines,
-    ["CA certificate", "CA-Zertifikat"],
-)
-.help([
-    "PEM format. Only this CA is trusted. Leave empty to use the nodes’ trust store.",
-    "PEM-Format. Nur dieser CA wird vertraut. Leer lassen, um die CAs der Knoten zu verwenden.",
-]);
-const DIGITS_ONLY: Field = rare(
+const PROXY: Field = advanced("PROXY", Input::Line, ["Proxy", "Proxy"]);
+const CA_CERTIFICATE: Field =
+    advanced("SERVER_CERTIFICATE", Input::Lines, ["CA certificate", "CA-Zertifikat"]).help([
+        "PEM format. Only this CA is trusted. Leave empty to use the nodes’ trust store.",
+        "PEM-Format. Nur dieser CA wird vertraut. Leer lassen, um die CAs der Knoten zu verwenden.",
+    ]);
+const DIGITS_ONLY: Field = advanced(
     "MSISDN",
-    Input::Tick,
+    Input::Checkbox,
     ["Strip spaces and symbols from phone numbers", "Nummern ohne Leer- und Sonderzeichen senden"],
 );
-const PREFIX: Field = rare(
-    "SUPPRESS_PREFIX",
-    Input::Line,
-    ["Prefix to remove", "Zu entfernende Vorwahl"],
-)
-.help(["+49, for example", "Zum Beispiel +49"]);
+const PREFIX: Field =
+    advanced("SUPPRESS_PREFIX", Input::Line, ["Prefix to remove", "Zu entfernende Vorwahl"])
+        .help(["+49, for example", "Zum Beispiel +49"]);
 
 const PHONE: Text = ["Phone number parameter", "Parameter für die Nummer"];
 const TEXT: Text = ["Message parameter", "Parameter für den Text"];
@@ -218,41 +211,31 @@ const WEB: &[Field] = &[
         .help(["https://sms.example.com/send", "https://sms.example.com/send"]),
     field("USERNAME", Input::Line, ACCOUNT),
     field("PASSWORD", Input::Secret("USERNAME"), PASSWORD),
-    field("SMS_PHONENUMBER_KEY", Input::Line, PHONE)
-        .help(["Often “to”", "Oft „to“"]),
-    field("SMS_TEXT_KEY", Input::Line, TEXT)
-        .help(["Often “text”", "Oft „text“"]),
-    field(
-        "RETURN_SUCCESS",
-        Input::Line,
-        ["Success response prefix", "Antwort-Präfix bei Erfolg"],
-    )
-    .help([
+    field("SMS_PHONENUMBER_KEY", Input::Line, PHONE).help(["Often “to”", "Oft „to“"]),
+    field("SMS_TEXT_KEY", Input::Line, TEXT).help(["Often “text”", "Oft „text“"]),
+    field("RETURN_SUCCESS", Input::Line, ["Success response prefix", "Antwort-Präfix bei Erfolg"]).help([
         "If empty, any response counts as success, even an error page.",
         "Ohne Angabe gilt jede Antwort als Erfolg, auch eine Fehlerseite.",
     ]),
-    rare("RETURN_FAIL", Input::Line, ["Failure response prefix", "Antwort-Präfix bei Fehler"]),
-    rare("RETURN_SUCCESS_REGEX", Input::Line, ["Success response regex", "Regex für Erfolg"]),
-    rare("RETURN_FAIL_REGEX", Input::Line, ["Failure response regex", "Regex für Fehler"]),
-    rare("PARAMETER", Input::Pairs, ["Additional parameters", "Weitere Parameter"])
+    advanced("RETURN_FAIL", Input::Line, ["Failure response prefix", "Antwort-Präfix bei Fehler"]),
+    advanced("RETURN_SUCCESS_REGEX", Input::Line, ["Success response regex", "Regex für Erfolg"]),
+    advanced("RETURN_FAIL_REGEX", Input::Line, ["Failure response regex", "Regex für Fehler"]),
+    advanced("PARAMETER", Input::Pairs, ["Additional parameters", "Weitere Parameter"])
         .help(["One per line, such as customer: 17", "Einer pro Zeile, etwa kunde: 17"]),
     HEADERS,
-    rare(
+    advanced(
         "HTTP_Method",
-        Input::Choice(&[
-            ("POST", ["POST", "POST"]),
-            ("GET", ["GET", "GET"]),
-        ]),
+        Input::Choice(&[("POST", ["POST", "POST"]), ("GET", ["GET", "GET"])]),
         ["HTTP method", "HTTP-Methode"],
     ),
-    rare("AUTH_TYPE", Input::Choice(LOGINS), ["Authentication", "Authentifizierung"]),
+    advanced("AUTH_TYPE", Input::Choice(AUTH_SCHEMES), ["Authentication", "Authentifizierung"]),
     DIGITS_ONLY,
     PREFIX,
     PROXY,
-    AUTHORITY,
+    CA_CERTIFICATE,
 ];
 
-const LOGINS: &[(&str, Text)] = &[("basic", ["Basic", "Basic"]), ("digest", ["Digest", "Digest"])];
+const AUTH_SCHEMES: &[(&str, Text)] = &[("basic", ["Basic", "Basic"]), ("digest", ["Digest", "Digest"])];
 
 const JSON: &[Field] = &[
     field("URL", Input::Line, ["Gateway URL", "Gateway-URL"])
@@ -267,18 +250,20 @@ const JSON: &[Field] = &[
         .help(["to, or messages[0].to", "to, oder messages[0].to"]),
     field("SMS_TEXT_KEY", Input::Line, ["Message path", "Pfad zum Text"])
         .help(["text, or messages[0].text", "text, oder messages[0].text"]),
-    rare("TIMEOUT", Input::Line, TIMEOUT).help(TIMEOUT_HELP),
+    advanced("TIMEOUT", Input::Line, TIMEOUT).help(TIMEOUT_HELP),
     HEADERS,
-    rare("AUTHENTICATION", Input::Choice(LOGINS), ["Authentication", "Authentifizierung"]),
+    advanced("AUTHENTICATION", Input::Choice(AUTH_SCHEMES), ["Authentication", "Authentifizierung"]),
     DIGITS_ONLY,
     PREFIX,
     PROXY,
-    AUTHORITY,
+    CA_CERTIFICATE,
 ];
 
 pub(crate) const TIMEOUT: Text = ["Timeout (seconds)", "Timeout (Sekunden)"];
-pub(crate) const TIMEOUT_HELP: Text =
-    ["For example 5, or 3,30 for separate connect and read timeouts", "Etwa 5, oder 3,30 für Verbindung und Antwort getrennt"];
+pub(crate) const TIMEOUT_HELP: Text = [
+    "For example 5, or 3,30 for separate connect and read timeouts",
+    "Etwa 5, oder 3,30 für Verbindung und Antwort getrennt",
+];
 
 const MAIL_TO_SMS: &[Field] = &[
     field("mailserver", Input::Line, ["Mail server", "Mailserver"])
@@ -291,18 +276,17 @@ const MAIL_TO_SMS: &[Field] = &[
         "Use <phone> for the number: <phone>@sms.example.com",
         "<phone> steht für die Nummer: <phone>@sms.example.com",
     ]),
-    rare("subject", Input::Line, ["Subject", "Betreff"]),
-    rare("body", Input::Lines, ["Text", "Text"])
+    advanced("subject", Input::Line, ["Subject", "Betreff"]),
+    advanced("body", Input::Lines, ["Text", "Text"])
         .help(["<otp> is replaced with the whole message.", "<otp> steht für die ganze Nachricht."]),
-    rare("mailserver_port", Input::Number, PORT),
+    advanced("mailserver_port", Input::Number, PORT),
     DIGITS_ONLY,
     PREFIX,
-    AUTHORITY,
+    CA_CERTIFICATE,
 ];
 
 const SMPP: &[Field] = &[
-    field("server", Input::Line, ["SMSC host", "SMSC-Host"])
-        .help(["smsc.example.com", "smsc.example.com"]),
+    field("server", Input::Line, ["SMSC host", "SMSC-Host"]).help(["smsc.example.com", "smsc.example.com"]),
     field("port", Input::Number, PORT).help(["Default: 5100", "Standard: 5100"]),
     field("system_id", Input::Line, ACCOUNT),
     field("password", Input::Secret("system_id"), PASSWORD),
@@ -310,12 +294,16 @@ const SMPP: &[Field] = &[
         "A number or a name that the operator allows",
         "Eine Nummer oder ein Name, den der Betreiber erlaubt",
     ]),
-    rare("system_type", Input::Line, ["System type", "Systemtyp"]),
-    rare("source_addr_ton", Input::Number, ["Source type of number (TON)", "Typ der Absendernummer"])
+    advanced("system_type", Input::Line, ["System type", "Systemtyp"]),
+    advanced("source_addr_ton", Input::Number, ["Source type of number (TON)", "Typ der Absendernummer"])
         .help(["1: international, 5: alphanumeric", "1: international, 5: alphanumerisch"]),
-    rare("source_addr_npi", Input::Number, ["Source numbering plan (NPI)", "Nummernplan des Absenders"]),
-    rare("dest_addr_ton", Input::Number, ["Destination type of number (TON)", "Typ der Empfängernummer"]),
-    rare("dest_addr_npi", Input::Number, ["Destination numbering plan (NPI)", "Nummernplan des Empfängers"]),
+    advanced("source_addr_npi", Input::Number, ["Source numbering plan (NPI)", "Nummernplan des Absenders"]),
+    advanced("dest_addr_ton", Input::Number, ["Destination type of number (TON)", "Typ der Empfängernummer"]),
+    advanced(
+        "dest_addr_npi",
+        Input::Number,
+        ["Destination numbering plan (NPI)", "Nummernplan des Empfängers"],
+    ),
     DIGITS_ONLY,
     PREFIX,
 ];
@@ -343,22 +331,25 @@ const FILE: &[Field] = &[
 const MAIL: &[Field] = &[
     field("SMTP_SERVER", Input::Line, SERVER).help(["mail.example.com", "mail.example.com"]),
     field("encryption", Input::Encryption(["START_TLS", "USE_SSL"]), SECURITY),
-    field("SMTP_USER", Input::Line, ACCOUNT).help(["Leave empty for no authentication", "Leer lassen, wenn keine Anmeldung nötig ist"]),
+    field("SMTP_USER", Input::Line, ACCOUNT)
+        .help(["Leave empty for no authentication", "Leer lassen, wenn keine Anmeldung nötig ist"]),
     field("SMTP_PASSWORD", Input::Secret("SMTP_USER"), PASSWORD),
     field("EMAIL_FROM", Input::Line, SENDER).help(["otp@example.com", "otp@example.com"]),
-    field("EMAIL_SUBJECT", Input::Line, ["Subject", "Betreff"])
-        .help(["Used unless a policy sets the subject", "Gilt, sofern keine Richtlinie den Betreff festlegt"]),
-    rare("SMTP_PORT", Input::Number, PORT).help([
+    field("EMAIL_SUBJECT", Input::Line, ["Subject", "Betreff"]).help([
+        "Used unless a policy sets the subject",
+        "Gilt, sofern keine Richtlinie den Betreff festlegt",
+    ]),
+    advanced("SMTP_PORT", Input::Number, PORT).help([
         "Default: 587 with STARTTLS, 465 with TLS, otherwise 25",
         "Standard: 587 mit STARTTLS, 465 mit TLS, sonst 25",
     ]),
-    rare("TEMPLATE", Input::Lines, ["Template", "Vorlage"]).help([
+    advanced("TEMPLATE", Input::Lines, ["Template", "Vorlage"]).help([
         "A complete email containing ${otp}, or file://otp.eml. Policies do not change its text.",
         "Eine ganze E-Mail mit ${otp} darin, oder file://otp.eml. Richtlinien ändern ihren Text nicht.",
     ]),
-    rare("HELLO_NAME", Input::Line, ["EHLO name", "EHLO-Name"])
+    advanced("HELLO_NAME", Input::Line, ["EHLO name", "EHLO-Name"])
         .help(["Default: the hostname", "Standard: der Hostname"]),
-    AUTHORITY,
+    CA_CERTIFICATE,
 ];
 
 const VOICE: &[Field] = &[
@@ -371,18 +362,21 @@ const VOICE: &[Field] = &[
         ["Twilio auth token", "Auth Token bei Twilio"],
     ),
     field("twilioConfig.callerNumber", Input::Line, ["Caller ID", "Absendernummer"]),
-    rare("twilioConfig.voice", Input::Line, ["Voice", "Stimme"]).help(["Default: alice", "Standard: alice"]),
-    rare("proxy", Input::Line, ["Proxy", "Proxy"]),
-    Field { name: "server_certificate", ..AUTHORITY },
+    advanced("twilioConfig.voice", Input::Line, ["Voice", "Stimme"])
+        .help(["Default: alice", "Standard: alice"]),
+    advanced("proxy", Input::Line, ["Proxy", "Proxy"]),
+    Field { name: "server_certificate", ..CA_CERTIFICATE },
 ];
 
 const PUSH: &[Field] = &[
     field("push_url", Input::Line, ["Push service URL", "URL des Push-Dienstes"])
         .help(["Provided by the vendor under contract", "Erhalten Sie mit dem Vertrag vom Hersteller"]),
-    rare("access_certificate", Input::Lines, ["Certificate and key", "Zertifikat und Schlüssel"])
-        .help(["PEM format, if the service requires a client certificate", "PEM-Format, falls der Dienst ein Client-Zertifikat verlangt"]),
-    rare("proxy", Input::Line, ["Proxy", "Proxy"]),
-    Field { name: "server_certificate", ..AUTHORITY },
+    advanced("access_certificate", Input::Lines, ["Certificate and key", "Zertifikat und Schlüssel"]).help([
+        "PEM format, if the service requires a client certificate",
+        "PEM-Format, falls der Dienst ein Client-Zertifikat verlangt",
+    ]),
+    advanced("proxy", Input::Line, ["Proxy", "Proxy"]),
+    Field { name: "server_certificate", ..CA_CERTIFICATE },
 ];
 
 #[cfg(test)]
@@ -392,7 +386,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_setting_is_asked_for_once_and_passwords_name_their_account() {
+    fn fields_are_unique_and_passwords_have_a_username() {
         for kind in Channel::ALL.into_iter().flat_map(classes).copied() {
             let names: BTreeSet<&str> = fields_of(kind).iter().map(|field| field.name).collect();
             assert_eq!(names.len(), fields_of(kind).len(), "{kind:?}");

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::system::provider::Need;
+use tessera_core::decide::system::provider::ProviderUsage;
 use tessera_core::message::class::ProviderClass;
 use tessera_core::record::Channel;
 
@@ -14,12 +14,12 @@ use super::fields::class_label;
 use super::fields::class_name;
 use super::fields::classes;
 use super::fields::fields_of;
-use super::fields::has_own_times;
+use super::fields::has_timeout_setting;
 use super::fields::recipient;
 use super::fields::{ENCRYPTION, Field, Input, TIMEOUT, TIMEOUT_HELP};
-use super::view::address;
+use super::view::url;
 use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::{choice, encoded, text, tick};
+use crate::components::form::{checkbox, dropdown, text, url_encode};
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Note, Tone, button, field, hidden};
 use crate::layout::Section;
@@ -30,16 +30,16 @@ pub(crate) enum Value {
     Text(String),
     Stored,
     /// A submitted password, which is not echoed and must be re-entered.
-    TypeAgain,
+    MustReenter,
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Filled {
+pub(crate) struct FormValues {
     pub(crate) values: BTreeMap<&'static str, Value>,
     pub(crate) timeout: String,
     pub(crate) json: String,
     /// The JSON when the form was opened, used to detect edits.
-    pub(crate) seen: String,
+    pub(crate) original: String,
     /// The recipient of the test message.
     pub(crate) to: String,
 }
@@ -47,17 +47,20 @@ pub(crate) struct Filled {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Problem {
     Refused(String),
-    Taken,
+    NameTaken,
     /// The provider was modified after the form was opened.
-    Changed,
+    Conflict,
 }
 
 impl Problem {
     fn text(&self, language: Language) -> &str {
         match self {
             Self::Refused(text) => text,
-            Self::Taken => language.say("A provider with this name already exists.", "Einen Anbieter mit diesem Namen gibt es schon."),
-            Self::Changed => language.say(
+            Self::NameTaken => language.say(
+                "A provider with this name already exists.",
+                "Einen Anbieter mit diesem Namen gibt es schon.",
+            ),
+            Self::Conflict => language.say(
                 "This provider was changed while you were editing it. Save again to overwrite those changes.",
                 "Dieser Anbieter wurde inzwischen geändert. Speichern Sie erneut, um diese Änderungen zu \
                  überschreiben.",
@@ -67,10 +70,10 @@ impl Problem {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Tested {
+pub(crate) struct TestResult {
     pub(crate) problem: Option<String>,
     /// The server's verbatim response.
-    pub(crate) said: String,
+    pub(crate) server_response: String,
     pub(crate) with_message: bool,
 }
 
@@ -83,21 +86,21 @@ pub(crate) struct Provider<'a> {
     pub(crate) is_default: bool,
     /// Whether this is the channel's only provider.
     pub(crate) is_only: bool,
-    pub(crate) needs: &'a [Need],
+    pub(crate) used_by: &'a [ProviderUsage],
     /// `None` if the provider is password-protected.
-    pub(crate) form: Option<&'a Filled>,
+    pub(crate) form: Option<&'a FormValues>,
     pub(crate) problem: Option<&'a Problem>,
-    pub(crate) tested: Option<&'a Tested>,
-    pub(crate) asks_removal: bool,
+    pub(crate) test_result: Option<&'a TestResult>,
+    pub(crate) confirm_removal: bool,
     pub(crate) may_write: bool,
     pub(crate) csrf: &'a str,
 }
 
 impl Provider<'_> {
-    fn address(&self) -> String {
+    fn url(&self) -> String {
         match self.is_new {
             true => format!("/manage/messages/{}/new?kind={}", self.channel.name(), class_name(self.kind)),
-            false => address(self.channel, self.name),
+            false => url(self.channel, self.name),
         }
     }
 
@@ -111,28 +114,28 @@ impl Provider<'_> {
         }
     }
 
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         html! {
             div.work.person.provider {
                 (breadcrumbs(&[("/manage/messages", Section::Messages.name(language))], channel_label(self.channel, language)))
                 div.head {
                     h1 { (self.title(language)) @if !self.is_new { " " span.soft.small { (class_label(self.kind, language)) } } }
-                    @if self.is_default { (StatusStyle::Well.state(&language.say("Default", "Standard"))) }
+                    @if self.is_default { (StatusStyle::Healthy.badge(&language.say("Default", "Standard"))) }
                     @if self.may_write && !self.is_new && !self.is_default {
-                        (self.act("default", language.say("Make default", "Zum Standard machen")))
+                        (self.action_button("default", language.say("Make default", "Zum Standard machen")))
                     }
                 }
                 @if self.is_new { (self.kinds(language)) }
-                @if self.asks_removal { (self.removal(language)) }
+                @if self.confirm_removal { (self.removal_dialog(language)) }
                 @if let Some(problem) = self.problem { p.problem role="alert" { (problem.text(language)) } }
                 (self.form(language))
-                @if !self.is_new { (self.fate(language)) }
+                @if !self.is_new { (self.delete_section(language)) }
             }
         }
     }
 
-    fn act(&self, action: &str, text: &str) -> Markup {
-        Form { action: &self.address(), csrf: self.csrf }.button("", "action", action, text)
+    fn action_button(&self, action: &str, text: &str) -> Markup {
+        Form { action: &self.url(), csrf: self.csrf }.button("", "action", action, text)
     }
 
     fn kinds(&self, language: Language) -> Markup {
@@ -164,21 +167,21 @@ impl Provider<'_> {
                     "Dieser Anbieter ist mit einem Passwort geschützt, seine Einstellungen sind daher ausgeblendet. \
                      Zum Ändern rufen Sie system/setProvider mit dem Passwort auf.")) }
             }
-            (self.trial(language))
+            (self.test_panel(language))
         };
-        Form { action: &self.address(), csrf: self.csrf }.around("", &content)
+        Form { action: &self.url(), csrf: self.csrf }.wrap("", &content)
     }
 
-    fn fields(&self, language: Language, form: &Filled) -> Markup {
+    fn fields(&self, language: Language, form: &FormValues) -> Markup {
         let show = |is_rare: bool| {
-            let fields = fields_of(self.kind).iter().filter(move |field| field.is_rare == is_rare);
+            let fields = fields_of(self.kind).iter().filter(move |field| field.is_advanced == is_rare);
             html! { @for setting in fields { (entry(language, setting, form.values.get(setting.name))) } }
         };
-        let again = form.values.values().any(|value| *value == Value::TypeAgain);
+        let again = form.values.values().any(|value| *value == Value::MustReenter);
         let [seconds, seconds_german] = TIMEOUT;
         let [help, help_german] = TIMEOUT_HELP;
         html! {
-            (hidden("seen", &form.seen))
+            (hidden("seen", &form.original))
             @if again {
                 p.problem { (language.say("For security, enter the password again before you continue.",
                     "Geben Sie das Passwort aus Sicherheitsgründen erneut ein.")) }
@@ -193,7 +196,7 @@ impl Provider<'_> {
             details {
                 summary { (language.say("More settings", "Weitere Einstellungen")) }
                 div.settings {
-                    @if has_own_times(self.kind) {
+                    @if has_timeout_setting(self.kind) {
                         (hidden("timeout", &form.timeout))
                     } @else {
                         (field("timeout", language.say(seconds, seconds_german), language.say(help, help_german), None, &text("timeout", "text", &form.timeout)))
@@ -207,12 +210,12 @@ impl Provider<'_> {
                     language.say("Changes here override the fields above. Stored passwords appear as asterisks.",
                         "Änderungen hier haben Vorrang vor den Feldern oben. Gespeicherte Passwörter erscheinen als \
                          Sternchen."),
-                    None, &area("config", &form.json, true)))
+                    None, &text_area("config", &form.json, true)))
             }
         }
     }
 
-    fn trial(&self, language: Language) -> Markup {
+    fn test_panel(&self, language: Language) -> Markup {
         let (label, example) = recipient(self.channel, language);
         let to = self.form.map_or("", |form| form.to.as_str());
         html! {
@@ -236,7 +239,7 @@ impl Provider<'_> {
                 div role="status" {
                     div #tested {
                         p.wait.soft { (language.say("Waiting for a response…", "Warten auf Antwort…")) }
-                        @if let Some(tested) = self.tested { (tested.show(language)) }
+                        @if let Some(tested) = self.test_result { (tested.render(language)) }
                     }
                 }
             }
@@ -244,14 +247,14 @@ impl Provider<'_> {
     }
 
     /// Renders the delete button, or the reason why the provider cannot be deleted.
-    fn fate(&self, language: Language) -> Markup {
+    fn delete_section(&self, language: Language) -> Markup {
         html! {
-            @if !self.needs.is_empty() {
+            @if !self.used_by.is_empty() {
                 p.soft {
                     (language.say("This provider cannot be deleted because these policies use it: ", "Dieser Anbieter kann nicht gelöscht werden, weil diese Richtlinien ihn verwenden: "))
-                    @for (place, need) in self.needs.iter().enumerate() {
+                    @for (place, need) in self.used_by.iter().enumerate() {
                         @if place > 0 { ", " }
-                        a href={ "/manage/policies/" (encoded(need.policy.as_str())) } { (need.policy) }
+                        a href={ "/manage/policies/" (url_encode(need.policy.as_str())) } { (need.policy) }
                     }
                     "."
                 }
@@ -261,14 +264,14 @@ impl Provider<'_> {
                         "Der Standard-Anbieter kann nicht gelöscht werden. Machen Sie zuerst einen anderen zum \
                          Standard."))
                 }
-            } @else if self.may_write && !self.asks_removal {
-                p { (button("stop", &format!("{}?ask=remove", self.address()), None, language.say("Delete…", "Löschen…"))) }
+            } @else if self.may_write && !self.confirm_removal {
+                p { (button("stop", &format!("{}?ask=remove", self.url()), None, language.say("Delete…", "Löschen…"))) }
             }
         }
     }
 
-    fn removal(&self, language: Language) -> Markup {
-        let form = Form { action: &self.address(), csrf: self.csrf };
+    fn removal_dialog(&self, language: Language) -> Markup {
+        let form = Form { action: &self.url(), csrf: self.csrf };
         let content = html! {
             @if self.form.is_none() {
                 (field("managed", language.say("Protection password", "Schutz-Passwort"), "", None,
@@ -276,7 +279,7 @@ impl Provider<'_> {
             }
             div.buttons {
                 button.button name="action" value="remove" { (language.say("Delete", "Löschen")) }
-                (button("", &self.address(), None, language.say("Cancel", "Abbrechen")))
+                (button("", &self.url(), None, language.say("Cancel", "Abbrechen")))
             }
         };
         let what_is_lost = match (self.is_only, self.channel) {
@@ -284,13 +287,18 @@ impl Provider<'_> {
                 "Its settings and password will be deleted.",
                 "Seine Einstellungen und das Passwort werden gelöscht.",
             ),
-            (true, Channel::Sms) => {
-                language.say("Users will no longer receive codes by SMS.", "Dann bekommt niemand mehr Codes per SMS.")
-            }
-            (true, Channel::Email) => language
-                .say("Users will no longer receive codes by email.", "Dann bekommt niemand mehr Codes per E-Mail."),
-            (true, Channel::Voice) => language
-                .say("Users will no longer receive codes by phone call.", "Dann bekommt niemand mehr Codes per Anruf."),
+            (true, Channel::Sms) => language.say(
+                "Users will no longer receive codes by SMS.",
+                "Dann bekommt niemand mehr Codes per SMS.",
+            ),
+            (true, Channel::Email) => language.say(
+                "Users will no longer receive codes by email.",
+                "Dann bekommt niemand mehr Codes per E-Mail.",
+            ),
+            (true, Channel::Voice) => language.say(
+                "Users will no longer receive codes by phone call.",
+                "Dann bekommt niemand mehr Codes per Anruf.",
+            ),
             (true, Channel::Push) => language.say(
                 "The LinOTP app will no longer receive push notifications.",
                 "Die LinOTP-App erhält dann keine Push-Nachrichten mehr.",
@@ -300,14 +308,14 @@ impl Provider<'_> {
             tone: Tone::Warn,
             title: &say!(language, "Delete {0}?", "{0} löschen?", self.name),
             text: what_is_lost,
-            buttons: Some(form.around("question", &content)),
+            buttons: Some(form.wrap("question", &content)),
         }
-        .small()
+        .inline()
     }
 }
 
-impl Tested {
-    fn show(&self, language: Language) -> Markup {
+impl TestResult {
+    fn render(&self, language: Language) -> Markup {
         let title = match (&self.problem, self.with_message) {
             (None, true) => language.say("Test message sent", "Testnachricht gesendet"),
             (None, false) => language.say("Connection successful", "Verbindung erfolgreich"),
@@ -316,24 +324,24 @@ impl Tested {
             }
             (Some(_), false) => language.say("Connection test failed", "Test fehlgeschlagen"),
         };
-        let tone = if self.problem.is_some() { Tone::Stop } else { Tone::Good };
+        let tone = if self.problem.is_some() { Tone::Error } else { Tone::Success };
         let said = html! {
             details {
                 summary { (language.say("Server response", "Antwort des Servers")) }
-                pre.said { (self.said) }
+                pre.said { (self.server_response) }
             }
         };
         Note {
             tone,
             title,
             text: self.problem.as_deref().unwrap_or_default(),
-            buttons: (!self.said.is_empty()).then_some(said),
+            buttons: (!self.server_response.is_empty()).then_some(said),
         }
-        .small()
+        .inline()
     }
 }
 
-fn area(name: &str, value: &str, is_code: bool) -> Markup {
+fn text_area(name: &str, value: &str, is_code: bool) -> Markup {
     let rows = value.lines().count().clamp(2, 16);
     html! {
         // Browsers strip a leading newline from a textarea.
@@ -342,19 +350,19 @@ fn area(name: &str, value: &str, is_code: bool) -> Markup {
 }
 
 fn entry(language: Language, setting: &Field, value: Option<&Value>) -> Markup {
-    let (label, help) = setting.words(language);
+    let (label, help) = setting.label_and_help(language);
     let name = setting.name;
     let shown = match value {
         Some(Value::Text(text)) => text.as_str(),
-        Some(Value::Stored | Value::TypeAgain) | None => "",
+        Some(Value::Stored | Value::MustReenter) | None => "",
     };
     let options = |all: &[(&'static str, [&'static str; 2])]| {
         let options: Vec<(&str, &str)> =
             all.iter().map(|(value, [english, german])| (*value, language.say(english, german))).collect();
-        choice(name, &options, shown)
+        dropdown(name, &options, shown)
     };
     let input = match setting.input {
-        Input::Tick => return tick(name, "true", shown == "true", label),
+        Input::Checkbox => return checkbox(name, "true", shown == "true", label),
         Input::Line => {
             html! { input.input name=(name) id=(name) value=(shown) autocomplete="off" autocapitalize="none" spellcheck="false"; }
         }
@@ -362,13 +370,16 @@ fn entry(language: Language, setting: &Field, value: Option<&Value>) -> Markup {
             html! { input.input name=(name) id=(name) value=(shown) inputmode="numeric" autocomplete="off"; }
         }
         Input::Secret(_) => secret(language, name, value),
-        Input::Pairs | Input::Json => area(name, shown, true),
-        Input::Lines => area(name, shown, false),
+        Input::Pairs | Input::Json => text_area(name, shown, true),
+        Input::Lines => text_area(name, shown, false),
         Input::Choice(all) => options(all),
         Input::Encryption(_) => options(ENCRYPTION),
     };
     let help = match value {
-        Some(Value::Stored) => language.say("Leave empty to keep the stored password", "Leer lassen, um das gespeicherte Passwort zu behalten"),
+        Some(Value::Stored) => language.say(
+            "Leave empty to keep the stored password",
+            "Leer lassen, um das gespeicherte Passwort zu behalten",
+        ),
         _ => help,
     };
     field(name, label, help, None, &input)
@@ -377,7 +388,7 @@ fn entry(language: Language, setting: &Field, value: Option<&Value>) -> Markup {
 fn secret(language: Language, name: &str, value: Option<&Value>) -> Markup {
     let stored = value == Some(&Value::Stored);
     html! {
-        input.input type="password" name=(name) id=(name) autocomplete="new-password" required[value == Some(&Value::TypeAgain)]
+        input.input type="password" name=(name) id=(name) autocomplete="new-password" required[value == Some(&Value::MustReenter)]
             placeholder=[stored.then(|| language.say("stored", "gespeichert"))];
     }
 }
@@ -387,10 +398,10 @@ mod tests {
     use super::*;
 
     fn page(provider: &Provider<'_>) -> String {
-        provider.show(Language::English).into_string()
+        provider.render(Language::English).into_string()
     }
 
-    fn provider(form: Option<&Filled>) -> Provider<'_> {
+    fn provider(form: Option<&FormValues>) -> Provider<'_> {
         Provider {
             channel: Channel::Sms,
             kind: ProviderClass::HttpSms,
@@ -398,22 +409,22 @@ mod tests {
             is_new: false,
             is_default: true,
             is_only: false,
-            needs: &[],
+            used_by: &[],
             form,
             problem: None,
-            tested: None,
-            asks_removal: false,
+            test_result: None,
+            confirm_removal: false,
             may_write: true,
             csrf: "c",
         }
     }
 
     #[test]
-    fn what_cannot_be_deleted_says_why() {
-        let needs = [Need { policy: "texts".into(), after: None }];
+    fn explains_why_deletion_is_blocked() {
+        let needs = [ProviderUsage { policy: "texts".into(), after: None }];
         let provider = provider(None);
         assert!(page(&provider).contains("The default provider cannot be deleted"));
-        let named = Provider { needs: &needs, ..provider.clone() };
+        let named = Provider { used_by: &needs, ..provider.clone() };
         assert!(page(&named).contains("/manage/policies/texts") && !page(&named).contains("ask=remove"));
         let only = Provider { is_only: true, ..provider.clone() };
         assert!(page(&only).contains("ask=remove"));
@@ -421,18 +432,19 @@ mod tests {
     }
 
     #[test]
-    fn a_typed_password_has_to_be_typed_again() {
-        let of = |value| Filled { values: BTreeMap::from([("PASSWORD", value)]), ..Filled::default() };
-        let (stored, typed) = (of(Value::Stored), of(Value::TypeAgain));
-        let page = |form: &Filled| page(&provider(Some(form)));
+    fn submitted_password_must_be_reentered() {
+        let of =
+            |value| FormValues { values: BTreeMap::from([("PASSWORD", value)]), ..FormValues::default() };
+        let (stored, typed) = (of(Value::Stored), of(Value::MustReenter));
+        let page = |form: &FormValues| page(&provider(Some(form)));
         let mark = r#"autocomplete="new-password" required"#;
         assert!(page(&stored).contains("keep the stored password") && !page(&stored).contains(mark));
         assert!(page(&typed).contains("enter the password again") && page(&typed).contains(mark));
     }
 
     #[test]
-    fn every_setting_of_every_kind_is_in_its_form() {
-        let form = Filled::default();
+    fn form_contains_every_setting() {
+        let form = FormValues::default();
         for channel in Channel::ALL {
             for kind in classes(channel) {
                 let page = page(&Provider { channel, kind: *kind, ..provider(Some(&form)) });

@@ -6,8 +6,8 @@ use tessera_api_http::error::{Failure, message};
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::provider::{
-    Changed, DelProvider, ListProviders, ListedProvider, Named, SetDefaultProvider, SetProvider,
-    TestProvider, TryProvider,
+    DelProvider, ListProviders, ListedProvider, ProviderChangeOutcome, ProviderParams, SetDefaultProvider,
+    SetProvider, TestProvider, TestProviderDraft,
 };
 use tessera_core::decision::Refusal;
 use tessera_core::facts::ProviderTest;
@@ -19,8 +19,8 @@ use super::config::{self, Draft};
 use super::fields::class_name;
 use super::fields::classes;
 use super::fields::fields_of;
-use super::form::{Filled, Problem, Provider, Tested};
-use super::view::{ProvidersPage, Row, address};
+use super::form::{FormValues, Problem, Provider, TestResult};
+use super::view::{ProvidersPage, Row, url};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::layout::Section;
@@ -34,38 +34,38 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let rows: Vec<Row> = call.run_as("system/getProvider", ListProviders).await?.iter().map(row).collect();
     let page = ProvidersPage { rows: &rows, may_write: ctx.may("system/write") };
     let title = Section::Messages.name(ctx.language);
-    Ok(ctx.answer(&call, title, &page.show(ctx.language)))
+    Ok(ctx.page_with_flash(&call, title, &page.render(ctx.language)))
 }
 
 /// `ANY /manage/messages/{type}/{name}`.
-pub(crate) async fn one(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     if call.params.has("action") {
-        AdminContext::open(&call, Section::Messages).await?.need("system/write")?;
+        AdminContext::open(&call, Section::Messages).await?.require("system/write")?;
     }
-    let (channel, name) = (channel(&call)?, call.at("name").to_owned());
+    let (channel, name) = (channel(&call)?, call.path_param("name").to_owned());
     let all = all(&call, channel).await?;
     let is_only = all.len() == 1;
     let found = all.into_iter().find(|provider| provider.name.as_str() == name);
     let missing = || Refusal::Other(format!("there is no {} provider {name}", channel.name()));
     let stored = found.ok_or_else(missing)?;
     let kind = kind(&stored).ok_or_else(|| invalid("class", "not supported by this version"))?;
-    Subject { channel, kind, name, is_only, stored: Some(stored) }.answer(call).await
+    ProviderContext { channel, kind, name, is_only, stored: Some(stored) }.respond(call).await
 }
 
 /// `ANY /manage/messages/{type}/new`.
 pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
-    AdminContext::open(&call, Section::Messages).await?.need("system/write")?;
+    AdminContext::open(&call, Section::Messages).await?.require("system/write")?;
     let channel = channel(&call)?;
     let all = classes(channel);
-    let wanted = call.params.text("kind").unwrap_or_default();
-    let kind = all.iter().find(|kind| class_name(**kind) == wanted).or(all.first());
+    let requested = call.params.text("kind").unwrap_or_default();
+    let kind = all.iter().find(|kind| class_name(**kind) == requested).or(all.first());
     let kind = *kind.ok_or_else(|| invalid("type", "no provider class supports this type"))?;
     let name = call.params.text("name").unwrap_or_default().trim().to_owned();
-    Subject { channel, kind, name, is_only: false, stored: None }.answer(call).await
+    ProviderContext { channel, kind, name, is_only: false, stored: None }.respond(call).await
 }
 
 fn channel(call: &Call) -> Result<Channel, Refusal> {
-    let code = call.at("type");
+    let code = call.path_param("type");
     Channel::ALL
         .into_iter()
         .find(|channel| channel.name() == code)
@@ -88,14 +88,17 @@ fn row(provider: &ListedProvider) -> Row {
         channel: provider.channel,
         name: provider.name.to_string(),
         kind,
-        place: kind.zip(config(provider)).map(|(kind, config)| place(kind, &config)).unwrap_or_default(),
+        location: kind
+            .zip(config(provider))
+            .map(|(kind, config)| location(kind, &config))
+            .unwrap_or_default(),
         is_default: provider.view.is_default,
-        needs: provider.needs.clone(),
+        used_by: provider.used_by.clone(),
     }
 }
 
 /// Returns the provider's host or path, taken from its first setting. URLs are reduced to host and port.
-fn place(kind: ProviderClass, config: &Value) -> String {
+fn location(kind: ProviderClass, config: &Value) -> String {
     let first = fields_of(kind).first().and_then(|field| config.get(field.name)?.as_str());
     let first = first.unwrap_or_default();
     let Some((_, behind)) = first.split_once("://") else { return first.to_owned() };
@@ -103,7 +106,7 @@ fn place(kind: ProviderClass, config: &Value) -> String {
     host.rsplit('@').next().unwrap_or_default().to_owned()
 }
 
-struct Subject {
+struct ProviderContext {
     channel: Channel,
     kind: ProviderClass,
     name: String,
@@ -112,33 +115,33 @@ struct Subject {
     stored: Option<ListedProvider>,
 }
 
-enum Done {
+enum ActionOutcome {
     Reply(Reply),
-    Tested(Tested),
-    Not(Problem),
+    Tested(TestResult),
+    Failed(Problem),
 }
 
-impl Subject {
-    async fn answer(self, mut call: Call) -> Result<Reply, Failure> {
+impl ProviderContext {
+    async fn respond(self, mut call: Call) -> Result<Reply, Failure> {
         let Some(action) = call.params.owned("action") else {
             return self.page(&call, self.form().as_ref(), None, None).await;
         };
         // If the form has no settings, the action applies to the stored provider.
         let draft = call.params.has("config").then(|| Draft::read(self.kind, &call.params));
-        let (problem, tested) = match self.act(&mut call, &action, draft.as_ref()).await {
-            Ok(Done::Reply(reply)) => return Ok(reply),
-            Ok(Done::Tested(tested)) => (None, Some(tested)),
-            Ok(Done::Not(problem)) => (Some(problem), None),
-            Err(Failure::Refused { refusal, .. } | Failure::Unread(refusal)) => {
+        let (problem, tested) = match self.run_action(&mut call, &action, draft.as_ref()).await {
+            Ok(ActionOutcome::Reply(reply)) => return Ok(reply),
+            Ok(ActionOutcome::Tested(tested)) => (None, Some(tested)),
+            Ok(ActionOutcome::Failed(problem)) => (Some(problem), None),
+            Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
                 (Some(Problem::Refused(message(&refusal))), None)
             }
             Err(other) => return Err(other),
         };
-        let form = draft.map(|draft| draft.again(&self.before())).or_else(|| self.form());
+        let form = draft.map(|draft| draft.redisplay(&self.initial_config())).or_else(|| self.form());
         self.page(&call, form.as_ref(), problem.as_ref(), tested.as_ref()).await
     }
 
-    fn before(&self) -> Value {
+    fn initial_config(&self) -> Value {
         match &self.stored {
             Some(stored) => config(stored).unwrap_or_default(),
             None => config::initial(self.kind),
@@ -146,7 +149,7 @@ impl Subject {
     }
 
     /// Returns the initial form values, or `None` if the provider is password-protected.
-    fn form(&self) -> Option<Filled> {
+    fn form(&self) -> Option<FormValues> {
         let timeout = match &self.stored {
             Some(stored) => {
                 stored.view.config.as_ref()?;
@@ -154,20 +157,31 @@ impl Subject {
             }
             None => TIMEOUT.to_owned(),
         };
-        Some(Filled { timeout, ..config::form(self.kind, &self.before()) })
+        Some(FormValues { timeout, ..config::form(self.kind, &self.initial_config()) })
     }
 
-    fn named(&self) -> Named {
-        Named { channel: Some(self.channel.name().to_owned()), name: Some(self.name.clone()), managed: None }
+    fn named(&self) -> ProviderParams {
+        ProviderParams {
+            channel: Some(self.channel.name().to_owned()),
+            name: Some(self.name.clone()),
+            managed: None,
+        }
     }
 
-    async fn act(&self, call: &mut Call, action: &str, draft: Option<&Draft>) -> Result<Done, Failure> {
-        let page = address(self.channel, &self.name);
-        let done = |what, page: &str| Done::Reply(Flash { what, about: &self.name, count: 1 }.back_to(page));
+    async fn run_action(
+        &self,
+        call: &mut Call,
+        action: &str,
+        draft: Option<&Draft>,
+    ) -> Result<ActionOutcome, Failure> {
+        let page = url(self.channel, &self.name);
+        let done = |what, page: &str| {
+            ActionOutcome::Reply(Flash { action: what, subject: &self.name, count: 1 }.redirect_to(page))
+        };
         match (action, draft) {
             ("save", Some(draft)) => {
-                if let Some(problem) = self.is_in_the_way(call).await? {
-                    return Ok(Done::Not(problem));
+                if let Some(problem) = self.find_conflict(call).await? {
+                    return Ok(ActionOutcome::Failed(problem));
                 }
                 call.run_as("system/setProvider", self.definition(call, draft)?).await?;
                 Ok(done(if self.stored.is_some() { "save" } else { "create" }, &page))
@@ -175,28 +189,34 @@ impl Subject {
             ("test", draft) => {
                 let to = call.params.owned("to").filter(|to| !to.trim().is_empty());
                 let with_message = to.is_some();
-                let ProviderTest { problem, said } = match draft {
+                let ProviderTest { problem, response: said } = match draft {
                     Some(draft) => {
                         call.run_as(
                             "system/testProvider",
-                            TryProvider { provider: self.definition(call, draft)?, to },
+                            TestProviderDraft { provider: self.definition(call, draft)?, to },
                         )
                         .await?
                     }
                     None => {
-                        call.run_as("system/testProvider", TestProvider { named: self.named(), to }).await?
+                        call.run_as("system/testProvider", TestProvider { params: self.named(), to }).await?
                     }
                 };
-                Ok(Done::Tested(Tested { problem, said, with_message }))
+                Ok(ActionOutcome::Tested(TestResult { problem, server_response: said, with_message }))
             }
             ("default", _) => {
-                changed(call.run_as("system/setDefaultProvider", SetDefaultProvider(self.named())).await?)?;
+                require_changed(
+                    call.run_as("system/setDefaultProvider", SetDefaultProvider(self.named())).await?,
+                )?;
                 Ok(done("default", &page))
             }
             ("remove", _) => {
                 let managed = call.params.take_secret("managed");
-                changed(
-                    call.run_as("system/delProvider", DelProvider(Named { managed, ..self.named() })).await?,
+                require_changed(
+                    call.run_as(
+                        "system/delProvider",
+                        DelProvider(ProviderParams { managed, ..self.named() }),
+                    )
+                    .await?,
                 )?;
                 Ok(done("remove", "/manage/messages"))
             }
@@ -210,7 +230,7 @@ impl Subject {
         }
         let class = self.stored.as_ref().map_or(class_name(self.kind), |stored| stored.view.class.as_str());
         Ok(SetProvider {
-            named: self.named(),
+            params: self.named(),
             class: Some(class.to_owned()),
             timeout: call.params.owned("timeout").or_else(|| Some(TIMEOUT.to_owned())),
             config: Some(SecretText::new(draft.config.clone())),
@@ -219,22 +239,22 @@ impl Subject {
     }
 
     /// Checks whether saving would overwrite another provider or a concurrent change.
-    async fn is_in_the_way(&self, call: &Call) -> Result<Option<Problem>, Failure> {
+    async fn find_conflict(&self, call: &Call) -> Result<Option<Problem>, Failure> {
         if self.stored.is_none() {
             let known = all(call, self.channel).await?;
             let is_taken = known.iter().any(|provider| provider.name.as_str() == self.name);
-            return Ok(is_taken.then_some(Problem::Taken));
+            return Ok(is_taken.then_some(Problem::NameTaken));
         }
         let seen = call.params.text("seen").and_then(|seen| serde_json::from_str::<Value>(seen).ok());
-        Ok((seen != Some(self.before())).then_some(Problem::Changed))
+        Ok((seen != Some(self.initial_config())).then_some(Problem::Conflict))
     }
 
     async fn page(
         &self,
         call: &Call,
-        form: Option<&Filled>,
+        form: Option<&FormValues>,
         problem: Option<&Problem>,
-        tested: Option<&Tested>,
+        tested: Option<&TestResult>,
     ) -> Result<Reply, Failure> {
         let ctx = AdminContext::open(call, Section::Messages).await?;
         let page = Provider {
@@ -244,22 +264,22 @@ impl Subject {
             is_new: self.stored.is_none(),
             is_default: self.stored.as_ref().is_some_and(|stored| stored.view.is_default),
             is_only: self.is_only,
-            needs: self.stored.as_ref().map_or(&[], |stored| &stored.needs),
+            used_by: self.stored.as_ref().map_or(&[], |stored| &stored.used_by),
             form,
             problem,
-            tested,
-            asks_removal: call.params.text("ask") == Some("remove"),
+            test_result: tested,
+            confirm_removal: call.params.text("ask") == Some("remove"),
             may_write: ctx.may("system/write"),
             csrf: &ctx.csrf,
         };
-        Ok(ctx.answer(call, page.title(ctx.language), &page.show(ctx.language)))
+        Ok(ctx.page_with_flash(call, page.title(ctx.language), &page.render(ctx.language)))
     }
 }
 
-fn changed(outcome: Changed) -> Result<(), Refusal> {
+fn require_changed(outcome: ProviderChangeOutcome) -> Result<(), Refusal> {
     match outcome {
-        Changed::Yes => Ok(()),
-        Changed::No(problem) => Err(Refusal::Other(problem)),
+        ProviderChangeOutcome::Applied => Ok(()),
+        ProviderChangeOutcome::Rejected(problem) => Err(Refusal::Other(problem)),
     }
 }
 
@@ -274,7 +294,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_list_names_machines_and_no_accounts() {
+    fn list_shows_hosts_without_credentials() {
         for (kind, config, expected) in [
             (
                 ProviderClass::HttpSms,
@@ -284,7 +304,7 @@ mod tests {
             (ProviderClass::SmtpEmail, json!({"SMTP_SERVER": "mail.example"}), "mail.example"),
             (ProviderClass::FileSms, json!({}), ""),
         ] {
-            assert_eq!(place(kind, &config), expected);
+            assert_eq!(location(kind, &config), expected);
         }
     }
 }

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::system::provider::Need;
+use tessera_core::decide::system::provider::ProviderUsage;
 use tessera_core::message::class::ProviderClass;
 use tessera_core::record::Channel;
 
@@ -11,7 +11,7 @@ use super::fields::channel_label;
 use super::fields::class_label;
 use super::fields::icon;
 use super::fields::purpose;
-use crate::components::form::encoded;
+use crate::components::form::url_encode;
 use crate::components::status::StatusStyle;
 use crate::components::{Icon, button};
 
@@ -21,23 +21,23 @@ pub(crate) struct Row {
     pub(crate) name: String,
     /// `None` if this version does not support the class.
     pub(crate) kind: Option<ProviderClass>,
-    pub(crate) place: String,
+    pub(crate) location: String,
     pub(crate) is_default: bool,
-    pub(crate) needs: Vec<Need>,
+    pub(crate) used_by: Vec<ProviderUsage>,
 }
 
 impl Row {
-    fn use_of(&self, language: Language) -> Markup {
-        match (self.is_default, self.needs.is_empty()) {
-            (true, _) => StatusStyle::Well.state(&language.say("Default", "Standard")),
-            (false, false) => StatusStyle::Well.state(&language.say("Used by policy", "Per Richtlinie")),
-            (false, true) => StatusStyle::Off.state(&language.say("Not used", "Unbenutzt")),
+    fn usage_badge(&self, language: Language) -> Markup {
+        match (self.is_default, self.used_by.is_empty()) {
+            (true, _) => StatusStyle::Healthy.badge(&language.say("Default", "Standard")),
+            (false, false) => StatusStyle::Healthy.badge(&language.say("Used by policy", "Per Richtlinie")),
+            (false, true) => StatusStyle::Off.badge(&language.say("Not used", "Unbenutzt")),
         }
     }
 }
 
-pub(crate) fn address(channel: Channel, name: &str) -> String {
-    format!("/manage/messages/{}/{}", channel.name(), encoded(name))
+pub(crate) fn url(channel: Channel, name: &str) -> String {
+    format!("/manage/messages/{}/{}", channel.name(), url_encode(name))
 }
 
 #[derive(Clone, Debug)]
@@ -47,7 +47,7 @@ pub(crate) struct ProvidersPage<'a> {
 }
 
 impl ProvidersPage<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         html! {
             div.work.person {
                 div.head { h1 { (language.say("Messages", "Nachrichten")) } }
@@ -83,22 +83,22 @@ fn item(language: Language, row: &Row) -> Markup {
         li {
             (icon(row.channel))
             div {
-                h3 { a href=(address(row.channel, &row.name)) { (row.name) } }
+                h3 { a href=(url(row.channel, &row.name)) { (row.name) } }
                 p.soft {
                     @if let Some(kind) = row.kind { (class_label(kind, language)) }
-                    @if !row.place.is_empty() { ", " (row.place) }
+                    @if !row.location.is_empty() { ", " (row.location) }
                 }
-                @for need in &row.needs {
+                @for need in &row.used_by {
                     p.soft.small { (language.say("Policy ", "Richtlinie ")) (need.policy) (condition(language, need)) }
                 }
             }
-            (row.use_of(language))
+            (row.usage_badge(language))
         }
     }
 }
 
 /// Describes when a policy falls back to this provider.
-fn condition(language: Language, need: &Need) -> String {
+fn condition(language: Language, need: &ProviderUsage) -> String {
     let text =
         |after| say!(language, ", if {after} cannot be reached", ", falls {after} nicht erreichbar ist");
     need.after.as_ref().map(text).unwrap_or_default()
@@ -109,16 +109,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_type_without_provider_says_what_one_is_good_for() {
+    fn empty_channel_explains_its_purpose() {
         let row = Row {
             channel: Channel::Sms,
             name: "gateway".to_owned(),
             kind: Some(ProviderClass::HttpSms),
-            place: "sms.example.com".to_owned(),
+            location: "sms.example.com".to_owned(),
             is_default: false,
-            needs: vec![Need { policy: "texts".into(), after: Some("main".into()) }],
+            used_by: vec![ProviderUsage { policy: "texts".into(), after: Some("main".into()) }],
         };
-        let page = ProvidersPage { rows: &[row], may_write: false }.show(Language::English).into_string();
+        let page = ProvidersPage { rows: &[row], may_write: false }.render(Language::English).into_string();
         assert!(page.contains("Policy texts, if main cannot be reached"), "{page}");
         assert!(page.contains(purpose(Channel::Voice, Language::English)));
         assert!(!page.contains(purpose(Channel::Sms, Language::English)) && !page.contains("/new"));

@@ -6,11 +6,11 @@ use tessera_api_http::metrics::drop_reason::DropReason;
 use tessera_api_http::say;
 
 use crate::admin::settings::view::Tab;
-use crate::components::form::{choice, encoded, tick};
+use crate::components::form::{checkbox, dropdown, url_encode};
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden};
 
-const PAGE: &str = Tab::Radius.address();
+const PAGE: &str = Tab::Radius.url();
 
 /// A stored or submitted RADIUS client. Unset fields are empty.
 #[derive(Clone, Debug, Default)]
@@ -35,30 +35,30 @@ pub(crate) struct TestResult {
 
 #[derive(Clone, Debug)]
 pub(crate) enum Dialog {
-    Nothing,
+    Closed,
     Create(RadiusClientRow),
     Edit(RadiusClientRow),
     Remove(String),
-    Try(String, TestResult),
+    Test(String, TestResult),
 }
 
 #[derive(Clone, Debug)]
 pub(crate) struct RadiusClientsPage<'a> {
-    pub(crate) gateways: Vec<RadiusClientRow>,
+    pub(crate) clients: Vec<RadiusClientRow>,
     pub(crate) realms: Vec<String>,
     pub(crate) node: &'a str,
     pub(crate) listening: Vec<String>,
     /// Recently dropped packets, with their source addresses.
     pub(crate) dropped: Vec<(DropReason, String, Timestamp)>,
-    pub(crate) ask: Dialog,
+    pub(crate) dialog: Dialog,
     pub(crate) problem: Option<&'a str>,
     pub(crate) may_write: bool,
     pub(crate) csrf: &'a str,
 }
 
 impl RadiusClientsPage<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
-        let (asks, node) = (!matches!(self.ask, Dialog::Nothing), self.node);
+    pub(crate) fn render(&self, language: Language) -> Markup {
+        let (asks, node) = (!matches!(self.dialog, Dialog::Closed), self.node);
         html! {
             div.work.person.settings {
                 div.head {
@@ -68,15 +68,15 @@ impl RadiusClientsPage<'_> {
                     }
                 }
                 (Tab::Radius.links(language))
-                (self.question(language))
+                (self.render_dialog(language))
                 @for (reason, from, when) in &self.dropped {
                     p.problem {
                         (say!(language, "{node} dropped a packet from {from}", "{node} hat ein Paket von {from} verworfen"))
-                        " (" (when.long(language)) "): " (reason.words(language)) "."
+                        " (" (when.long(language)) "): " (reason.message(language)) "."
                     }
                 }
-                @if !self.gateways.is_empty() {
-                    ul.card.items.lines { @for gateway in &self.gateways { (self.line(language, gateway)) } }
+                @if !self.clients.is_empty() {
+                    ul.card.items.lines { @for client in &self.clients { (self.row(language, client)) } }
                 } @else if !asks {
                     div.empty {
                         h2 { (language.say("No RADIUS clients yet", "Noch keine RADIUS-Clients")) }
@@ -96,20 +96,20 @@ impl RadiusClientsPage<'_> {
         }
     }
 
-    fn line(&self, language: Language, gateway: &RadiusClientRow) -> Markup {
-        let asking = |ask: &str| format!("{PAGE}?ask={ask}&about={}", encoded(&gateway.name));
+    fn row(&self, language: Language, client: &RadiusClientRow) -> Markup {
+        let asking = |ask: &str| format!("{PAGE}?ask={ask}&about={}", url_encode(&client.name));
         html! {
             li {
                 (Icon::Key)
                 div {
-                    h3 { (gateway.name) }
+                    h3 { (client.name) }
                     p.soft {
-                        (gateway.addresses)
-                        @if !gateway.certificate.is_empty() { " · TLS, " (gateway.certificate) }
-                        @if !gateway.realm.is_empty() { " · Realm " (gateway.realm) }
+                        (client.addresses)
+                        @if !client.certificate.is_empty() { " · TLS, " (client.certificate) }
+                        @if !client.realm.is_empty() { " · Realm " (client.realm) }
                     }
                 }
-                @if gateway.allows_unsigned { (StatusStyle::Warn.state(&html! { (language.say("Unsigned", "Unsigniert")) })) }
+                @if client.allows_unsigned { (StatusStyle::Warn.badge(&html! { (language.say("Unsigned", "Unsigniert")) })) }
                 @if self.may_write {
                     div.buttons {
                         (button("", &asking("try"), None, language.say("Test…", "Testen…")))
@@ -121,11 +121,11 @@ impl RadiusClientsPage<'_> {
         }
     }
 
-    fn question(&self, language: Language) -> Markup {
+    fn render_dialog(&self, language: Language) -> Markup {
         let problem = html! { @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } } };
         let save = language.say("Save", "Speichern");
-        let (title, fields, action, verb) = match &self.ask {
-            Dialog::Nothing => return problem,
+        let (title, fields, action, verb) = match &self.dialog {
+            Dialog::Closed => return problem,
             Dialog::Create(new) => (
                 language.say("New RADIUS client", "Neuer RADIUS-Client").to_owned(),
                 self.fields(language, new, true),
@@ -133,7 +133,7 @@ impl RadiusClientsPage<'_> {
                 save,
             ),
             Dialog::Edit(known) => (known.name.clone(), self.fields(language, known, false), "edit", save),
-            Dialog::Try(name, trial) => {
+            Dialog::Test(name, trial) => {
                 let title = say!(language, "Test a login via {name}", "Anmeldung über {name} testen");
                 (title, trial.fields(language, name), "try", language.say("Log in", "Anmelden"))
             }
@@ -158,36 +158,37 @@ impl RadiusClientsPage<'_> {
                 a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
             }
         };
-        Form { action: PAGE, csrf: self.csrf }.around("question card ask", &content)
+        Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
     }
 
-    fn fields(&self, language: Language, gateway: &RadiusClientRow, is_new: bool) -> Markup {
+    fn fields(&self, language: Language, client: &RadiusClientRow, is_new: bool) -> Markup {
         let mut realms = vec![(
             "",
             language.say("From the username, or the default realm", "Aus dem Benutzernamen, sonst Standard"),
         )];
         realms.extend(self.realms.iter().map(|realm| (realm.as_str(), realm.as_str())));
         // Keep a deleted realm selected, so that saving does not silently change it to "any".
-        if realms.iter().all(|(realm, _)| *realm != gateway.realm) {
-            realms.push((&gateway.realm, &gateway.realm));
+        if realms.iter().all(|(realm, _)| *realm != client.realm) {
+            realms.push((&client.realm, &client.realm));
         }
         let without_secret = match is_new {
             true => language.say("Leave empty to generate one.", "Leer lassen, um eines zu erzeugen."),
-            false => language.say("Leave empty to keep the current secret.", "Leer lassen, um das bisherige zu behalten."),
+            false => language
+                .say("Leave empty to keep the current secret.", "Leer lassen, um das bisherige zu behalten."),
         };
         html! {
             @if is_new {
-                (line("name", &gateway.name, "Name", language.say("Shown in the audit log.", "Erscheint im Audit-Log.")))
+                (text_field("name", &client.name, "Name", language.say("Shown in the audit log.", "Erscheint im Audit-Log.")))
             } @else {
-                (hidden("name", &gateway.name))
+                (hidden("name", &client.name))
             }
-            (line("address", &gateway.addresses, language.say("Addresses", "Adressen"),
+            (text_field("address", &client.addresses, language.say("Addresses", "Adressen"),
                 language.say("Source IP addresses or networks: 192.0.2.10, 10.1.0.0/16", "IP-Adressen oder Netze des Clients: 192.0.2.10, 10.1.0.0/16")))
-            (field("realm", "Realm", "", None, &choice("realm", &realms, &gateway.realm)))
+            (field("realm", "Realm", "", None, &dropdown("realm", &realms, &client.realm)))
             (field("secret", language.say("Shared secret", "Shared Secret"), without_secret, None, &password("secret")))
-            (line("certificate", &gateway.certificate, language.say("Certificate hostname", "Hostname im Zertifikat"),
+            (text_field("certificate", &client.certificate, language.say("Certificate hostname", "Hostname im Zertifikat"),
                 language.say("Only for RADIUS over TLS, instead of a secret.", "Nur für RADIUS über TLS, statt eines Shared Secrets.")))
-            (tick("allow_unsigned", "1", gateway.allows_unsigned, language.say("Allow requests without a Message-Authenticator (legacy devices)",
+            (checkbox("allow_unsigned", "1", client.allows_unsigned, language.say("Allow requests without a Message-Authenticator (legacy devices)",
                 "Anfragen ohne Message-Authenticator erlauben (ältere Geräte)")))
         }
     }
@@ -209,14 +210,14 @@ impl TestResult {
             }
             (hidden("name", name))
             @if let Some([_, state]) = state { (hidden("state", state)) }
-            (line("user", &self.user, "User-Name", ""))
+            (text_field("user", &self.user, "User-Name", ""))
             (field("pass", label, language.say("This is a real login: it uses up the code, and a wrong code counts as a failed attempt.",
                 "Dies ist eine echte Anmeldung: Der Code wird verbraucht, ein falscher zählt als Fehlversuch."), None, &password("pass")))
         }
     }
 }
 
-fn line(name: &str, value: &str, label: &str, help: &str) -> Markup {
+fn text_field(name: &str, value: &str, label: &str, help: &str) -> Markup {
     let input = html! { input.input name=(name) id=(name) value=(value) autocomplete="off" autocapitalize="none" spellcheck="false"; };
     field(name, label, help, None, &input)
 }
@@ -235,7 +236,7 @@ pub(crate) fn created(language: Language, name: &str, secret: &str) -> Markup {
     );
     html! {
         div.work.person.settings {
-            (Note { tone: Tone::Good, title, text, buttons: None }.answer())
+            (Note { tone: Tone::Success, title, text, buttons: None }.banner())
             p.secret.code { (secret) }
             p.soft { (language.say("On the client device, add every node as a RADIUS server with this secret, and select PAP.",
                 "Tragen Sie auf dem Gerät jeden Knoten als RADIUS-Server mit diesem Secret ein und wählen Sie PAP.")) }

@@ -3,8 +3,8 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_core::decide::tokens::show::Show;
-use tessera_core::decide::users::overview::{Everything, Overview};
+use tessera_core::decide::tokens::show::ShowTokens;
+use tessera_core::decide::users::overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::decide::users::realm::{DelRealm, RealmView, SetDefaultRealm};
 use tessera_core::decision::Refusal;
 use tessera_core::resolver_name::name_of;
@@ -14,20 +14,20 @@ use super::view::{Member, RealmPage};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::resolvers::fields;
-use crate::admin::resolvers::handler::{others, refusal, set_realm};
-use crate::admin::resolvers::view::{ResolverType, realm_address};
+use crate::admin::resolvers::handler::{other_resolvers, refusal, set_realm};
+use crate::admin::resolvers::view::{ResolverType, realm_url};
 use crate::layout::Section;
 
 /// `ANY /manage/realms/{name}`.
-pub(crate) async fn one(call: Call) -> Result<Reply, Failure> {
-    let name = RealmName::folded(call.at("name"));
-    let ctx = AdminContext::open(&call, Section::Stores).await?;
-    let all = call.run_as("system/getResolvers", Overview::default()).await?;
+pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
+    let name = RealmName::normalized(call.path_param("name"));
+    let ctx = AdminContext::open(&call, Section::Resolvers).await?;
+    let all = call.run_as("system/getResolvers", GetResolverOverview::default()).await?;
     let realm = all.realms.iter().find(|realm| realm.name == name);
     let realm = realm.ok_or_else(|| Refusal::Other(format!("there is no realm {name}")))?;
     let problem = match call.params.text("action") {
         None => None,
-        Some(action) => match act(&call, action, realm, &all).await {
+        Some(action) => match run_action(&call, action, realm, &all).await {
             Ok(reply) => return Ok(reply),
             Err(failure) => Some(refusal(failure)?.to_string()),
         },
@@ -41,24 +41,24 @@ pub(crate) async fn one(call: Call) -> Result<Reply, Failure> {
     let page = RealmPage {
         name: name.as_str(),
         members: &members,
-        others: &others(&all, &known),
+        others: &other_resolvers(&all, &known),
         is_default: realm.default,
         is_admin: realm.admin,
         removal,
         problem: problem.as_deref(),
         may_change: ctx.may("system/write"),
-        may_see_people: ctx.may("admin/userlist"),
+        may_list_users: ctx.may("admin/userlist"),
         csrf: &ctx.csrf,
     };
-    Ok(ctx.answer(&call, name.as_str(), &page.show(ctx.language)))
+    Ok(ctx.page_with_flash(&call, name.as_str(), &page.render(ctx.language)))
 }
 
-fn member(spec: &ResolverSpec, all: &Everything) -> Member {
+fn member(spec: &ResolverSpec, all: &ResolverOverview) -> Member {
     let view = all.resolvers.iter().map(|(view, _)| view).find(|view| view.spec == *spec);
     Member {
         name: name_of(spec).to_owned(),
         kind: view.map_or(ResolverType::Directory, fields::kind),
-        answers: view.is_some() && !all.silent.contains_key(spec),
+        is_reachable: view.is_some() && !all.unavailable.contains_key(spec),
     }
 }
 
@@ -67,23 +67,30 @@ async fn tokens(call: &Call, ctx: &AdminContext, realm: &RealmName) -> Result<Op
     if !ctx.rights.has_in("admin/show", std::slice::from_ref(realm)) {
         return Ok(None);
     }
-    let show = Show {
+    let show = ShowTokens {
         view_realm: Some(realm.to_string()),
         page: Some("1".to_owned()),
         page_size: Some("1".to_owned()),
         any_page: true,
         strict: true,
-        ..Show::default()
+        ..ShowTokens::default()
     };
     Ok(Some(call.run_as("admin/show", show).await?.tokens))
 }
 
-async fn act(call: &Call, action: &str, realm: &RealmView, all: &Everything) -> Result<Reply, Failure> {
-    let (name, own) = (&realm.name, realm_address(realm.name.as_str()));
+async fn run_action(
+    call: &Call,
+    action: &str,
+    realm: &RealmView,
+    all: &ResolverOverview,
+) -> Result<Reply, Failure> {
+    let (name, own) = (&realm.name, realm_url(realm.name.as_str()));
     let what = match action {
         "remove" => {
             call.run_as("system/delRealm", DelRealm { realm: Some(name.to_string()) }).await?;
-            return Ok(Flash { what: "remove", about: name.as_str(), count: 1 }.back_to("/manage/stores"));
+            return Ok(
+                Flash { action: "remove", subject: name.as_str(), count: 1 }.redirect_to("/manage/stores")
+            );
         }
         "default" => {
             call.run_as("system/setDefaultRealm", SetDefaultRealm { realm: Some(name.to_string()) }).await?;
@@ -100,7 +107,7 @@ async fn act(call: &Call, action: &str, realm: &RealmView, all: &Everything) -> 
             "save"
         }
     };
-    Ok(Flash { what, about: name.as_str(), count: 1 }.back_to(&own))
+    Ok(Flash { action: what, subject: name.as_str(), count: 1 }.redirect_to(&own))
 }
 
 /// Returns the realm's resolvers after moving one up, removing one or adding one.
@@ -108,7 +115,7 @@ fn rearranged<'a>(
     action: &str,
     store: &str,
     realm: &'a RealmView,
-    all: &'a Everything,
+    all: &'a ResolverOverview,
 ) -> Vec<&'a ResolverSpec> {
     let mut specs: Vec<&ResolverSpec> = realm.resolvers.iter().collect();
     let place = specs.iter().position(|spec| name_of(spec) == store);
@@ -135,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn stores_move_up_and_leave() {
+    fn reorders_and_removes_resolvers() {
         let realm = RealmView {
             name: RealmName::from("office"),
             entry: String::new(),
@@ -143,7 +150,7 @@ mod tests {
             default: false,
             admin: false,
         };
-        let all = Everything::default();
+        let all = ResolverOverview::default();
         let names = |action: &str, store: &str| {
             rearranged(action, store, &realm, &all).iter().map(|spec| name_of(spec)).collect::<Vec<_>>()
         };

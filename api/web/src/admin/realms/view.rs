@@ -4,15 +4,15 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-use crate::admin::resolvers::view::{ResolverType, answers, crumbs, realm_address, resolver_address};
-use crate::components::form::{choice, encoded, hidden};
+use crate::admin::resolvers::view::{ResolverType, crumbs, reachability_badge, realm_url, resolver_url};
+use crate::components::form::{dropdown, hidden, url_encode};
 use crate::components::{Form, Icon, Note, Tone, button};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Member {
     pub(crate) name: String,
     pub(crate) kind: ResolverType,
-    pub(crate) answers: bool,
+    pub(crate) is_reachable: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -28,36 +28,36 @@ pub(crate) struct RealmPage<'a> {
     pub(crate) removal: Option<Option<u64>>,
     pub(crate) problem: Option<&'a str>,
     pub(crate) may_change: bool,
-    pub(crate) may_see_people: bool,
+    pub(crate) may_list_users: bool,
     pub(crate) csrf: &'a str,
 }
 
 impl RealmPage<'_> {
     fn form(&self, class: &str, content: &Markup) -> Markup {
-        Form { action: &realm_address(self.name), csrf: self.csrf }.around(class, content)
+        Form { action: &realm_url(self.name), csrf: self.csrf }.wrap(class, content)
     }
 
-    fn act(&self, class: &str, action: &str, text: &str) -> Markup {
+    fn action_button(&self, class: &str, action: &str, text: &str) -> Markup {
         self.form("", &html! { button.button.(class) name="action" value=(action) { (text) } })
     }
 
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         html! {
             div.work.person {
                 div.head {
                     div.named { (crumbs(language)) h1 { (self.name) } }
                     @if self.removal.is_none() { (self.buttons(language)) }
                 }
-                p.soft { (self.meaning(language)) }
+                p.soft { (self.description(language)) }
                 @if let Some(problem) = self.problem {
-                    (Note { tone: Tone::Stop, title: language.say("The action failed", "Aktion fehlgeschlagen"), text: problem, buttons: None }.small())
+                    (Note { tone: Tone::Error, title: language.say("The action failed", "Aktion fehlgeschlagen"), text: problem, buttons: None }.inline())
                 }
-                @if let Some(tokens) = self.removal { (self.question(language, tokens)) } @else { (self.stores(language)) }
+                @if let Some(tokens) = self.removal { (self.render_dialog(language, tokens)) } @else { (self.resolver_list(language)) }
             }
         }
     }
 
-    const fn meaning(&self, language: Language) -> &'static str {
+    const fn description(&self, language: Language) -> &'static str {
         if self.is_admin {
             language.say(
                 "All users in these resolvers are administrators. Policies define their permissions.",
@@ -77,26 +77,26 @@ impl RealmPage<'_> {
     }
 
     fn buttons(&self, language: Language) -> Markup {
-        let own = realm_address(self.name);
-        let users = format!("/manage/users?realm={}", encoded(self.name));
+        let own = realm_url(self.name);
+        let users = format!("/manage/users?realm={}", url_encode(self.name));
         html! {
-            @if self.may_see_people { (button("", &users, Some(Icon::People), language.say("Users", "Benutzer"))) }
+            @if self.may_list_users { (button("", &users, Some(Icon::People), language.say("Users", "Benutzer"))) }
             @if self.may_change && !self.is_admin {
-                @if self.is_default { (self.act("", "no-default", language.say("Unset as default", "Standard aufheben"))) }
-                @else { (self.act("", "default", language.say("Make default", "Zum Standard machen"))) }
+                @if self.is_default { (self.action_button("", "no-default", language.say("Unset as default", "Standard aufheben"))) }
+                @else { (self.action_button("", "default", language.say("Make default", "Zum Standard machen"))) }
                 (button("stop", &format!("{own}?ask=remove"), None, language.say("Delete…", "Löschen…")))
             }
         }
     }
 
-    fn stores(&self, language: Language) -> Markup {
+    fn resolver_list(&self, language: Language) -> Markup {
         html! {
             section {
                 div.head { h2 { (language.say("Resolvers, in lookup order", "Reihenfolge der Resolver")) } }
                 ol.card.items.stores.members {
                     @for (place, member) in self.members.iter().enumerate() { (self.member(language, place, member)) }
                 }
-                @if self.may_change && !self.others.is_empty() { (self.addition(language)) }
+                @if self.may_change && !self.others.is_empty() { (self.add_form(language)) }
             }
         }
     }
@@ -108,10 +108,10 @@ impl RealmPage<'_> {
             li {
                 span.soft { (place + 1) }
                 div {
-                    h3 { a href=(resolver_address(name)) { (name) } }
+                    h3 { a href=(resolver_url(name)) { (name) } }
                     p.soft.small { (member.kind.name(language)) }
                 }
-                (answers(language, member.answers))
+                (reachability_badge(language, member.is_reachable))
                 @if self.may_change && self.members.len() > 1 {
                     (self.form("buttons", &html! {
                         (hidden("store", name))
@@ -123,23 +123,25 @@ impl RealmPage<'_> {
         }
     }
 
-    fn addition(&self, language: Language) -> Markup {
+    fn add_form(&self, language: Language) -> Markup {
         let options: Vec<(&str, &str)> =
             self.others.iter().map(|name| (name.as_str(), name.as_str())).collect();
         self.form(
             "addition",
             &html! {
                 label.soft for="store" { (language.say("Add resolver", "Weiterer Resolver")) }
-                (choice("store", &options, ""))
+                (dropdown("store", &options, ""))
                 button.button name="action" value="add" { (language.say("Add", "Hinzufügen")) }
             },
         )
     }
 
-    fn question(&self, language: Language, tokens: Option<u64>) -> Markup {
+    fn render_dialog(&self, language: Language, tokens: Option<u64>) -> Markup {
         let name = self.name;
         let leaving = match tokens {
-            None => language.say("Its tokens will be removed from the realm.", "Die Token werden aus dem Realm entfernt.").to_owned(),
+            None => language
+                .say("Its tokens will be removed from the realm.", "Die Token werden aus dem Realm entfernt.")
+                .to_owned(),
             Some(0) => language.say("The realm has no tokens.", "Der Realm enthält keine Token.").to_owned(),
             Some(1) => language
                 .say(
@@ -167,7 +169,7 @@ impl RealmPage<'_> {
                 p { (leaving) (stays) }
                 div.buttons {
                     button.button.stop name="action" value="remove" { (language.say("Delete", "Löschen")) }
-                    (button("", &realm_address(name), None, language.say("Cancel", "Abbrechen")))
+                    (button("", &realm_url(name), None, language.say("Cancel", "Abbrechen")))
                 }
             },
         )

@@ -15,7 +15,7 @@ use tessera_core::policy::NO_REALM;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::RealmName;
 
-use super::view::{Numbers, Past, Reports, TrendChart};
+use super::view::{RealmCounts, Reports, TrendChart, TrendSection};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::Timestamp;
@@ -25,9 +25,9 @@ use crate::layout::Section;
 const ADDRESS: &str = "/manage/reports";
 const DAY_MS: u64 = 86_400_000;
 /// Default age in days beyond which report data is deleted.
-const OLD_DAYS: u64 = 365;
+const DEFAULT_RETENTION_DAYS: u64 = 365;
 /// Matches all realms, and tokens without a realm.
-const EVERYWHERE: &str = "*";
+const ALL_REALMS: &str = "*";
 
 /// `ANY /manage/reports`.
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
@@ -35,39 +35,41 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let problem = match call.params.owned("action").as_deref() {
         None => None,
         Some("forget") => match delete_old(&call).await {
-            Ok((date, _)) => return Ok(Flash { what: "forget", about: &date, count: 1 }.back_to(ADDRESS)),
-            Err(Failure::Refused { refusal, .. } | Failure::Unread(refusal)) => Some(message(&refusal)),
+            Ok((date, _)) => {
+                return Ok(Flash { action: "forget", subject: &date, count: 1 }.redirect_to(ADDRESS));
+            }
+            Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => Some(message(&refusal)),
             Err(other) => return Err(other),
         },
         Some(other) => return Err(invalid("action", &format!("unknown action '{other}'")).into()),
     };
     let ctx = AdminContext::open(&call, Section::Settings).await?;
-    let (rows, all) = today(&call, &ctx).await?.unzip();
-    let asks = problem.is_some() || call.params.text("ask") == Some("forget");
+    let (rows, all) = current_counts(&call, &ctx).await?.unzip();
+    let has_dialog = problem.is_some() || call.params.text("ask") == Some("forget");
     let (period, misread) = match Steps::read(&call.params, ctx.now) {
         Ok(period) => (period, None),
-        Err(refusal) => (Steps::usual(ctx.now), Some(message(&refusal))),
+        Err(refusal) => (Steps::last_30_days(ctx.now), Some(message(&refusal))),
     };
     let past = match ctx.may("reporting.access/period") {
-        true => Some(Gathered::find(&call, &ctx, period).await?),
+        true => Some(TrendData::find(&call, &ctx, period).await?),
         false => None,
     };
     if rows.is_none() && past.is_none() {
-        ctx.need("monitoring/tokens")?;
+        ctx.require("monitoring/tokens")?;
     }
-    let old = iso(UnixMillis(ctx.now.0.saturating_sub(OLD_DAYS * DAY_MS)));
-    let forget = Some(old.as_str()).filter(|_| asks && ctx.may("reporting.access/delete_before"));
-    let past = past.as_ref().map(|past| past.shown(&ctx, forget));
+    let old = iso(UnixMillis(ctx.now.0.saturating_sub(DEFAULT_RETENTION_DAYS * DAY_MS)));
+    let forget = Some(old.as_str()).filter(|_| has_dialog && ctx.may("reporting.access/delete_before"));
+    let past = past.as_ref().map(|past| past.to_view(&ctx, forget));
     let problem = problem.or(misread);
     let page = Reports {
         today: rows.as_deref(),
         all: all.unwrap_or_default(),
-        may_count_people: ctx.may("monitoring/userinfo"),
-        past: past.as_ref(),
+        may_count_users: ctx.may("monitoring/userinfo"),
+        history: past.as_ref(),
         problem: problem.as_deref(),
         csrf: &ctx.csrf,
     };
-    Ok(ctx.answer(&call, ctx.language.say("Reports", "Berichte"), &page.show(ctx.language)))
+    Ok(ctx.page_with_flash(&call, ctx.language.say("Reports", "Berichte"), &page.render(ctx.language)))
 }
 
 fn name(realm: &RealmName) -> String {
@@ -75,64 +77,64 @@ fn name(realm: &RealmName) -> String {
 }
 
 /// Returns the counts per realm and in total, or `None` without permission to view them.
-async fn today(
+async fn current_counts(
     call: &Call,
     ctx: &AdminContext,
-) -> Result<Option<(Vec<(String, Numbers)>, Numbers)>, Failure> {
+) -> Result<Option<(Vec<(String, RealmCounts)>, RealmCounts)>, Failure> {
     if !ctx.may("monitoring/tokens") {
         return Ok(None);
     }
-    let (realms, status) = (EVERYWHERE.to_owned(), "active,assigned".to_owned());
+    let (realms, status) = (ALL_REALMS.to_owned(), "active,assigned".to_owned());
     let found = call.run_as("monitoring/tokens", CountTokens { realms, status }).await?;
     let mut all = numbers(&found.summary);
-    let mut rows: Vec<(String, Numbers)> =
+    let mut rows: Vec<(String, RealmCounts)> =
         found.realms.iter().map(|(realm, counts)| (name(realm), numbers(counts))).collect();
     if call.params.text("people") == Some("yes") && ctx.may("monitoring/userinfo") {
         // A resolver can be in several realms. Count its users only once.
         let mut different = BTreeMap::new();
         for (realm, stores) in
-            call.run_as("monitoring/userinfo", CountUsers { realms: EVERYWHERE.to_owned() }).await?
+            call.run_as("monitoring/userinfo", CountUsers { realms: ALL_REALMS.to_owned() }).await?
         {
             if let Some((_, numbers)) = rows.iter_mut().find(|(name, _)| *name == realm.as_str()) {
-                numbers.people = Some(stores.values().sum());
+                numbers.users = Some(stores.values().sum());
             }
             different.extend(stores);
         }
-        all.people = Some(different.values().sum());
+        all.users = Some(different.values().sum());
     }
     Ok(Some((rows, all)))
 }
 
-fn numbers(counts: &Counts) -> Numbers {
+fn numbers(counts: &Counts) -> RealmCounts {
     let of =
         |name| TokenStatus::parse(name).and_then(|status| counts.get(&status)).copied().unwrap_or_default();
-    Numbers {
+    RealmCounts {
         tokens: of("total"),
         enabled: of("active"),
         assigned: of("assigned"),
         owners: of("total users"),
-        people: None,
+        users: None,
     }
 }
 
-struct Gathered {
+struct TrendData {
     from: String,
     to: String,
     status: &'static str,
     days: u64,
-    begins: Vec<Timestamp>,
-    courses: Vec<TrendChart>,
+    step_starts: Vec<Timestamp>,
+    trends: Vec<TrendChart>,
     is_recorded: bool,
 }
 
-impl Gathered {
+impl TrendData {
     async fn find(call: &Call, ctx: &AdminContext, period: Steps) -> Result<Self, Failure> {
         let status = call.params.text("status").and_then(TokenStatus::parse).unwrap_or(TokenStatus::TOTAL);
         let found = trends(call, status, period).await?;
         let is_recorded = match ctx.may("system/read") {
             true => {
                 let reported = call
-                    .run_as("system/getReportedStatuses", ReportedStatuses { realms: EVERYWHERE.to_owned() })
+                    .run_as("system/getReportedStatuses", ReportedStatuses { realms: ALL_REALMS.to_owned() })
                     .await?;
                 reported.iter().any(|(_, statuses)| !statuses.is_empty())
             }
@@ -142,31 +144,31 @@ impl Gathered {
             realm: name(&realm),
             steps: course.steps,
             highest: course.highest.map(|(count, at)| (count, at.map(|at| date(ctx.now, at)))),
-            ever: course.ever,
+            all_time_peak: course.all_time,
         });
         Ok(Self {
             from: iso(period.from),
             to: iso(UnixMillis(period.to.0.saturating_sub(DAY_MS))),
             status: status.name(),
             days: period.days,
-            begins: period.begins().map(|at| date(ctx.now, at)).collect(),
-            courses: courses.collect(),
+            step_starts: period.start_times().map(|at| date(ctx.now, at)).collect(),
+            trends: courses.collect(),
             is_recorded,
         })
     }
 
-    fn shown<'p>(&'p self, ctx: &AdminContext, forget: Option<&'p str>) -> Past<'p> {
-        Past {
+    fn to_view<'p>(&'p self, ctx: &AdminContext, forget: Option<&'p str>) -> TrendSection<'p> {
+        TrendSection {
             from: &self.from,
             to: &self.to,
             status: self.status,
             days: self.days,
-            begins: &self.begins,
-            courses: &self.courses,
+            step_starts: &self.step_starts,
+            trends: &self.trends,
             is_recorded: self.is_recorded,
             may_export: ctx.may("reporting.access/show"),
-            may_forget: ctx.may("reporting.access/delete_before"),
-            forget,
+            may_purge: ctx.may("reporting.access/delete_before"),
+            purge_before: forget,
         }
     }
 }

@@ -5,17 +5,17 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use crate::admin::settings::view::Tab;
-use crate::components::form::{choice, encoded, text};
+use crate::components::form::{dropdown, text, url_encode};
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Numbers {
+pub(crate) struct RealmCounts {
     pub(crate) tokens: u64,
     pub(crate) enabled: u64,
     pub(crate) assigned: u64,
     pub(crate) owners: u64,
     /// Users in the resolvers, if they were counted.
-    pub(crate) people: Option<u64>,
+    pub(crate) users: Option<u64>,
 }
 
 #[derive(Clone, Debug)]
@@ -26,35 +26,35 @@ pub(crate) struct TrendChart {
     pub(crate) steps: Vec<Option<u64>>,
     /// The period's peak and when it was reached (`None` if before the period).
     pub(crate) highest: Option<(u64, Option<Timestamp>)>,
-    pub(crate) ever: Option<u64>,
+    pub(crate) all_time_peak: Option<u64>,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Past<'a> {
+pub(crate) struct TrendSection<'a> {
     /// The first day, `YYYY-MM-DD`.
     pub(crate) from: &'a str,
     pub(crate) to: &'a str,
     pub(crate) status: &'a str,
     /// Length of a step in days.
     pub(crate) days: u64,
-    pub(crate) begins: &'a [Timestamp],
-    pub(crate) courses: &'a [TrendChart],
+    pub(crate) step_starts: &'a [Timestamp],
+    pub(crate) trends: &'a [TrendChart],
     /// Whether a policy enables reporting.
     pub(crate) is_recorded: bool,
     pub(crate) may_export: bool,
-    pub(crate) may_forget: bool,
+    pub(crate) may_purge: bool,
     /// The suggested cutoff date, if the delete dialog is open.
-    pub(crate) forget: Option<&'a str>,
+    pub(crate) purge_before: Option<&'a str>,
 }
 
 #[derive(Clone, Debug)]
 pub(crate) struct Reports<'a> {
     /// Counts per realm, with an empty name for no realm. `None` without permission to view them.
-    pub(crate) today: Option<&'a [(String, Numbers)]>,
+    pub(crate) today: Option<&'a [(String, RealmCounts)]>,
     /// Totals. A token in several realms counts once.
-    pub(crate) all: Numbers,
-    pub(crate) may_count_people: bool,
-    pub(crate) past: Option<&'a Past<'a>>,
+    pub(crate) all: RealmCounts,
+    pub(crate) may_count_users: bool,
+    pub(crate) history: Option<&'a TrendSection<'a>>,
     pub(crate) problem: Option<&'a str>,
     pub(crate) csrf: &'a str,
 }
@@ -80,27 +80,27 @@ fn number(language: Language, number: Option<u64>) -> String {
 }
 
 impl Reports<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         html! {
             div.work.person.settings.reports {
                 div.head {
                     h1 { (language.say("Reports", "Berichte")) }
-                    @if let Some(past) = self.past.filter(|past| past.may_export) {
-                        (button("", &format!("/reporting/show?outform=csv&status=*&date={}", encoded(past.from)), None, language.say("Export CSV", "CSV exportieren")))
+                    @if let Some(past) = self.history.filter(|past| past.may_export) {
+                        (button("", &format!("/reporting/show?outform=csv&status=*&date={}", url_encode(past.from)), None, language.say("Export CSV", "CSV exportieren")))
                     }
                 }
                 (Tab::Reports.links(language))
                 @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
                 @if let Some(rows) = self.today { (self.today(language, rows)) }
-                @if let Some(past) = self.past { (past.show(language, self.csrf)) }
+                @if let Some(past) = self.history { (past.render(language, self.csrf)) }
             }
         }
     }
 
-    fn today(&self, language: Language, rows: &[(String, Numbers)]) -> Markup {
-        let counted = self.all.people.is_some();
-        let line = |name: &str, numbers: &Numbers| {
-            let Numbers { tokens, enabled, assigned, owners, people } = *numbers;
+    fn today(&self, language: Language, rows: &[(String, RealmCounts)]) -> Markup {
+        let counted = self.all.users.is_some();
+        let line = |name: &str, numbers: &RealmCounts| {
+            let RealmCounts { tokens, enabled, assigned, owners, users: people } = *numbers;
             let (disabled, stock) = (tokens.saturating_sub(enabled), tokens.saturating_sub(assigned));
             html! {
                 tr {
@@ -114,7 +114,7 @@ impl Reports<'_> {
             section #today {
                 div.head {
                     h2 { (language.say("Today", "Heute")) }
-                    @if self.may_count_people && !counted {
+                    @if self.may_count_users && !counted {
                         a.small href={ (ADDRESS) "?people=yes" } data-part="today" {
                             (language.say("Count all users", "Alle Benutzer zählen"))
                         }
@@ -143,34 +143,34 @@ impl Reports<'_> {
     }
 }
 
-impl Past<'_> {
-    fn show(&self, language: Language, csrf: &str) -> Markup {
-        let known = self.courses.iter().any(|course| course.ever.is_some());
+impl TrendSection<'_> {
+    fn render(&self, language: Language, csrf: &str) -> Markup {
+        let known = self.trends.iter().any(|trend| trend.all_time_peak.is_some());
         html! {
             section #past {
                 div.head { h2 { (language.say("Over time", "Verlauf")) } }
-                @if !self.is_recorded { (unrecorded(language)) }
+                @if !self.is_recorded { (reporting_disabled_note(language)) }
                 @if known {
-                    (self.choice(language))
+                    (self.filter_form(language))
                     (self.table(language))
                     (self.steps(language))
                 } @else if self.is_recorded {
                     p.soft { (language.say("No counts have changed since recording began.", "Seit Zahlen aufgezeichnet werden, hat sich keine geändert.")) }
                 }
-                @if let Some(day) = self.forget {
-                    (forget(language, day, csrf))
-                } @else if self.may_forget && known {
+                @if let Some(day) = self.purge_before {
+                    (purge_dialog(language, day, csrf))
+                } @else if self.may_purge && known {
                     p { (button("stop", &format!("{ADDRESS}?ask=forget"), None, language.say("Delete old data…", "Alte Daten löschen…"))) }
                 }
             }
         }
     }
 
-    fn choice(&self, language: Language) -> Markup {
+    fn filter_form(&self, language: Language) -> Markup {
         let states = STATES.map(|(name, [english, german])| (name, language.say(english, german)));
         html! {
             form.period action=(ADDRESS) {
-                (field("status", language.say("Metric", "Kennzahl"), "", None, &choice("status", &states, self.status)))
+                (field("status", language.say("Metric", "Kennzahl"), "", None, &dropdown("status", &states, self.status)))
                 (field("from", language.say("From", "Von"), "", None, &text("from", "date", self.from)))
                 (field("to", language.say("To", "Bis"), "", None, &text("to", "date", self.to)))
                 button.button { (language.say("Show", "Anzeigen")) }
@@ -180,8 +180,8 @@ impl Past<'_> {
 
     fn table(&self, language: Language) -> Markup {
         let top =
-            self.courses.iter().flat_map(|course| &course.steps).flatten().max().copied().unwrap_or_default();
-        let shown = self.courses.iter().filter(|course| course.ever.is_some());
+            self.trends.iter().flat_map(|trend| &trend.steps).flatten().max().copied().unwrap_or_default();
+        let shown = self.trends.iter().filter(|trend| trend.all_time_peak.is_some());
         html! {
             div.scroll tabindex="0" role="region" aria-label=(language.say("Counts over time", "Zahlen im Verlauf")) {
                 table.table.numbers {
@@ -196,20 +196,20 @@ impl Past<'_> {
                         }
                     }
                     tbody {
-                        @for course in shown {
+                        @for trend in shown {
                             tr {
-                                th scope="row" { (realm(language, &course.realm)) }
-                                td.end { (number(language, course.steps.last().copied().flatten())) }
-                                td.end { b { (number(language, course.highest.as_ref().map(|(count, _)| *count))) } }
+                                th scope="row" { (realm(language, &trend.realm)) }
+                                td.end { (number(language, trend.steps.last().copied().flatten())) }
+                                td.end { b { (number(language, trend.highest.as_ref().map(|(count, _)| *count))) } }
                                 td.soft {
-                                    @match &course.highest {
+                                    @match &trend.highest {
                                         Some((_, Some(when))) => (when.short(language)),
                                         Some((_, None)) => (language.say("earlier", "vorher")),
                                         None => "–",
                                     }
                                 }
-                                td.end { (number(language, course.ever)) }
-                                td { (chart(language, &course.steps, top)) }
+                                td.end { (number(language, trend.all_time_peak)) }
+                                td { (chart(language, &trend.steps, top)) }
                             }
                         }
                     }
@@ -219,7 +219,8 @@ impl Past<'_> {
     }
 
     fn steps(&self, language: Language) -> Markup {
-        let shown: Vec<&TrendChart> = self.courses.iter().filter(|course| course.ever.is_some()).collect();
+        let shown: Vec<&TrendChart> =
+            self.trends.iter().filter(|trend| trend.all_time_peak.is_some()).collect();
         let title = match self.days {
             1 => language.say("Daily peaks", "Höchststand pro Tag"),
             7 => language.say("Weekly peaks", "Höchststand pro Woche"),
@@ -234,14 +235,14 @@ impl Past<'_> {
                         thead {
                             tr {
                                 th { (language.say("From", "Ab")) }
-                                @for course in &shown { th.end { (realm(language, &course.realm)) } }
+                                @for trend in &shown { th.end { (realm(language, &trend.realm)) } }
                             }
                         }
                         tbody {
-                            @for (place, begin) in self.begins.iter().enumerate() {
+                            @for (place, begin) in self.step_starts.iter().enumerate() {
                                 tr {
                                     th scope="row" { (begin.short(language)) }
-                                    @for course in &shown { td.end { (number(language, course.steps.get(place).copied().flatten())) } }
+                                    @for trend in &shown { td.end { (number(language, trend.steps.get(place).copied().flatten())) } }
                                 }
                             }
                         }
@@ -252,11 +253,11 @@ impl Past<'_> {
     }
 }
 
-fn unrecorded(language: Language) -> Markup {
+fn reporting_disabled_note(language: Language) -> Markup {
     let add =
         button("", "/manage/policies/new", Some(Icon::Plus), language.say("New policy", "Neue Richtlinie"));
     Note {
-        tone: Tone::Plain,
+        tone: Tone::Info,
         title: language.say("Reporting is not enabled", "Zahlen werden nicht aufgezeichnet"),
         text: language.say(
             "To record the token count whenever it changes, add a policy with the scope reporting and the action \
@@ -265,10 +266,10 @@ fn unrecorded(language: Language) -> Markup {
         ),
         buttons: Some(add),
     }
-    .small()
+    .inline()
 }
 
-fn forget(language: Language, day: &str, csrf: &str) -> Markup {
+fn purge_dialog(language: Language, day: &str, csrf: &str) -> Markup {
     let content = html! {
         (field("date", language.say("Delete data before", "Daten löschen vor dem"), "", None, &text("date", "date", day)))
         div.buttons {
@@ -283,9 +284,9 @@ fn forget(language: Language, day: &str, csrf: &str) -> Markup {
             "The data is deleted from all reports, in every realm you can view. This cannot be undone.",
             "Sie verschwinden aus allen Berichten, für alle Realms, die Sie sehen. Das lässt sich nicht rückgängig machen.",
         ),
-        buttons: Some(Form { action: ADDRESS, csrf }.around("question", &content)),
+        buttons: Some(Form { action: ADDRESS, csrf }.wrap("question", &content)),
     }
-    .small()
+    .inline()
 }
 
 /// Chart height in SVG user units.
@@ -318,7 +319,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_chart_has_a_step_for_each_number_and_gaps_where_nothing_is_known() {
+    fn chart_has_gaps_for_missing_data() {
         let chart = chart(Language::English, &[None, Some(5), Some(10), None, Some(0)], 10).into_string();
         assert!(chart.contains(r#"d="M1 50H2V0H3M4 100H5""#), "{chart}");
         assert!(chart.contains("from 5 to 0") && !chart.contains("style"));
@@ -326,15 +327,15 @@ mod tests {
     }
 
     #[test]
-    fn what_one_may_not_see_is_not_there() {
+    fn hides_sections_without_permission() {
         let page = |today| {
-            let all = Numbers { tokens: 3, enabled: 2, assigned: 1, owners: 1, people: None };
-            Reports { today, all, may_count_people: false, past: None, problem: None, csrf: "" }
-                .show(Language::English)
+            let all = RealmCounts { tokens: 3, enabled: 2, assigned: 1, owners: 1, users: None };
+            Reports { today, all, may_count_users: false, history: None, problem: None, csrf: "" }
+                .render(Language::English)
                 .into_string()
         };
         assert!(!page(None).contains("Today") && !page(None).contains("Over time"));
-        let rows = [(String::new(), Numbers { tokens: 1284, ..Numbers::default() })];
+        let rows = [(String::new(), RealmCounts { tokens: 1284, ..RealmCounts::default() })];
         assert!(page(Some(&rows)).contains("1,284") && page(Some(&rows)).contains("No realm"));
     }
 }

@@ -4,26 +4,26 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-use super::view::{ResolverType, answers, crumbs, links, people, realm_address, resolver_address};
+use super::view::{ResolverType, crumbs, links, reachability_badge, realm_url, resolver_url, user_count};
 use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::{self, choice};
+use crate::components::form::{self, dropdown};
 use crate::components::{Form, Icon, button, field};
 use crate::layout::Section;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Dialog {
     #[default]
-    Nothing,
+    Closed,
     Move,
     Remove,
 }
 
 impl Dialog {
-    pub(crate) fn of(name: &str) -> Self {
+    pub(crate) fn parse(name: &str) -> Self {
         match name {
             "move" => Self::Move,
             "remove" => Self::Remove,
-            _ => Self::Nothing,
+            _ => Self::Closed,
         }
     }
 }
@@ -36,44 +36,44 @@ pub(crate) struct ResolverPage<'a> {
     /// The number of users, if known without querying the resolver.
     pub(crate) count: Option<u64>,
     pub(crate) problem: Option<Markup>,
-    pub(crate) answers: bool,
+    pub(crate) is_reachable: bool,
     pub(crate) may_change: bool,
     /// Resolvers to which the administrator may move tokens.
     pub(crate) targets: &'a [String],
-    pub(crate) ask: Dialog,
+    pub(crate) dialog: Dialog,
     pub(crate) csrf: &'a str,
 }
 
 impl ResolverPage<'_> {
-    pub(crate) fn show(&self, language: Language, form: Option<&Markup>) -> Markup {
+    pub(crate) fn render(&self, language: Language, form: Option<&Markup>) -> Markup {
         html! {
             div.work.person {
                 div.head {
                     div.named { (crumbs(language)) h1 { (self.name) } }
-                    @if self.may_change && self.ask == Dialog::Nothing && self.kind != ResolverType::Administrators { (self.buttons(language)) }
+                    @if self.may_change && self.dialog == Dialog::Closed && self.kind != ResolverType::Administrators { (self.buttons(language)) }
                 }
                 p.soft {
                     (self.kind.name(language)) " · "
-                    @if let Some(count) = self.count { (people(language, count)) " · " }
+                    @if let Some(count) = self.count { (user_count(language, count)) " · " }
                     @if self.realms.is_empty() { (language.say("not in any realm", "in keinem Realm")) }
-                    @else { (language.say("in ", "in ")) (links(self.realms, realm_address)) }
-                    " · " (answers(language, self.answers))
+                    @else { (language.say("in ", "in ")) (links(self.realms, realm_url)) }
+                    " · " (reachability_badge(language, self.is_reachable))
                 }
                 @if let Some(problem) = &self.problem { (problem) }
-                @match self.ask {
-                    Dialog::Nothing => { @if let Some(form) = form { (form) } }
-                    Dialog::Move => { (self.movement(language)) }
-                    Dialog::Remove => { (self.removal(language)) }
+                @match self.dialog {
+                    Dialog::Closed => { @if let Some(form) = form { (form) } }
+                    Dialog::Move => { (self.move_dialog(language)) }
+                    Dialog::Remove => { (self.removal_dialog(language)) }
                 }
             }
         }
     }
 
     fn buttons(&self, language: Language) -> Markup {
-        let own = resolver_address(self.name);
-        let copy = format!("/manage/stores/new?from={}", form::encoded(self.name));
+        let own = resolver_url(self.name);
+        let copy = format!("/manage/stores/new?from={}", form::url_encode(self.name));
         html! {
-            @if self.kind != ResolverType::People { (button("", &copy, None, language.say("Duplicate", "Duplizieren"))) }
+            @if self.kind != ResolverType::Imported { (button("", &copy, None, language.say("Duplicate", "Duplizieren"))) }
             @if !self.targets.is_empty() {
                 (button("", &format!("{own}?ask=move"), Some(Icon::Swap), language.say("Move tokens…", "Token verschieben…")))
             }
@@ -81,20 +81,20 @@ impl ResolverPage<'_> {
         }
     }
 
-    fn question(&self, title: &str, text: &str, content: &Markup) -> Markup {
+    fn render_dialog(&self, title: &str, text: &str, content: &Markup) -> Markup {
         let whole = html! { h2 { (title) } p.soft { (text) } (content) };
-        Form { action: &resolver_address(self.name), csrf: self.csrf }.around("card question boxed", &whole)
+        Form { action: &resolver_url(self.name), csrf: self.csrf }.wrap("card question boxed", &whole)
     }
 
     fn cancel(&self, language: Language) -> Markup {
-        button("", &resolver_address(self.name), None, language.say("Cancel", "Abbrechen"))
+        button("", &resolver_url(self.name), None, language.say("Cancel", "Abbrechen"))
     }
 
-    fn movement(&self, language: Language) -> Markup {
+    fn move_dialog(&self, language: Language) -> Markup {
         let options: Vec<(&str, &str)> =
             self.targets.iter().map(|name| (name.as_str(), name.as_str())).collect();
         let label = language.say("Target resolver", "Ziel-Resolver");
-        self.question(
+        self.render_dialog(
             language.say("Move tokens to another resolver", "Token zu einem anderen Resolver verschieben"),
             language.say(
                 "Users are matched by username. Tokens of users who are not in the target resolver are not moved.",
@@ -102,7 +102,7 @@ impl ResolverPage<'_> {
                  nicht verschoben.",
             ),
             &html! {
-                (field("to", label, "", None, &choice("to", &options, "")))
+                (field("to", label, "", None, &dropdown("to", &options, "")))
                 div.buttons {
                     button.button.main name="action" value="move" { (language.say("Move tokens", "Token verschieben")) }
                     (self.cancel(language))
@@ -111,18 +111,18 @@ impl ResolverPage<'_> {
         )
     }
 
-    fn removal(&self, language: Language) -> Markup {
+    fn removal_dialog(&self, language: Language) -> Markup {
         let name = self.name;
         if !self.realms.is_empty() {
             return html! {
                 div.card.question.boxed {
                     h2 { (say!(language, "{name} is still in use", "{name} wird noch verwendet")) }
-                    p { (language.say("Remove it from these realms first: ", "Entfernen Sie den Resolver zuerst aus diesen Realms: ")) (links(self.realms, realm_address)) }
+                    p { (language.say("Remove it from these realms first: ", "Entfernen Sie den Resolver zuerst aus diesen Realms: ")) (links(self.realms, realm_url)) }
                     div.buttons { (self.cancel(language)) }
                 }
             };
         }
-        let text = if self.kind == ResolverType::People {
+        let text = if self.kind == ResolverType::Imported {
             language.say(
                 "Its imported users will be deleted too. This cannot be undone.",
                 "Die importierten Benutzer werden ebenfalls gelöscht. Das lässt sich nicht rückgängig machen.",
@@ -133,7 +133,7 @@ impl ResolverPage<'_> {
                 "Nur die Verbindungsdaten und das Passwort werden gelöscht. Die Benutzer selbst bleiben erhalten.",
             )
         };
-        self.question(
+        self.render_dialog(
             &say!(language, "Delete {name}?", "{name} löschen?"),
             text,
             &html! {
@@ -150,7 +150,7 @@ pub(crate) fn new(language: Language, kind: ResolverType, form: &Markup) -> Mark
     html! {
         div.work.person {
             div {
-                (breadcrumbs(&[("/manage/stores", Section::Stores.name(language)), ("/manage/stores/new", language.say("New resolver", "Neuer Resolver"))], ""))
+                (breadcrumbs(&[("/manage/stores", Section::Resolvers.name(language)), ("/manage/stores/new", language.say("New resolver", "Neuer Resolver"))], ""))
                 h1 { (kind.name(language)) }
             }
             (form)
@@ -159,7 +159,7 @@ pub(crate) fn new(language: Language, kind: ResolverType, form: &Markup) -> Mark
 }
 
 /// Reports that a resolver was saved but could not be added to the realm.
-pub(crate) fn half_done(language: Language, name: &str, problem: &Markup) -> Markup {
+pub(crate) fn saved_without_realm(language: Language, name: &str, problem: &Markup) -> Markup {
     html! {
         div.work.person {
             h1 { (say!(language, "{name} was saved but not added to a realm", "{name} ist gespeichert, aber in keinem Realm")) }

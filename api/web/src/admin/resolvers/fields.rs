@@ -12,9 +12,9 @@ use super::view::ResolverType;
 /// Parameters that are never displayed. They keep their stored value unless submitted.
 const SECRETS: [&str; 4] = ["BINDPW", "Password", "content", "Users"];
 /// JSON object parameters, which the form shows as lines such as `email = mail`.
-const TABLES: [&str; 2] = ["USERINFO", "Map"];
+const MAPPINGS: [&str; 2] = ["USERINFO", "Map"];
 
-const DIRECTORY: [(&str, &str); 11] = [
+const LDAP_DEFAULTS: [(&str, &str); 11] = [
     ("LOGINNAMEATTRIBUTE", "uid"),
     ("LDAPSEARCHFILTER", "(uid=*)(objectClass=inetOrgPerson)"),
     ("LDAPFILTER", "(&(uid=%s)(objectClass=inetOrgPerson))"),
@@ -41,7 +41,7 @@ const ACTIVE_DIRECTORY: [(&str, &str); 5] = [
         "username = sAMAccountName\nsurname = sn\ngivenname = givenName\nemail = mail\nphone = telephoneNumber\nmobile = mobile",
     ),
 ];
-const DATABASE: [(&str, &str); 4] = [
+const SQL_DEFAULTS: [(&str, &str); 4] = [
     ("Driver", "postgresql"),
     ("Table", "users"),
     (
@@ -55,7 +55,7 @@ const DATABASE: [(&str, &str); 4] = [
 pub(crate) const fn type_name(kind: ResolverType) -> &'static str {
     match kind {
         ResolverType::ActiveDirectory | ResolverType::Directory => "ldapresolver",
-        ResolverType::Database | ResolverType::People | ResolverType::Administrators => "sqlresolver",
+        ResolverType::Database | ResolverType::Imported | ResolverType::Administrators => "sqlresolver",
         ResolverType::File => "passwdresolver",
     }
 }
@@ -64,7 +64,7 @@ pub(crate) fn kind(view: &ResolverView) -> ResolverType {
     let has = |name: &str, value: &str| view.data.get(name).is_some_and(|text| text == value);
     match view.kind {
         _ if view.admin => ResolverType::Administrators,
-        "sqlresolver" if view.readonly => ResolverType::People,
+        "sqlresolver" if view.readonly => ResolverType::Imported,
         "sqlresolver" => ResolverType::Database,
         "ldapresolver" if has("UIDTYPE", "objectGUID") || has("LOGINNAMEATTRIBUTE", "sAMAccountName") => {
             ResolverType::ActiveDirectory
@@ -74,7 +74,7 @@ pub(crate) fn kind(view: &ResolverView) -> ResolverType {
     }
 }
 
-pub(crate) fn place(view: &ResolverView) -> String {
+pub(crate) fn location(view: &ResolverView) -> String {
     let text = |name: &str| view.data.get(name).map_or("", String::as_str);
     let all = ["LDAPURI", "fileName", "Connect", "Server", "Database"].map(text);
     let filled: Vec<&str> = all.into_iter().filter(|text| !text.is_empty()).collect();
@@ -86,42 +86,42 @@ pub(crate) fn preset(kind: ResolverType) -> Values {
         pairs.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned())).collect()
     };
     match kind {
-        ResolverType::Directory => owned(&DIRECTORY),
+        ResolverType::Directory => owned(&LDAP_DEFAULTS),
         ResolverType::ActiveDirectory => {
-            let mut all = owned(&DIRECTORY);
+            let mut all = owned(&LDAP_DEFAULTS);
             all.extend(owned(&ACTIVE_DIRECTORY));
             all
         }
-        ResolverType::Database => owned(&DATABASE),
-        ResolverType::File | ResolverType::People | ResolverType::Administrators => Values::new(),
+        ResolverType::Database => owned(&SQL_DEFAULTS),
+        ResolverType::File | ResolverType::Imported | ResolverType::Administrators => Values::new(),
     }
 }
 
 pub(crate) fn stored(view: &ResolverView) -> Values {
     let shown = |(name, text): (&String, &String)| {
-        let text = if TABLES.contains(&name.as_str()) { lines(text) } else { text.clone() };
+        let text = if MAPPINGS.contains(&name.as_str()) { format_mapping(text) } else { text.clone() };
         (name.clone(), text)
     };
     view.data.iter().filter(|(name, _)| !SECRETS.contains(&name.as_str())).map(shown).collect()
 }
 
 /// Overlays the submitted values, except for secrets.
-pub(crate) fn typed(mut values: Values, params: &Params) -> Values {
+pub(crate) fn with_submitted(mut values: Values, params: &Params) -> Values {
     let sent = params.iter().filter(|(name, _)| !SECRETS.contains(name));
     values.extend(sent.map(|(name, text)| (name.to_owned(), text.to_owned())));
     values
 }
 
 /// Builds the parameters for `system/setResolver`, preserving those that the form does not show.
-pub(crate) fn sent(before: &Values, params: &Params) -> Result<BTreeMap<String, String>, Refusal> {
-    let mut all = typed(before.clone(), params);
-    for name in TABLES {
+pub(crate) fn to_parameters(before: &Values, params: &Params) -> Result<BTreeMap<String, String>, Refusal> {
+    let mut all = with_submitted(before.clone(), params);
+    for name in MAPPINGS {
         if let Some(text) = all.get_mut(name) {
-            *text = table(name, text)?;
+            *text = parse_mapping(name, text)?;
         }
     }
     if let Some(servers) = all.get_mut("LDAPURI") {
-        *servers = addresses(servers);
+        *servers = ldap_urls(servers);
     }
     let secrets = params.iter().filter(|(name, _)| SECRETS.contains(name));
     all.extend(secrets.map(|(name, text)| (name.to_owned(), text.to_owned())));
@@ -130,7 +130,7 @@ pub(crate) fn sent(before: &Values, params: &Params) -> Result<BTreeMap<String, 
 
 /// Turns bare hostnames into URLs. A list of URLs is left untouched, since any change requires re-entering the
 /// password.
-fn addresses(text: &str) -> String {
+fn ldap_urls(text: &str) -> String {
     let is_name = |server: &str| !server.trim().is_empty() && !server.contains("://");
     if !text.split(',').any(is_name) {
         return text.to_owned();
@@ -143,7 +143,7 @@ fn addresses(text: &str) -> String {
 }
 
 /// Formats a JSON object as `name = value` lines. Other text is returned unchanged.
-fn lines(text: &str) -> String {
+fn format_mapping(text: &str) -> String {
     let object = text.trim().trim_matches('\'');
     match serde_json::from_str::<BTreeMap<String, String>>(object) {
         Ok(all) => all.iter().map(|(name, value)| format!("{name} = {value}\n")).collect(),
@@ -152,7 +152,7 @@ fn lines(text: &str) -> String {
 }
 
 /// Parses `name = value` lines into a JSON object. JSON input is passed through.
-fn table(name: &str, text: &str) -> Result<String, Refusal> {
+fn parse_mapping(name: &str, text: &str) -> Result<String, Refusal> {
     if text.trim_start().starts_with(['{', '\'']) {
         return Ok(text.to_owned());
     }
@@ -178,27 +178,27 @@ mod tests {
     }
 
     #[test]
-    fn tables_are_lines_and_back() {
+    fn mappings_round_trip() {
         let text = "{\"email\":\"mail\",\"username\":\"uid\"}";
-        assert_eq!(lines(text), "email = mail\nusername = uid\n");
-        assert_eq!(table("USERINFO", &lines(text)).unwrap(), text);
-        assert_eq!(table("USERINFO", text).unwrap(), text);
-        assert!(table("USERINFO", "email mail").is_err());
+        assert_eq!(format_mapping(text), "email = mail\nusername = uid\n");
+        assert_eq!(parse_mapping("USERINFO", &format_mapping(text)).unwrap(), text);
+        assert_eq!(parse_mapping("USERINFO", text).unwrap(), text);
+        assert!(parse_mapping("USERINFO", "email mail").is_err());
     }
 
     #[test]
-    fn names_of_servers_become_addresses() {
-        assert_eq!(addresses("dc1.example, ldaps://dc2.example"), "ldap://dc1.example,ldaps://dc2.example");
-        assert_eq!(addresses("ldap://a, ldap://b"), "ldap://a, ldap://b");
+    fn converts_hostnames_to_urls() {
+        assert_eq!(ldap_urls("dc1.example, ldaps://dc2.example"), "ldap://dc1.example,ldaps://dc2.example");
+        assert_eq!(ldap_urls("ldap://a, ldap://b"), "ldap://a, ldap://b");
     }
 
     #[test]
-    fn what_the_form_does_not_show_stays_and_secrets_are_not_shown_again() {
+    fn preserves_hidden_parameters_and_never_echoes_secrets() {
         let before = Values::from([("Encoding".to_owned(), "latin1".to_owned())]);
         let params = form("Table=users&Password=geheim");
-        assert!(!typed(before.clone(), &params).contains_key("Password"));
-        let all = sent(&before, &params).unwrap();
+        assert!(!with_submitted(before.clone(), &params).contains_key("Password"));
+        let all = to_parameters(&before, &params).unwrap();
         assert_eq!((all["Encoding"].as_str(), all["Password"].as_str()), ("latin1", "geheim"));
-        assert!(!sent(&before, &form("fileName=f")).unwrap().contains_key("content"));
+        assert!(!to_parameters(&before, &form("fileName=f")).unwrap().contains_key("content"));
     }
 }

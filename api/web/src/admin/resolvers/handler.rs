@@ -4,7 +4,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::Reply;
-use tessera_core::decide::users::overview::{Everything, Overview};
+use tessera_core::decide::users::overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::decide::users::realm::{GetRealms, RealmView, SetRealm};
 use tessera_core::decide::users::resolver::ResolverView;
 use tessera_core::decision::Refusal;
@@ -20,70 +20,71 @@ use crate::layout::Section;
 /// `ANY /manage/stores`.
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     if call.params.text("action") == Some("realm") {
-        return match make_realm(&call).await {
+        return match create_realm(&call).await {
             Ok(reply) => Ok(reply),
             Err(failure) => {
                 let problem = refusal(failure)?.to_string();
                 let given = NewRealm {
                     name: call.params.owned("realm").unwrap_or_default(),
-                    stores: call.params.list("stores"),
+                    resolvers: call.params.list("stores"),
                     problem: Some(problem),
                 };
-                shown(&call, Some(given)).await
+                render_page(&call, Some(given)).await
             }
         };
     }
     let asked = (call.params.text("ask") == Some("realm")).then(NewRealm::default);
-    shown(&call, asked).await
+    render_page(&call, asked).await
 }
 
-async fn shown(call: &Call, new_realm: Option<NewRealm>) -> Result<Reply, Failure> {
-    let ctx = AdminContext::open(call, Section::Stores).await?;
-    let all = call.run_as("system/getResolvers", Overview::default()).await?;
-    let stores: Vec<ResolverRow> =
-        all.resolvers.iter().map(|(view, realms)| store(view, realms, &all)).collect();
+async fn render_page(call: &Call, new_realm: Option<NewRealm>) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(call, Section::Resolvers).await?;
+    let all = call.run_as("system/getResolvers", GetResolverOverview::default()).await?;
+    let resolvers: Vec<ResolverRow> =
+        all.resolvers.iter().map(|(view, realms)| resolver_row(view, realms, &all)).collect();
     let realms: Vec<Realm> = all.realms.iter().map(realm_row).collect();
     let page = ResolversPage {
-        stores: &stores,
+        resolvers: &resolvers,
         realms: &realms,
         may_change: ctx.may("system/write"),
         kinds: &kinds(&ctx),
         new_realm: new_realm.as_ref(),
         csrf: &ctx.csrf,
     };
-    let title = Section::Stores.name(ctx.language);
-    Ok(ctx.answer(call, title, &page.show(ctx.language)))
+    let title = Section::Resolvers.name(ctx.language);
+    Ok(ctx.page_with_flash(call, title, &page.render(ctx.language)))
 }
 
 /// Returns the resolver types that the administrator may add.
 pub(super) fn kinds(ctx: &AdminContext) -> Vec<ResolverType> {
     let may_import = ctx.may("tools/import_users");
-    ResolverType::NEW.into_iter().filter(|kind| may_import || *kind != ResolverType::People).collect()
+    ResolverType::CREATABLE.into_iter().filter(|kind| may_import || *kind != ResolverType::Imported).collect()
 }
 
-fn store(view: &ResolverView, realms: &[RealmName], all: &Everything) -> ResolverRow {
+fn resolver_row(view: &ResolverView, realms: &[RealmName], all: &ResolverOverview) -> ResolverRow {
     ResolverRow {
         name: view.name.clone(),
         kind: fields::kind(view),
-        place: fields::place(view),
+        location: fields::location(view),
         realms: realms.iter().map(ToString::to_string).collect(),
-        answers: !all.silent.contains_key(&view.spec),
+        is_reachable: !all.unavailable.contains_key(&view.spec),
     }
 }
 
 fn realm_row(view: &RealmView) -> Realm {
     Realm {
         name: view.name.to_string(),
-        stores: view.resolvers.iter().map(|spec| name_of(spec).to_owned()).collect(),
+        resolvers: view.resolvers.iter().map(|spec| name_of(spec).to_owned()).collect(),
         is_default: view.default,
         is_admin: view.admin,
     }
 }
 
-async fn make_realm(call: &Call) -> Result<Reply, Failure> {
+async fn create_realm(call: &Call) -> Result<Reply, Failure> {
     let name = new_realm_name(call, "realm").await?;
     let chosen = call.params.list("stores");
-    let all = call.run_as("system/getResolvers", Overview { asked: Some(String::new()) }).await?;
+    let all =
+        call.run_as("system/getResolvers", GetResolverOverview { probe_only: Some(String::new()) }).await?;
     let views = all.resolvers.iter().map(|(view, _)| view);
     let specs: Vec<&ResolverSpec> =
         views.filter(|view| chosen.contains(&view.name)).map(|view| &view.spec).collect();
@@ -91,7 +92,7 @@ async fn make_realm(call: &Call) -> Result<Reply, Failure> {
         return Err(invalid("stores", "choose at least one").into());
     }
     set_realm(call, &name, &specs).await?;
-    Ok(Flash { what: "create", about: name.as_str(), count: 1 }.back_to("/manage/stores"))
+    Ok(Flash { action: "create", subject: name.as_str(), count: 1 }.redirect_to("/manage/stores"))
 }
 
 /// Parses a realm name and checks that it is unused, because `SetRealm` would overwrite an existing realm.
@@ -116,12 +117,12 @@ pub(crate) fn refusal(failure: Failure) -> Result<Refusal, Failure> {
         Failure::Refused { refusal: Refusal::NotAllowed(_), .. }
         | Failure::Status { .. }
         | Failure::Run(_) => Err(failure),
-        Failure::Refused { refusal, .. } | Failure::Unread(refusal) => Ok(refusal),
+        Failure::Refused { refusal, .. } | Failure::Unaudited(refusal) => Ok(refusal),
     }
 }
 
 /// Returns the names of all user resolvers except those in `known`.
-pub(crate) fn others(all: &Everything, known: &[&str]) -> Vec<String> {
+pub(crate) fn other_resolvers(all: &ResolverOverview, known: &[&str]) -> Vec<String> {
     let views = all.resolvers.iter().map(|(view, _)| view);
     let others = views.filter(|view| {
         fields::kind(view) != ResolverType::Administrators && !known.contains(&view.name.as_str())

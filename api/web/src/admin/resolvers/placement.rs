@@ -55,7 +55,7 @@ async fn free_name(call: &Call, kind: ResolverType) -> Result<String, Failure> {
         ResolverType::Directory => "directory",
         ResolverType::Database => "database",
         ResolverType::File => "files",
-        ResolverType::People | ResolverType::Administrators => "people",
+        ResolverType::Imported | ResolverType::Administrators => "people",
     };
     let known = call.run_as("system/getResolvers", GetResolvers).await?;
     let is_free = |name: &String| known.iter().all(|view| view.name != *name);
@@ -64,16 +64,16 @@ async fn free_name(call: &Call, kind: ResolverType) -> Result<String, Failure> {
 }
 
 /// Validates the selected realm before anything is saved.
-pub(crate) async fn chosen(call: &Call) -> Result<Option<RealmName>, Failure> {
-    Ok(match call.params.filled("realm") {
+pub(crate) async fn selected_realm(call: &Call) -> Result<Option<RealmName>, Failure> {
+    Ok(match call.params.non_empty("realm") {
         None => None,
         Some(NEW_REALM) => Some(new_realm_name(call, "new_realm").await?),
-        Some(known) => Some(RealmName::folded(known)),
+        Some(known) => Some(RealmName::normalized(known)),
     })
 }
 
 /// Appends a resolver to a realm, creating the realm if necessary.
-pub(crate) async fn join(call: &Call, realm: &RealmName, store: &str) -> Result<(), Failure> {
+pub(crate) async fn add_to_realm(call: &Call, realm: &RealmName, store: &str) -> Result<(), Failure> {
     let view = call.run_as("system/getResolver", GetResolver { resolver: Some(store.to_owned()) }).await?;
     let view = view.ok_or_else(|| Refusal::UnknownResolver(store.to_owned()))?;
     let realms = call.run_as("system/getRealms", GetRealms::default()).await?;
@@ -84,7 +84,7 @@ pub(crate) async fn join(call: &Call, realm: &RealmName, store: &str) -> Result<
 }
 
 /// Returns true if the error concerns the name or realm rather than the connection settings.
-pub(crate) fn is_about_place(refusal: &Refusal) -> bool {
+pub(crate) fn is_placement_error(refusal: &Refusal) -> bool {
     if let Refusal::InvalidParameter { name, .. } = refusal {
         return matches!(name.as_str(), "name" | "new_realm" | "resolver");
     }

@@ -5,8 +5,8 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use super::diagnosis::view::ResolverProblem;
-use super::view::{ResolverType, people};
-use crate::components::form::{choice, text};
+use super::view::{ResolverType, user_count};
+use crate::components::form::{dropdown, text};
 use crate::components::{Note, Tone, field};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -20,16 +20,16 @@ pub(crate) struct SampleUser {
 
 #[derive(Clone, Debug)]
 pub(crate) enum TestResult {
-    Works {
-        first: Vec<SampleUser>,
+    Success {
+        sample: Vec<SampleUser>,
         count: u64,
         /// The server's warning if the result is incomplete.
         note: String,
-        is_open: bool,
+        is_unencrypted: bool,
     },
-    Fails {
-        trouble: ResolverProblem,
-        words: String,
+    Failure {
+        cause: ResolverProblem,
+        message: String,
     },
 }
 
@@ -59,7 +59,7 @@ impl Placement {
                 div.pair.placement {
                     (field("realm", language.say("Realm", "Realm"),
                         language.say("A realm groups users who share the same login rules.", "Ein Realm fasst Benutzer mit denselben Anmelderegeln zusammen."),
-                        None, &choice("realm", &all, &self.realm)))
+                        None, &dropdown("realm", &all, &self.realm)))
                     div.new-realm {
                         (field("new_realm", language.say("Name of the new realm", "Name des neuen Realms"),
                             language.say("For example office", "Zum Beispiel office"), None, &text("new_realm", "text", &self.new_realm)))
@@ -77,45 +77,46 @@ impl TestResult {
     /// Returns true if the resolver can be saved. Only LDAP resolvers may be saved after a failed test.
     pub(crate) const fn may_be_saved(&self, kind: ResolverType) -> bool {
         match self {
-            Self::Works { .. } => true,
-            Self::Fails { trouble: ResolverProblem::PasswordAgain, .. } => false,
-            Self::Fails { .. } => matches!(kind, ResolverType::ActiveDirectory | ResolverType::Directory),
+            Self::Success { .. } => true,
+            Self::Failure { cause: ResolverProblem::PasswordRequired, .. } => false,
+            Self::Failure { .. } => matches!(kind, ResolverType::ActiveDirectory | ResolverType::Directory),
         }
     }
 
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         match self {
-            Self::Fails { trouble, words } => failure(language, trouble, words),
-            Self::Works { count: 0, .. } => Note {
+            Self::Failure { cause: trouble, message: words } => failure(language, trouble, words),
+            Self::Success { count: 0, .. } => Note {
                 tone: Tone::Warn,
-                title: language.say("Connected, but no users found", "Verbunden, aber keine Benutzer gefunden"),
+                title: language
+                    .say("Connected, but no users found", "Verbunden, aber keine Benutzer gefunden"),
                 text: language.say(
                     "Check the base DN or table, the filter, and the account’s permissions.",
                     "Prüfen Sie Basis-DN oder Tabelle, den Filter und die Berechtigungen des Kontos.",
                 ),
                 buttons: None,
             }
-            .small(),
-            Self::Works { first, count, note, is_open } => {
-                let found = people(language, *count);
+            .inline(),
+            Self::Success { sample: first, count, note, is_unencrypted: is_open } => {
+                let found = user_count(language, *count);
                 html! {
                     (Note {
-                        tone: Tone::Good,
+                        tone: Tone::Success,
                         title: &say!(language, "Connected. {found} found.", "Verbunden. {found} gefunden."),
                         text: language.say("Check that these entries look correct.", "Prüfen Sie, ob diese Einträge stimmen."),
                         buttons: None,
-                    }.small())
+                    }.inline())
                     (table(language, first))
                     @if !note.is_empty() { (incomplete(language, note)) }
-                    @if *is_open { (open(language)) }
+                    @if *is_open { (unencrypted_warning(language)) }
                 }
             }
         }
     }
 }
 
-pub(crate) fn failure(language: Language, trouble: &ResolverProblem, words: &str) -> Markup {
-    let (title, help) = trouble.words(language);
+pub(crate) fn failure(language: Language, cause: &ResolverProblem, words: &str) -> Markup {
+    let (title, help) = cause.advice(language);
     html! {
         div.note.stop role="alert" {
             (Tone::Warn.icon())
@@ -136,7 +137,7 @@ fn incomplete(language: Language, note: &str) -> Markup {
     }
 }
 
-fn open(language: Language) -> Markup {
+fn unencrypted_warning(language: Language) -> Markup {
     Note {
         tone: Tone::Warn,
         title: language.say("The connection is not encrypted", "Die Verbindung ist nicht verschlüsselt"),
@@ -146,7 +147,7 @@ fn open(language: Language) -> Markup {
         ),
         buttons: None,
     }
-    .small()
+    .inline()
 }
 
 pub(crate) fn table(language: Language, first: &[SampleUser]) -> Markup {

@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::{encoded, text, tick};
+use crate::components::form::{checkbox, text, url_encode};
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Note, Tone, button, field};
 use crate::layout::Section;
@@ -18,15 +18,15 @@ pub(crate) enum ResolverType {
     /// A file in passwd format, on every node.
     File,
     /// Imported users, stored in the cluster.
-    People,
+    Imported,
     /// The cluster's local administrators.
     Administrators,
 }
 
 impl ResolverType {
     /// The types that can be created, in display order.
-    pub(crate) const NEW: [Self; 5] =
-        [Self::ActiveDirectory, Self::Directory, Self::Database, Self::File, Self::People];
+    pub(crate) const CREATABLE: [Self; 5] =
+        [Self::ActiveDirectory, Self::Directory, Self::Database, Self::File, Self::Imported];
 
     /// Returns the value used in URLs.
     pub(crate) const fn code(self) -> &'static str {
@@ -35,21 +35,21 @@ impl ResolverType {
             Self::Directory => "ldap",
             Self::Database => "sql",
             Self::File => "passwd",
-            Self::People => "people",
+            Self::Imported => "people",
             Self::Administrators => "",
         }
     }
 
-    pub(crate) fn of(code: &str) -> Option<Self> {
-        Self::NEW.into_iter().find(|kind| kind.code() == code)
+    pub(crate) fn parse(code: &str) -> Option<Self> {
+        Self::CREATABLE.into_iter().find(|kind| kind.code() == code)
     }
 
     const fn icon(self) -> Icon {
         match self {
             Self::ActiveDirectory | Self::Directory => Icon::People,
-            Self::Database => Icon::Store,
+            Self::Database => Icon::Database,
             Self::File => Icon::Lines,
-            Self::People => Icon::Import,
+            Self::Imported => Icon::Import,
             Self::Administrators => Icon::Key,
         }
     }
@@ -60,7 +60,7 @@ impl ResolverType {
             Self::Directory => language.say("LDAP directory", "LDAP-Verzeichnis"),
             Self::Database => language.say("SQL database", "SQL-Datenbank"),
             Self::File => language.say("File in passwd format", "Datei im passwd-Format"),
-            Self::People => language.say("Imported users", "Importierte Benutzer"),
+            Self::Imported => language.say("Imported users", "Importierte Benutzer"),
             Self::Administrators => language.say("Administrators", "Administratoren"),
         }
     }
@@ -75,8 +75,9 @@ impl ResolverType {
                 language.say("PostgreSQL, MySQL, MariaDB, SQLite", "PostgreSQL, MySQL, MariaDB, SQLite")
             }
             Self::File => language.say("The same file on every node", "Dieselbe Datei auf jedem Knoten"),
-            Self::People => language
-                .say("Upload a CSV file to the cluster", "CSV-Datei in den Cluster hochladen"),
+            Self::Imported => {
+                language.say("Upload a CSV file to the cluster", "CSV-Datei in den Cluster hochladen")
+            }
             Self::Administrators => "",
         }
     }
@@ -87,16 +88,16 @@ pub(crate) struct ResolverRow {
     pub(crate) name: String,
     pub(crate) kind: ResolverType,
     /// The server, database or file; may be empty.
-    pub(crate) place: String,
+    pub(crate) location: String,
     pub(crate) realms: Vec<String>,
-    pub(crate) answers: bool,
+    pub(crate) is_reachable: bool,
 }
 
 #[derive(Clone, Debug)]
 pub(crate) struct Realm {
     pub(crate) name: String,
     /// Resolver names, in lookup order.
-    pub(crate) stores: Vec<String>,
+    pub(crate) resolvers: Vec<String>,
     pub(crate) is_default: bool,
     pub(crate) is_admin: bool,
 }
@@ -104,13 +105,13 @@ pub(crate) struct Realm {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NewRealm {
     pub(crate) name: String,
-    pub(crate) stores: Vec<String>,
+    pub(crate) resolvers: Vec<String>,
     pub(crate) problem: Option<String>,
 }
 
 #[derive(Clone, Debug)]
 pub(crate) struct ResolversPage<'a> {
-    pub(crate) stores: &'a [ResolverRow],
+    pub(crate) resolvers: &'a [ResolverRow],
     pub(crate) realms: &'a [Realm],
     pub(crate) may_change: bool,
     pub(crate) kinds: &'a [ResolverType],
@@ -118,12 +119,12 @@ pub(crate) struct ResolversPage<'a> {
     pub(crate) csrf: &'a str,
 }
 
-pub(crate) fn resolver_address(name: &str) -> String {
-    format!("/manage/stores/{}", encoded(name))
+pub(crate) fn resolver_url(name: &str) -> String {
+    format!("/manage/stores/{}", url_encode(name))
 }
 
-pub(crate) fn realm_address(name: &str) -> String {
-    format!("/manage/realms/{}", encoded(name))
+pub(crate) fn realm_url(name: &str) -> String {
+    format!("/manage/realms/{}", url_encode(name))
 }
 
 pub(super) fn links(names: &[String], address: fn(&str) -> String) -> Markup {
@@ -135,7 +136,7 @@ pub(super) fn links(names: &[String], address: fn(&str) -> String) -> Markup {
     }
 }
 
-pub(crate) fn kinds(language: Language, kinds: &[ResolverType]) -> Markup {
+pub(crate) fn type_picker(language: Language, kinds: &[ResolverType]) -> Markup {
     html! {
         ul.kinds {
             @for kind in kinds {
@@ -153,32 +154,32 @@ pub(crate) fn kinds(language: Language, kinds: &[ResolverType]) -> Markup {
 
 impl ResolversPage<'_> {
     /// Returns all resolvers except the one for local administrators.
-    fn ordinary(&self) -> impl Iterator<Item = &ResolverRow> {
-        self.stores.iter().filter(|store| store.kind != ResolverType::Administrators)
+    fn user_resolvers(&self) -> impl Iterator<Item = &ResolverRow> {
+        self.resolvers.iter().filter(|store| store.kind != ResolverType::Administrators)
     }
 
-    pub(crate) fn show(&self, language: Language) -> Markup {
-        let has_stores = self.ordinary().next().is_some();
-        let is_begun = self.realms.iter().any(|realm| !realm.is_admin);
-        let makes_realm = self.may_change && (self.new_realm.is_some() || (has_stores && !is_begun));
+    pub(crate) fn render(&self, language: Language) -> Markup {
+        let has_resolvers = self.user_resolvers().next().is_some();
+        let has_user_realm = self.realms.iter().any(|realm| !realm.is_admin);
+        let makes_realm = self.may_change && (self.new_realm.is_some() || (has_resolvers && !has_user_realm));
         html! {
             div.work.person {
                 div.head {
                     h1 { (language.say("Resolvers", "Resolver")) }
-                    @if self.may_change && has_stores {
+                    @if self.may_change && has_resolvers {
                         (button("main", "/manage/stores/new", Some(Icon::Plus), language.say("New resolver", "Neuer Resolver")))
                     }
                 }
-                @if !is_begun { (self.first_steps(language, has_stores)) }
+                @if !has_user_realm { (self.first_steps(language, has_resolvers)) }
                 @if makes_realm { (self.realm_form(language)) }
-                @if !self.stores.is_empty() { (self.list(language)) }
+                @if !self.resolvers.is_empty() { (self.list(language)) }
                 @if !self.realms.is_empty() { (self.realms(language, makes_realm)) }
             }
         }
     }
 
-    fn first_steps(&self, language: Language, has_stores: bool) -> Markup {
-        let (title, text) = if has_stores {
+    fn first_steps(&self, language: Language, has_resolvers: bool) -> Markup {
+        let (title, text) = if has_resolvers {
             (
                 language.say("One more step: create a realm", "Ein Schritt fehlt noch: ein Realm"),
                 language.say(
@@ -200,8 +201,8 @@ impl ResolversPage<'_> {
             )
         };
         html! {
-            (Note { tone: Tone::Plain, title, text, buttons: None }.answer())
-            @if self.may_change && !has_stores { (kinds(language, self.kinds)) }
+            (Note { tone: Tone::Info, title, text, buttons: None }.banner())
+            @if self.may_change && !has_resolvers { (type_picker(language, self.kinds)) }
         }
     }
 
@@ -209,18 +210,18 @@ impl ResolversPage<'_> {
         html! {
             section aria-label=(language.say("Resolvers", "Resolver")) {
                 ul.card.items.stores {
-                    @for store in self.stores {
+                    @for store in self.resolvers {
                         li {
                             (store.kind.icon())
                             div {
-                                h2 { a href=(resolver_address(&store.name)) { (store.name) } }
-                                p.soft.small { (store.kind.name(language)) @if !store.place.is_empty() { " · " (store.place) } }
+                                h2 { a href=(resolver_url(&store.name)) { (store.name) } }
+                                p.soft.small { (store.kind.name(language)) @if !store.location.is_empty() { " · " (store.location) } }
                             }
                             p.small.soft.users-of {
                                 @if store.realms.is_empty() { (language.say("not in any realm", "in keinem Realm")) }
-                                @else { (language.say("in ", "in ")) (links(&store.realms, realm_address)) }
+                                @else { (language.say("in ", "in ")) (links(&store.realms, realm_url)) }
                             }
-                            (answers(language, store.answers))
+                            (reachability_badge(language, store.is_reachable))
                         }
                     }
                 }
@@ -233,7 +234,7 @@ impl ResolversPage<'_> {
             section {
                 div.head {
                     h2 { "Realms" }
-                    @if self.may_change && !makes_realm && self.ordinary().next().is_some() {
+                    @if self.may_change && !makes_realm && self.user_resolvers().next().is_some() {
                         (button("bare", "/manage/stores?ask=realm", Some(Icon::Plus), language.say("New realm…", "Neuer Realm…")))
                     }
                 }
@@ -242,12 +243,12 @@ impl ResolversPage<'_> {
                         li {
                             (if realm.is_admin { Icon::Key } else { Icon::People })
                             div {
-                                h3 { a href=(realm_address(&realm.name)) { (realm.name) } }
+                                h3 { a href=(realm_url(&realm.name)) { (realm.name) } }
                                 @if realm.is_admin {
                                     p.soft.small { (language.say("Users in this realm are administrators", "Benutzer dieses Realms sind Administratoren")) }
                                 }
                             }
-                            p.small.soft.users-of { (links(&realm.stores, resolver_address)) }
+                            p.small.soft.users-of { (links(&realm.resolvers, resolver_url)) }
                             @if realm.is_default { span.state { (language.say("Default", "Standard")) } } @else { span {} }
                         }
                     }
@@ -258,15 +259,15 @@ impl ResolversPage<'_> {
 
     fn realm_form(&self, language: Language) -> Markup {
         let given = self.new_realm.cloned().unwrap_or_default();
-        let only = self.ordinary().count() == 1;
+        let only = self.user_resolvers().count() == 1;
         let content = html! {
             h2 { (language.say("New realm", "Neuer Realm")) }
             (field("realm", language.say("Name", "Name"), language.say("Users can append it to their username: alice@office", "Kann an den Benutzernamen angehängt werden: alice@office"),
                 given.problem.as_deref(), &text("realm", "text", &given.name)))
             fieldset {
                 legend.label { (language.say("Resolvers", "Resolver")) }
-                @for store in self.ordinary() {
-                    (tick("stores[]", &store.name, only || given.stores.contains(&store.name), &store.name))
+                @for store in self.user_resolvers() {
+                    (checkbox("stores[]", &store.name, only || given.resolvers.contains(&store.name), &store.name))
                 }
             }
             div.buttons {
@@ -274,32 +275,32 @@ impl ResolversPage<'_> {
                 @if self.realms.iter().any(|realm| !realm.is_admin) { (button("", "/manage/stores", None, language.say("Cancel", "Abbrechen"))) }
             }
         };
-        Form { action: "/manage/stores", csrf: self.csrf }.around("card question boxed", &content)
+        Form { action: "/manage/stores", csrf: self.csrf }.wrap("card question boxed", &content)
     }
 }
 
-pub(crate) fn answers(language: Language, answers: bool) -> Markup {
+pub(crate) fn reachability_badge(language: Language, answers: bool) -> Markup {
     if answers {
-        StatusStyle::Well.state(&language.say("Reachable", "Erreichbar"))
+        StatusStyle::Healthy.badge(&language.say("Reachable", "Erreichbar"))
     } else {
-        StatusStyle::Stop.state(&language.say("Unreachable", "Nicht erreichbar"))
+        StatusStyle::Error.badge(&language.say("Unreachable", "Nicht erreichbar"))
     }
 }
 
 pub(crate) fn crumbs(language: Language) -> Markup {
-    breadcrumbs(&[(Section::Stores.address(), Section::Stores.name(language))], "")
+    breadcrumbs(&[(Section::Resolvers.url(), Section::Resolvers.name(language))], "")
 }
 
-pub(crate) fn choose(language: Language, all: &[ResolverType]) -> Markup {
+pub(crate) fn type_page(language: Language, all: &[ResolverType]) -> Markup {
     html! {
         div.work.person {
             div { (crumbs(language)) h1 { (language.say("Choose a resolver type", "Resolver-Typ wählen")) } }
-            (kinds(language, all))
+            (type_picker(language, all))
         }
     }
 }
 
-pub(super) fn people(language: Language, count: u64) -> String {
+pub(super) fn user_count(language: Language, count: u64) -> String {
     let number = language.number(count);
     match count {
         1 => language.say("1 user", "1 Benutzer").to_owned(),
@@ -311,32 +312,32 @@ pub(super) fn people(language: Language, count: u64) -> String {
 mod tests {
     use super::*;
 
-    fn page(stores: &[ResolverRow], realms: &[Realm], may_change: bool) -> String {
+    fn page(resolvers: &[ResolverRow], realms: &[Realm], may_change: bool) -> String {
         let page = ResolversPage {
-            stores,
+            resolvers,
             realms,
             may_change,
-            kinds: &ResolverType::NEW,
+            kinds: &ResolverType::CREATABLE,
             new_realm: None,
             csrf: "c",
         };
-        page.show(Language::English).0
+        page.render(Language::English).0
     }
 
     #[test]
-    fn the_page_says_what_to_do_first() {
+    fn suggests_the_next_setup_step() {
         let admins = |name: &str| Realm {
             name: name.to_owned(),
-            stores: Vec::new(),
+            resolvers: Vec::new(),
             is_default: false,
             is_admin: name == "linotp_admins",
         };
         let store = ResolverRow {
             name: "corp".to_owned(),
             kind: ResolverType::Directory,
-            place: "ldap://a".to_owned(),
+            location: "ldap://a".to_owned(),
             realms: Vec::new(),
-            answers: true,
+            is_reachable: true,
         };
         let offers = |page: &str| ["kind=ad", "value=\"realm\"", "ask=realm"].map(|part| page.contains(part));
         assert_eq!(offers(&page(&[], &[admins("linotp_admins")], true)), [true, false, false]);

@@ -32,7 +32,7 @@ pub(crate) struct SettingSpec {
     pub(crate) key: &'static str,
     pub(crate) kind: SettingType,
     /// The effective value when nothing is stored.
-    pub(crate) without: &'static str,
+    pub(crate) fallback: &'static str,
     names: [&'static str; 2],
     help: [&'static str; 2],
 }
@@ -43,7 +43,7 @@ pub(crate) struct Group {
     pub(crate) id: &'static str,
     pub(crate) settings: &'static [SettingSpec],
     names: [&'static str; 2],
-    about: [&'static str; 2],
+    description: [&'static str; 2],
 }
 
 /// The key suffix shared by all challenge lifetime settings.
@@ -61,18 +61,18 @@ impl SettingSpec {
     }
 
     /// Returns true if `key` names this setting. In challenge lifetime keys, the token type is case-insensitive.
-    pub(crate) fn has(&self, key: &str) -> bool {
+    pub(crate) fn matches_key(&self, key: &str) -> bool {
         key == self.key
             || (self.key.ends_with(VALIDITY) && key.ends_with(VALIDITY) && key.eq_ignore_ascii_case(self.key))
     }
 
-    pub(crate) fn told(&self, language: Language, value: &str) -> String {
+    pub(crate) fn display_value(&self, language: Language, value: &str) -> String {
         match self.kind {
             SettingType::Switch if value == "True" => language.say("on", "an").to_owned(),
             SettingType::Switch => language.say("off", "aus").to_owned(),
             SettingType::Choice(options) => {
-                let known = options.iter().find(|(code, _)| *code == value);
-                known.map_or(value, |(_, [english, german])| language.say(english, german)).to_owned()
+                let spec = options.iter().find(|(code, _)| *code == value);
+                spec.map_or(value, |(_, [english, german])| language.say(english, german)).to_owned()
             }
             SettingType::Number(..)
             | SettingType::Duration
@@ -135,35 +135,37 @@ impl Group {
         language.say(english, german)
     }
 
-    pub(crate) const fn about(&self, language: Language) -> &'static str {
-        let [english, german] = self.about;
+    pub(crate) const fn description(&self, language: Language) -> &'static str {
+        let [english, german] = self.description;
         language.say(english, german)
     }
 }
 
 pub(crate) fn find(key: &str) -> Option<&'static SettingSpec> {
-    GROUPS.iter().flat_map(|group| group.settings).find(|known| known.has(key))
+    GROUPS.iter().flat_map(|group| group.settings).find(|spec| spec.matches_key(key))
 }
 
-const fn known(
+const fn setting(
     key: &'static str,
     kind: SettingType,
     without: &'static str,
     names: [&'static str; 2],
     help: [&'static str; 2],
 ) -> SettingSpec {
-    SettingSpec { key, kind, without, names, help }
+    SettingSpec { key, kind, fallback: without, names, help }
 }
 
 const COUNT: SettingType = SettingType::Number(0, i64::MAX);
-const SOME: SettingType = SettingType::Number(1, i64::MAX);
+const POSITIVE: SettingType = SettingType::Number(1, i64::MAX);
 const HASHES: SettingType = SettingType::Choice(&[
     ("sha1", ["SHA-1 (works with all apps)", "SHA-1 (für alle Apps)"]),
     ("sha256", ["SHA-256", "SHA-256"]),
     ("sha512", ["SHA-512", "SHA-512"]),
 ]);
-const PIN_CHECK: SettingType =
-    SettingType::Choice(&[("0", ["on the remote server", "auf dem Remote-Server"]), ("1", ["locally", "lokal"])]);
+const PIN_CHECK: SettingType = SettingType::Choice(&[
+    ("0", ["on the remote server", "auf dem Remote-Server"]),
+    ("1", ["locally", "lokal"]),
+]);
 
 #[cfg(test)]
 mod tests {
@@ -223,25 +225,25 @@ mod tests {
     ];
 
     #[test]
-    fn everything_in_the_dialogs_of_linotp_has_a_place() {
+    fn covers_all_linotp_dialog_settings() {
         for key in DIALOGS {
             assert!(find(key).is_some(), "{key}");
         }
     }
 
     #[test]
-    fn each_setting_stands_once_and_has_words_in_both_languages() {
+    fn settings_are_unique_and_translated() {
         let all: Vec<&SettingSpec> = GROUPS.iter().flat_map(|group| group.settings).collect();
-        for known in &all {
-            assert_eq!(all.iter().filter(|other| other.has(known.key)).count(), 1, "{}", known.key);
-            assert!(Language::ALL.iter().all(|language| !known.name(*language).is_empty()), "{}", known.key);
-            let [english, german] = known.help;
-            assert_eq!(english.is_empty(), german.is_empty(), "{}", known.key);
+        for spec in &all {
+            assert_eq!(all.iter().filter(|other| other.matches_key(spec.key)).count(), 1, "{}", spec.key);
+            assert!(Language::ALL.iter().all(|language| !spec.name(*language).is_empty()), "{}", spec.key);
+            let [english, german] = spec.help;
+            assert_eq!(english.is_empty(), german.is_empty(), "{}", spec.key);
         }
     }
 
     #[test]
-    fn how_long_a_challenge_lives_is_spelled_in_three_ways() {
+    fn challenge_validity_keys_ignore_token_type_case() {
         for (key, expected) in [
             ("smsChallengeValidityTime", true),
             ("SMSChallengeValidityTime", true),

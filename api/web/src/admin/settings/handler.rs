@@ -5,25 +5,25 @@ use std::collections::BTreeMap;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::{Failure, message};
 use tessera_api_http::reply::{Reply, see_other};
-use tessera_core::decide::cluster::bootstrap::initial;
-use tessera_core::decide::system::settings::{Change, ChangeSettings, ListSettings, Listed};
+use tessera_core::decide::cluster::bootstrap::initial_setting;
+use tessera_core::decide::system::settings::{ChangeSettings, ListSettings, SettingChange, StoredSetting};
 use tessera_core::decision::Refusal;
 use tessera_core::settings::stored_value;
 
 use super::catalogue::{self, Group, SettingSpec, SettingType, table};
-use super::undo::{Saved, Step};
+use super::undo::{SavedChange, UndoRecord};
 use super::value;
-use super::view::{Free, Row, Settings, Tab};
+use super::view::{CustomSetting, Row, SettingsPage, Tab};
 use crate::admin::context::AdminContext;
 use crate::components::Tone;
-use crate::components::form::encoded;
+use crate::components::form::url_encode;
 use crate::layout::{Notice, Section};
 
-const PAGE: &str = Tab::Settings.address();
+const PAGE: &str = Tab::Settings.url();
 
 /// Submitted values and their validation errors, by key.
 #[derive(Default)]
-struct Typed {
+struct Submission {
     values: BTreeMap<String, String>,
     problems: BTreeMap<String, String>,
     /// Key and value of the setting being added.
@@ -34,7 +34,7 @@ struct Typed {
 /// `ANY /manage/settings`.
 pub(crate) async fn settings(call: Call) -> Result<Reply, Failure> {
     if call.params.has("action") {
-        AdminContext::open(&call, Section::Settings).await?.need("system/write")?;
+        AdminContext::open(&call, Section::Settings).await?.require("system/write")?;
     }
     let typed = match call.params.text("action") {
         Some("save") => match save(&call).await? {
@@ -45,63 +45,63 @@ pub(crate) async fn settings(call: Call) -> Result<Reply, Failure> {
             Ok(reply) => return Ok(reply),
             Err(typed) => typed,
         },
-        Some(_) | None => Typed::default(),
+        Some(_) | None => Submission::default(),
     };
-    shown(&call, typed).await
+    render_page(&call, typed).await
 }
 
 /// Saves the fields that changed. Returns the submitted values if validation fails.
-async fn save(call: &Call) -> Result<Result<Reply, Typed>, Failure> {
-    let mut typed = Typed::default();
+async fn save(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
+    let mut typed = Submission::default();
     let mut changes = Vec::new();
     let fields: Vec<(String, String)> = call
         .params
         .iter()
-        .filter_map(|(name, seen)| Some((name.strip_prefix("was:")?.to_owned(), lines(seen))))
+        .filter_map(|(name, seen)| Some((name.strip_prefix("was:")?.to_owned(), normalize_newlines(seen))))
         .collect();
     for (key, seen) in fields {
         if call.params.has(&format!("drop:{key}")) {
-            changes.push(Change { key, seen, value: None });
+            changes.push(SettingChange { key, expected: seen, value: None });
             continue;
         }
-        let known = catalogue::find(&key);
-        let sent = call.params.text(&format!("set:{key}")).map(lines);
-        let is_switch = known.is_some_and(|known| known.kind == SettingType::Switch);
+        let spec = catalogue::find(&key);
+        let sent = call.params.text(&format!("set:{key}")).map(normalize_newlines);
+        let is_switch = spec.is_some_and(|spec| spec.kind == SettingType::Switch);
         // Browsers do not submit unchecked boxes.
         let Some(sent) = sent.or_else(|| is_switch.then(|| "False".to_owned())) else { continue };
-        let value = match known {
-            Some(known) => changed(known, &seen, &sent),
+        let value = match spec {
+            Some(spec) => new_value(spec, &seen, &sent),
             None => (sent != seen).then(|| Some(sent.clone())),
         };
-        if let Some(known) =
-            known.filter(|known| !sent.is_empty() && value.is_some() && !value::fits(known, &sent))
+        if let Some(spec) =
+            spec.filter(|spec| !sent.is_empty() && value.is_some() && !value::is_valid(spec, &sent))
         {
-            let expected = known.expected(call.page_request.language).unwrap_or_default();
+            let expected = spec.expected(call.page_request.language).unwrap_or_default();
             typed.problems.insert(key.clone(), expected);
         }
-        if known.is_none_or(|known| known.kind != SettingType::Secret) {
+        if spec.is_none_or(|spec| spec.kind != SettingType::Secret) {
             typed.values.insert(key.clone(), sent);
         }
-        changes.extend(value.map(|value| Change { key, seen, value }));
+        changes.extend(value.map(|value| SettingChange { key, expected: seen, value }));
     }
     add_new(call, &mut typed, &mut changes);
     if !typed.problems.is_empty() || typed.new_problem.is_some() {
         return Ok(Err(typed));
     }
-    change(call, changes, typed).await
+    apply_changes(call, changes, typed).await
 }
 
 /// Returns the new value if the field changed. An empty field restores the default, except that an empty secret field
 /// keeps the stored secret.
-fn changed(known: &SettingSpec, seen: &str, sent: &str) -> Option<Option<String>> {
-    let before = if seen.is_empty() { known.without } else { seen };
-    if sent == value::shown(known, before) || (known.kind == SettingType::Secret && sent.is_empty()) {
+fn new_value(spec: &SettingSpec, seen: &str, sent: &str) -> Option<Option<String>> {
+    let before = if seen.is_empty() { spec.fallback } else { seen };
+    if sent == value::field_value(spec, before) || (spec.kind == SettingType::Secret && sent.is_empty()) {
         return None;
     }
-    Some(if sent.is_empty() { initial(known.key).map(str::to_owned) } else { Some(sent.to_owned()) })
+    Some(if sent.is_empty() { initial_setting(spec.key).map(str::to_owned) } else { Some(sent.to_owned()) })
 }
 
-fn add_new(call: &Call, typed: &mut Typed, changes: &mut Vec<Change>) {
+fn add_new(call: &Call, typed: &mut Submission, changes: &mut Vec<SettingChange>) {
     let text = |name: &str| call.params.text(name).unwrap_or_default().trim().to_owned();
     typed.new = (text("new-key"), text("new-value"));
     let (key, value) = typed.new.clone();
@@ -114,29 +114,28 @@ fn add_new(call: &Call, typed: &mut Typed, changes: &mut Vec<Change>) {
     } else if call.shared.node.configuration().settings.entry(&key).is_some()
         || catalogue::find(&key).is_some()
     {
-        let text = language
-            .say("This setting already exists.", "Diese Einstellung gibt es bereits.");
+        let text = language.say("This setting already exists.", "Diese Einstellung gibt es bereits.");
         typed.new_problem = Some(text.to_owned());
     } else {
-        changes.push(Change { key, seen: String::new(), value: Some(value) });
+        changes.push(SettingChange { key, expected: String::new(), value: Some(value) });
     }
 }
 
 /// Applies the changes and redirects to the page with a confirmation.
-async fn change(
+async fn apply_changes(
     call: &Call,
-    changes: Vec<Change>,
-    mut typed: Typed,
-) -> Result<Result<Reply, Typed>, Failure> {
+    changes: Vec<SettingChange>,
+    mut typed: Submission,
+) -> Result<Result<Reply, Submission>, Failure> {
     if changes.is_empty() {
         return Ok(Ok(see_other(PAGE)));
     }
     let steps = changes.iter().map(|change| step(call, change)).collect();
     match call.run_as("system/setConfig", ChangeSettings { changes }).await {
         Ok(()) => {
-            let saved = Saved { at: call.shared.node.store().now().seconds(), steps };
+            let saved = UndoRecord { at: call.shared.node.store().now().seconds(), steps };
             let signed = saved.signed(call.session.as_ref().map_or("", |session| &session.claims.csrf));
-            Ok(Ok(see_other(&format!("{PAGE}?saved={}", encoded(&signed)))))
+            Ok(Ok(see_other(&format!("{PAGE}?saved={}", url_encode(&signed)))))
         }
         Err(Failure::Refused { refusal: Refusal::InvalidParameter { name, problem }, .. })
             if name != typed.new.0 =>
@@ -153,48 +152,55 @@ async fn change(
 }
 
 /// Records a change for the confirmation and for undo. Secret values are omitted.
-fn step(call: &Call, change: &Change) -> Step {
-    let Change { key, seen, value } = change;
+fn step(call: &Call, change: &SettingChange) -> SavedChange {
+    let SettingChange { key, expected: seen, value } = change;
     let configuration = call.shared.node.configuration();
     let is_sealed = configuration.settings.entry(key).is_some() && configuration.settings.text(key).is_none();
-    let is_secret = is_sealed || catalogue::find(key).is_some_and(|known| known.kind == SettingType::Secret);
+    let is_secret = is_sealed || catalogue::find(key).is_some_and(|spec| spec.kind == SettingType::Secret);
     let after = value.as_deref().map(|value| stored_value(key, value).into_owned()).unwrap_or_default();
-    Step { key: key.clone(), values: (!is_secret).then(|| (seen.clone(), after)) }
+    SavedChange { key: key.clone(), values: (!is_secret).then(|| (seen.clone(), after)) }
 }
 
-async fn undo(call: &Call) -> Result<Result<Reply, Typed>, Failure> {
-    let Some(saved) = told(call) else { return Ok(Ok(see_other(PAGE))) };
-    let back = |step: Step| {
+async fn undo(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
+    let Some(saved) = last_saved(call) else { return Ok(Ok(see_other(PAGE))) };
+    let back = |step: SavedChange| {
         let (before, after) = step.values?;
-        Some(Change { key: step.key, seen: after, value: Some(before).filter(|before| !before.is_empty()) })
+        Some(SettingChange {
+            key: step.key,
+            expected: after,
+            value: Some(before).filter(|before| !before.is_empty()),
+        })
     };
-    change(call, saved.steps.into_iter().filter_map(back).collect(), Typed::default()).await
+    apply_changes(call, saved.steps.into_iter().filter_map(back).collect(), Submission::default()).await
 }
 
 /// Reads the last saved changes from the URL, if their signature is valid.
-fn told(call: &Call) -> Option<Saved> {
+fn last_saved(call: &Call) -> Option<UndoRecord> {
     let session = call.session.as_ref()?;
-    Saved::read(&session.claims.csrf, call.params.text("saved")?)
+    UndoRecord::read(&session.claims.csrf, call.params.text("saved")?)
 }
 
-fn lines(text: &str) -> String {
+fn normalize_newlines(text: &str) -> String {
     text.trim().replace("\r\n", "\n")
 }
 
-async fn shown(call: &Call, typed: Typed) -> Result<Reply, Failure> {
+async fn render_page(call: &Call, typed: Submission) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
     let language = ctx.language;
     let listed = call.run_as("system/getConfig", ListSettings).await?;
     let groups: Vec<(&'static Group, Vec<Row>)> = table::GROUPS
         .iter()
-        .map(|group| (group, group.settings.iter().map(|known| row(known, &listed, &typed)).collect()))
+        .map(|group| (group, group.settings.iter().map(|spec| row(spec, &listed, &typed)).collect()))
         .collect();
     let is_shown = |key: &str| groups.iter().flat_map(|(_, rows)| rows).any(|row| row.key == key);
-    let others: Vec<Free> =
-        listed.iter().filter(|entry| !is_shown(&entry.key)).map(|entry| free(entry, &typed)).collect();
-    let now = call.shared.node.configuration().zone.moment(ctx.now);
+    let others: Vec<CustomSetting> = listed
+        .iter()
+        .filter(|entry| !is_shown(&entry.key))
+        .map(|entry| custom_setting(entry, &typed))
+        .collect();
+    let now = call.shared.node.configuration().zone.wall_time(ctx.now);
     let query = call.params.text("q").unwrap_or_default().trim();
-    let page = Settings {
+    let page = SettingsPage {
         query,
         groups: &groups,
         others: &others,
@@ -203,47 +209,47 @@ async fn shown(call: &Call, typed: Typed) -> Result<Reply, Failure> {
         may_write: ctx.may("system/write"),
         csrf: &ctx.csrf,
     };
-    if let ([only], false) = (page.hits().as_slice(), call.page_request.is_part) {
-        return Ok(see_other(&format!("{PAGE}#{}", encoded(only))));
+    if let ([only], false) = (page.hits().as_slice(), call.page_request.is_fragment) {
+        return Ok(see_other(&format!("{PAGE}#{}", url_encode(only))));
     }
-    let saved = told(call).filter(|_| typed.problems.is_empty() && typed.new_problem.is_none());
+    let saved = last_saved(call).filter(|_| typed.problems.is_empty() && typed.new_problem.is_none());
     let line = saved.as_ref().map(|saved| (saved.sentence(language), saved.undo(&ctx, call)));
-    let notice = line.as_ref().map(|(text, undo)| Notice { tone: Tone::Good, text, undo: undo.clone() });
-    Ok(ctx.page(Tab::Settings.name(language), &page.show(language), notice))
+    let notice = line.as_ref().map(|(text, undo)| Notice { tone: Tone::Success, text, undo: undo.clone() });
+    Ok(ctx.page(Tab::Settings.name(language), &page.render(language), notice))
 }
 
-fn row(known: &'static SettingSpec, listed: &[Listed], typed: &Typed) -> Row {
+fn row(spec: &'static SettingSpec, listed: &[StoredSetting], typed: &Submission) -> Row {
     // If a key is stored in several spellings, the server prefers lower case, then upper case.
-    let rank = |entry: &&Listed| {
+    let rank = |entry: &&StoredSetting| {
         let begin = entry.key.split("Challenge").next().unwrap_or_default();
         (begin == begin.to_lowercase(), begin == begin.to_uppercase())
     };
-    let stored = listed.iter().filter(|entry| known.has(&entry.key)).max_by_key(rank);
-    let key = stored.map_or(known.key, |entry| &entry.key).to_owned();
+    let stored = listed.iter().filter(|entry| spec.matches_key(&entry.key)).max_by_key(rank);
+    let key = stored.map_or(spec.key, |entry| &entry.key).to_owned();
     let seen = stored.and_then(|entry| entry.value.clone()).unwrap_or_default();
     let has_secret = stored.is_some_and(|entry| entry.value.is_none());
-    let before = value::shown(known, if seen.is_empty() { known.without } else { &seen });
-    let default = value::shown(known, initial(known.key).unwrap_or(known.without));
+    let before = value::field_value(spec, if seen.is_empty() { spec.fallback } else { &seen });
+    let default = value::field_value(spec, initial_setting(spec.key).unwrap_or(spec.fallback));
     Row {
-        known,
+        spec,
         is_changed: has_secret || before != default,
         value: typed.values.get(&key).cloned().unwrap_or(before),
         problem: typed.problems.get(&key).cloned(),
         key,
-        seen,
+        original: seen,
         default,
         has_secret,
     }
 }
 
-fn free(entry: &Listed, typed: &Typed) -> Free {
+fn custom_setting(entry: &StoredSetting, typed: &Submission) -> CustomSetting {
     let seen = entry.value.clone().unwrap_or_default();
-    Free {
+    CustomSetting {
         key: entry.key.clone(),
         value: typed.values.get(&entry.key).filter(|_| entry.value.is_some()).unwrap_or(&seen).clone(),
         is_secret: entry.value.is_none(),
         problem: typed.problems.get(&entry.key).cloned(),
-        seen,
+        original: seen,
     }
 }
 
@@ -251,18 +257,20 @@ fn free(entry: &Listed, typed: &Typed) -> Free {
 mod tests {
     use super::*;
 
-    fn listed(entries: &[(&str, &str)]) -> Vec<Listed> {
-        let entry =
-            |(key, value): &(&str, &str)| Listed { key: (*key).to_owned(), value: Some((*value).to_owned()) };
+    fn listed(entries: &[(&str, &str)]) -> Vec<StoredSetting> {
+        let entry = |(key, value): &(&str, &str)| StoredSetting {
+            key: (*key).to_owned(),
+            value: Some((*value).to_owned()),
+        };
         entries.iter().map(entry).collect()
     }
 
-    fn shown_row(key: &str, entries: &[(&str, &str)]) -> Row {
-        row(catalogue::find(key).unwrap(), &listed(entries), &Typed::default())
+    fn row_for(key: &str, entries: &[(&str, &str)]) -> Row {
+        row(catalogue::find(key).unwrap(), &listed(entries), &Submission::default())
     }
 
     #[test]
-    fn a_row_tells_what_counts_and_whether_it_was_changed() {
+    fn row_shows_effective_value_and_changed_flag() {
         for (key, entries, value, is_changed) in [
             ("DefaultMaxFailCount", &[("DefaultMaxFailCount", "10")][..], "10", false),
             ("DefaultMaxFailCount", &[], "10", false),
@@ -273,13 +281,13 @@ mod tests {
             ("PrependPin", &[("PrependPin", "no")], "False", true),
             ("site_name", &[], "LinOTP", false),
         ] {
-            let row = shown_row(key, entries);
+            let row = row_for(key, entries);
             assert_eq!((row.value.as_str(), row.is_changed), (value, is_changed), "{key} {entries:?}");
         }
     }
 
     #[test]
-    fn the_spelling_that_counts_is_shown() {
+    fn shows_the_effective_key_spelling() {
         let all = [
             ("SMSChallengeValidityTime", "1"),
             ("SmsChallengeValidityTime", "2"),
@@ -288,13 +296,13 @@ mod tests {
         for (entries, key) in
             [(&all[..], all[2].0), (&all[..2], all[0].0), (&all[1..2], all[1].0), (&[], all[1].0)]
         {
-            assert_eq!(shown_row("SmsChallengeValidityTime", entries).key, key);
+            assert_eq!(row_for("SmsChallengeValidityTime", entries).key, key);
         }
     }
 
     #[test]
-    fn only_what_differs_from_the_form_is_changed() {
-        let change = |key: &str, seen: &str, sent: &str| changed(catalogue::find(key).unwrap(), seen, sent);
+    fn saves_only_edited_fields() {
+        let change = |key: &str, seen: &str, sent: &str| new_value(catalogue::find(key).unwrap(), seen, sent);
         let text = |text: &str| Some(Some(text.to_owned()));
         assert_eq!(change("DefaultOtpLen", "6", "6"), None);
         assert_eq!(change("DefaultOtpLen", "", "6"), None);

@@ -9,43 +9,43 @@ use maud::Markup;
 use percent_encoding::percent_decode_str;
 use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
-use tessera_core::secret::{equal, hmac_sha256};
+use tessera_core::secret::{constant_time_eq, hmac_sha256};
 
 use super::view::{saved, undo};
 use super::{catalogue, value};
 use crate::admin::context::AdminContext;
-use crate::components::form::encoded;
+use crate::components::form::url_encode;
 
 const UNDO_SECONDS: u64 = 60;
 /// Values are left out of the URL above this length.
 const LENGTH_MAX: usize = 1500;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Step {
+pub(crate) struct SavedChange {
     pub(crate) key: String,
     /// The old and new values, empty if unset; `None` for secrets.
     pub(crate) values: Option<(String, String)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Saved {
+pub(crate) struct UndoRecord {
     /// Unix time in seconds.
     pub(crate) at: u64,
-    pub(crate) steps: Vec<Step>,
+    pub(crate) steps: Vec<SavedChange>,
 }
 
 fn signature(secret: &str, text: &str) -> String {
     URL_SAFE_NO_PAD.encode(hmac_sha256(secret.as_bytes(), &[b"saved settings", text.as_bytes()]))
 }
 
-impl Saved {
+impl UndoRecord {
     pub(crate) fn signed(&self, secret: &str) -> String {
         let steps = |has_values: bool| {
-            let step = |step: &Step| match &step.values {
+            let step = |step: &SavedChange| match &step.values {
                 Some((before, after)) if has_values => {
-                    format!(",{}:{}:{}", encoded(&step.key), encoded(before), encoded(after))
+                    format!(",{}:{}:{}", url_encode(&step.key), url_encode(before), url_encode(after))
                 }
-                Some(_) | None => format!(",{}", encoded(&step.key)),
+                Some(_) | None => format!(",{}", url_encode(&step.key)),
             };
             self.steps.iter().map(step).collect::<String>()
         };
@@ -57,7 +57,7 @@ impl Saved {
     /// Parses a signed string. Returns `None` unless this session signed it.
     pub(crate) fn read(secret: &str, signed: &str) -> Option<Self> {
         let (mark, text) = signed.split_once('!')?;
-        if !equal(mark.as_bytes(), signature(secret, text).as_bytes()) {
+        if !constant_time_eq(mark.as_bytes(), signature(secret, text).as_bytes()) {
             return None;
         }
         let mut parts = text.split(',');
@@ -65,21 +65,22 @@ impl Saved {
         let decoded = |part: &str| percent_decode_str(part).decode_utf8_lossy().into_owned();
         let step = |part: &str| {
             let mut texts = part.split(':').map(decoded);
-            Some(Step { key: texts.next()?, values: texts.next().zip(texts.next()) })
+            Some(SavedChange { key: texts.next()?, values: texts.next().zip(texts.next()) })
         };
         Some(Self { at, steps: parts.filter_map(step).collect() })
     }
 
     pub(crate) fn sentence(&self, language: Language) -> String {
-        let change = |step: &'_ Step| {
+        let change = |step: &'_ SavedChange| {
             let Some(known) = catalogue::find(&step.key) else {
                 return (step.key.clone(), step.values.clone());
             };
-            let told = |text: &str| {
-                let text = if text.is_empty() { known.without } else { text };
-                known.told(language, &value::shown(known, text))
+            let description = |text: &str| {
+                let text = if text.is_empty() { known.fallback } else { text };
+                known.display_value(language, &value::field_value(known, text))
             };
-            let values = step.values.as_ref().map(|(before, after)| (told(before), told(after)));
+            let values =
+                step.values.as_ref().map(|(before, after)| (description(before), description(after)));
             (known.name(language).to_owned(), values)
         };
         let changes: Vec<_> = self.steps.iter().map(change).collect();
@@ -101,38 +102,40 @@ impl Saved {
 mod tests {
     use super::*;
 
-    fn step(key: &str, values: Option<(&str, &str)>) -> Step {
+    fn step(key: &str, values: Option<(&str, &str)>) -> SavedChange {
         let values = values.map(|(before, after)| (before.to_owned(), after.to_owned()));
-        Step { key: key.to_owned(), values }
+        SavedChange { key: key.to_owned(), values }
     }
 
     #[test]
-    fn only_the_session_that_saved_is_told() {
+    fn rejects_other_sessions_and_tampering() {
         let steps = vec![step("a:b,c!", Some(("", "x,y:ü%"))), step("yubico.secret", None)];
-        let saved = Saved { at: 7, steps };
+        let saved = UndoRecord { at: 7, steps };
         let signed = saved.signed("secret");
-        assert_eq!(Saved::read("secret", &signed), Some(saved));
-        assert_eq!(Saved::read("other", &signed), None);
-        assert_eq!(Saved::read("secret", &signed.replace("yubico", "radius")), None);
-        assert_eq!(Saved::read("secret", ""), None);
+        assert_eq!(UndoRecord::read("secret", &signed), Some(saved));
+        assert_eq!(UndoRecord::read("other", &signed), None);
+        assert_eq!(UndoRecord::read("secret", &signed.replace("yubico", "radius")), None);
+        assert_eq!(UndoRecord::read("secret", ""), None);
     }
 
     #[test]
-    fn long_values_stay_out_of_the_address() {
-        let saved = Saved { at: 7, steps: vec![step("license.public_key", Some(("", &"k".repeat(2000))))] };
-        let read = Saved::read("s", &saved.signed("s")).unwrap();
+    fn omits_long_values_from_url() {
+        let saved =
+            UndoRecord { at: 7, steps: vec![step("license.public_key", Some(("", &"k".repeat(2000))))] };
+        let read = UndoRecord::read("s", &saved.signed("s")).unwrap();
         assert_eq!(read.steps, [step("license.public_key", None)]);
     }
 
     #[test]
-    fn values_are_told_as_the_page_shows_them() {
-        let told = |steps: &[Step]| Saved { at: 0, steps: steps.to_vec() }.sentence(Language::English);
+    fn confirmation_uses_display_values() {
+        let description =
+            |steps: &[SavedChange]| UndoRecord { at: 0, steps: steps.to_vec() }.sentence(Language::English);
         assert_eq!(
-            told(&[step("PrependPin", Some(("True", "False")))]),
+            description(&[step("PrependPin", Some(("True", "False")))]),
             "PIN before code: changed from on to off"
         );
-        assert_eq!(told(&[step("my.own", None)]), "my.own: saved");
+        assert_eq!(description(&[step("my.own", None)]), "my.own: saved");
         let two = [step("my.own", None), step("DefaultOtpLen", Some(("6", "8")))];
-        assert_eq!(told(&two), "Saved: my.own · Code length");
+        assert_eq!(description(&two), "Saved: my.own · Code length");
     }
 }

@@ -15,13 +15,13 @@ const LITERAL: [&str; 5] = [
 
 const UNITS: [(u64, &str); 4] = [(86_400, "d"), (3600, "h"), (60, "m"), (1, "s")];
 
-pub(crate) fn shown(known: &SettingSpec, stored: &str) -> String {
+pub(crate) fn field_value(spec: &SettingSpec, stored: &str) -> String {
     let text = stored.trim();
-    match known.kind {
+    match spec.kind {
         SettingType::Switch => {
             let word = text.to_ascii_lowercase();
             let is_on = word == "true"
-                || (!LITERAL.contains(&known.key) && matches!(word.as_str(), "1" | "yes" | "on"));
+                || (!LITERAL.contains(&spec.key) && matches!(word.as_str(), "1" | "yes" | "on"));
             if is_on { "True" } else { "False" }.to_owned()
         }
         SettingType::Duration => parse_duration(text).map_or_else(|| text.to_owned(), duration),
@@ -51,8 +51,8 @@ fn duration(seconds: u64) -> String {
     if parts.is_empty() { "0".to_owned() } else { parts.join(" ") }
 }
 
-pub(crate) fn fits(known: &SettingSpec, typed: &str) -> bool {
-    let is_right = match known.kind {
+pub(crate) fn is_valid(spec: &SettingSpec, typed: &str) -> bool {
+    let is_right = match spec.kind {
         SettingType::Number(least, most) => {
             typed.parse::<i64>().is_ok_and(|number| (least..=most).contains(&number))
         }
@@ -65,12 +65,12 @@ pub(crate) fn fits(known: &SettingSpec, typed: &str) -> bool {
         | SettingType::Secret
         | SettingType::Choice(_) => true,
     };
-    is_right && check(known.key, typed).is_ok()
+    is_right && check(spec.key, typed).is_ok()
 }
 
 #[cfg(test)]
 mod tests {
-    use tessera_core::decide::cluster::bootstrap::initial;
+    use tessera_core::decide::cluster::bootstrap::initial_setting;
     use tessera_core::settings::Settings;
 
     use super::*;
@@ -78,7 +78,7 @@ mod tests {
     use crate::admin::settings::catalogue::table::GROUPS;
 
     #[test]
-    fn stored_texts_are_shown_as_people_write_them() {
+    fn normalizes_stored_values() {
         for (key, stored, expected) in [
             ("user_lookup_cache.expiration", "64800", "18h"),
             ("user_lookup_cache.expiration", "P1DT3H4M5S", "1d 3h 4m 5s"),
@@ -91,12 +91,12 @@ mod tests {
             ("token.last_access", "%Y", "%Y"),
             ("yubico.secret", "hidden", ""),
         ] {
-            assert_eq!(shown(find(key).unwrap(), stored), expected, "{key} {stored}");
+            assert_eq!(field_value(find(key).unwrap(), stored), expected, "{key} {stored}");
         }
     }
 
     #[test]
-    fn values_are_checked_by_what_a_setting_holds() {
+    fn validates_values_by_type() {
         for (key, typed, expected) in [
             ("DefaultMaxFailCount", "5", true),
             ("DefaultMaxFailCount", "0", false),
@@ -108,22 +108,22 @@ mod tests {
             ("policy_time_zone", "Europe/Berlin", false),
             ("site_name", "anything", true),
         ] {
-            assert_eq!(fits(find(key).unwrap(), typed), expected, "{key} {typed}");
+            assert_eq!(is_valid(find(key).unwrap(), typed), expected, "{key} {typed}");
         }
     }
 
     #[test]
-    fn the_defaults_are_values_that_fit() {
-        for known in GROUPS.iter().flat_map(|group| group.settings) {
-            for text in [initial(known.key).unwrap_or(known.without), known.without] {
-                let value = shown(known, text);
-                assert!(value.is_empty() || fits(known, &value), "{}: {value}", known.key);
+    fn defaults_are_valid() {
+        for spec in GROUPS.iter().flat_map(|group| group.settings) {
+            for text in [initial_setting(spec.key).unwrap_or(spec.fallback), spec.fallback] {
+                let value = field_value(spec, text);
+                assert!(value.is_empty() || is_valid(spec, &value), "{}: {value}", spec.key);
             }
         }
     }
 
     #[test]
-    fn what_counts_without_an_entry_is_what_the_server_takes() {
+    fn fallbacks_match_server_defaults() {
         let none = Settings::default();
         let on = |is_on: bool| if is_on { "True" } else { "False" }.to_owned();
         for (key, taken) in [
@@ -150,10 +150,10 @@ mod tests {
             ("client.X_FORWARDED_FOR", on(none.trusts_x_forwarded_for())),
             ("client.FORWARDED", on(none.trusts_forwarded())),
             ("remote.verify_ssl_certificate", on(none.verifies_remote_servers())),
-            ("linotpGetotp.active", on(none.tells_otps())),
+            ("linotpGetotp.active", on(none.allows_otp_retrieval())),
         ] {
-            let known = find(key).unwrap();
-            assert_eq!(shown(known, known.without), taken, "{key}");
+            let spec = find(key).unwrap();
+            assert_eq!(field_value(spec, spec.fallback), taken, "{key}");
         }
     }
 }

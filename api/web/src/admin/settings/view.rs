@@ -6,7 +6,7 @@ use tessera_api_http::say;
 
 use super::catalogue::{self, Group, SettingSpec, SettingType};
 use crate::admin::tokens::view::search;
-use crate::components::form::encoded;
+use crate::components::form::url_encode;
 use crate::components::{Form, Note, Tone, hidden};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +31,7 @@ impl Tab {
         Self::Doctor,
     ];
 
-    pub(crate) const fn address(self) -> &'static str {
+    pub(crate) const fn url(self) -> &'static str {
         match self {
             Self::Settings => "/manage/settings",
             Self::Administrators => "/manage/administrators",
@@ -59,7 +59,7 @@ impl Tab {
         html! {
             nav.chips.tabs aria-label=(Self::Settings.name(language)) {
                 @for tab in Self::ALL {
-                    a.chip href=(tab.address()) aria-current=[(tab == self).then_some("page")] { (tab.name(language)) }
+                    a.chip href=(tab.url()) aria-current=[(tab == self).then_some("page")] { (tab.name(language)) }
                 }
             }
         }
@@ -68,10 +68,10 @@ impl Tab {
 
 #[derive(Clone, Debug)]
 pub(crate) struct Row {
-    pub(crate) known: &'static SettingSpec,
+    pub(crate) spec: &'static SettingSpec,
     pub(crate) key: String,
     /// The stored value; empty if unset or secret.
-    pub(crate) seen: String,
+    pub(crate) original: String,
     pub(crate) value: String,
     /// The value in a new cluster.
     pub(crate) default: String,
@@ -83,20 +83,20 @@ pub(crate) struct Row {
 
 /// A setting that is not in the catalogue.
 #[derive(Clone, Debug)]
-pub(crate) struct Free {
+pub(crate) struct CustomSetting {
     pub(crate) key: String,
     /// The stored value; empty for secrets.
-    pub(crate) seen: String,
+    pub(crate) original: String,
     pub(crate) value: String,
     pub(crate) is_secret: bool,
     pub(crate) problem: Option<String>,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Settings<'a> {
+pub(crate) struct SettingsPage<'a> {
     pub(crate) query: &'a str,
     pub(crate) groups: &'a [(&'static Group, Vec<Row>)],
-    pub(crate) others: &'a [Free],
+    pub(crate) others: &'a [CustomSetting],
     /// Key, value and validation error of the setting being added.
     pub(crate) new: (&'a str, &'a str, Option<&'a str>),
     /// The current time in the configured zone, as `HH:MM`.
@@ -106,23 +106,23 @@ pub(crate) struct Settings<'a> {
 }
 
 /// Returns the form field name for `key`. The prefix prevents clashes with other fields.
-fn field_of(key: &str) -> String {
+fn field_name(key: &str) -> String {
     format!("set:{key}")
 }
 
-impl Settings<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
+impl SettingsPage<'_> {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         let hint = language.say("Search settings", "Einstellungen durchsuchen");
         let is_plain = self.problems().is_empty() && self.may_write;
         html! {
             div.work.person.settings {
                 div.head { h1 { (Tab::Settings.name(language)) } }
                 (Tab::Settings.links(language))
-                (search(language, Tab::Settings.address(), (self.query, is_plain), hint))
-                div #found { (self.found(language)) }
-                (self.refusal(language))
+                (search(language, Tab::Settings.url(), (self.query, is_plain), hint))
+                div #found { (self.search_results(language)) }
+                (self.error_summary(language))
                 div.with-contents {
-                    (Form { action: Tab::Settings.address(), csrf: self.csrf }.around("", &self.fields(language)))
+                    (Form { action: Tab::Settings.url(), csrf: self.csrf }.wrap("", &self.fields(language)))
                     (self.contents(language))
                 }
             }
@@ -134,24 +134,24 @@ impl Settings<'_> {
     }
 
     fn problems(&self) -> Vec<&str> {
-        let known = self.rows().filter(|row| row.problem.is_some()).map(|row| row.key.as_str());
+        let spec = self.rows().filter(|row| row.problem.is_some()).map(|row| row.key.as_str());
         let others = self.others.iter().filter(|free| free.problem.is_some()).map(|free| free.key.as_str());
-        known.chain(others).collect()
+        spec.chain(others).collect()
     }
 
-    fn refusal(&self, language: Language) -> Markup {
+    fn error_summary(&self, language: Language) -> Markup {
         let problems = self.problems();
         if problems.is_empty() && self.new.2.is_none() {
             return html! {};
         }
         let links = html! {
             @for key in &problems {
-                a href={ "#" (encoded(key)) } { (catalogue::find(key).map_or(*key, |known| known.name(language))) }
+                a href={ "#" (url_encode(key)) } { (catalogue::find(key).map_or(*key, |spec| spec.name(language))) }
             }
             @if self.new.2.is_some() { a href="#new" { (language.say("New setting", "Neue Einstellung")) } }
         };
         let note = Note {
-            tone: Tone::Stop,
+            tone: Tone::Error,
             title: language.say("Your changes were not saved", "Ihre Änderungen wurden nicht gespeichert"),
             text: language.say(
                 "Fix these fields and save again:",
@@ -159,19 +159,19 @@ impl Settings<'_> {
             ),
             buttons: Some(links),
         };
-        html! { div role="alert" { (note.small()) } }
+        html! { div role="alert" { (note.inline()) } }
     }
 
     pub(crate) fn hits(&self) -> Vec<&str> {
         let words: Vec<String> = self.query.to_lowercase().split_whitespace().map(str::to_owned).collect();
         let fits = |text: &str| !words.is_empty() && words.iter().all(|word| text.contains(word));
-        let known = self.rows().filter(|row| fits(&sought(row))).map(|row| row.key.as_str());
+        let spec = self.rows().filter(|row| fits(&searchable_text(row))).map(|row| row.key.as_str());
         let others = self.others.iter().map(|free| free.key.as_str()).filter(|key| fits(&key.to_lowercase()));
-        known.chain(others).collect()
+        spec.chain(others).collect()
     }
 
     /// Renders search results as in-page links, so that unsaved input is preserved.
-    fn found(&self, language: Language) -> Markup {
+    fn search_results(&self, language: Language) -> Markup {
         let hits = self.hits();
         html! {
             @if self.query.is_empty() {} @else if hits.is_empty() {
@@ -181,10 +181,10 @@ impl Settings<'_> {
                 ul.card.lines.hits {
                     @for key in hits {
                         li {
-                            a href={ "#" (encoded(key)) } { (catalogue::find(key).map_or(key, |known| known.name(language))) }
+                            a href={ "#" (url_encode(key)) } { (catalogue::find(key).map_or(key, |spec| spec.name(language))) }
                             " " span.code.soft { (key) }
-                            @if let Some(row) = self.rows().find(|row| row.key == key && row.known.kind != SettingType::Secret) {
-                                span.soft.value { (row.known.told(language, &row.value)) }
+                            @if let Some(row) = self.rows().find(|row| row.key == key && row.spec.kind != SettingType::Secret) {
+                                span.soft.value { (row.spec.display_value(language, &row.value)) }
                             }
                         }
                     }
@@ -208,14 +208,14 @@ impl Settings<'_> {
                 @for (group, rows) in self.groups {
                     section #(group.id) {
                         h2 { (group.name(language)) }
-                        @if !group.about(language).is_empty() { p.soft { (group.about(language)) } }
+                        @if !group.description(language).is_empty() { p.soft { (group.description(language)) } }
                         @if group.id == "time" {
                             p.soft { (say!(language, "The current time in this zone is {0}.", "Aktuelle Uhrzeit in dieser Zone: {0}.", self.clock)) }
                         }
-                        @for row in rows { (row.show(language)) }
+                        @for row in rows { (row.render(language)) }
                     }
                 }
-                (self.free(language))
+                (self.custom_section(language))
             }
             @if self.may_write {
                 div.save {
@@ -229,7 +229,7 @@ impl Settings<'_> {
         }
     }
 
-    fn free(&self, language: Language) -> Markup {
+    fn custom_section(&self, language: Language) -> Markup {
         let (key, value, problem) = self.new;
         html! {
             section #others {
@@ -238,7 +238,7 @@ impl Settings<'_> {
                     (language.say("Rarely used settings and custom keys, such as those set by your scripts.",
                         "Selten genutzte und eigene Einstellungen, etwa aus Ihren Skripten."))
                 }
-                @for free in self.others { (free.show(language)) }
+                @for free in self.others { (free.render(language)) }
                 @if self.may_write {
                     div.setting #new {
                         div {
@@ -257,22 +257,22 @@ impl Settings<'_> {
     }
 }
 
-fn sought(row: &Row) -> String {
-    let texts = Language::ALL.map(|language| [row.known.name(language), row.known.help(language)].join(" "));
+fn searchable_text(row: &Row) -> String {
+    let texts = Language::ALL.map(|language| [row.spec.name(language), row.spec.help(language)].join(" "));
     format!("{} {}", row.key, texts.join(" ")).to_lowercase()
 }
 
-fn forget(language: Language, key: &str) -> Markup {
+fn remove_checkbox(language: Language, key: &str) -> Markup {
     html! {
         label.tick { input type="checkbox" name={ "drop:" (key) } value="1"; span { (language.say("Remove", "Entfernen")) } }
     }
 }
 
 impl Row {
-    fn show(&self, language: Language) -> Markup {
-        let (known, name) = (self.known, field_of(&self.key));
+    fn render(&self, language: Language) -> Markup {
+        let (known, name) = (self.spec, field_name(&self.key));
         let help = known.help(language);
-        let default = known.told(language, &self.default);
+        let default = known.display_value(language, &self.default);
         html! {
             div.setting.changed[self.is_changed] id=(self.key) {
                 div {
@@ -283,7 +283,7 @@ impl Row {
                 div {
                     (self.input(language, &name))
                     @if self.has_secret {
-                        (forget(language, &self.key))
+                        (remove_checkbox(language, &self.key))
                     } @else if known.kind != SettingType::Secret {
                         span.soft.small {
                             @if self.is_changed { b { (language.say("Changed.", "Geändert.")) } " " }
@@ -291,7 +291,7 @@ impl Row {
                         }
                     }
                 }
-                (hidden(&format!("was:{}", self.key), &self.seen))
+                (hidden(&format!("was:{}", self.key), &self.original))
             }
         }
     }
@@ -306,7 +306,7 @@ impl Row {
                     aria-describedby=[described.as_deref()] aria-invalid=[invalid];
             }
         };
-        match self.known.kind {
+        match self.spec.kind {
             SettingType::Switch => html! {
                 label.tick {
                     input type="checkbox" id=(name) name=(name) value="True" checked[self.value == "True"] aria-describedby=[described.as_deref()];
@@ -340,18 +340,19 @@ impl Row {
     }
 
     fn described_by(&self, language: Language, name: &str) -> Option<String> {
-        let help = (!self.known.help(language).is_empty()).then(|| format!("{name}-help"));
+        let help = (!self.spec.help(language).is_empty()).then(|| format!("{name}-help"));
         let problem = self.problem.as_ref().map(|_| format!("{name}-problem"));
         let all: Vec<String> = help.into_iter().chain(problem).collect();
         (!all.is_empty()).then(|| all.join(" "))
     }
 }
 
-impl Free {
-    fn show(&self, language: Language) -> Markup {
-        let name = field_of(&self.key);
-        let hint =
-            self.is_secret.then(|| language.say("stored; type to replace", "gespeichert; zum Ändern eingeben"));
+impl CustomSetting {
+    fn render(&self, language: Language) -> Markup {
+        let name = field_name(&self.key);
+        let hint = self
+            .is_secret
+            .then(|| language.say("stored; type to replace", "gespeichert; zum Ändern eingeben"));
         html! {
             div.setting id=(self.key) {
                 div {
@@ -365,9 +366,9 @@ impl Free {
                         input.input type=(if self.is_secret { "password" } else { "text" }) id=(name) name=(name) value=(self.value)
                             placeholder=[hint] autocomplete=(if self.is_secret { "new-password" } else { "off" }) spellcheck="false";
                     }
-                    (forget(language, &self.key))
+                    (remove_checkbox(language, &self.key))
                 }
-                (hidden(&format!("was:{}", self.key), &self.seen))
+                (hidden(&format!("was:{}", self.key), &self.original))
             }
         }
     }
@@ -377,7 +378,11 @@ impl Free {
 pub(crate) fn saved(language: Language, changes: &[(&str, Option<(String, String)>)]) -> String {
     match changes {
         [(name, Some((before, after)))] => {
-            say!(language, "{name}: changed from {before} to {after}", "{name}: jetzt {after}, vorher {before}")
+            say!(
+                language,
+                "{name}: changed from {before} to {after}",
+                "{name}: jetzt {after}, vorher {before}"
+            )
         }
         [(name, None)] => say!(language, "{name}: saved", "{name}: gespeichert"),
         several => {
@@ -392,5 +397,5 @@ pub(crate) fn undo(language: Language, csrf: &str, saved: &str) -> Markup {
         (hidden("saved", saved))
         button.button.bare name="action" value="undo" { (language.say("Undo", "Rückgängig")) }
     };
-    Form { action: Tab::Settings.address(), csrf }.around("", &content)
+    Form { action: Tab::Settings.url(), csrf }.wrap("", &content)
 }

@@ -3,11 +3,11 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::{Failure, message};
 use tessera_api_http::reply::Reply;
-use tessera_api_ops::subscription::licence_of;
+use tessera_api_ops::subscription::read_license;
 use tessera_core::decide::system::settings::DelConfig;
 use tessera_core::decide::system::support::{SetSupport, ShowSubscription};
 
-use super::view::{Page, Subscription};
+use super::view::{Subscription, SubscriptionPage};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
@@ -16,7 +16,7 @@ use crate::layout::Section;
 /// `ANY /manage/subscription`.
 pub(crate) async fn subscription(call: Call) -> Result<Reply, Failure> {
     if call.params.has("action") {
-        AdminContext::open(&call, Section::Settings).await?.need("system/write")?;
+        AdminContext::open(&call, Section::Settings).await?.require("system/write")?;
     }
     let done = match call.params.text("action") {
         Some("install") => install(&call).await.map(|()| "save"),
@@ -24,40 +24,40 @@ pub(crate) async fn subscription(call: Call) -> Result<Reply, Failure> {
             .run_as("system/delConfig", DelConfig { key: Some("license".to_owned()) })
             .await
             .map(|_| "remove"),
-        Some(_) | None => return shown(&call, None).await,
+        Some(_) | None => return render_page(&call, None).await,
     };
     match done {
         Ok(what) => {
             let about = Tab::Subscription.name(call.page_request.language);
-            Ok(Flash { what, about, count: 1 }.back_to(Tab::Subscription.address()))
+            Ok(Flash { action: what, subject: about, count: 1 }.redirect_to(Tab::Subscription.url()))
         }
-        Err(Failure::Refused { refusal, .. } | Failure::Unread(refusal)) => {
-            shown(&call, Some(message(&refusal))).await
+        Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
+            render_page(&call, Some(message(&refusal))).await
         }
         Err(other) => Err(other),
     }
 }
 
 async fn install(call: &Call) -> Result<(), Failure> {
-    call.run_as("system/setSupport", SetSupport { licence: licence_of(&call.params)? }).await
+    call.run_as("system/setSupport", SetSupport { licence: read_license(&call.params)? }).await
 }
 
-async fn shown(call: &Call, problem: Option<String>) -> Result<Reply, Failure> {
+async fn render_page(call: &Call, problem: Option<String>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
     let stored = call.run_as("system/getSupportInfo", ShowSubscription).await?;
     let subscription = stored.as_ref().map(|stored| Subscription {
-        holder: stored.licence.get("licensee").unwrap_or("–"),
+        licensee: stored.licence.get("licensee").unwrap_or("–"),
         usage: stored.used,
-        ends: stored.last_day.map(|day| ctx.when(call, day)),
+        expires_at: stored.last_day.map(|day| ctx.timestamp(call, day)),
         problem: stored.problem.as_deref(),
         entries: &stored.licence.entries,
     });
-    let page = Page {
+    let page = SubscriptionPage {
         subscription: subscription.as_ref(),
-        asks_removal: subscription.is_some() && call.params.text("ask") == Some("remove"),
+        confirm_removal: subscription.is_some() && call.params.text("ask") == Some("remove"),
         problem: problem.as_deref(),
         may_write: ctx.may("system/write"),
         csrf: &ctx.csrf,
     };
-    Ok(ctx.answer(call, Tab::Subscription.name(ctx.language), &page.show(ctx.language)))
+    Ok(ctx.page_with_flash(call, Tab::Subscription.name(ctx.language), &page.render(ctx.language)))
 }

@@ -12,34 +12,34 @@ const PAGE: &str = "/manage/subscription";
 
 #[derive(Clone, Debug)]
 pub(crate) struct Subscription<'a> {
-    pub(crate) holder: &'a str,
+    pub(crate) licensee: &'a str,
     /// The licensed volume and current usage; `None` if the file sets no limit.
     pub(crate) usage: Option<(Volume, u64)>,
     /// The last valid day; `None` if the subscription never expires.
-    pub(crate) ends: Option<Timestamp>,
+    pub(crate) expires_at: Option<Timestamp>,
     pub(crate) problem: Option<&'a str>,
     pub(crate) entries: &'a [(String, String)],
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Page<'a> {
+pub(crate) struct SubscriptionPage<'a> {
     pub(crate) subscription: Option<&'a Subscription<'a>>,
-    pub(crate) asks_removal: bool,
+    pub(crate) confirm_removal: bool,
     pub(crate) problem: Option<&'a str>,
     pub(crate) may_write: bool,
     pub(crate) csrf: &'a str,
 }
 
-impl Page<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
+impl SubscriptionPage<'_> {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         html! {
             div.work.person.settings {
                 div.head { h1 { (Tab::Subscription.name(language)) } }
                 (Tab::Subscription.links(language))
-                @if self.asks_removal { (self.removal(language)) }
+                @if self.confirm_removal { (self.removal_dialog(language)) }
                 @match self.subscription {
-                    Some(subscription) => { (subscription.show(language)) }
-                    None => { (none(language)) }
+                    Some(subscription) => { (subscription.render(language)) }
+                    None => { (empty_state(language)) }
                 }
                 @if self.may_write { (self.upload(language)) }
             }
@@ -64,7 +64,7 @@ impl Page<'_> {
                     }
                     div.buttons {
                         button.button name="action" value="install" { (language.say("Install", "Einspielen")) }
-                        @if self.subscription.is_some() && !self.asks_removal {
+                        @if self.subscription.is_some() && !self.confirm_removal {
                             (button("stop", &format!("{PAGE}?ask=remove"), None, language.say("Remove the subscription…", "Subskription entfernen…")))
                         }
                     }
@@ -73,7 +73,7 @@ impl Page<'_> {
         }
     }
 
-    fn removal(&self, language: Language) -> Markup {
+    fn removal_dialog(&self, language: Language) -> Markup {
         let content = html! {
             h2 { (language.say("Remove the subscription?", "Subskription entfernen?")) }
             p.soft { (language.say("No features are affected. To reinstall the subscription, you will need the file.",
@@ -83,13 +83,13 @@ impl Page<'_> {
                 a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
             }
         };
-        Form { action: PAGE, csrf: self.csrf }.around("question card ask", &content)
+        Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
     }
 }
 
-fn none(language: Language) -> Markup {
+fn empty_state(language: Language) -> Markup {
     let note = Note {
-        tone: Tone::Good,
+        tone: Tone::Success,
         title: language.say("No subscription required", "Keine Subskription erforderlich"),
         text: language.say(
             "All features work without one. If you have a LinOTP subscription, you can track its usage here.",
@@ -98,35 +98,37 @@ fn none(language: Language) -> Markup {
         ),
         buttons: None,
     };
-    note.answer()
+    note.banner()
 }
 
 impl Subscription<'_> {
-    fn show(&self, language: Language) -> Markup {
+    fn render(&self, language: Language) -> Markup {
         let usage = self.usage.map(|usage| usage_text(language, usage));
-        let goes_on =
-            language.say("Logins and enrollment are not affected.", "Anmeldungen und neue Token sind weiter möglich.");
+        let impact = language.say(
+            "Logins and enrollment are not affected.",
+            "Anmeldungen und neue Token sind weiter möglich.",
+        );
         let note = match self.problem {
             Some(problem) => Note {
                 tone: Tone::Warn,
                 title: language.say("The subscription is not valid", "Die Subskription ist nicht gültig"),
-                text: &say!(language, "Reason: {problem}. {goes_on}", "Grund: {problem}. {goes_on}"),
+                text: &say!(language, "Reason: {problem}. {impact}", "Grund: {problem}. {impact}"),
                 buttons: None,
             },
             None => Note {
-                tone: Tone::Good,
+                tone: Tone::Success,
                 title: language.say("The subscription is valid", "Die Subskription ist gültig"),
                 text: usage.as_deref().unwrap_or_default(),
                 buttons: None,
             },
         };
         html! {
-            (note.answer())
+            (note.banner())
             dl.facts {
-                dt { (language.say("Licensee", "Lizenznehmer")) } dd { (self.holder) }
+                dt { (language.say("Licensee", "Lizenznehmer")) } dd { (self.licensee) }
                 @if let Some(usage) = &usage { dt { (language.say("Usage", "Nutzung")) } dd { (usage) } }
                 dt { (language.say("Expires", "Endet")) }
-                dd { @match &self.ends { Some(ends) => { (ends.short(language)) } None => { (language.say("never", "nie")) } } }
+                dd { @match &self.expires_at { Some(ends) => { (ends.short(language)) } None => { (language.say("never", "nie")) } } }
             }
             details {
                 summary { (language.say("File contents", "Inhalt der Datei")) }

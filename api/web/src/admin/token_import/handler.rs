@@ -10,17 +10,17 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::token_import::{self, ImportOptions, ParsedFile, ReadError, Summary, preview};
-use tessera_core::decide::rejected::Rejected;
+use tessera_core::decide::rejected::RejectedRequest;
 use tessera_core::decision::Refusal;
+use tessera_core::import::detect::detect_format;
 use tessera_core::import::format::Format;
-use tessera_core::import::guess::guess;
-use tessera_core::import::{ImportError, Skipped};
+use tessera_core::import::{ImportError, SkippedRow};
 use tessera_core::secret::SecretText;
 use tessera_core::user::RealmName;
-use tessera_node::{ImportStopped, Node, RunError};
+use tessera_node::{ImportJobError, Node, RunError};
 use tokio::sync::OwnedSemaphorePermit;
 
-use super::view::{Choices, Done, Import, Preview, Sample};
+use super::view::{Import, ImportResult, Preview, Sample, UploadOptions};
 use crate::admin::context::AdminContext;
 use crate::layout::Section;
 
@@ -33,12 +33,14 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let mut call = call.audited_as("admin/loadtokens");
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
     if !ctx.may("admin/import") {
-        return Err(Refusal::NotAllowed("you do not have the permission 'import' in any realm".to_owned()).into());
+        return Err(
+            Refusal::NotAllowed("you do not have the permission 'import' in any realm".to_owned()).into()
+        );
     }
     let Some(action) = call.params.owned("action") else {
-        return Ok(match done(&call.params)? {
-            Some(done) => ctx.answer(&call, title(&ctx), &done.show(ctx.language)),
-            None => Upload::new(&call, &ctx).shown(&call, &ctx, None, None),
+        return Ok(match read_result(&call.params)? {
+            Some(done) => ctx.page_with_flash(&call, title(&ctx), &done.render(ctx.language)),
+            None => Upload::new(&call, &ctx).render_page(&call, &ctx, None, None),
         });
     };
     let mut upload = Upload::new(&call, &ctx);
@@ -47,29 +49,31 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
             "Other files are being imported. Try again in a moment.",
             "Gerade werden andere Dateien importiert. Versuchen Sie es gleich noch einmal.",
         );
-        return Ok(upload.shown(&call, &ctx, Some(busy), None));
+        return Ok(upload.render_page(&call, &ctx, Some(busy), None));
     };
     let opened = match upload.open(&mut call, &ctx).await {
         Ok(opened) => opened,
-        Err(problem) => return Ok(upload.shown(&call, &ctx, Some(&problem), None)),
+        Err(problem) => return Ok(upload.render_page(&call, &ctx, Some(&problem), None)),
     };
     // If the file or the options differ from the preview, show a new preview first.
-    let ended = if action == "import" && call.params.text("seen") == Some(upload.seen.as_str()) {
+    let ended = if action == "import" && call.params.text("seen") == Some(upload.fingerprint.as_str()) {
         import(&call, opened, permit).await
     } else {
-        look(&call, opened, &upload.seen).await.map(|preview| upload.shown(&call, &ctx, None, Some(&preview)))
+        preview_import(&call, opened, &upload.fingerprint)
+            .await
+            .map(|preview| upload.render_page(&call, &ctx, None, Some(&preview)))
     };
     match ended {
         Ok(reply) => Ok(reply),
-        Err(ImportStopped::Run(problem)) => Err(problem.into()),
-        Err(ImportStopped::Refused(refusal)) => {
+        Err(ImportJobError::Run(problem)) => Err(problem.into()),
+        Err(ImportJobError::Refused(refusal)) => {
             let problem = refusal.to_string();
             if action == "import"
-                && let Err(failure @ Failure::Run(_)) = call.run(Rejected::new(refusal)).await
+                && let Err(failure @ Failure::Run(_)) = call.run(RejectedRequest::new(refusal)).await
             {
                 return Err(failure);
             }
-            Ok(upload.shown(&call, &ctx, Some(&problem), None))
+            Ok(upload.render_page(&call, &ctx, Some(&problem), None))
         }
     }
 }
@@ -79,10 +83,10 @@ fn title(ctx: &AdminContext) -> &'static str {
 }
 
 struct Upload {
-    choices: Choices,
+    choices: UploadOptions,
     file: String,
     /// Fingerprint of the file and the options.
-    seen: String,
+    fingerprint: String,
 }
 
 impl Upload {
@@ -93,13 +97,13 @@ impl Upload {
             Some(chosen) => chosen.to_owned(),
             None => first_realm(call, ctx),
         };
-        let choices = Choices {
+        let choices = UploadOptions {
             format: text("type"),
             realm,
             owners: text("owners"),
             enable: params.text("enable") != Some("false"),
         };
-        Self { choices, file: String::new(), seen: String::new() }
+        Self { choices, file: String::new(), fingerprint: String::new() }
     }
 
     /// Parses the uploaded file. The error is a user-facing message.
@@ -115,9 +119,9 @@ impl Upload {
                     .to_owned()
             })?;
         self.file = name;
-        let text = token_import::text(&call.params, content).map_err(ReadError::into_text)?;
+        let text = token_import::decode_file(&call.params, content).map_err(ReadError::into_text)?;
         let format =
-            Format::find(&self.choices.format).or_else(|| guess(text.expose())).ok_or_else(|| {
+            Format::find(&self.choices.format).or_else(|| detect_format(text.expose())).ok_or_else(|| {
                 let (english, german) = (
                     "The file format was not recognized. Select the format specified by your vendor.",
                     "Das Dateiformat wurde nicht erkannt. Wählen Sie das Format, das Ihr Lieferant angibt.",
@@ -127,13 +131,13 @@ impl Upload {
         format.name().clone_into(&mut self.choices.format);
         let mut options = token_import::options(&mut call.params, format).map_err(ReadError::into_text)?;
         options.realm =
-            Some(self.choices.realm.as_str()).filter(|realm| !realm.is_empty()).map(RealmName::folded);
+            Some(self.choices.realm.as_str()).filter(|realm| !realm.is_empty()).map(RealmName::normalized);
         let node = &call.shared.node;
-        self.seen = fingerprint(node, &text, &options).ok_or("this node has no active cluster key")?;
-        token_import::open(node, options, text).await.map_err(|problem| problem.to_string())
+        self.fingerprint = fingerprint(node, &text, &options).ok_or("this node has no active cluster key")?;
+        token_import::parse_file(node, options, text).await.map_err(|problem| problem.to_string())
     }
 
-    fn shown(
+    fn render_page(
         &self,
         call: &Call,
         ctx: &AdminContext,
@@ -146,10 +150,10 @@ impl Upload {
             file: &self.file,
             problem,
             preview,
-            is_forgotten: !call.page_request.is_part,
+            must_reselect_file: !call.page_request.is_fragment,
             csrf: &ctx.csrf,
         };
-        ctx.answer(call, title(ctx), &content.show(ctx.language))
+        ctx.page_with_flash(call, title(ctx), &content.render(ctx.language))
     }
 }
 
@@ -186,10 +190,10 @@ fn first_realm(call: &Call, ctx: &AdminContext) -> String {
 }
 
 /// Returns the skipped and invalid lines, sorted by line number.
-fn left_out(skipped: &[Skipped], failed: &[ImportError]) -> Vec<(usize, String)> {
-    let skipped = skipped.iter().map(|skipped| (skipped.place, skipped.reason.to_owned()));
+fn skipped_lines(skipped: &[SkippedRow], failed: &[ImportError]) -> Vec<(usize, String)> {
+    let skipped = skipped.iter().map(|skipped| (skipped.line_number, skipped.reason.to_owned()));
     let mut all: Vec<_> =
-        skipped.chain(failed.iter().map(|error| (error.place, error.problem.clone()))).collect();
+        skipped.chain(failed.iter().map(|error| (error.line_number, error.problem.clone()))).collect();
     all.sort();
     all
 }
@@ -198,19 +202,19 @@ fn number(count: usize) -> u64 {
     u64::try_from(count).unwrap_or(u64::MAX)
 }
 
-async fn look(call: &Call, opened: ParsedFile, seen: &str) -> Result<Preview, ImportStopped> {
+async fn preview_import(call: &Call, opened: ParsedFile, seen: &str) -> Result<Preview, ImportJobError> {
     let ParsedFile { job, skipped, failed, has_owners } = opened;
     let mut summary = Summary { failed, ..Summary::default() };
-    call.shared.node.try_import(&job, &call.caller, &mut |reports| summary.add(reports)).await?;
+    call.shared.node.dry_run_import(&job, &call.caller, &mut |reports| summary.add(reports)).await?;
     let Summary { imported, unchanged, replaced, failed, .. } = summary;
     Ok(Preview {
-        fresh: number(imported - unchanged - replaced),
+        created: number(imported - unchanged - replaced),
         replaced: number(replaced),
         unchanged: number(unchanged),
-        troubles: left_out(&skipped, &failed),
-        first: preview::first_of(&job.rows).iter().map(sample).collect(),
+        line_errors: skipped_lines(&skipped, &failed),
+        sample: preview::first_rows(&job.rows).iter().map(sample).collect(),
         has_owners,
-        seen: seen.to_owned(),
+        fingerprint: seen.to_owned(),
     })
 }
 
@@ -234,7 +238,7 @@ async fn import(
     call: &Call,
     opened: ParsedFile,
     permit: OwnedSemaphorePermit,
-) -> Result<Reply, ImportStopped> {
+) -> Result<Reply, ImportJobError> {
     if call.params.text("report") == Some("lines") {
         return Ok(token_import::stream_progress(call, opened, false, permit));
     }
@@ -245,11 +249,11 @@ async fn import(
     // Run in a separate task so that the import continues if the client disconnects.
     let running = tokio::spawn(async move {
         import.run(&mut |reports| summary.add(reports)).await?;
-        Ok::<_, ImportStopped>(summary)
+        Ok::<_, ImportJobError>(summary)
     });
     let summary = running.await.map_err(|_| RunError::Unavailable)??;
     let Summary { imported, unchanged, replaced, failed, .. } = summary;
-    let left = left_out(&skipped, &failed);
+    let left = skipped_lines(&skipped, &failed);
     let lines: Vec<String> = left.iter().take(LINES_MAX).map(|(line, _)| line.to_string()).collect();
     Ok(see_other(&format!(
         "{ADDRESS}?created={}&replaced={replaced}&unchanged={unchanged}&left={}&lines={}",
@@ -260,15 +264,15 @@ async fn import(
 }
 
 /// Reads the import result from the URL. Only numbers are accepted, so a link cannot inject text.
-fn done(params: &Params) -> Result<Option<Done>, Refusal> {
+fn read_result(params: &Params) -> Result<Option<ImportResult>, Refusal> {
     let Some(created) = params.number("created")? else { return Ok(None) };
     let number = |name| params.number(name).map(Option::unwrap_or_default);
     let lines = params.text("lines").unwrap_or_default().split(',');
-    Ok(Some(Done {
+    Ok(Some(ImportResult {
         created,
         replaced: number("replaced")?,
         unchanged: number("unchanged")?,
         lines: lines.filter_map(|line| line.parse().ok()).take(LINES_MAX).collect(),
-        left_out: number("left")?,
+        skipped: number("left")?,
     }))
 }

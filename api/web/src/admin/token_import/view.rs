@@ -4,11 +4,11 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-use crate::components::form::{choice, text};
+use crate::components::form::{dropdown, text};
 use crate::components::token::TokenTypeLabel;
 use crate::components::{Icon, Note, Tone, button, field, hidden};
 
-const TROUBLES_MAX: usize = 50;
+const MAX_LISTED_ERRORS: usize = 50;
 
 /// File formats, keyed by request parameter value.
 const FORMATS: [(&str, [&str; 2]); 7] = [
@@ -47,7 +47,7 @@ const REASONS: [(&str, &str); 12] = [
 ];
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Choices {
+pub(crate) struct UploadOptions {
     /// Empty before an upload, or if the format was not recognized.
     pub(crate) format: String,
     pub(crate) realm: String,
@@ -71,31 +71,31 @@ pub(crate) struct Sample {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Preview {
-    pub(crate) fresh: u64,
+    pub(crate) created: u64,
     /// Existing tokens whose seed would be replaced.
     pub(crate) replaced: u64,
     pub(crate) unchanged: u64,
-    pub(crate) troubles: Vec<(usize, String)>,
-    pub(crate) first: Vec<Sample>,
+    pub(crate) line_errors: Vec<(usize, String)>,
+    pub(crate) sample: Vec<Sample>,
     pub(crate) has_owners: bool,
     /// Fingerprint of the file and options, which ensures that the import matches the preview.
-    pub(crate) seen: String,
+    pub(crate) fingerprint: String,
 }
 
 #[derive(Clone, Debug)]
 pub(crate) struct Import<'a> {
-    pub(crate) choices: &'a Choices,
+    pub(crate) choices: &'a UploadOptions,
     pub(crate) realms: &'a [(String, String)],
     pub(crate) file: &'a str,
     pub(crate) problem: Option<&'a str>,
     pub(crate) preview: Option<&'a Preview>,
     /// Whether the file must be selected again, as happens without JavaScript.
-    pub(crate) is_forgotten: bool,
+    pub(crate) must_reselect_file: bool,
     pub(crate) csrf: &'a str,
 }
 
 impl Import<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         html! {
             div.work.person {
                 div.head {
@@ -105,8 +105,8 @@ impl Import<'_> {
                 (progress(language))
                 form.import #import method="post" action="/manage/tokens/import" enctype="multipart/form-data" data-upload {
                     (hidden("csrf_token", self.csrf))
-                    (drop(language))
-                    (protection(language))
+                    (drop_zone(language))
+                    (encryption_fields(language))
                     div #preview { (self.result(language)) }
                     (details(language))
                 }
@@ -122,25 +122,26 @@ impl Import<'_> {
     fn result(&self, language: Language) -> Markup {
         html! {
             @if let Some(problem) = self.problem { p.problem role="alert" { (reason(language, problem)) } }
-            @if self.is_forgotten && !self.file.is_empty() {
+            @if self.must_reselect_file && !self.file.is_empty() {
                 p { (language.say("Select the same file again to continue.",
                     "Wählen Sie dieselbe Datei erneut aus, um fortzufahren.")) }
             }
-            @if let Some(preview) = self.preview { (self.answer(language, preview)) }
+            @if let Some(preview) = self.preview { (self.summary(language, preview)) }
             @if self.file.is_empty() {
                 button.button.main name="action" value="preview" { (language.say("Preview", "Vorschau")) }
             } @else {
                 (self.choices(language))
             }
             @if let Some(preview) = self.preview {
-                (troubles(language, &preview.troubles))
-                (samples(language, &preview.first))
+                (line_errors(language, &preview.line_errors))
+                (samples(language, &preview.sample))
             }
         }
     }
 
-    fn answer(&self, language: Language, preview: &Preview) -> Markup {
-        let Preview { fresh, replaced, unchanged, troubles, seen, .. } = preview;
+    fn summary(&self, language: Language, preview: &Preview) -> Markup {
+        let Preview { created: fresh, replaced, unchanged, line_errors: troubles, fingerprint: seen, .. } =
+            preview;
         let (coming, left_out) = (fresh + replaced, count(troubles.len()));
         let number = |count: u64| language.number(count);
         let parts = [
@@ -154,15 +155,7 @@ impl Import<'_> {
                     number(*replaced)
                 ),
             ),
-            (
-                *unchanged,
-                say!(
-                    language,
-                    "{0} unchanged",
-                    "{0} unverändert",
-                    number(*unchanged)
-                ),
-            ),
+            (*unchanged, say!(language, "{0} unchanged", "{0} unverändert", number(*unchanged))),
             (left_out, say!(language, "{0} invalid", "{0} ungültig", number(left_out))),
         ];
         let parts: Vec<String> =
@@ -177,8 +170,8 @@ impl Import<'_> {
             _ => say!(language, "Import these {0} tokens", "Diese {0} Token importieren", number(coming)),
         };
         let tone = match (coming + unchanged, left_out + replaced) {
-            (0, _) => Tone::Stop,
-            (_, 0) => Tone::Good,
+            (0, _) => Tone::Error,
+            (_, 0) => Tone::Success,
             _ => Tone::Warn,
         };
         let buttons = html! {
@@ -186,11 +179,11 @@ impl Import<'_> {
             button.button.main name="action" value="import" { (verb) }
         };
         Note { tone, title: &title, text: &parts.join(" · "), buttons: (coming > 0).then_some(buttons) }
-            .answer()
+            .banner()
     }
 
     fn choices(&self, language: Language) -> Markup {
-        let Choices { format, realm, owners, enable } = self.choices;
+        let UploadOptions { format, realm, owners, enable } = self.choices;
         let mut formats: Vec<(&str, &str)> =
             FORMATS.iter().map(|(code, [english, german])| (*code, language.say(english, german))).collect();
         if format.is_empty() {
@@ -205,18 +198,18 @@ impl Import<'_> {
         ];
         html! {
             div.pair {
-                (field("type", language.say("Format", "Format"), "", None, &choice("type", &formats, format)))
-                (field("realm", "Realm", "", None, &choice("realm", &realms, realm)))
-                (field("enable", language.say("Initial status", "Status nach dem Import"), "", None, &choice("enable", &states, if *enable { "true" } else { "false" })))
+                (field("type", language.say("Format", "Format"), "", None, &dropdown("type", &formats, format)))
+                (field("realm", "Realm", "", None, &dropdown("realm", &realms, realm)))
+                (field("enable", language.say("Initial status", "Status nach dem Import"), "", None, &dropdown("enable", &states, if *enable { "true" } else { "false" })))
                 @if has_owners {
-                    (field("owners", language.say("Users in the file", "Benutzer in der Datei"), "", None, &choice("owners", &[
+                    (field("owners", language.say("Users in the file", "Benutzer in der Datei"), "", None, &dropdown("owners", &[
                         ("as-written", language.say("Assign tokens", "Token zuweisen")),
                         ("without-domain", language.say("Assign tokens, ignoring @domain", "Token zuweisen, ohne @Domain")),
                         ("ignored", language.say("Ignore users and PINs", "Benutzer und PINs ignorieren")),
                     ], owners)))
                 }
             }
-            @if self.is_forgotten {
+            @if self.must_reselect_file {
                 p { button.button name="action" value="preview" { (language.say("Refresh preview", "Neue Vorschau")) } }
             }
         }
@@ -227,7 +220,7 @@ fn count(length: usize) -> u64 {
     u64::try_from(length).unwrap_or(u64::MAX)
 }
 
-fn drop(language: Language) -> Markup {
+fn drop_zone(language: Language) -> Markup {
     html! {
         div.drop {
             (Icon::Import)
@@ -243,11 +236,11 @@ fn drop(language: Language) -> Markup {
 }
 
 /// Renders the PSKC password and key fields. They are outside the preview, which never contains secrets.
-fn protection(language: Language) -> Markup {
+fn encryption_fields(language: Language) -> Markup {
     let secret = |name: &str| html! { input.input type="password" name=(name) id=(name) autocomplete="off"; };
     html! {
         div.pair.protection {
-            (field("pskc_type", language.say("File encryption", "Dateischutz"), "", None, &choice("pskc_type", &[
+            (field("pskc_type", language.say("File encryption", "Dateischutz"), "", None, &dropdown("pskc_type", &[
                 ("plain", language.say("None", "Keiner")),
                 ("password", language.say("Password", "Passwort")),
                 ("key", language.say("Pre-shared key", "Schlüssel")),
@@ -278,15 +271,18 @@ fn details(language: Language) -> Markup {
         ("windows-1252", language.say("Windows (ANSI)", "Windows (ANSI)")),
         ("macintosh", language.say("Mac OS Roman", "Mac OS Roman")),
     ];
-    let hashes =
-        [("", language.say("Detect from seed length", "Anhand der Seed-Länge")), ("sha1", "SHA-1"), ("sha256", "SHA-256")];
+    let hashes = [
+        ("", language.say("Detect from seed length", "Anhand der Seed-Länge")),
+        ("sha1", "SHA-1"),
+        ("sha256", "SHA-256"),
+    ];
     html! {
         details {
             summary { (language.say("Advanced options", "Erweiterte Optionen")) }
             div.pair {
-                (field("encoding", language.say("File encoding", "Kodierung der Datei"), "", None, &choice("encoding", &encodings, "")))
+                (field("encoding", language.say("File encoding", "Kodierung der Datei"), "", None, &dropdown("encoding", &encodings, "")))
                 (field("startdate", language.say("Counter start date", "Startdatum der Zähler"), "eToken, SafeWord", None, &text("startdate", "date", "")))
-                (field("aladdin_hashlib", language.say("Hash algorithm", "Hash-Algorithmus"), "SafeNet, Aladdin", None, &choice("aladdin_hashlib", &hashes, "")))
+                (field("aladdin_hashlib", language.say("Hash algorithm", "Hash-Algorithmus"), "SafeNet, Aladdin", None, &dropdown("aladdin_hashlib", &hashes, "")))
             }
         }
     }
@@ -302,14 +298,14 @@ fn reason(language: Language, text: &str) -> Markup {
     }
 }
 
-fn troubles(language: Language, troubles: &[(usize, String)]) -> Markup {
-    let more = troubles.len().saturating_sub(TROUBLES_MAX);
+fn line_errors(language: Language, troubles: &[(usize, String)]) -> Markup {
+    let more = troubles.len().saturating_sub(MAX_LISTED_ERRORS);
     html! {
         @if !troubles.is_empty() {
             section {
                 h2 { (language.say("Invalid lines", "Ungültige Zeilen")) }
                 ul.lines.card {
-                    @for (line, problem) in troubles.iter().take(TROUBLES_MAX) {
+                    @for (line, problem) in troubles.iter().take(MAX_LISTED_ERRORS) {
                         li { (say!(language, "Line {line}: ", "Zeile {line}: ")) (reason(language, problem)) }
                     }
                     @if more > 0 { li.soft { (say!(language, "and {more} more", "und {more} weitere")) } }
@@ -346,7 +342,7 @@ fn samples(language: Language, samples: &[Sample]) -> Markup {
                         @for sample in samples {
                             tr {
                                 td { (sample.serial) }
-                                td { (TokenTypeLabel::of(&sample.token_type, &sample.serial).show(language)) }
+                                td { (TokenTypeLabel::of(&sample.token_type, &sample.serial).render(language)) }
                                 td { (codes(sample)) }
                                 @if has_users {
                                     td { (sample.user) }
@@ -363,17 +359,17 @@ fn samples(language: Language, samples: &[Sample]) -> Markup {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Done {
+pub(crate) struct ImportResult {
     pub(crate) created: u64,
     pub(crate) replaced: u64,
     pub(crate) unchanged: u64,
     /// Numbers of the first few skipped lines.
     pub(crate) lines: Vec<u64>,
-    pub(crate) left_out: u64,
+    pub(crate) skipped: u64,
 }
 
-impl Done {
-    pub(crate) fn show(&self, language: Language) -> Markup {
+impl ImportResult {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         let number = |count: u64| language.number(count);
         let imported = self.created + self.replaced;
         let title = match imported {
@@ -390,14 +386,14 @@ impl Done {
                 number(self.unchanged)
             ));
         }
-        if self.left_out > 0 {
+        if self.skipped > 0 {
             let lines: Vec<String> = self.lines.iter().map(ToString::to_string).collect();
-            let more = if self.left_out > count(lines.len()) { " …" } else { "" };
+            let more = if self.skipped > count(lines.len()) { " …" } else { "" };
             text.push(say!(
                 language,
                 "{0} skipped: line {1}{more}.",
                 "{0} übersprungen: Zeile {1}{more}.",
-                number(self.left_out),
+                number(self.skipped),
                 lines.join(", ")
             ));
         }
@@ -415,15 +411,15 @@ impl Done {
             (button("main", "/manage/tokens?show=stock", None, language.say("Unassigned tokens", "Nicht zugewiesene Token")))
             (button("", "/manage/tokens/import", Some(Icon::Import), language.say("Import another file", "Weitere Datei importieren")))
         };
-        let tone = match (imported + self.unchanged, self.left_out) {
-            (0, _) => Tone::Stop,
-            (_, 0) => Tone::Good,
+        let tone = match (imported + self.unchanged, self.skipped) {
+            (0, _) => Tone::Error,
+            (_, 0) => Tone::Success,
             _ => Tone::Warn,
         };
         html! {
             div.work.person {
                 div.head { h1 { (language.say("Import tokens", "Token importieren")) } }
-                (Note { tone, title: &title, text: &text.join(" "), buttons: Some(buttons) }.answer())
+                (Note { tone, title: &title, text: &text.join(" "), buttons: Some(buttons) }.banner())
             }
         }
     }
@@ -434,25 +430,26 @@ mod tests {
     use super::*;
 
     fn page(language: Language, preview: &Preview) -> String {
-        let choices = Choices { format: "oathcsv".to_owned(), enable: true, ..Choices::default() };
+        let choices =
+            UploadOptions { format: "oathcsv".to_owned(), enable: true, ..UploadOptions::default() };
         let import = Import {
             choices: &choices,
             realms: &[(String::new(), "–".to_owned()), ("office".to_owned(), "office".to_owned())],
             file: "order.csv",
             problem: None,
             preview: Some(preview),
-            is_forgotten: false,
+            must_reselect_file: false,
             csrf: "c",
         };
-        import.show(language).0
+        import.render(language).0
     }
 
     #[test]
-    fn a_preview_counts_and_names_what_it_leaves_out() {
+    fn preview_lists_counts_and_invalid_lines() {
         let preview = Preview {
-            fresh: 1487,
+            created: 1487,
             unchanged: 11,
-            troubles: vec![(17, "no key".to_owned()), (230, "odd".to_owned())],
+            line_errors: vec![(17, "no key".to_owned()), (230, "odd".to_owned())],
             ..Preview::default()
         };
         let english = page(Language::English, &preview);
@@ -471,15 +468,21 @@ mod tests {
     }
 
     #[test]
-    fn nothing_new_has_no_button() {
+    fn hides_import_button_if_nothing_changes() {
         let preview = Preview { unchanged: 3, ..Preview::default() };
         assert!(!page(Language::English, &preview).contains("value=\"import\""));
     }
 
     #[test]
-    fn the_result_says_what_is_next() {
-        let done = Done { created: 1, unchanged: 2, lines: vec![4, 9], left_out: 3, ..Done::default() };
-        let text = done.show(Language::English).0;
+    fn result_shows_counts_and_next_step() {
+        let done = ImportResult {
+            created: 1,
+            unchanged: 2,
+            lines: vec![4, 9],
+            skipped: 3,
+            ..ImportResult::default()
+        };
+        let text = done.render(Language::English).0;
         for part in ["1 token imported", "2 already existed", "line 4, 9 …", "Unassigned tokens"] {
             assert!(text.contains(part), "{part}: {text}");
         }

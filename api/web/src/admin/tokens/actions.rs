@@ -10,10 +10,10 @@ use tessera_core::decide::rights::selection::Selection;
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
 use tessera_core::decide::tokens::losttoken::LostToken;
 use tessera_core::decide::tokens::resync::Resync;
-use tessera_core::decide::tokens::set::{Change, Set};
+use tessera_core::decide::tokens::set::{SetProperties, TokenProperty};
 use tessera_core::decide::tokens::set_validity::SetValidity;
+use tessera_core::decide::tokens::test_otp::{OtpTestResult, TestOtp};
 use tessera_core::decide::tokens::token_realm::SetTokenRealms;
-use tessera_core::decide::tokens::trial::{Tried, TryCode};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 
@@ -21,7 +21,7 @@ use super::detail::Settings;
 use crate::local_time::utc_seconds;
 
 /// Runs an action that needs no further input.
-pub(crate) async fn to_one(call: &Call, action: &str, serial: &str) -> Result<(), Failure> {
+pub(crate) async fn apply(call: &Call, action: &str, serial: &str) -> Result<(), Failure> {
     let selection = Selection::serial(serial);
     match action {
         "unlock" => call.run_as("admin/reset", Reset { selection }).await.map(drop),
@@ -49,7 +49,8 @@ pub(crate) async fn assign(call: &Call, serial: &str) -> Result<(), Failure> {
 
 pub(crate) async fn set_pin(call: &mut Call, serial: &str) -> Result<(), Failure> {
     let pin = call.params.take_secret("pin").unwrap_or_default();
-    let request = Set { selection: Selection::serial(serial), changes: vec![Change::Pin(pin)] };
+    let request =
+        SetProperties { selection: Selection::serial(serial), changes: vec![TokenProperty::Pin(pin)] };
     call.run_as("admin/set", request).await.map(drop)
 }
 
@@ -57,17 +58,17 @@ pub(crate) async fn set_pin(call: &mut Call, serial: &str) -> Result<(), Failure
 pub(crate) async fn try_code(call: &mut Call, serial: &str) -> Result<(), Failure> {
     let otp = call.params.take_secret("code").unwrap_or_else(|| SecretText::from(""));
     let language = call.page_request.language;
-    let problem = match call.run_as("admin/getSerialByOtp", TryCode { serial: serial.into(), otp }).await? {
-        Tried::Right => return Ok(()),
-        Tried::Earlier => language.say(
+    let problem = match call.run_as("admin/getSerialByOtp", TestOtp { serial: serial.into(), otp }).await? {
+        OtpTestResult::Valid => return Ok(()),
+        OtpTestResult::Stale => language.say(
             "This code is outdated: it or a later code has already been used.",
             "Dieser Code ist veraltet: Er oder ein späterer wurde bereits verwendet.",
         ),
-        Tried::OutOfStep => language.say(
+        OtpTestResult::OutOfSync => language.say(
             "The code belongs to this token, but the token is out of sync. Use “Resync” to fix it.",
             "Der Code gehört zu diesem Token, aber es ist nicht synchron. Wählen Sie „Synchronisieren“.",
         ),
-        Tried::Wrong => language.say(
+        OtpTestResult::Wrong => language.say(
             "This code does not match the token. Check the device and the account in the app.",
             "Dieser Code passt nicht zum Token. Prüfen Sie das Gerät und das Konto in der App.",
         ),
@@ -100,7 +101,7 @@ pub(crate) async fn edit(call: &Call, serial: &str, stored: &Settings) -> Result
     let params = &call.params;
     let changes = changes(params, stored)?;
     if !changes.is_empty() {
-        call.run_as("admin/set", Set { selection: Selection::serial(serial), changes }).await?;
+        call.run_as("admin/set", SetProperties { selection: Selection::serial(serial), changes }).await?;
     }
     let limits = limits(params, stored)?;
     if !limits.is_empty() {
@@ -121,12 +122,12 @@ pub(crate) async fn edit(call: &Call, serial: &str, stored: &Settings) -> Result
     Ok(())
 }
 
-fn changes(params: &Params, stored: &Settings) -> Result<Vec<Change>, Refusal> {
+fn changes(params: &Params, stored: &Settings) -> Result<Vec<TokenProperty>, Refusal> {
     let target = stored.target.as_ref();
     let step = stored.step.clone().unwrap_or_default();
     let shown = [
         ("description", stored.description.clone()),
-        ("maxfailcount", stored.fails_max.to_string()),
+        ("maxfailcount", stored.max_fail_count.to_string()),
         ("otplen", stored.digits.to_string()),
         ("counterwindow", stored.window.to_string()),
         ("syncwindow", stored.sync_window.to_string()),
@@ -139,7 +140,7 @@ fn changes(params: &Params, stored: &Settings) -> Result<Vec<Change>, Refusal> {
     let differs = |(name, before): &(&'static str, String)| {
         params.text(name).filter(|sent| sent.trim() != before).map(|sent| (*name, sent.trim().to_owned()))
     };
-    let parsed = shown.iter().filter_map(differs).map(|(name, text)| Change::parse(name, &text));
+    let parsed = shown.iter().filter_map(differs).map(|(name, text)| TokenProperty::parse(name, &text));
     Ok(parsed.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
 }
 
@@ -154,9 +155,10 @@ fn limits(params: &Params, stored: &Settings) -> Result<BTreeMap<String, String>
             limits.insert(name.to_owned(), if sent.is_empty() { unlimited() } else { sent.to_owned() });
         }
     }
-    for (field, name, before) in
-        [("starts", "validityperiodstart", &stored.starts), ("ends", "validityperiodend", &stored.ends)]
-    {
+    for (field, name, before) in [
+        ("starts", "validityperiodstart", &stored.valid_from),
+        ("ends", "validityperiodend", &stored.valid_until),
+    ] {
         if let Some(sent) = params.text(field).map(str::trim).filter(|sent| sent != before) {
             let limit = match sent {
                 "" => unlimited(),

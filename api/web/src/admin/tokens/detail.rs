@@ -6,18 +6,18 @@ use tessera_api_http::say;
 
 use super::view::{Owner, TokenPermissions};
 use crate::components::event::{self, Event};
-use crate::components::form::{choice, encoded, text, tick};
+use crate::components::form::{checkbox, dropdown, text, url_encode};
 use crate::components::token::{State, TokenTypeLabel};
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Dialog {
     #[default]
-    Nothing,
+    Closed,
     Pin,
     Edit,
     Lost,
-    Try,
+    TestCode,
     Resync,
     Assign,
     Remove,
@@ -28,14 +28,14 @@ impl Dialog {
         (Self::Pin, "pin"),
         (Self::Edit, "edit"),
         (Self::Lost, "lost"),
-        (Self::Try, "try"),
+        (Self::TestCode, "try"),
         (Self::Resync, "resync"),
         (Self::Assign, "assign"),
         (Self::Remove, "remove"),
     ];
 
-    pub(crate) fn of(name: &str) -> Self {
-        Self::ALL.into_iter().find(|(_, known)| *known == name).map_or(Self::Nothing, |(ask, _)| ask)
+    pub(crate) fn parse(name: &str) -> Self {
+        Self::ALL.into_iter().find(|(_, known)| *known == name).map_or(Self::Closed, |(ask, _)| ask)
     }
 }
 
@@ -45,7 +45,7 @@ pub(crate) struct Settings {
     /// Comma-separated realm names.
     pub(crate) realms: String,
     pub(crate) digits: u32,
-    pub(crate) fails_max: u32,
+    pub(crate) max_fail_count: u32,
     pub(crate) window: u32,
     pub(crate) sync_window: u32,
     /// Maximum number of logins; empty for no limit.
@@ -53,8 +53,8 @@ pub(crate) struct Settings {
     /// Maximum number of successful logins; empty for no limit.
     pub(crate) successes_max: String,
     /// `YYYY-MM-DDTHH:MM` in UTC; empty for no limit.
-    pub(crate) starts: String,
-    pub(crate) ends: String,
+    pub(crate) valid_from: String,
+    pub(crate) valid_until: String,
     /// The TOTP time step in seconds.
     pub(crate) step: Option<String>,
     /// Field name and value of the phone number or email address that receives codes.
@@ -62,40 +62,37 @@ pub(crate) struct Settings {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Token<'a> {
+pub(crate) struct TokenDetail<'a> {
     pub(crate) serial: &'a str,
     pub(crate) owner: Option<&'a Owner>,
     pub(crate) kind: TokenTypeLabel,
     pub(crate) state: State,
     pub(crate) active: bool,
     pub(crate) locked_until: Option<Timestamp>,
-    pub(crate) fails: u32,
+    pub(crate) fail_count: u32,
     pub(crate) created: Timestamp,
     /// `None` if the caller may not view the audit log.
     pub(crate) events: Option<&'a [Event]>,
     pub(crate) settings: &'a Settings,
-    pub(crate) ask: Dialog,
+    pub(crate) dialog: Dialog,
     pub(crate) problem: Option<&'a str>,
     pub(crate) realms: &'a [String],
-    pub(crate) may: TokenPermissions,
+    pub(crate) permissions: TokenPermissions,
     /// The return URL; empty for the token list.
-    pub(crate) back: &'a str,
+    pub(crate) return_url: &'a str,
     pub(crate) csrf: &'a str,
 }
 
-fn substitutes(language: Language) -> Markup {
+fn replacement_options(language: Language) -> Markup {
     field(
         "type",
         language.say("Temporary replacement", "Vorläufiger Ersatz"),
         "",
         None,
-        &choice(
+        &dropdown(
             "type",
             &[
-                (
-                    "password",
-                    language.say("Temporary password", "Vorläufiges Passwort"),
-                ),
+                ("password", language.say("Temporary password", "Vorläufiges Passwort")),
                 ("sms", language.say("Codes by SMS", "Codes per SMS")),
                 ("email", language.say("Codes by email", "Codes per E-Mail")),
             ],
@@ -104,22 +101,26 @@ fn substitutes(language: Language) -> Markup {
     )
 }
 
-impl Token<'_> {
-    fn address(&self) -> String {
-        format!("/manage/tokens/{}", encoded(self.serial))
+impl TokenDetail<'_> {
+    fn url(&self) -> String {
+        format!("/manage/tokens/{}", url_encode(self.serial))
     }
 
-    fn ask_link(&self, class: &str, ask: &str, text: &str) -> Markup {
-        let back = if self.back.is_empty() { String::new() } else { format!("&back={}", encoded(self.back)) };
-        button(class, &format!("{}?ask={ask}{back}", self.address()), None, text)
+    fn dialog_link(&self, class: &str, ask: &str, text: &str) -> Markup {
+        let back = if self.return_url.is_empty() {
+            String::new()
+        } else {
+            format!("&back={}", url_encode(self.return_url))
+        };
+        button(class, &format!("{}?ask={ask}{back}", self.url()), None, text)
     }
 
     fn form(&self, class: &str, content: &Markup) -> Markup {
-        let whole = html! { (hidden("back", self.back)) (content) };
-        Form { action: &self.address(), csrf: self.csrf }.around(class, &whole)
+        let whole = html! { (hidden("back", self.return_url)) (content) };
+        Form { action: &self.url(), csrf: self.csrf }.wrap(class, &whole)
     }
 
-    fn act(&self, class: &str, action: &str, text: &str) -> Markup {
+    fn action_button(&self, class: &str, action: &str, text: &str) -> Markup {
         self.form("", &html! { button.button.(class) name="action" value=(action) { (text) } })
     }
 
@@ -140,67 +141,67 @@ impl Token<'_> {
                             (self.kind.name(language))
                         }
                     }
-                    a.button.round href=(if self.back.is_empty() { "/manage/tokens" } else { self.back })
+                    a.button.round href=(if self.return_url.is_empty() { "/manage/tokens" } else { self.return_url })
                         aria-label=(language.say("Close", "Schließen")) { (Icon::Cross) }
                 }
                 @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
-                @if self.ask == Dialog::Nothing {
-                    (self.answer(language))
-                    (self.story(language))
-                    (self.facts(language))
+                @if self.dialog == Dialog::Closed {
+                    (self.status_note(language))
+                    (self.recent_activity(language))
+                    (self.properties(language))
                     (self.buttons(language))
                 } @else {
-                    (self.question(language))
+                    (self.render_dialog(language))
                 }
             }
         }
     }
 
     /// Renders the token's current problem and the action that fixes it.
-    fn answer(&self, language: Language) -> Markup {
-        let TokenPermissions { reset, enable, .. } = self.may;
+    fn status_note(&self, language: Language) -> Markup {
+        let TokenPermissions { reset, enable, .. } = self.permissions;
         let state = self.state.text(language);
         let (text, buttons) = match self.state {
             State::Locked => (
                 match &self.locked_until {
                     Some(until) => html! {
-                        (say!(language, "{0} failed attempts in a row. Locked until: ", "{0} Fehlversuche in Folge. Gesperrt bis: ", self.fails))
+                        (say!(language, "{0} failed attempts in a row. Locked until: ", "{0} Fehlversuche in Folge. Gesperrt bis: ", self.fail_count))
                         (until.long(language))
                     },
                     None => {
-                        html! { (say!(language, "{0} failed attempts in a row.", "{0} Fehlversuche in Folge.", self.fails)) }
+                        html! { (say!(language, "{0} failed attempts in a row.", "{0} Fehlversuche in Folge.", self.fail_count)) }
                     }
                 },
-                html! { @if reset { (self.act("main", "unlock", language.say("Unlock", "Entsperren"))) } },
+                html! { @if reset { (self.action_button("main", "unlock", language.say("Unlock", "Entsperren"))) } },
             ),
             State::Disabled => (
                 html! { (language.say("This token cannot be used until it is enabled.", "Dieses Token ist erst nach dem Aktivieren nutzbar.")) },
-                html! { @if enable { (self.act("main", "enable", language.say("Enable", "Aktivieren"))) } },
+                html! { @if enable { (self.action_button("main", "enable", language.say("Enable", "Aktivieren"))) } },
             ),
-            State::InStock => (
+            State::Unassigned => (
                 html! { (language.say("Assign this token to a user.", "Weisen Sie dieses Token einem Benutzer zu.")) },
-                html! { @if self.may.assign { (self.ask_link("main", "assign", language.say("Assign…", "Zuweisen…"))) } },
+                html! { @if self.permissions.assign { (self.dialog_link("main", "assign", language.say("Assign…", "Zuweisen…"))) } },
             ),
-            State::Ended | State::EndsIn(_) | State::NotYet | State::Damaged => (
+            State::Expired | State::ExpiresIn(_) | State::NotYetValid | State::Corrupt => (
                 html! { (language.say("Check the token’s validity period and usage limits.", "Prüfen Sie Gültigkeit und Limits des Tokens.")) },
-                html! { @if self.may.edit { (self.ask_link("main", "edit", language.say("Edit limits…", "Limits ändern…"))) } },
+                html! { @if self.permissions.edit { (self.dialog_link("main", "edit", language.say("Edit limits…", "Limits ändern…"))) } },
             ),
-            State::Unconnected => (
+            State::Unpaired => (
                 html! { (language.say("The phone or security key was never paired. Enroll a new token.", "Das Handy oder der Schlüssel wurde nie gekoppelt. Rollen Sie ein neues Token aus.")) },
                 html! {},
             ),
             State::Ready | State::NeverUsed | State::Forbidden => return html! {},
         };
         let tone = match self.state {
-            State::Locked | State::Ended | State::Damaged => Tone::Stop,
-            State::EndsIn(_) => Tone::Warn,
+            State::Locked | State::Expired | State::Corrupt => Tone::Error,
+            State::ExpiresIn(_) => Tone::Warn,
             State::Ready
             | State::Disabled
-            | State::NotYet
-            | State::Unconnected
+            | State::NotYetValid
+            | State::Unpaired
             | State::NeverUsed
-            | State::InStock
-            | State::Forbidden => Tone::Plain,
+            | State::Unassigned
+            | State::Forbidden => Tone::Info,
         };
         html! {
             div.note.(tone.class()) {
@@ -212,7 +213,7 @@ impl Token<'_> {
         }
     }
 
-    fn story(&self, language: Language) -> Markup {
+    fn recent_activity(&self, language: Language) -> Markup {
         let Some(events) = self.events else { return html! {} };
         html! {
             section {
@@ -220,14 +221,23 @@ impl Token<'_> {
                 @if events.is_empty() { p.soft { (language.say("No events yet.", "Noch keine Ereignisse.")) } }
                 (event::list(language, events))
                 @if !events.is_empty() {
-                    p { a href={ "/manage/audit?q=" (encoded(self.serial)) } { (language.say("All events", "Alle Ereignisse")) } }
+                    p { a href={ "/manage/audit?q=" (url_encode(self.serial)) } { (language.say("All events", "Alle Ereignisse")) } }
                 }
             }
         }
     }
 
-    fn facts(&self, language: Language) -> Markup {
-        let Settings { description, realms, digits, fails_max, step, target, ends, .. } = self.settings;
+    fn properties(&self, language: Language) -> Markup {
+        let Settings {
+            description,
+            realms,
+            digits,
+            max_fail_count: fails_max,
+            step,
+            target,
+            valid_until: ends,
+            ..
+        } = self.settings;
         let codes = match step {
             Some(step) => say!(
                 language,
@@ -257,26 +267,26 @@ impl Token<'_> {
     fn buttons(&self, language: Language) -> Markup {
         let TokenPermissions {
             edit, set_pin, try_code, resync, lost, assign, disable, unassign, remove, ..
-        } = self.may;
+        } = self.permissions;
         let owned = self.owner.is_some();
         html! {
             div.buttons {
-                @if edit { (self.ask_link("", "edit", language.say("Edit…", "Bearbeiten…"))) }
-                @if set_pin { (self.ask_link("", "pin", language.say("Set PIN…", "PIN setzen…"))) }
-                @if lost && owned { (self.ask_link("", "lost", language.say("Report lost…", "Verlust melden…"))) }
-                @if try_code && self.kind.shows_codes { (self.ask_link("", "try", language.say("Test a code…", "Code testen…"))) }
-                @if resync { (self.ask_link("", "resync", language.say("Resync…", "Synchronisieren…"))) }
-                @if disable && self.active { (self.act("", "disable", language.say("Disable", "Deaktivieren"))) }
-                @if assign && self.state != State::InStock { (self.ask_link("", "assign", language.say("Reassign…", "Neu zuweisen…"))) }
-                @if unassign && owned { (self.act("", "unassign", language.say("Unassign", "Zuweisung aufheben"))) }
-                @if remove { (self.ask_link("stop", "remove", language.say("Delete…", "Löschen…"))) }
+                @if edit { (self.dialog_link("", "edit", language.say("Edit…", "Bearbeiten…"))) }
+                @if set_pin { (self.dialog_link("", "pin", language.say("Set PIN…", "PIN setzen…"))) }
+                @if lost && owned { (self.dialog_link("", "lost", language.say("Report lost…", "Verlust melden…"))) }
+                @if try_code && self.kind.shows_codes { (self.dialog_link("", "try", language.say("Test a code…", "Code testen…"))) }
+                @if resync { (self.dialog_link("", "resync", language.say("Resync…", "Synchronisieren…"))) }
+                @if disable && self.active { (self.action_button("", "disable", language.say("Disable", "Deaktivieren"))) }
+                @if assign && self.state != State::Unassigned { (self.dialog_link("", "assign", language.say("Reassign…", "Neu zuweisen…"))) }
+                @if unassign && owned { (self.action_button("", "unassign", language.say("Unassign", "Zuweisung aufheben"))) }
+                @if remove { (self.dialog_link("stop", "remove", language.say("Delete…", "Löschen…"))) }
             }
         }
     }
 
-    fn question(&self, language: Language) -> Markup {
+    fn render_dialog(&self, language: Language) -> Markup {
         let cancel = html! {
-            a.button href=(if self.back.is_empty() { self.address() } else { self.back.to_owned() }) { (language.say("Cancel", "Abbrechen")) }
+            a.button href=(if self.return_url.is_empty() { self.url() } else { self.return_url.to_owned() }) { (language.say("Cancel", "Abbrechen")) }
         };
         let ask = |title: &str, text: &str, fields: &Markup, (class, action, verb): (&str, &str, &str)| {
             self.form(
@@ -289,8 +299,8 @@ impl Token<'_> {
                 },
             )
         };
-        match self.ask {
-            Dialog::Nothing => html! {},
+        match self.dialog {
+            Dialog::Closed => html! {},
             Dialog::Pin => ask(
                 language.say("New PIN", "Neue PIN"),
                 language.say("The PIN is entered before the code.", "Sie wird vor dem Code eingegeben."),
@@ -304,10 +314,10 @@ impl Token<'_> {
                     "The lost token is disabled immediately. The user gets a temporary replacement for a few days.",
                     "Das verlorene Token wird sofort deaktiviert. Der Benutzer erhält für einige Tage einen Ersatz.",
                 ),
-                &substitutes(language),
+                &replacement_options(language),
                 ("main", "lost", language.say("Replace", "Ersetzen")),
             ),
-            Dialog::Try => ask(
+            Dialog::TestCode => ask(
                 language.say("Test a code", "Code testen"),
                 language.say(
                     "Enter the token’s current code. This does not log anyone in or count as a failed attempt.",
@@ -330,7 +340,7 @@ impl Token<'_> {
                 "",
                 &html! {
                     (field("user", language.say("Username", "Benutzername"), "", None, &html! { input.input name="user" id="user" autocomplete="off" autocapitalize="none" autofocus; }))
-                    (field("realm", "Realm", "", None, &choice("realm", &self.realm_options(), "")))
+                    (field("realm", "Realm", "", None, &dropdown("realm", &self.realm_options(), "")))
                 },
                 ("main", "assign", language.say("Assign", "Zuweisen")),
             ),
@@ -363,18 +373,18 @@ impl Token<'_> {
             (field("description", language.say("Description", "Beschreibung"), "", None, &text("description", "text", &settings.description)))
             fieldset {
                 legend.label { "Realms" }
-                @for realm in self.realms { (tick("realms[]", realm, chosen.contains(&realm.as_str()), realm)) }
+                @for realm in self.realms { (checkbox("realms[]", realm, chosen.contains(&realm.as_str()), realm)) }
             }
             @if let Some((name, target)) = &settings.target {
                 (field(name, language.say("Send codes to", "Codes senden an"), "", None, &text(name, "text", target)))
             }
             div.pair {
-                (moment("starts", language.say("Valid from (UTC)", "Gültig ab (UTC)"), &settings.starts))
-                (moment("ends", language.say("Valid until (UTC)", "Gültig bis (UTC)"), &settings.ends))
+                (moment("starts", language.say("Valid from (UTC)", "Gültig ab (UTC)"), &settings.valid_from))
+                (moment("ends", language.say("Valid until (UTC)", "Gültig bis (UTC)"), &settings.valid_until))
             }
             details {
                 summary { (language.say("Limits and windows", "Limits und Fenster")) }
-                (number("maxfailcount", language.say("Maximum failed attempts", "Maximale Fehlversuche"), "", &settings.fails_max.to_string()))
+                (number("maxfailcount", language.say("Maximum failed attempts", "Maximale Fehlversuche"), "", &settings.max_fail_count.to_string()))
                 (number("otplen", language.say("Code length", "Code-Länge"), "", &settings.digits.to_string()))
                 (number("counterwindow", language.say("Look-ahead window", "Zählerfenster"), "", &settings.window.to_string()))
                 (number("syncwindow", language.say("Resync window", "Sync-Fenster"), "", &settings.sync_window.to_string()))
@@ -395,7 +405,7 @@ pub(crate) fn replacement(
     back: &str,
 ) -> Markup {
     let note = Note {
-        tone: Tone::Good,
+        tone: Tone::Success,
         title: language.say("The lost token is disabled", "Das verlorene Token ist deaktiviert"),
         text: &if password.is_empty() {
             say!(
@@ -414,7 +424,7 @@ pub(crate) fn replacement(
     };
     html! {
         div.work.person {
-            (note.answer())
+            (note.banner())
             @if !password.is_empty() { p.secret.code { (password) } }
             p { (button("main", back, None, language.say("Done", "Fertig"))) }
         }

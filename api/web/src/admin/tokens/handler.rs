@@ -5,40 +5,40 @@ use std::time::Duration;
 use maud::Markup;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::{Failure, message};
-use tessera_api_http::page::own_page;
+use tessera_api_http::page::local_redirect;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::audit::search::Column;
 use tessera_core::decide::tokens::find::SerialByOtp;
-use tessera_core::decide::tokens::show::{Group, Groups, Show, TokenPage, TokenRow};
-use tessera_core::decide::users::people::{FindPeople, People, Person};
+use tessera_core::decide::tokens::show::{GroupCounts, ShowTokens, TokenGroup, TokenPage, TokenRow};
+use tessera_core::decide::users::search::{FindUsers, UserSearchHit, UserSearchResult};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 use tessera_core::settings::LastAccess;
 use tessera_core::user::{RealmName, Serial};
 
-use super::detail::{Dialog, Token, replacement};
-use super::row::{self, full_name, person_address};
-use super::view::{Filter, Found, TokenPermissions, Tokens};
+use super::detail::{Dialog, TokenDetail, replacement};
+use super::row::{self, full_name, user_url};
+use super::view::{Filter, TokenPermissions, TokensPage, UserMatch};
 use super::{actions, bulk};
 use crate::admin::audit::events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::pager::Pager;
 use crate::components::pager::page_number;
-use crate::components::token::token_address;
+use crate::components::token::token_url;
 use crate::layout::Section;
 
 const ROWS: u64 = 15;
-const PEOPLE: usize = 5;
+const MAX_LISTED_USERS: usize = 5;
 /// How long a live search waits for resolvers. Slower results are loaded afterwards.
-const PEOPLE_WAIT: Duration = Duration::from_millis(250);
+const USER_SEARCH_TIMEOUT: Duration = Duration::from_millis(250);
 /// Minimum query length for a user search, since one letter matches almost every user.
-const NAME_MIN: usize = 2;
+const MIN_USER_QUERY_LEN: usize = 2;
 
 /// `ANY /manage/tokens`.
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     if let Some(action) = call.params.owned("action") {
-        return bulk::handler::answer(call, &action).await;
+        return bulk::handler::handle(call, &action).await;
     }
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
     let found = Search::run(&call, &ctx, (page_number(&call.params), ROWS)).await?;
@@ -49,21 +49,23 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 }
 
 /// `ANY /manage/tokens/{serial}`.
-pub(crate) async fn one(mut call: Call) -> Result<Reply, Failure> {
-    let serial = call.at("serial").to_owned();
-    let back = call.params.text("back").and_then(own_page).unwrap_or_default().to_owned();
-    let Some(action) = call.params.owned("action") else { return shown(&call, &serial, &back, None).await };
-    match act_on_one(&mut call, &serial, &action, &back).await {
+pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
+    let serial = call.path_param("serial").to_owned();
+    let back = call.params.text("back").and_then(local_redirect).unwrap_or_default().to_owned();
+    let Some(action) = call.params.owned("action") else {
+        return render_page(&call, &serial, &back, None).await;
+    };
+    match run_action(&mut call, &serial, &action, &back).await {
         Ok(reply) => Ok(reply),
-        Err(Failure::Refused { refusal, .. } | Failure::Unread(refusal)) => {
-            shown(&call, &serial, &back, Some((Dialog::of(&action), message(&refusal)))).await
+        Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
+            render_page(&call, &serial, &back, Some((Dialog::parse(&action), message(&refusal)))).await
         }
         Err(other) => Err(other),
     }
 }
 
-async fn act_on_one(call: &mut Call, serial: &str, action: &str, back: &str) -> Result<Reply, Failure> {
-    let own = token_address(serial);
+async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> Result<Reply, Failure> {
+    let own = token_url(serial);
     let page = if back.is_empty() { own.as_str() } else { back };
     match action {
         "pin" => actions::set_pin(call, serial).await?,
@@ -88,23 +90,23 @@ async fn act_on_one(call: &mut Call, serial: &str, action: &str, back: &str) -> 
             let stored = token(call, serial).await?;
             actions::edit(call, serial, &row::settings(&stored)).await?;
         }
-        _ => actions::to_one(call, action, serial).await?,
+        _ => actions::apply(call, action, serial).await?,
     }
     let page = if action == "remove" && back.is_empty() { "/manage/tokens" } else { page };
-    Ok(Flash { what: action, about: serial, count: 1 }.back_to(page))
+    Ok(Flash { action, subject: serial, count: 1 }.redirect_to(page))
 }
 
 async fn token(call: &Call, serial: &str) -> Result<TokenRow, Failure> {
-    let show = Show {
+    let show = ShowTokens {
         serial: Some(serial.replace('*', "")),
         user_fields: row::OWNER_FIELDS.map(str::to_owned).to_vec(),
-        ..Show::default()
+        ..ShowTokens::default()
     };
     let found = call.run_as("admin/show", show).await?;
     found.rows.into_iter().next().ok_or_else(|| Refusal::UnknownSerial(serial.to_owned()).into())
 }
 
-async fn shown(
+async fn render_page(
     call: &Call,
     serial: &str,
     back: &str,
@@ -120,24 +122,24 @@ async fn shown(
     let realms: Vec<String> = ctx.realms().map(ToString::to_string).collect();
     let (ask, problem) = match problem {
         Some((ask, text)) => (ask, Some(text)),
-        None => (call.params.text("ask").map(Dialog::of).unwrap_or_default(), None),
+        None => (call.params.text("ask").map(Dialog::parse).unwrap_or_default(), None),
     };
-    let pane = Token {
+    let pane = TokenDetail {
         serial: token.serial.as_str(),
         owner: row::owner(&token).as_ref(),
         kind: row::row(call, &ctx, &token).kind,
         state: row::state(ctx.now, &token),
         active: token.active,
-        locked_until: token.locked_until.map(|until| ctx.when(call, until)),
-        fails: token.fail_count,
-        created: ctx.when(call, token.created_at),
+        locked_until: token.locked_until.map(|until| ctx.timestamp(call, until)),
+        fail_count: token.fail_count,
+        created: ctx.timestamp(call, token.created_at),
         events: happened.as_deref(),
         settings: &row::settings(&token),
-        ask,
+        dialog: ask,
         problem: problem.as_deref(),
         realms: &realms,
-        may: may(&ctx, Some(&token.realms)),
-        back,
+        permissions: token_permissions(&ctx, Some(&token.realms)),
+        return_url: back,
         csrf: &ctx.csrf,
     }
     .pane(ctx.language);
@@ -145,7 +147,7 @@ async fn shown(
 }
 
 /// Returns the administrator's token permissions in `realms`, or in any realm if `None`.
-pub(crate) fn may(ctx: &AdminContext, realms: Option<&[RealmName]>) -> TokenPermissions {
+pub(crate) fn token_permissions(ctx: &AdminContext, realms: Option<&[RealmName]>) -> TokenPermissions {
     let has = |action: &str| {
         let right = format!("admin/{action}");
         realms.map_or_else(|| ctx.may(&right), |realms| ctx.rights.has_in(&right, realms))
@@ -170,9 +172,9 @@ pub(crate) fn may(ctx: &AdminContext, realms: Option<&[RealmName]>) -> TokenPerm
 pub(super) struct Search {
     query: String,
     filter: Filter,
-    people: People,
+    users: UserSearchResult,
     /// Whether resolver results are still outstanding.
-    is_early: bool,
+    users_pending: bool,
     pub(super) page: TokenPage,
     /// The token whose current code matches the query.
     by_code: Option<Serial>,
@@ -187,56 +189,56 @@ impl Search {
         let params = &call.params;
         // Forms on a token's page may not include the search fields.
         let query = params.text("q").unwrap_or_default().trim().to_owned();
-        let filter = params.text("show").map(Filter::of).unwrap_or_default();
+        let filter = params.text("show").map(Filter::parse).unwrap_or_default();
         let by_code = by_code(call, ctx, &query).await?;
-        let asks_stores = query.chars().count() >= NAME_MIN && ctx.may("admin/userlist");
+        let searches_users = query.chars().count() >= MIN_USER_QUERY_LEN && ctx.may("admin/userlist");
         let finding = async {
-            match asks_stores {
-                true => call.run_as("admin/userlist", FindPeople { text: query.clone(), realm: None }).await,
-                false => Ok(People::default()),
+            match searches_users {
+                true => call.run_as("admin/userlist", FindUsers { text: query.clone(), realm: None }).await,
+                false => Ok(UserSearchResult::default()),
             }
         };
-        let found = match call.page_request.is_part && !params.is_set("wait") {
-            true => tokio::time::timeout(PEOPLE_WAIT, finding).await.ok().transpose()?,
+        let found = match call.page_request.is_fragment && !params.is_set("wait") {
+            true => tokio::time::timeout(USER_SEARCH_TIMEOUT, finding).await.ok().transpose()?,
             false => Some(finding.await?),
         };
         let (is_early, people) = (found.is_none(), found.unwrap_or_default());
-        let show = Show {
+        let show = ShowTokens {
             serial: by_code.as_ref().map(ToString::to_string),
             filter: Some(query.clone()).filter(|_| by_code.is_none()),
-            named: people.found.iter().map(|person| person.owner.clone()).collect(),
+            matching_owners: people.users.iter().map(|person| person.owner.clone()).collect(),
             groups: Some(groups(filter)),
             sort_by: Some("State".to_owned()),
             page: Some(page.to_string()),
             page_size: Some(size.to_string()),
             any_page: true,
             user_fields: row::OWNER_FIELDS.map(str::to_owned).to_vec(),
-            ..Show::default()
+            ..ShowTokens::default()
         };
         let page = call.run_as("admin/show", show).await?;
-        Ok(Self { query, filter, people, is_early, page, by_code })
+        Ok(Self { query, filter, users: people, users_pending: is_early, page, by_code })
     }
 
     /// Returns the URL of the only matching user or token. Live searches never redirect.
     fn only_hit(&self, call: &Call) -> Option<String> {
-        if self.query.is_empty() || call.page_request.is_part {
+        if self.query.is_empty() || call.page_request.is_fragment {
             return None;
         }
         if let Some(serial) = &self.by_code {
-            return Some(token_address(serial.as_str()));
+            return Some(token_url(serial.as_str()));
         }
-        let is_meant = |person: &&Person| person.entry.login.eq_ignore_ascii_case(&self.query);
-        let person = match self.people.found.as_slice() {
+        let is_exact_match = |person: &&UserSearchHit| person.entry.login.eq_ignore_ascii_case(&self.query);
+        let person = match self.users.users.as_slice() {
             [only] => Some(only),
-            several => Some(several.iter().filter(is_meant).collect::<Vec<_>>())
-                .filter(|meant| meant.len() == 1)
-                .and_then(|meant| meant.first().copied()),
+            several => Some(several.iter().filter(is_exact_match).collect::<Vec<_>>())
+                .filter(|selected| selected.len() == 1)
+                .and_then(|selected| selected.first().copied()),
         };
         if let Some(person) = person {
-            return Some(person_address(person.realm.as_str(), &person.entry.login));
+            return Some(user_url(person.realm.as_str(), &person.entry.login));
         }
         match self.page.rows.as_slice() {
-            [only] if self.people.found.is_empty() => Some(token_address(only.serial.as_str())),
+            [only] if self.users.users.is_empty() => Some(token_url(only.serial.as_str())),
             _ => None,
         }
     }
@@ -244,29 +246,29 @@ impl Search {
     fn page(&self, call: &Call, ctx: &AdminContext, pane: Option<&Markup>, open: &str) -> Reply {
         let language = ctx.language;
         let rows: Vec<_> = self.page.rows.iter().map(|token| row::row(call, ctx, token)).collect();
-        let people: Vec<Found> = self.people.found.iter().take(PEOPLE).map(found).collect();
-        let content = Tokens {
+        let people: Vec<UserMatch> = self.users.users.iter().take(MAX_LISTED_USERS).map(user_match).collect();
+        let content = TokensPage {
             query: &self.query,
             filter: self.filter,
             counts: counts(self.page.groups),
-            people: &people,
-            silent: &self.people.silent,
-            is_early: self.is_early,
+            users: &people,
+            unreachable: &self.users.unavailable,
+            users_pending: self.users_pending,
             rows: &rows,
             pager: Pager { page: self.page.page, size: ROWS, total: self.page.tokens },
-            open,
-            are_logins_dated: call.shared.node.configuration().settings.last_access() != LastAccess::Off,
-            lacks_people: lacks_people(ctx),
-            may: may(ctx, None),
+            open_serial: open,
+            records_last_login: call.shared.node.configuration().settings.last_access() != LastAccess::Off,
+            needs_resolver: needs_resolver(ctx),
+            permissions: token_permissions(ctx, None),
             csrf: &ctx.csrf,
         };
         let title = if open.is_empty() { language.say("Tokens", "Token") } else { open };
-        ctx.answer(call, title, &content.show(language, pane))
+        ctx.page_with_flash(call, title, &content.render(language, pane))
     }
 }
 
 /// Returns true if there are no user realms yet and the administrator may add a resolver.
-pub(crate) fn lacks_people(ctx: &AdminContext) -> bool {
+pub(crate) fn needs_resolver(ctx: &AdminContext) -> bool {
     ctx.realms().next().is_none() && ctx.may("system/write")
 }
 
@@ -286,34 +288,34 @@ async fn by_code(call: &Call, ctx: &AdminContext, query: &str) -> Result<Option<
     }
 }
 
-pub(crate) fn found(person: &Person) -> Found {
+pub(crate) fn user_match(person: &UserSearchHit) -> UserMatch {
     let entry = &person.entry;
     let field = |name: &str| entry.attributes.get(name).map_or("", String::as_str);
-    Found {
+    UserMatch {
         name: full_name(field("givenname"), field("surname"), &entry.login),
         login: format!("{}@{}", entry.login, person.realm),
-        address: person_address(person.realm.as_str(), &entry.login),
+        address: user_url(person.realm.as_str(), &entry.login),
     }
 }
 
-fn groups(filter: Filter) -> Vec<Group> {
+fn groups(filter: Filter) -> Vec<TokenGroup> {
     match filter {
         Filter::All => Vec::new(),
-        Filter::Locked => vec![Group::Locked],
-        Filter::Disabled => vec![Group::Disabled],
-        Filter::Ending => vec![Group::Ending],
-        Filter::Unused => vec![Group::Unused],
-        Filter::Stock => vec![Group::Stock],
+        Filter::Locked => vec![TokenGroup::Locked],
+        Filter::Disabled => vec![TokenGroup::Disabled],
+        Filter::Expiring => vec![TokenGroup::Expiring],
+        Filter::Unused => vec![TokenGroup::Unused],
+        Filter::Unassigned => vec![TokenGroup::Unassigned],
     }
 }
 
-fn counts(groups: Groups) -> [u64; 6] {
+fn counts(groups: GroupCounts) -> [u64; 6] {
     Filter::ALL.map(|filter| match groups_of(filter) {
         None => groups.sum(),
         Some(group) => groups.of(group),
     })
 }
 
-fn groups_of(filter: Filter) -> Option<Group> {
+fn groups_of(filter: Filter) -> Option<TokenGroup> {
     groups(filter).first().copied()
 }

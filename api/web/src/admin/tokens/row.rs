@@ -2,7 +2,7 @@
 
 use tessera_api_http::call::Call;
 use tessera_core::calendar::{DateTime, parse_validity};
-use tessera_core::decide::tokens::show::{Group, TokenRow};
+use tessera_core::decide::tokens::show::{TokenGroup, TokenRow};
 use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::resolver_name::ADMIN_REALM;
 use tessera_core::time::UnixMillis;
@@ -10,26 +10,26 @@ use tessera_core::time::UnixMillis;
 use super::detail::Settings;
 use super::view::{Owner, Row};
 use crate::admin::context::AdminContext;
-use crate::components::form::encoded;
-use crate::components::token::token_address;
+use crate::components::form::url_encode;
+use crate::components::token::token_url;
 use crate::components::token::{State, TokenTypeLabel};
 
 pub(crate) const OWNER_FIELDS: [&str; 2] = ["givenname", "surname"];
 
 const DAY: u64 = 86_400;
 
-pub(crate) fn person_address(realm: &str, login: &str) -> String {
-    format!("/manage/users/{}/{}", encoded(realm), encoded(login))
+pub(crate) fn user_url(realm: &str, login: &str) -> String {
+    format!("/manage/users/{}/{}", url_encode(realm), url_encode(login))
 }
 
 pub(crate) fn row(call: &Call, ctx: &AdminContext, token: &TokenRow) -> Row {
     Row {
         serial: token.serial.to_string(),
-        address: token_address(token.serial.as_str()),
+        address: token_url(token.serial.as_str()),
         owner: owner(token),
         kind: TokenTypeLabel::of(token.token_type, token.serial.as_str()),
         state: state(ctx.now, token),
-        last: token.last_success_at.map(|at| ctx.when(call, at)),
+        last_login: token.last_success_at.map(|at| ctx.timestamp(call, at)),
     }
 }
 
@@ -41,9 +41,9 @@ pub(crate) fn full_name(given: &str, surname: &str, login: &str) -> String {
 
 pub(crate) fn owner(token: &TokenRow) -> Option<Owner> {
     token.owner.as_ref()?;
-    let field = |wanted: &str| {
+    let field = |requested: &str| {
         let fields = &token.user.fields;
-        fields.iter().find(|(name, _)| name == wanted).map_or("", |(_, text)| text.as_str())
+        fields.iter().find(|(name, _)| name == requested).map_or("", |(_, text)| text.as_str())
     };
     let login = token.user.username.as_str();
     let realms: Vec<&str> = token.realms.iter().map(|realm| realm.as_str()).collect();
@@ -51,7 +51,7 @@ pub(crate) fn owner(token: &TokenRow) -> Option<Owner> {
     Some(Owner {
         name: full_name(field("givenname"), field("surname"), login),
         realm: realms.join(", "),
-        address: home.map(|realm| person_address(realm, login)).unwrap_or_default(),
+        address: home.map(|realm| user_url(realm, login)).unwrap_or_default(),
     })
 }
 
@@ -61,15 +61,15 @@ fn is_connected(token: &TokenRow) -> bool {
 
 pub(crate) fn state(now: UnixMillis, token: &TokenRow) -> State {
     match token.group {
-        Group::Locked => State::Locked,
-        Group::Disabled if !is_connected(token) => State::Unconnected,
-        Group::Disabled => State::Disabled,
-        Group::Stock => State::InStock,
-        Group::Unused => State::NeverUsed,
-        Group::Ready => State::Ready,
-        Group::Ending => match text(token, "validity_period_end").and_then(parse_validity) {
-            Some(end) if end >= now => State::EndsIn((end.seconds() - now.seconds()) / DAY),
-            _ => State::Ended,
+        TokenGroup::Locked => State::Locked,
+        TokenGroup::Disabled if !is_connected(token) => State::Unpaired,
+        TokenGroup::Disabled => State::Disabled,
+        TokenGroup::Unassigned => State::Unassigned,
+        TokenGroup::Unused => State::NeverUsed,
+        TokenGroup::Ready => State::Ready,
+        TokenGroup::Expiring => match text(token, "validity_period_end").and_then(parse_validity) {
+            Some(end) if end >= now => State::ExpiresIn((end.seconds() - now.seconds()) / DAY),
+            _ => State::Expired,
         },
     }
 }
@@ -90,7 +90,7 @@ fn number(token: &TokenRow, key: &str) -> Option<String> {
 }
 
 /// Formats a validity bound for a `datetime-local` input.
-fn local(token: &TokenRow, key: &str) -> String {
+fn datetime_value(token: &TokenRow, key: &str) -> String {
     let Some(at) = text(token, key).and_then(parse_validity) else { return String::new() };
     let DateTime { year, month, day, hour, minute, .. } = DateTime::of(at);
     format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}")
@@ -105,13 +105,13 @@ pub(crate) fn settings(token: &TokenRow) -> Settings {
         description: token.description.clone(),
         realms: realms.join(", "),
         digits: token.digits,
-        fails_max: token.fail_count_max,
+        max_fail_count: token.fail_count_max,
         window: token.count_window,
         sync_window: token.sync_window,
         logins_max: number(token, "count_auth_max").unwrap_or_default(),
         successes_max: number(token, "count_auth_success_max").unwrap_or_default(),
-        starts: local(token, "validity_period_start"),
-        ends: local(token, "validity_period_end"),
+        valid_from: datetime_value(token, "validity_period_start"),
+        valid_until: datetime_value(token, "validity_period_end"),
         step: number(token, "timeStep"),
         target,
     }

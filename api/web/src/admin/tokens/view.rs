@@ -15,14 +15,14 @@ pub(crate) enum Filter {
     Locked,
     Disabled,
     /// Expired or about to expire.
-    Ending,
+    Expiring,
     Unused,
-    Stock,
+    Unassigned,
 }
 
 impl Filter {
     pub(crate) const ALL: [Self; 6] =
-        [Self::All, Self::Locked, Self::Disabled, Self::Ending, Self::Unused, Self::Stock];
+        [Self::All, Self::Locked, Self::Disabled, Self::Expiring, Self::Unused, Self::Unassigned];
 
     /// Returns the value used in URLs.
     pub(crate) const fn code(self) -> &'static str {
@@ -30,13 +30,13 @@ impl Filter {
             Self::All => "",
             Self::Locked => "locked",
             Self::Disabled => "disabled",
-            Self::Ending => "ending",
+            Self::Expiring => "ending",
             Self::Unused => "unused",
-            Self::Stock => "stock",
+            Self::Unassigned => "stock",
         }
     }
 
-    pub(crate) fn of(code: &str) -> Self {
+    pub(crate) fn parse(code: &str) -> Self {
         Self::ALL.into_iter().find(|filter| filter.code() == code).unwrap_or_default()
     }
 
@@ -45,9 +45,9 @@ impl Filter {
             Self::All => language.say("All", "Alle"),
             Self::Locked => language.say("Locked", "Gesperrt"),
             Self::Disabled => language.say("Disabled", "Deaktiviert"),
-            Self::Ending => language.say("Expiring", "Läuft ab"),
+            Self::Expiring => language.say("Expiring", "Läuft ab"),
             Self::Unused => language.say("Never used", "Nie benutzt"),
-            Self::Stock => language.say("Unassigned", "Nicht zugewiesen"),
+            Self::Unassigned => language.say("Unassigned", "Nicht zugewiesen"),
         }
     }
 }
@@ -68,11 +68,11 @@ pub(crate) struct Row {
     pub(crate) owner: Option<Owner>,
     pub(crate) kind: TokenTypeLabel,
     pub(crate) state: State,
-    pub(crate) last: Option<Timestamp>,
+    pub(crate) last_login: Option<Timestamp>,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Found {
+pub(crate) struct UserMatch {
     pub(crate) name: String,
     /// `login@realm`.
     pub(crate) login: String,
@@ -97,29 +97,29 @@ pub(crate) struct TokenPermissions {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Tokens<'a> {
+pub(crate) struct TokensPage<'a> {
     pub(crate) query: &'a str,
     pub(crate) filter: Filter,
     /// Token counts, in the order of [`Filter::ALL`].
     pub(crate) counts: [u64; 6],
-    pub(crate) people: &'a [Found],
+    pub(crate) users: &'a [UserMatch],
     /// Resolvers that did not respond to the search.
-    pub(crate) silent: &'a [String],
+    pub(crate) unreachable: &'a [String],
     /// Whether resolver results are still outstanding.
-    pub(crate) is_early: bool,
+    pub(crate) users_pending: bool,
     pub(crate) rows: &'a [Row],
     pub(crate) pager: Pager,
     /// Serial of the token shown in the detail pane.
-    pub(crate) open: &'a str,
-    pub(crate) are_logins_dated: bool,
-    pub(crate) lacks_people: bool,
-    pub(crate) may: TokenPermissions,
+    pub(crate) open_serial: &'a str,
+    pub(crate) records_last_login: bool,
+    pub(crate) needs_resolver: bool,
+    pub(crate) permissions: TokenPermissions,
     pub(crate) csrf: &'a str,
 }
 
-pub(crate) fn silent(language: Language, stores: &[String]) -> Markup {
+pub(crate) fn unreachable_note(language: Language, resolvers: &[String]) -> Markup {
     html! {
-        @for store in stores {
+        @for store in resolvers {
             p.soft.small {
                 (say!(language, "The resolver {store} is unreachable, so its users are not shown.",
                     "Der Resolver {store} ist nicht erreichbar. Seine Benutzer werden nicht angezeigt."))
@@ -136,34 +136,34 @@ pub(crate) fn first_step(language: Language) -> Markup {
     }
 }
 
-impl Tokens<'_> {
-    fn address(&self, filter: Filter) -> String {
-        let query = form::encoded(self.query);
+impl TokensPage<'_> {
+    fn url(&self, filter: Filter) -> String {
+        let query = form::url_encode(self.query);
         format!("/manage/tokens?q={query}&show={}", filter.code())
     }
 
-    pub(crate) fn show(&self, language: Language, pane: Option<&Markup>) -> Markup {
+    pub(crate) fn render(&self, language: Language, pane: Option<&Markup>) -> Markup {
         html! {
             div.with-pane {
                 div.work {
                     div.head {
                         h1 { (language.say("Tokens", "Token")) }
-                        @if self.may.import {
+                        @if self.permissions.import {
                             (button("", "/manage/tokens/import", Some(Icon::Import), language.say("Import", "Importieren")))
                         }
-                        @if self.may.enroll {
-                            (button(if self.lacks_people { "" } else { "main" }, "/manage/tokens/new", Some(Icon::Plus), language.say("New token", "Neues Token")))
+                        @if self.permissions.enroll {
+                            (button(if self.needs_resolver { "" } else { "main" }, "/manage/tokens/new", Some(Icon::Plus), language.say("New token", "Neues Token")))
                         }
                     }
                     (search(language, "/manage/tokens", (self.query, pane.is_none()), language.say("Name, serial or current code", "Name, Seriennummer oder ein Code")))
                     div #found {
                         (self.chips(language))
-                        (self.people(language))
+                        (self.user_list(language))
                         (self.list(language))
                     }
                 }
                 @if let Some(pane) = pane { (pane) }
-                (self.selected(language))
+                (self.bulk_actions(language))
             }
         }
     }
@@ -174,7 +174,7 @@ impl Tokens<'_> {
                 @for (filter, count) in Filter::ALL.into_iter().zip(self.counts) {
                     @let current = filter == self.filter;
                     @if current || count > 0 || filter == Filter::All {
-                        a.chip href=(self.address(filter)) aria-current=[current.then_some("true")] data-part="found" {
+                        a.chip href=(self.url(filter)) aria-current=[current.then_some("true")] data-part="found" {
                             (filter.name(language)) " " span { (language.number(count)) }
                         }
                     }
@@ -183,23 +183,23 @@ impl Tokens<'_> {
         }
     }
 
-    fn people(&self, language: Language) -> Markup {
+    fn user_list(&self, language: Language) -> Markup {
         html! {
-            @if !self.people.is_empty() {
+            @if !self.users.is_empty() {
                 ul.people aria-label=(language.say("Users", "Benutzer")) {
-                    @for person in self.people {
+                    @for person in self.users {
                         li { a href=(person.address) { (Icon::People) b { (person.name) } " " span.soft { (person.login) } } }
                     }
                 }
             }
-            @if self.is_early {
+            @if self.users_pending {
                 p.soft.small {
-                    a data-late data-part="found" href={ (self.address(self.filter)) "&wait=true" } {
+                    a data-late data-part="found" href={ (self.url(self.filter)) "&wait=true" } {
                         (language.say("Still searching resolvers…", "Resolver werden noch durchsucht…"))
                     }
                 }
             }
-            (silent(language, self.silent))
+            (unreachable_note(language, self.unreachable))
         }
     }
 
@@ -207,12 +207,12 @@ impl Tokens<'_> {
         html! {
             form.list #list method="post" action="/manage/tokens" {
                 (hidden("csrf_token", self.csrf))
-                (hidden("back", &self.address(self.filter)))
+                (hidden("back", &self.url(self.filter)))
                 (hidden("q", self.query))
                 (hidden("show", self.filter.code()))
-                @if self.rows.is_empty() { (self.nothing(language)) } @else { (self.table(language)) }
+                @if self.rows.is_empty() { (self.empty_state(language)) } @else { (self.table(language)) }
                 footer.under.soft.small {
-                    (self.pager.links(language, &format!("{}&page=", self.address(self.filter))))
+                    (self.pager.links(language, &format!("{}&page=", self.url(self.filter))))
                     @if !self.rows.is_empty() {
                         span.keys {
                             kbd { "↑" } " " kbd { "↓" } (language.say(" move ", " bewegen "))
@@ -222,15 +222,15 @@ impl Tokens<'_> {
                         }
                     }
                 }
-                (self.undated(language))
+                (self.last_login_hint(language))
             }
         }
     }
 
     /// Explains why the "Last login" column is missing.
-    fn undated(&self, language: Language) -> Markup {
+    fn last_login_hint(&self, language: Language) -> Markup {
         html! {
-            @if !self.are_logins_dated && !self.rows.is_empty() {
+            @if !self.records_last_login && !self.rows.is_empty() {
                 p.soft.small {
                     (language.say("Last login times are not recorded. ", "Die letzte Anmeldung wird nicht gespeichert. "))
                     a href="/manage/settings?q=token.last_access" { (language.say("Change this setting", "Einstellung ändern")) }
@@ -239,12 +239,12 @@ impl Tokens<'_> {
         }
     }
 
-    fn nothing(&self, language: Language) -> Markup {
+    fn empty_state(&self, language: Language) -> Markup {
         html! {
             div.empty {
                 @if self.query.is_empty() && self.filter == Filter::All {
                     h2 { (language.say("No tokens yet", "Noch keine Token")) }
-                    @if self.lacks_people { (first_step(language)) }
+                    @if self.needs_resolver { (first_step(language)) }
                     @else {
                         p.soft { (language.say("Import your vendor’s token file, or enroll your first token.",
                             "Importieren Sie die Token-Datei Ihres Lieferanten oder rollen Sie das erste Token aus.")) }
@@ -271,7 +271,7 @@ impl Tokens<'_> {
                         th { (language.say("Token", "Token")) }
                         th.serial { (language.say("Serial", "Seriennummer")) }
                         th { (language.say("Status", "Status")) }
-                        @if self.are_logins_dated { th.end.when { (language.say("Last login", "Letzte Anmeldung")) } }
+                        @if self.records_last_login { th.end.when { (language.say("Last login", "Letzte Anmeldung")) } }
                     }
                 }
                 tbody { @for row in self.rows { (self.row(language, row)) } }
@@ -286,25 +286,25 @@ impl Tokens<'_> {
             None => (language.say("No owner", "Kein Besitzer"), ""),
         };
         html! {
-            tr aria-selected=[(row.serial == self.open).then_some("true")] {
+            tr aria-selected=[(row.serial == self.open_serial).then_some("true")] {
                 td { label.check { input type="checkbox" name="serial[]" value=(row.serial) aria-label=(select); } }
                 td.who { a.whole href=(row.address) { (name) } " " span.soft { (realm) } }
-                td.what { (row.kind.show(language)) }
+                td.what { (row.kind.render(language)) }
                 td.serial.soft { (row.serial) }
-                td.how { (row.state.show(language)) }
-                @if self.are_logins_dated {
-                    td.end.soft.when { @if let Some(last) = &row.last { (last.short(language)) } @else { "–" } }
+                td.how { (row.state.render(language)) }
+                @if self.records_last_login {
+                    td.end.soft.when { @if let Some(last) = &row.last_login { (last.short(language)) } @else { "–" } }
                 }
             }
         }
     }
 
     /// Renders the bulk actions, which appear once a token is selected.
-    fn selected(&self, language: Language) -> Markup {
+    fn bulk_actions(&self, language: Language) -> Markup {
         let act = |allowed: bool, action: &str, text: &str| {
             html! { @if allowed { button.button form="list" name="action" value=(action) { (text) } } }
         };
-        let TokenPermissions { reset, enable, disable, unassign, remove, .. } = self.may;
+        let TokenPermissions { reset, enable, disable, unassign, remove, .. } = self.permissions;
         html! {
             aside.pane.selected aria-label=(language.say("Selected tokens", "Ausgewählte Token")) {
                 header.title { h2 { span data-count {} (language.say("Selected", "Ausgewählt")) } }

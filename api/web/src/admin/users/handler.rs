@@ -7,30 +7,30 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::users::paginate;
 use tessera_core::audit::search::Column;
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::login::diagnosis::{Diagnose, Diagnosis, Reason};
+use tessera_core::decide::login::diagnosis::{Diagnose, Diagnosis, DiagnosisReason};
 use tessera_core::decide::rights::selection::Selection;
-use tessera_core::decide::system::policy::{self, RulesFor};
+use tessera_core::decide::system::policy::{self, GetEffectiveRules};
 use tessera_core::decide::tokens::lifecycle::{Reset, SetActive};
 use tessera_core::decide::tokens::revocation::user::EndSessions;
-use tessera_core::decide::tokens::show::{Show, TokenRow};
-use tessera_core::decide::users::people::{FindPeople, People};
+use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
+use tessera_core::decide::users::search::{FindUsers, UserSearchResult};
 use tessera_core::decide::users::userlist::UserList;
 use tessera_core::decision::Refusal;
 use tessera_core::facts::SearchTerm;
 use tessera_core::user::{RealmName, UserEntry};
 
-use super::view::{Item, Last, Rule, UserPage, Users};
+use super::view::{LastLogin, Rule, UserPage, UserToken, UsersPage};
 use crate::admin::audit::events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::policies::action_labels::action_sentence;
-use crate::admin::tokens::handler::{found, lacks_people, may};
-use crate::admin::tokens::row::{self, full_name, person_address};
-use crate::admin::tokens::view::Found;
+use crate::admin::tokens::handler::{needs_resolver, token_permissions, user_match};
+use crate::admin::tokens::row::{self, full_name, user_url};
+use crate::admin::tokens::view::UserMatch;
 use crate::components::event::{Event, EventKind};
 use crate::components::pager::Pager;
 use crate::components::pager::page_number;
-use crate::components::token::token_address;
+use crate::components::token::token_url;
 use crate::components::token::{State, TokenTypeLabel};
 use crate::layout::Section;
 
@@ -45,51 +45,52 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let only = || ctx.realms().next().filter(|_| ctx.realms().count() == 1).map(ToString::to_string);
     let realm = params.owned("realm").or_else(only);
     let people = match query.is_empty() && realm.is_none() {
-        true => People::default(),
+        true => UserSearchResult::default(),
         false => {
-            call.run_as("admin/userlist", FindPeople { text: query.clone(), realm: realm.clone() }).await?
+            call.run_as("admin/userlist", FindUsers { text: query.clone(), realm: realm.clone() }).await?
         }
     };
-    if let ([only], false, false) = (people.found.as_slice(), call.page_request.is_part, query.is_empty()) {
-        return Ok(reply::see_other(&person_address(only.realm.as_str(), &only.entry.login)));
+    if let ([only], false, false) = (people.users.as_slice(), call.page_request.is_fragment, query.is_empty())
+    {
+        return Ok(reply::see_other(&user_url(only.realm.as_str(), &only.entry.login)));
     }
     let page = page_number(params);
-    let total = u64::try_from(people.found.len()).unwrap_or(u64::MAX);
-    let mut all: Vec<Found> = people.found.iter().map(found).collect();
+    let total = u64::try_from(people.users.len()).unwrap_or(u64::MAX);
+    let mut all: Vec<UserMatch> = people.users.iter().map(user_match).collect();
     all.sort_by_cached_key(|person| person.name.to_lowercase());
     let first = usize::try_from((page - 1).saturating_mul(ROWS)).unwrap_or(usize::MAX);
-    let shown: Vec<Found> =
+    let shown: Vec<UserMatch> =
         all.into_iter().skip(first).take(usize::try_from(ROWS).unwrap_or_default()).collect();
     let realms: Vec<String> = ctx.realms().map(ToString::to_string).collect();
-    let content = Users {
+    let content = UsersPage {
         query: &query,
         realm: realm.as_deref().unwrap_or_default(),
         realms: &realms,
-        people: &shown,
-        silent: &people.silent,
-        lacks_people: lacks_people(&ctx),
+        users: &shown,
+        unreachable: &people.unavailable,
+        needs_resolver: needs_resolver(&ctx),
         pager: Pager { page, size: ROWS, total },
     };
-    Ok(ctx.answer(&call, ctx.language.say("Users", "Benutzer"), &content.show(ctx.language)))
+    Ok(ctx.page_with_flash(&call, ctx.language.say("Users", "Benutzer"), &content.render(ctx.language)))
 }
 
 /// `ANY /manage/users/{realm}/{login}`.
-pub(crate) async fn one(call: Call) -> Result<Reply, Failure> {
-    let (realm, login) = (call.at("realm").to_owned(), call.at("login").to_owned());
+pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
+    let (realm, login) = (call.path_param("realm").to_owned(), call.path_param("login").to_owned());
     let user = UserParams { user: login.clone(), realm: Some(realm.clone()), res_conf: None };
     if let Some(action) = call.params.owned("action") {
-        return act(&call, &user, &action, &person_address(&realm, &login)).await;
+        return run_action(&call, &user, &action, &user_url(&realm, &login)).await;
     }
     let ctx = AdminContext::open(&call, Section::Users).await?;
     let diagnosis = call.run_as("admin/why", Diagnose { user: user.clone(), client: None }).await?;
     let rows = tokens(&call, &user).await?;
     let entry = entry(&call, &ctx, &user).await?;
     let login = diagnosis.login.as_str();
-    let happened =
+    let recent_events =
         events::newest(&call, &ctx, &[(Column::User, login), (Column::Realm, &realm)], true).await?;
     let rules: Option<Vec<Rule>> = match ctx.may("system/read") {
         true => Some(
-            call.run_as("system/explainPolicy", RulesFor { user: user.clone() })
+            call.run_as("system/explainPolicy", GetEffectiveRules { user: user.clone() })
                 .await?
                 .into_iter()
                 .map(|found| rule(ctx.language, &found))
@@ -108,31 +109,31 @@ pub(crate) async fn one(call: Call) -> Result<Reply, Failure> {
     // In a passwd file, the description repeats the other fields.
     let repeats = |text: &String| about.iter().any(|other| other != text && text.contains(other.as_str()));
     let about: Vec<String> = about.iter().filter(|text| !repeats(text)).cloned().collect();
-    let realms = [RealmName::folded(&realm)];
+    let realms = [RealmName::normalized(&realm)];
     let content = UserPage {
         name: &name,
-        short: Some(field("givenname").trim()).filter(|given| !given.is_empty()).unwrap_or(&name),
+        short_name: Some(field("givenname").trim()).filter(|given| !given.is_empty()).unwrap_or(&name),
         login,
         realm: &realm,
-        about: &about,
+        contact_details: &about,
         reason: diagnosis.reason,
-        doors: &diagnosis.rules,
-        last: last(happened.as_deref()),
+        bypass_rules: &diagnosis.rules,
+        last_login: last_login(recent_events.as_deref()),
         tokens: &items(&ctx, &rows, &diagnosis),
         rules: rules.as_deref(),
-        events: happened.as_deref(),
-        may: may(&ctx, Some(&realms)),
+        events: recent_events.as_deref(),
+        permissions: token_permissions(&ctx, Some(&realms)),
         csrf: &ctx.csrf,
     };
-    Ok(ctx.answer(&call, &name, &content.show(ctx.language)))
+    Ok(ctx.page_with_flash(&call, &name, &content.render(ctx.language)))
 }
 
-fn rule(language: Language, rule: &policy::Rule) -> Rule {
+fn rule(language: Language, rule: &policy::EffectiveRule) -> Rule {
     let text = action_sentence(language, rule.scope.name(), &rule.action, &rule.value);
     Rule { text, policy: rule.policy.to_string() }
 }
 
-async fn act(call: &Call, user: &UserParams, action: &str, page: &str) -> Result<Reply, Failure> {
+async fn run_action(call: &Call, user: &UserParams, action: &str, page: &str) -> Result<Reply, Failure> {
     let selection = Selection { user: user.clone(), ..Selection::default() };
     match action {
         "unlock" => call.run_as("admin/reset", Reset { selection }).await.map(drop)?,
@@ -143,12 +144,13 @@ async fn act(call: &Call, user: &UserParams, action: &str, page: &str) -> Result
         }
         _ => return Err(Refusal::Other(format!("unknown action '{action}'")).into()),
     }
-    Ok(Flash { what: action, about: &user.user, count: 1 }.back_to(page))
+    Ok(Flash { action, subject: &user.user, count: 1 }.redirect_to(page))
 }
 
 async fn tokens(call: &Call, user: &UserParams) -> Result<Vec<TokenRow>, Failure> {
     let sort_by = Some("State".to_owned());
-    match call.run_as("admin/show", Show { user: user.clone(), sort_by, ..Show::default() }).await {
+    match call.run_as("admin/show", ShowTokens { user: user.clone(), sort_by, ..ShowTokens::default() }).await
+    {
         Ok(page) => Ok(page.rows),
         // The diagnosis already reports an unknown or ambiguous username.
         Err(Failure::Refused { refusal: Refusal::AmbiguousUser(_) | Refusal::UnknownUser(_), .. }) => {
@@ -164,7 +166,7 @@ async fn entry(
     ctx: &AdminContext,
     user: &UserParams,
 ) -> Result<Option<std::sync::Arc<UserEntry>>, Failure> {
-    let realms: Vec<RealmName> = user.realm().map(RealmName::folded).into_iter().collect();
+    let realms: Vec<RealmName> = user.realm().map(RealmName::normalized).into_iter().collect();
     if !ctx.rights.has_in("admin/userlist", &realms) {
         return Ok(None);
     }
@@ -175,19 +177,20 @@ async fn entry(
     Ok(first.next().map(|user| user.entry))
 }
 
-fn items(ctx: &AdminContext, rows: &[TokenRow], diagnosis: &Diagnosis) -> Vec<Item> {
+fn items(ctx: &AdminContext, rows: &[TokenRow], diagnosis: &Diagnosis) -> Vec<UserToken> {
     let item = |token: &TokenRow| {
         let found = diagnosis.tokens.iter().find(|found| found.serial == token.serial);
-        let is_forbidden = |reason| matches!(reason, Reason::TokenForbidden | Reason::OutOfScope);
+        let is_forbidden =
+            |reason| matches!(reason, DiagnosisReason::TokenForbidden | DiagnosisReason::OutOfScope);
         let state = match found.map(|found| found.reason) {
             Some(reason) if is_forbidden(reason) => State::Forbidden,
-            Some(Reason::Damaged) => State::Damaged,
-            Some(Reason::Unconnected) => State::Unconnected,
+            Some(DiagnosisReason::Corrupt) => State::Corrupt,
+            Some(DiagnosisReason::Unpaired) => State::Unpaired,
             _ => row::state(ctx.now, token),
         };
-        Item {
+        UserToken {
             serial: token.serial.to_string(),
-            address: token_address(token.serial.as_str()),
+            address: token_url(token.serial.as_str()),
             description: token.description.clone(),
             kind: TokenTypeLabel::of(token.token_type, token.serial.as_str()),
             state,
@@ -196,14 +199,14 @@ fn items(ctx: &AdminContext, rows: &[TokenRow], diagnosis: &Diagnosis) -> Vec<It
     rows.iter().map(item).collect()
 }
 
-fn last(events: Option<&[Event]>) -> Last {
+fn last_login(events: Option<&[Event]>) -> LastLogin {
     let logins =
-        events.unwrap_or_default().iter().filter(|event| !matches!(event.what, EventKind::Call { .. }));
-    match logins.map(|event| &event.what).next() {
-        None | Some(EventKind::Call { .. }) => Last::Unknown,
-        Some(EventKind::LoggedIn) => Last::Accepted,
-        Some(EventKind::WrongCode) => Last::WrongCode,
-        Some(EventKind::WrongPin) => Last::WrongPin,
-        Some(EventKind::Asked | EventKind::Refused(_)) => Last::Other,
+        events.unwrap_or_default().iter().filter(|event| !matches!(event.kind, EventKind::Call { .. }));
+    match logins.map(|event| &event.kind).next() {
+        None | Some(EventKind::Call { .. }) => LastLogin::Unknown,
+        Some(EventKind::LoggedIn) => LastLogin::Accepted,
+        Some(EventKind::WrongCode) => LastLogin::WrongCode,
+        Some(EventKind::WrongPin) => LastLogin::WrongPin,
+        Some(EventKind::Challenged | EventKind::Refused(_)) => LastLogin::Other,
     }
 }

@@ -3,33 +3,33 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::login::diagnosis::Reason;
+use tessera_core::decide::login::diagnosis::DiagnosisReason;
 
-use crate::admin::tokens::view::{Found, TokenPermissions, first_step, search, silent};
+use crate::admin::tokens::view::{TokenPermissions, UserMatch, first_step, search, unreachable_note};
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::event::{self, Event};
-use crate::components::form::encoded;
+use crate::components::form::url_encode;
 use crate::components::pager::Pager;
 use crate::components::token::{State, TokenTypeLabel};
 use crate::components::{Form, Icon, button, hidden};
 use crate::layout::Section;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Users<'a> {
+pub(crate) struct UsersPage<'a> {
     pub(crate) query: &'a str,
     /// Empty for all realms.
     pub(crate) realm: &'a str,
     pub(crate) realms: &'a [String],
-    pub(crate) people: &'a [Found],
-    pub(crate) silent: &'a [String],
-    pub(crate) lacks_people: bool,
+    pub(crate) users: &'a [UserMatch],
+    pub(crate) unreachable: &'a [String],
+    pub(crate) needs_resolver: bool,
     pub(crate) pager: Pager,
 }
 
-impl Users<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
+impl UsersPage<'_> {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         let address =
-            |realm: &str| format!("/manage/users?q={}&realm={}", encoded(self.query), encoded(realm));
+            |realm: &str| format!("/manage/users?q={}&realm={}", url_encode(self.query), url_encode(realm));
         let has_asked = !self.query.is_empty() || !self.realm.is_empty();
         html! {
             div.work {
@@ -46,16 +46,16 @@ impl Users<'_> {
                             }
                         }
                     }
-                    @if self.lacks_people {
+                    @if self.needs_resolver {
                         div.empty { h2 { (language.say("No users yet", "Noch keine Benutzer")) } (first_step(language)) }
                     } @else if !has_asked {
                         p.soft { (language.say("Enter part of a name, or choose a realm.", "Geben Sie einen Teil des Namens ein, oder wählen Sie einen Realm.")) }
-                    } @else if self.people.is_empty() {
+                    } @else if self.users.is_empty() {
                         div.empty { h2 { (language.say("No matching users", "Keine Treffer")) } }
                     } @else {
                         (self.table(language))
                     }
-                    (silent(language, self.silent))
+                    (unreachable_note(language, self.unreachable))
                     footer.under.soft.small { (self.pager.links(language, &format!("{}&page=", address(self.realm)))) }
                 }
             }
@@ -67,7 +67,7 @@ impl Users<'_> {
             table.table.roll {
                 thead { tr { th { (language.say("Name", "Name")) } th { (language.say("Username", "Benutzername")) } } }
                 tbody {
-                    @for person in self.people {
+                    @for person in self.users {
                         tr {
                             td { a.whole href=(person.address) { (person.name) } }
                             td.soft { (person.login) }
@@ -80,7 +80,7 @@ impl Users<'_> {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Last {
+pub(crate) enum LastLogin {
     /// No login is recorded, or the caller may not view the audit log.
     #[default]
     Unknown,
@@ -92,7 +92,7 @@ pub(crate) enum Last {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Item {
+pub(crate) struct UserToken {
     pub(crate) serial: String,
     pub(crate) address: String,
     pub(crate) description: String,
@@ -109,27 +109,27 @@ pub(crate) struct Rule {
 #[derive(Clone, Debug)]
 pub(crate) struct UserPage<'a> {
     pub(crate) name: &'a str,
-    pub(crate) short: &'a str,
+    pub(crate) short_name: &'a str,
     pub(crate) login: &'a str,
     pub(crate) realm: &'a str,
     /// Description, phone numbers and email address from the resolver.
-    pub(crate) about: &'a [String],
-    pub(crate) reason: Reason,
+    pub(crate) contact_details: &'a [String],
+    pub(crate) reason: DiagnosisReason,
     /// Settings and policies that allow logging in without a token.
-    pub(crate) doors: &'a [&'static str],
-    pub(crate) last: Last,
-    pub(crate) tokens: &'a [Item],
+    pub(crate) bypass_rules: &'a [&'static str],
+    pub(crate) last_login: LastLogin,
+    pub(crate) tokens: &'a [UserToken],
     /// The effective policies; `None` if the caller may not view policies.
     pub(crate) rules: Option<&'a [Rule]>,
     /// `None` if the caller may not view the audit log.
     pub(crate) events: Option<&'a [Event]>,
-    pub(crate) may: TokenPermissions,
+    pub(crate) permissions: TokenPermissions,
     pub(crate) csrf: &'a str,
 }
 
 impl UserPage<'_> {
-    fn address(&self) -> String {
-        format!("/manage/users/{}/{}", encoded(self.realm), encoded(self.login))
+    fn url(&self) -> String {
+        format!("/manage/users/{}/{}", url_encode(self.realm), url_encode(self.login))
     }
 
     fn form(&self) -> Form<'_> {
@@ -137,25 +137,25 @@ impl UserPage<'_> {
         Form { action: "", csrf: self.csrf }
     }
 
-    pub(super) fn act(&self, class: &str, action: &str, text: &str) -> Markup {
+    pub(super) fn action_button(&self, class: &str, action: &str, text: &str) -> Markup {
         self.form().button(class, "action", action, text)
     }
 
-    fn act_on(&self, item: &Item, action: &str, text: &str) -> Markup {
+    fn token_action_button(&self, item: &UserToken, action: &str, text: &str) -> Markup {
         let content = html! {
-            (hidden("back", &self.address()))
+            (hidden("back", &self.url()))
             button.button name="action" value=(action) { (text) }
         };
-        Form { action: &item.address, csrf: self.csrf }.around("", &content)
+        Form { action: &item.address, csrf: self.csrf }.wrap("", &content)
     }
 
     /// Links to a token dialog that returns to this page.
-    pub(super) fn ask(&self, class: &str, item: &Item, ask: &str, text: &str) -> Markup {
-        button(class, &format!("{}?ask={ask}&back={}", item.address, encoded(&self.address())), None, text)
+    pub(super) fn dialog_link(&self, class: &str, item: &UserToken, ask: &str, text: &str) -> Markup {
+        button(class, &format!("{}?ask={ask}&back={}", item.address, url_encode(&self.url())), None, text)
     }
 
     pub(super) fn new_token(&self, class: &str, language: Language) -> Markup {
-        let user = encoded(&format!("{}@{}", self.login, self.realm));
+        let user = url_encode(&format!("{}@{}", self.login, self.realm));
         button(
             class,
             &format!("/manage/tokens/new?user={user}"),
@@ -164,14 +164,14 @@ impl UserPage<'_> {
         )
     }
 
-    pub(crate) fn show(&self, language: Language) -> Markup {
-        let events = format!("/manage/audit?q={}", encoded(self.login));
+    pub(crate) fn render(&self, language: Language) -> Markup {
+        let events = format!("/manage/audit?q={}", url_encode(self.login));
         html! {
             div.work.person {
                 (breadcrumbs(&[("/manage/users", Section::Users.name(language))], self.realm))
-                (self.head(language))
-                p.soft { (self.login) "@" (self.realm) @for about in self.about { " · " (about) } }
-                (self.answer(language))
+                (self.header(language))
+                p.soft { (self.login) "@" (self.realm) @for about in self.contact_details { " · " (about) } }
+                (self.diagnosis(language))
                 div.halves {
                     (self.tokens(language))
                     (self.rules(language))
@@ -190,23 +190,23 @@ impl UserPage<'_> {
         }
     }
 
-    fn head(&self, language: Language) -> Markup {
-        let TokenPermissions { enroll, disable, lost, set_pin, .. } = self.may;
-        let has_new = self.reason != Reason::NoToken;
-        let is_known = !matches!(self.reason, Reason::UnknownUser | Reason::AmbiguousUser);
+    fn header(&self, language: Language) -> Markup {
+        let TokenPermissions { enroll, disable, lost, set_pin, .. } = self.permissions;
+        let has_new = self.reason != DiagnosisReason::NoToken;
+        let is_known = !matches!(self.reason, DiagnosisReason::UnknownUser | DiagnosisReason::AmbiguousUser);
         html! {
             header.head {
                 h1 { (self.name) }
                 @if let [only] = self.tokens {
-                    @if set_pin { (self.ask("", only, "pin", language.say("Set PIN…", "PIN setzen…"))) }
-                    @if lost { (self.ask("", only, "lost", language.say("Lost phone…", "Handy verloren…"))) }
+                    @if set_pin { (self.dialog_link("", only, "pin", language.say("Set PIN…", "PIN setzen…"))) }
+                    @if lost { (self.dialog_link("", only, "lost", language.say("Lost phone…", "Handy verloren…"))) }
                 }
                 // Sessions and links may exist without any active token.
                 @if disable && is_known {
-                    (self.act("", "sign-out", language.say("End sessions", "Sitzungen beenden")))
-                    (self.act("", "block", language.say("Disable all tokens", "Alle Token deaktivieren")))
+                    (self.action_button("", "sign-out", language.say("End sessions", "Sitzungen beenden")))
+                    (self.action_button("", "block", language.say("Disable all tokens", "Alle Token deaktivieren")))
                 }
-                @if enroll && has_new { (self.new_token(if self.reason == Reason::Ready { "main" } else { "" }, language)) }
+                @if enroll && has_new { (self.new_token(if self.reason == DiagnosisReason::Ready { "main" } else { "" }, language)) }
             }
         }
     }
@@ -224,9 +224,9 @@ impl UserPage<'_> {
         }
     }
 
-    fn token(&self, language: Language, item: &Item) -> Markup {
+    fn token(&self, language: Language, item: &UserToken) -> Markup {
         let name = if item.description.is_empty() { item.kind.name(language) } else { &item.description };
-        let back = encoded(&self.address());
+        let back = url_encode(&self.url());
         html! {
             li {
                 (item.kind.icon)
@@ -234,11 +234,11 @@ impl UserPage<'_> {
                     h3 { a href={ (item.address) "?back=" (back) } { (name) } }
                     p.soft { (item.kind.name(language)) ", " (item.serial) }
                 }
-                (item.state.show(language))
-                @if item.state == State::Locked && self.may.reset {
-                    (self.act_on(item, "unlock", language.say("Unlock", "Entsperren")))
-                } @else if item.state == State::Disabled && self.may.enable {
-                    (self.act_on(item, "enable", language.say("Enable", "Aktivieren")))
+                (item.state.render(language))
+                @if item.state == State::Locked && self.permissions.reset {
+                    (self.token_action_button(item, "unlock", language.say("Unlock", "Entsperren")))
+                } @else if item.state == State::Disabled && self.permissions.enable {
+                    (self.token_action_button(item, "enable", language.say("Enable", "Aktivieren")))
                 }
                 a.button.round href={ (item.address) "?back=" (back) } aria-label=(say!(language, "Details of {0}", "Details zu {0}", item.serial)) { (Icon::More) }
             }
@@ -250,7 +250,7 @@ impl UserPage<'_> {
         html! {
             section {
                 div.head {
-                    h2 { (say!(language, "Effective policies for {0}", "Wirksame Richtlinien für {0}", self.short)) }
+                    h2 { (say!(language, "Effective policies for {0}", "Wirksame Richtlinien für {0}", self.short_name)) }
                     a.small href="/manage/policies" { (language.say("Policies", "Richtlinien")) }
                 }
                 @if rules.is_empty() {
@@ -258,7 +258,7 @@ impl UserPage<'_> {
                 } @else {
                     ul.card.lines {
                         @for rule in rules {
-                            li { (rule.text) " " a.code.soft href={ "/manage/policies/" (encoded(&rule.policy)) } { (rule.policy) } }
+                            li { (rule.text) " " a.code.soft href={ "/manage/policies/" (url_encode(&rule.policy)) } { (rule.policy) } }
                         }
                     }
                 }

@@ -6,18 +6,18 @@ use tessera_core::decide::selfservice::pin_rule::PinRule;
 use crate::components::{Icon, field, token};
 use crate::selfservice::layout::{FormError, HOME, Layout, PortalPage, Viewer, error_note};
 use crate::selfservice::pin;
-use crate::selfservice::second_factor::view::Question;
+use crate::selfservice::second_factor::view::FactorForm;
 
 /// The enrollable token types, in display order. `stock` means claiming an existing token.
 pub(crate) const ADDABLE: [&str; 12] =
     ["totp", "fido2", "push", "tan", "stock", "sms", "email", "qr", "yubico", "hmac", "motp", "pw"];
 
 /// Returns true if enrolling this type needs no input.
-pub(crate) fn begins_at_once(code: &str) -> bool {
+pub(crate) fn needs_no_input(code: &str) -> bool {
     matches!(code, "totp" | "hmac" | "fido2" | "push" | "qr")
 }
 
-fn words(reader: Viewer<'_>, code: &str) -> (Icon, (&'static str, &'static str)) {
+fn type_label(viewer: Viewer<'_>, code: &str) -> (Icon, (&'static str, &'static str)) {
     let (icon, [name, hint], [named, hinted]) = match code {
         "totp" => (
             Icon::Phone,
@@ -34,9 +34,11 @@ fn words(reader: Viewer<'_>, code: &str) -> (Icon, (&'static str, &'static str))
             ["Push notification", "Approve sign-ins with a tap"],
             ["Push-Nachricht", "Sie bestätigen per Fingertipp"],
         ),
-        "tan" => {
-            (Icon::Lines, ["Recovery codes", "Ten single-use codes"], ["Notfallcodes", "Zehn Codes auf Papier"])
-        }
+        "tan" => (
+            Icon::Lines,
+            ["Recovery codes", "Ten single-use codes"],
+            ["Notfallcodes", "Zehn Codes auf Papier"],
+        ),
         "stock" => (
             Icon::Token,
             ["Hardware token", "A device that you were given"],
@@ -65,45 +67,47 @@ fn words(reader: Viewer<'_>, code: &str) -> (Icon, (&'static str, &'static str))
             ["Counter-based app (HOTP)", "Tap to get a new code"],
             ["Zählerbasierte App (HOTP)", "Ein neuer Code auf Knopfdruck"],
         ),
-        "motp" => (
-            Icon::Phone,
-            ["mOTP app", "An app with its own PIN"],
-            ["mOTP-App", "Eine App mit eigener PIN"],
+        "motp" => {
+            (Icon::Phone, ["mOTP app", "An app with its own PIN"], ["mOTP-App", "Eine App mit eigener PIN"])
+        }
+        _ => (
+            Icon::Lock,
+            ["Second password", "A static password"],
+            ["Zweites Passwort", "Ein festes Passwort"],
         ),
-        _ => (Icon::Lock, ["Second password", "A static password"], ["Zweites Passwort", "Ein festes Passwort"]),
     };
-    (icon, (reader.say(name, named), reader.say(hint, hinted)))
+    (icon, (viewer.say(name, named), viewer.say(hint, hinted)))
 }
 
-pub(crate) fn offers(reader: Viewer<'_>, codes: &[&str]) -> Markup {
+pub(crate) fn type_list(viewer: Viewer<'_>, codes: &[&str]) -> Markup {
     html! {
         @if !codes.is_empty() {
             ul.offers.block {
                 @for code in codes {
-                    @let (icon, words) = words(reader, code);
-                    (reader.offer(&format!("/selfservice/new/{code}"), begins_at_once(code).then_some("begin"), icon, words))
+                    @let (icon, words) = type_label(viewer, code);
+                    (viewer.menu_item(&format!("/selfservice/new/{code}"), needs_no_input(code).then_some("begin"), icon, words))
                 }
             }
         }
     }
 }
 
-pub(crate) fn choice(reader: Viewer<'_>, codes: &[&str]) -> PortalPage {
+pub(crate) fn type_picker(viewer: Viewer<'_>, codes: &[&str]) -> PortalPage {
     let lead = match codes {
-        [] => reader.say(
+        [] => viewer.say(
             "You cannot add a sign-in method yourself. Contact your helpdesk.",
             "Sie können selbst keine Anmeldemethode hinzufügen. Wenden Sie sich an Ihren Helpdesk.",
         ),
-        _ => reader.say(
+        _ => viewer.say(
             "Choose how you want to verify your identity.",
             "Wie möchten Sie bestätigen, dass Sie es sind?",
         ),
     };
     PortalPage::new(
         Layout::Task,
-        reader.say("Add a sign-in method", "Methode hinzufügen"),
+        viewer.say("Add a sign-in method", "Methode hinzufügen"),
         lead,
-        offers(reader, codes),
+        type_list(viewer, codes),
     )
 }
 
@@ -112,8 +116,8 @@ pub(crate) struct EnrollForm<'a> {
     /// One of [`ADDABLE`].
     pub(crate) code: &'a str,
     /// The prefilled phone number, email address or serial.
-    pub(crate) typed: &'a str,
-    pub(crate) is_fixed: bool,
+    pub(crate) value: &'a str,
+    pub(crate) is_read_only: bool,
     /// Whether a code is accepted instead of a serial.
     pub(crate) finds_by_code: bool,
     pub(crate) pin: Option<PinRule>,
@@ -121,36 +125,36 @@ pub(crate) struct EnrollForm<'a> {
 }
 
 impl EnrollForm<'_> {
-    pub(crate) fn show(&self, reader: Viewer<'_>) -> PortalPage {
+    pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
         let line = |name: &str, kind: &str, label: &str| {
-            let value = (kind != "password").then_some(self.typed);
+            let value = (kind != "password").then_some(self.value);
             field(
                 name,
                 label,
                 "",
                 None,
-                &html! { input.input id=(name) name=(name) type=(kind) value=[value] readonly[self.is_fixed] autocomplete="off" required; },
+                &html! { input.input id=(name) name=(name) type=(kind) value=[value] readonly[self.is_read_only] autocomplete="off" required; },
             )
         };
         let content = html! {
-            (error_note(reader, self.error.as_ref()))
+            (error_note(viewer, self.error.as_ref()))
             @match self.code {
-                "sms" => (line("typed", "tel", reader.say("Phone number", "Handynummer"))),
-                "email" => (line("typed", "email", reader.say("Email address", "E-Mail-Adresse"))),
-                "yubico" => (line("typed", "password", reader.say("Touch your YubiKey", "Berühren Sie Ihren YubiKey"))),
-                "pw" => (line("otpkey", "password", reader.say("Second password", "Zweites Passwort"))),
+                "sms" => (line("typed", "tel", viewer.say("Phone number", "Handynummer"))),
+                "email" => (line("typed", "email", viewer.say("Email address", "E-Mail-Adresse"))),
+                "yubico" => (line("typed", "password", viewer.say("Touch your YubiKey", "Berühren Sie Ihren YubiKey"))),
+                "pw" => (line("otpkey", "password", viewer.say("Second password", "Zweites Passwort"))),
                 "motp" => {
-                    (line("otpkey", "password", reader.say("Secret shown in the app", "Secret aus der App")))
-                    (line("otppin", "password", reader.say("App PIN", "PIN der App")))
+                    (line("otpkey", "password", viewer.say("Secret shown in the app", "Secret aus der App")))
+                    (line("otppin", "password", viewer.say("App PIN", "PIN der App")))
                 }
                 "stock" => {
                     (line("typed", "text", match self.finds_by_code {
-                        true => reader.say("Serial number (on the back) or current code", "Seriennummer auf der Rückseite oder ein Code"),
-                        false => reader.say("Serial number (on the back)", "Seriennummer auf der Rückseite"),
+                        true => viewer.say("Serial number (on the back) or current code", "Seriennummer auf der Rückseite oder ein Code"),
+                        false => viewer.say("Serial number (on the back)", "Seriennummer auf der Rückseite"),
                     }))
-                    @if let Some(rule) = &self.pin { (pin::input(rule, reader, reader.say("Choose a PIN", "Wählen Sie eine PIN"), false)) }
+                    @if let Some(rule) = &self.pin { (pin::input(rule, viewer, viewer.say("Choose a PIN", "Wählen Sie eine PIN"), false)) }
                 }
-                "tan" => p { (reader.say(
+                "tan" => p { (viewer.say(
                     "Each code signs you in once if you don’t have your phone. Any previous recovery codes will \
                      stop working.",
                     "Mit jedem Code können Sie sich einmal ohne Ihr Handy anmelden. Frühere Notfallcodes werden \
@@ -158,14 +162,14 @@ impl EnrollForm<'_> {
                 )) },
                 _ => {}
             }
-            button.button.main.wide { (if self.code == "tan" { reader.say("Show my codes", "Codes anzeigen") } else { reader.say("Set up", "Einrichten") }) }
+            button.button.main.wide { (if self.code == "tan" { viewer.say("Show my codes", "Codes anzeigen") } else { viewer.say("Set up", "Einrichten") }) }
         };
-        let (_, (name, hint)) = words(reader, self.code);
+        let (_, (name, hint)) = type_label(viewer, self.code);
         PortalPage::new(
             Layout::Narrow,
             name,
             &format!("{hint}."),
-            reader.form(&format!("/selfservice/new/{}", self.code), "begin", "card door", &content),
+            viewer.form(&format!("/selfservice/new/{}", self.code), "begin", "card door", &content),
         )
     }
 }
@@ -173,7 +177,7 @@ impl EnrollForm<'_> {
 /// The page that shows the QR code. No other response contains it.
 #[derive(Clone, Copy)]
 // Not `Debug`: it holds a seed.
-pub(crate) struct ToScan<'a> {
+pub(crate) struct ScanPage<'a> {
     /// The QR code as a `data:` URL.
     pub(crate) image: &'a str,
     /// The QR code's content, offered as a link for use on the phone itself.
@@ -181,76 +185,76 @@ pub(crate) struct ToScan<'a> {
     /// The key for manual entry; empty for apps that use pairing.
     pub(crate) key: &'a str,
     pub(crate) replaces: bool,
-    pub(crate) question: &'a Question,
+    pub(crate) factor_form: &'a FactorForm,
 }
 
-impl ToScan<'_> {
-    pub(crate) fn show(&self, reader: Viewer<'_>) -> PortalPage {
+impl ScanPage<'_> {
+    pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
         let apps = match (self.key, self.url.starts_with("otpauth:")) {
-            ("", true) => reader.say(
+            ("", true) => viewer.say(
                 "You need the privacyIDEA Authenticator app.",
                 "Sie brauchen die App privacyIDEA Authenticator.",
             ),
-            ("", false) => reader
+            ("", false) => viewer
                 .say("You need the LinOTP Authenticator app.", "Sie brauchen die App LinOTP Authenticator."),
-            _ => reader.say(
+            _ => viewer.say(
                 "You can use any app, such as Google Authenticator, Microsoft Authenticator, Aegis or 2FAS.",
                 "Jede eignet sich: Google Authenticator, Microsoft Authenticator, Aegis, 2FAS.",
             ),
         };
         let body = html! {
-            ol.steps data-address=(self.question.address) {
+            ol.steps data-address=(self.factor_form.address) {
                 li.card.step {
                     div.text {
-                        h2 { (reader.say("Add this account to your authenticator app", "Fügen Sie das Konto Ihrer Authenticator-App hinzu")) }
-                        p.soft { (apps) " " span.far { (reader.say("Tap “Add” or “+” in the app, then scan the QR code.", "Tippen Sie dort auf „Hinzufügen“ oder „+“ und scannen Sie den QR-Code.")) } }
+                        h2 { (viewer.say("Add this account to your authenticator app", "Fügen Sie das Konto Ihrer Authenticator-App hinzu")) }
+                        p.soft { (apps) " " span.far { (viewer.say("Tap “Add” or “+” in the app, then scan the QR code.", "Tippen Sie dort auf „Hinzufügen“ oder „+“ und scannen Sie den QR-Code.")) } }
                         @if !self.key.is_empty() {
                             details data-secret {
-                                summary { (reader.say("Can’t scan the code?", "Scannen nicht möglich?")) }
-                                p { (reader.say("Type this key into the app: ", "Geben Sie diesen Schlüssel in die App ein: ")) span.code { (self.key) } }
+                                summary { (viewer.say("Can’t scan the code?", "Scannen nicht möglich?")) }
+                                p { (viewer.say("Type this key into the app: ", "Geben Sie diesen Schlüssel in die App ein: ")) span.code { (self.key) } }
                             }
                         }
                     }
                     div.scan data-secret {
-                        a.button.main.wide.near href=(self.url) { (reader.say("Open the app", "App öffnen")) }
-                        p.soft.small.near { (reader.say("or scan this with another phone", "oder mit einem anderen Handy scannen")) }
-                        img.qr src=(self.image) alt=(reader.say("QR code", "QR-Code"));
+                        a.button.main.wide.near href=(self.url) { (viewer.say("Open the app", "App öffnen")) }
+                        p.soft.small.near { (viewer.say("or scan this with another phone", "oder mit einem anderen Handy scannen")) }
+                        img.qr src=(self.image) alt=(viewer.say("QR code", "QR-Code"));
                     }
                 }
                 li.card.step { div.text {
-                    h2 { (if self.key.is_empty() { reader.say("Approve the request on your phone", "Bestätigen Sie die Anfrage am Handy") }
-                        else { reader.say("Enter the code from the app", "Geben Sie den Code aus der App ein") }) }
-                    (self.question.show(reader, "main"))
+                    h2 { (if self.key.is_empty() { viewer.say("Approve the request on your phone", "Bestätigen Sie die Anfrage am Handy") }
+                        else { viewer.say("Enter the code from the app", "Geben Sie den Code aus der App ein") }) }
+                    (self.factor_form.render(viewer, "main"))
                 } }
             }
             p.soft.small.after {
-                (reader.say("Your phone is activated once you complete this step.", "Ihr Handy wird aktiviert, sobald Sie diesen Schritt abschließen."))
-                @if self.replaces { " " (reader.say("Your old phone will then stop working for sign-in.", "Das alte gilt danach nicht mehr.")) }
+                (viewer.say("Your phone is activated once you complete this step.", "Ihr Handy wird aktiviert, sobald Sie diesen Schritt abschließen."))
+                @if self.replaces { " " (viewer.say("Your old phone will then stop working for sign-in.", "Das alte gilt danach nicht mehr.")) }
             }
         };
         let title = if self.replaces {
-            reader.say("Set up your new phone", "Richten Sie Ihr neues Handy ein")
+            viewer.say("Set up your new phone", "Richten Sie Ihr neues Handy ein")
         } else {
-            reader.say("Set up your phone", "Richten Sie Ihr Handy ein")
+            viewer.say("Set up your phone", "Richten Sie Ihr Handy ein")
         };
         PortalPage::new(
             Layout::Task,
             title,
-            reader.say("Two steps, about a minute.", "Zwei Schritte, etwa eine Minute."),
+            viewer.say("Two steps, about a minute.", "Zwei Schritte, etwa eine Minute."),
             body,
         )
     }
 }
 
-pub(crate) fn recovery_codes(reader: Viewer<'_>, codes: &[String]) -> PortalPage {
-    let lead = reader.say(
+pub(crate) fn recovery_codes(viewer: Viewer<'_>, codes: &[String]) -> PortalPage {
+    let lead = viewer.say(
         "Print these codes or write them down, and store them separately from your phone. Each works once. They \
          will not be shown again.",
         "Drucken Sie sie aus oder schreiben Sie sie ab, und bewahren Sie sie nicht beim Handy auf. Jeder gilt einmal. Sie sehen sie nur jetzt.",
     );
     let body = html! {
         div.block data-address=(HOME) { (token::code_list(codes)) }
-        p.after { a.button.main href=(HOME) { (Icon::Check) (reader.say("I have saved them", "Ich habe sie notiert")) } }
+        p.after { a.button.main href=(HOME) { (Icon::Check) (viewer.say("I have saved them", "Ich habe sie notiert")) } }
     };
-    PortalPage::new(Layout::Task, reader.say("Your recovery codes", "Ihre Notfallcodes"), lead, body)
+    PortalPage::new(Layout::Task, viewer.say("Your recovery codes", "Ihre Notfallcodes"), lead, body)
 }

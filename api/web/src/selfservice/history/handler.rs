@@ -44,10 +44,12 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let event = |row| {
         let event = events::event(&call, row);
         match portal.token(&event.serial) {
-            Ok(token) => Event { serial: portal.way(&call, token).name(portal.language).to_owned(), ..event },
+            Ok(token) => {
+                Event { serial: portal.token_card(&call, token).name(portal.language).to_owned(), ..event }
+            }
             Err(_) => event,
         }
     };
     let events: Vec<Event> = rows.into_iter().map(event).collect();
-    Ok(portal.page(&call, &view::show(portal.reader(), &events)))
+    Ok(portal.page(&call, &view::render(portal.viewer(), &events)))
 }

@@ -6,28 +6,28 @@ use crate::components::event::Event;
 use crate::selfservice::layout::{Layout, PortalPage, Viewer};
 
 /// Renders the events, newest first. Their `serial` holds the token's display name.
-pub(crate) fn show(reader: Viewer<'_>, events: &[Event]) -> PortalPage {
-    let language = reader.language;
+pub(crate) fn render(viewer: Viewer<'_>, events: &[Event]) -> PortalPage {
+    let language = viewer.language;
     let body = html! {
         ol.card.block.history {
             @for event in events {
                 li {
-                    (event.when.long(language))
+                    (event.timestamp.long(language))
                     div {
-                        (event.what.look().state(&event.what.text(language)))
+                        (event.kind.style().badge(&event.kind.text(language)))
                         p.soft.small { (event.serial) @if !event.serial.is_empty() && !event.client.is_empty() { " · " } (event.client) }
                     }
                 }
             }
         }
         p.after {
-            (reader.say("Don’t recognize something? Change your password and contact ", "Kommt Ihnen etwas unbekannt vor? Ändern Sie Ihr Passwort und informieren Sie "))
-            a href="/selfservice/help" { (reader.say("your helpdesk", "Ihren Helpdesk")) } "."
+            (viewer.say("Don’t recognize something? Change your password and contact ", "Kommt Ihnen etwas unbekannt vor? Ändern Sie Ihr Passwort und informieren Sie "))
+            a href="/selfservice/help" { (viewer.say("your helpdesk", "Ihren Helpdesk")) } "."
         }
     };
-    let lead = reader.say(
+    let lead = viewer.say(
         "Your recent sign-ins and changes, newest first.",
         "Ihre letzten Anmeldungen und Änderungen, die neuesten zuerst.",
     );
-    PortalPage::new(Layout::Task, reader.say("Recent activity", "Letzte Aktivitäten"), lead, body)
+    PortalPage::new(Layout::Task, viewer.say("Recent activity", "Letzte Aktivitäten"), lead, body)
 }

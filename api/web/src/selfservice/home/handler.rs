@@ -10,16 +10,16 @@ use crate::selfservice::context::PortalContext;
 
 pub(crate) async fn home(call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open(&call).await?;
-    let (account, ways) = (&portal.account, portal.ways(&call, &|_| true));
+    let (account, ways) = (&portal.account, portal.token_cards(&call, &|_| true));
     let page = Home {
         name: portal.name(),
-        ways: &ways,
-        offers: &portal.offers(),
+        methods: &ways,
+        enrollable_types: &portal.enrollable_types(),
         may_block: account.may(&DISABLE) && account.tokens.iter().any(|token| token.row.active),
         phones: &portal.phones(&call),
-        may_mend: portal.may_mend(),
+        may_resync: portal.may_resync(),
         may_set_pin: account.pin_rule.is_some() && !ways.is_empty(),
         has_history: account.may(&HISTORY),
     };
-    Ok(portal.page(&call, &page.show(portal.reader())))
+    Ok(portal.page(&call, &page.render(portal.viewer())))
 }

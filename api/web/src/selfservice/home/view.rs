@@ -10,67 +10,67 @@ use crate::selfservice::token::view::TokenCard;
 use crate::selfservice::{enroll, recovery};
 
 /// Warn when no more than this many recovery codes remain.
-const FEW_CODES: usize = 2;
+const LOW_CODES_THRESHOLD: usize = 2;
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Home<'a> {
     pub(crate) name: &'a str,
-    pub(crate) ways: &'a [TokenCard],
-    pub(crate) offers: &'a [&'a str],
+    pub(crate) methods: &'a [TokenCard],
+    pub(crate) enrollable_types: &'a [&'a str],
     pub(crate) may_block: bool,
     /// The phones that a new one can replace.
     pub(crate) phones: &'a [TokenCard],
-    pub(crate) may_mend: bool,
+    pub(crate) may_resync: bool,
     pub(crate) may_set_pin: bool,
     pub(crate) has_history: bool,
 }
 
 impl Home<'_> {
-    pub(crate) fn show(&self, reader: Viewer<'_>) -> PortalPage {
-        let (title, lead) = self.standing(reader);
-        let troubles = self.troubles(reader);
+    pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
+        let (title, lead) = self.headline(viewer);
+        let problems = self.help_links(viewer);
         let body = html! {
-            (self.few_codes(reader))
-            @if self.ways.is_empty() { (enroll::view::offers(reader, self.offers)) } @else {
+            (self.low_codes_warning(viewer))
+            @if self.methods.is_empty() { (enroll::view::type_list(viewer, self.enrollable_types)) } @else {
                 section.block {
                     div.head {
-                        h2 { (reader.say("Your sign-in methods", "Ihre Methoden")) }
-                        @if !self.offers.is_empty() { a.button.main href="/selfservice/new" { (Icon::Plus) (reader.say("Add another", "Hinzufügen")) } }
+                        h2 { (viewer.say("Your sign-in methods", "Ihre Methoden")) }
+                        @if !self.enrollable_types.is_empty() { a.button.main href="/selfservice/new" { (Icon::Plus) (viewer.say("Add another", "Hinzufügen")) } }
                     }
-                    ul.card { @for way in self.ways { (way.line(reader, &buttons(reader, way))) } }
+                    ul.card { @for method in self.methods { (method.list_item(viewer, &buttons(viewer, method))) } }
                 }
             }
-            @if !troubles.0.is_empty() { section.block { h2 { (reader.say("Need help?", "Brauchen Sie Hilfe?")) } ul.offers { (troubles) } } }
+            @if !problems.0.is_empty() { section.block { h2 { (viewer.say("Need help?", "Brauchen Sie Hilfe?")) } ul.offers { (problems) } } }
         };
         PortalPage::new(Layout::Home, &title, lead, body)
     }
 
-    fn standing(&self, reader: Viewer<'_>) -> (String, &'static str) {
-        let (language, name) = (reader.language, self.name);
-        let helpdesk = reader.say(
+    fn headline(&self, viewer: Viewer<'_>) -> (String, &'static str) {
+        let (language, name) = (viewer.language, self.name);
+        let helpdesk = viewer.say(
             "Your helpdesk can set up a sign-in method for you.",
             "Ihr Helpdesk kann eine Anmeldemethode für Sie einrichten.",
         );
-        let unless_closed = |text| if self.offers.is_empty() { helpdesk } else { text };
-        match self.ways.iter().filter(|way| way.state == State::Ready).count() {
-            0 if self.ways.is_empty() => (
+        let unless_closed = |text| if self.enrollable_types.is_empty() { helpdesk } else { text };
+        match self.methods.iter().filter(|method| method.state == State::Ready).count() {
+            0 if self.methods.is_empty() => (
                 say!(language, "Protect your account, {name}", "Schützen Sie Ihr Konto"),
-                unless_closed(reader.say("Choose how to verify your identity. It only takes a minute.", "Wählen Sie, wie Sie Anmeldungen bestätigen. Das dauert eine Minute.")),
+                unless_closed(viewer.say("Choose how to verify your identity. It only takes a minute.", "Wählen Sie, wie Sie Anmeldungen bestätigen. Das dauert eine Minute.")),
             ),
             0 => (
                 say!(language, "You cannot sign in at the moment, {name}", "Sie können sich im Moment nicht anmelden"),
-                reader.say("None of your sign-in methods is available. If the options below don’t help, contact your helpdesk.", "Keine Ihrer Anmeldemethoden ist verfügbar. Wenn hier nichts hilft, wenden Sie sich an Ihren Helpdesk."),
+                viewer.say("None of your sign-in methods is available. If the options below don’t help, contact your helpdesk.", "Keine Ihrer Anmeldemethoden ist verfügbar. Wenn hier nichts hilft, wenden Sie sich an Ihren Helpdesk."),
             ),
             1 => (
                 say!(language, "You have one sign-in method, {name}", "Sie haben eine Methode zur Anmeldung"),
-                match self.offers {
-                    [] => reader.say("If you lose it, contact your helpdesk.", "Wenn Sie sie verlieren, wenden Sie sich an Ihren Helpdesk."),
-                    _ => reader.say("Add a second one, so that a lost phone does not lock you out.", "Fügen Sie eine zweite hinzu, damit ein verlorenes Handy Sie nicht aussperrt."),
+                match self.enrollable_types {
+                    [] => viewer.say("If you lose it, contact your helpdesk.", "Wenn Sie sie verlieren, wenden Sie sich an Ihren Helpdesk."),
+                    _ => viewer.say("Add a second one, so that a lost phone does not lock you out.", "Fügen Sie eine zweite hinzu, damit ein verlorenes Handy Sie nicht aussperrt."),
                 },
             ),
             _ => (
                 say!(language, "You are well protected, {name}", "Sie sind gut geschützt"),
-                reader.say(
+                viewer.say(
                     "You have more than one sign-in method. If you lose one, you can use another.",
                     "Sie haben mehrere Anmeldemethoden. Wenn Sie eine verlieren, können Sie eine andere verwenden.",
                 ),
@@ -78,23 +78,27 @@ impl Home<'_> {
         }
     }
 
-    fn few_codes(&self, reader: Viewer<'_>) -> Markup {
-        let are_few =
-            self.ways.iter().filter_map(|way| way.codes_left).max().is_some_and(|left| left <= FEW_CODES);
-        let renew = html! { a.button href="/selfservice/new/tan" { (reader.say("Get new ones…", "Neue erzeugen…")) } };
-        let title = reader.say("Your recovery codes are running out", "Ihre Notfallcodes gehen zur Neige");
+    fn low_codes_warning(&self, viewer: Viewer<'_>) -> Markup {
+        let are_few = self
+            .methods
+            .iter()
+            .filter_map(|method| method.codes_left)
+            .max()
+            .is_some_and(|left| left <= LOW_CODES_THRESHOLD);
+        let renew = html! { a.button href="/selfservice/new/tan" { (viewer.say("Get new ones…", "Neue erzeugen…")) } };
+        let title = viewer.say("Your recovery codes are running out", "Ihre Notfallcodes gehen zur Neige");
         let note = Note {
             tone: Tone::Warn,
             title,
             text: "",
-            buttons: self.offers.contains(&"tan").then_some(renew),
+            buttons: self.enrollable_types.contains(&"tan").then_some(renew),
         };
-        html! { @if are_few { div.block { (note.small()) } } }
+        html! { @if are_few { div.block { (note.inline()) } } }
     }
 
-    fn troubles(&self, reader: Viewer<'_>) -> Markup {
+    fn help_links(&self, viewer: Viewer<'_>) -> Markup {
         let words = |name: [&'static str; 2], hint: [&'static str; 2]| {
-            (reader.say(name[0], name[1]), reader.say(hint[0], hint[1]))
+            (viewer.say(name[0], name[1]), viewer.say(hint[0], hint[1]))
         };
         let lost = words(
             ["I lost my phone", "Mein Handy ist weg"],
@@ -117,28 +121,28 @@ impl Home<'_> {
             ["Review your sign-ins and changes", "Ihre letzten Anmeldungen"],
         );
         html! {
-            @if self.may_block { (reader.offer("/selfservice/lost", None, Icon::Phone, lost)) }
+            @if self.may_block { (viewer.menu_item("/selfservice/lost", None, Icon::Phone, lost)) }
             @match self.phones {
                 [] => {}
-                [only] => (reader.offer(&recovery::view::successor(only), Some("begin"), Icon::Swap, moved)),
-                _ => (reader.offer("/selfservice/moved", None, Icon::Swap, moved)),
+                [only] => (viewer.menu_item(&recovery::view::replacement_url(only), Some("begin"), Icon::Swap, moved)),
+                _ => (viewer.menu_item("/selfservice/moved", None, Icon::Swap, moved)),
             }
-            @if self.may_mend { (reader.offer("/selfservice/refused", None, Icon::Warning, refused)) }
-            @if self.may_set_pin { (reader.offer("/selfservice/pin", None, Icon::Lock, pin)) }
-            @if self.has_history { (reader.offer("/selfservice/history", None, Icon::Lines, history)) }
+            @if self.may_resync { (viewer.menu_item("/selfservice/refused", None, Icon::Warning, refused)) }
+            @if self.may_set_pin { (viewer.menu_item("/selfservice/pin", None, Icon::Lock, pin)) }
+            @if self.has_history { (viewer.menu_item("/selfservice/history", None, Icon::Lines, history)) }
         }
     }
 }
 
-fn buttons(reader: Viewer<'_>, way: &TokenCard) -> Markup {
-    let name = way.name(reader.language);
-    let verb = if way.state == State::Unconnected {
-        reader.say("Finish", "Abschließen")
+fn buttons(viewer: Viewer<'_>, method: &TokenCard) -> Markup {
+    let name = method.name(viewer.language);
+    let verb = if method.state == State::Unpaired {
+        viewer.say("Finish", "Abschließen")
     } else {
-        reader.say("Test", "Testen")
+        viewer.say("Test", "Testen")
     };
     html! {
-        @if way.may_try { (reader.form(&way.trial_address(), "ask", "", &html! { button.button.bare aria-label={ (verb) ": " (name) } { (verb) } })) }
-        a.button.round href=(way.address()) aria-label=(say!(reader.language, "Manage {name}", "{name} verwalten")) { (Icon::More) }
+        @if method.may_verify { (viewer.form(&method.verify_url(), "ask", "", &html! { button.button.bare aria-label={ (verb) ": " (name) } { (verb) } })) }
+        a.button.round href=(method.url()) aria-label=(say!(viewer.language, "Manage {name}", "{name} verwalten")) { (Icon::More) }
     }
 }

@@ -6,21 +6,21 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
 use tessera_core::decide::login::passkey::CheckPasskey;
 use tessera_core::decide::selfservice::session::SignOut;
-use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, Typed};
-use tessera_core::decide::stored::sessions::Door;
+use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFields};
+use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decision::Refusal;
-use tessera_core::record::{Stage, TokenType};
+use tessera_core::record::{SessionStage, TokenType};
 use tessera_core::user::RealmName;
 
 use super::view::{self, FirstStep};
-use crate::components::form::encoded;
-use crate::selfservice::context::{PortalContext, next, public};
+use crate::components::form::url_encode;
+use crate::selfservice::context::{PortalContext, next_url, public_page};
 use crate::selfservice::enroll;
 use crate::selfservice::layout::FormError;
 
 /// `ANY /selfservice/login`.
 pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
-    if !call.page_request.posts {
+    if !call.page_request.is_post {
         return form(&call, None).await;
     }
     let params = &mut call.params;
@@ -29,7 +29,7 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
         Some(password) => {
             let login = params.owned("username").unwrap_or_default();
             (
-                Credentials::Password(Typed { login, realm: params.owned("realm"), password, otp }),
+                Credentials::Password(SignInFields { login, realm: params.owned("realm"), password, otp }),
                 FormError::Credentials,
             )
         }
@@ -42,31 +42,32 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
             FormError::Passkey,
         ),
     };
-    let Some((issued, stage)) = call.sign_in("login", SignIn { door: Door::Portal, credentials }).await?
+    let Some((issued, stage)) =
+        call.sign_in("login", SignIn { kind: SessionKind::Portal, credentials }).await?
     else {
-        return Ok(form(&call, Some(&error)).await?.ending(ReplyOutcome::Rejected));
+        return Ok(form(&call, Some(&error)).await?.outcome(ReplyOutcome::Rejected));
     };
-    let reply = if stage == Stage::Complete {
-        welcome(&mut call).await?
+    let reply = if stage == SessionStage::Complete {
+        after_sign_in(&mut call).await?
     } else {
         // As with any challenge, this counts as a rejection until it is answered correctly.
-        see_other(&format!("/selfservice/confirm?next={}", encoded(next(&call))))
-            .ending(ReplyOutcome::Rejected)
+        see_other(&format!("/selfservice/confirm?next={}", url_encode(next_url(&call))))
+            .outcome(ReplyOutcome::Rejected)
     };
     Ok(call.with_portal_cookie(reply, Some(&issued)))
 }
 
 /// Redirects after sign-in, or starts TOTP enrollment if the user has no tokens.
-async fn welcome(call: &mut Call) -> Result<Reply, Failure> {
+async fn after_sign_in(call: &mut Call) -> Result<Reply, Failure> {
     let account = PortalContext::open(call).await?.account;
-    if account.tokens.is_empty() && !account.is_stale && account.may_add(TokenType::Totp) {
+    if account.tokens.is_empty() && !account.needs_step_up && account.may_add(TokenType::Totp) {
         return enroll::handler::begin(call, TokenType::Totp.name()).await;
     }
-    Ok(see_other(next(call)))
+    Ok(see_other(next_url(call)))
 }
 
 async fn form(call: &Call, error: Option<&FormError>) -> Result<Reply, Failure> {
-    public(call, &|reader, entrance| {
+    public_page(call, &|viewer, entrance| {
         let realms: Vec<&str> = entrance.realms.iter().flatten().map(RealmName::as_str).collect();
         let passkey = entrance.passkey.as_ref().map(|asked| {
             let request = json!({ "challenge": asked.challenge, "rpId": asked.rp_id, "userVerification": asked.user_verification });
@@ -74,25 +75,25 @@ async fn form(call: &Call, error: Option<&FormError>) -> Result<Reply, Failure> 
         });
         let page = FirstStep {
             login: call.params.text("username").unwrap_or_default(),
-            next: next(call),
+            next: next_url(call),
             realms: &realms,
-            realm: call.params.filled("realm").or(entrance.default_realm.as_ref().map(RealmName::as_str)).unwrap_or_default(),
-            has_code_field: entrance.wants_factor && entrance.has_code_field,
+            realm: call.params.non_empty("realm").or(entrance.default_realm.as_ref().map(RealmName::as_str)).unwrap_or_default(),
+            has_code_field: entrance.requires_mfa && entrance.has_code_field,
             passkey: passkey.as_ref().map(|(request, transaction)| (request.as_str(), *transaction)),
             error,
         };
-        page.show(reader)
+        page.render(viewer)
     })
     .await
 }
 
 /// `POST /selfservice/logout`.
 pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
-    call.run_as("userservice/logout", SignOut(call.presented().ok_or(Refusal::NoSession)?)).await?;
+    call.run_as("userservice/logout", SignOut(call.user_session().ok_or(Refusal::NoSession)?)).await?;
     Ok(call.with_portal_cookie(see_other("/selfservice/login?did=leave"), None))
 }
 
 /// `GET /selfservice/help`.
 pub(crate) async fn help(call: Call) -> Result<Reply, Failure> {
-    public(&call, &|reader, entrance| view::help(reader, entrance.helpdesk.as_deref())).await
+    public_page(&call, &|viewer, entrance| view::help(viewer, entrance.helpdesk.as_deref())).await
 }

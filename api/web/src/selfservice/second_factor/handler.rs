@@ -6,12 +6,14 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::svg_uri;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::selfservice::account::OwnToken;
-use tessera_core::decide::selfservice::prove::{Aim, Move, Prove, Proven, Watch, answers_online};
-use tessera_core::decide::stored::sessions::Issued;
+use tessera_core::decide::selfservice::verify::{
+    PollChallenges, VerifyFactor, VerifyOutcome, VerifyPurpose, VerifyStep, responds_out_of_band,
+};
+use tessera_core::decide::stored::sessions::IssuedSession;
 use tessera_core::record::TokenType;
 use tessera_core::token::challenge::Attribute;
 
-use super::view::{FactorInput, Question};
+use super::view::{FactorForm, FactorInput};
 use crate::selfservice::context::{PortalContext, form_error};
 use crate::selfservice::layout::FormError;
 
@@ -24,58 +26,67 @@ pub(crate) struct OpenChallenge {
 
 pub(crate) enum Step {
     /// The factor was accepted. Holds the new session secret, if one was issued.
-    Right(Option<Issued>),
+    Accepted(Option<IssuedSession>),
     /// Show the form again, with a challenge or an error.
-    Again(Option<OpenChallenge>, Option<FormError>),
+    Prompt(Option<OpenChallenge>, Option<FormError>),
 }
 
 /// Runs the submitted action against `token`, or against any token if it is `None`.
 pub(crate) async fn step(
     call: &mut Call,
-    aim: Aim,
-    wanted: &str,
+    aim: VerifyPurpose,
+    requested: &str,
     token: Option<&OwnToken>,
 ) -> Result<Step, Failure> {
-    let name = if aim == Aim::SignIn { "login" } else { "verify" };
+    let name = if aim == VerifyPurpose::SignIn { "login" } else { "verify" };
     let otp = call.params.take_secret("otp").filter(|otp| !otp.expose().is_empty());
     let (pin, transaction) = (call.params.take_secret("pin"), call.params.owned("transaction"));
-    let is_passkey = token.is_some_and(|token| token.answers_as == TokenType::Fido2);
+    let is_passkey = token.is_some_and(|token| token.effective_type == TokenType::Fido2);
     let watch = || {
-        call.run_in_session(name, Watch { transaction: transaction.clone(), offline: false, signs_in: true })
+        call.run_in_session(
+            name,
+            PollChallenges { transaction: transaction.clone(), offline: false, is_sign_in: true },
+        )
     };
-    let (step, mut failed) = match (wanted, otp) {
-        ("ask", _) if token.is_some_and(OwnToken::needs_challenge) => (Some(Move::Ask), FormError::NotAsked),
-        ("answer", Some(otp)) => {
-            (Some(Move::Answer(otp)), if is_passkey { FormError::Passkey } else { FormError::Code })
+    let (step, mut failed) = match (requested, otp) {
+        ("ask", _) if token.is_some_and(OwnToken::needs_challenge) => {
+            (Some(VerifyStep::Challenge), FormError::ChallengeFailed)
         }
+        ("answer", Some(otp)) => (
+            Some(VerifyStep::Answer(otp)),
+            if is_passkey { FormError::Passkey } else { FormError::WrongCode },
+        ),
         ("answer", None) if transaction.is_some() => {
-            (watch().await?.is_due.then_some(Move::Collect), FormError::NotYet)
+            (watch().await?.can_collect.then_some(VerifyStep::Collect), FormError::Pending)
         }
-        _ => return Ok(Step::Again(None, None)),
+        _ => return Ok(Step::Prompt(None, None)),
     };
     if let Some(step) = step {
-        let mut errand = Prove { pin, transaction: transaction.clone(), ..Prove::new(aim, step, None) };
+        let mut errand =
+            VerifyFactor { pin, transaction: transaction.clone(), ..VerifyFactor::new(aim, step, None) };
         // Accept any of the user's passkeys. The browser picks the one that is available.
-        if is_passkey && aim == Aim::SignIn {
-            errand.answers_as = Some(TokenType::Fido2);
+        if is_passkey && aim == VerifyPurpose::SignIn {
+            errand.effective_type = Some(TokenType::Fido2);
         } else {
             errand.serial = token.map(|token| token.row.serial.to_string());
         }
         match call.run_in_session(name, errand).await {
-            Ok(Proven { accepted: true, issued, .. }) => return Ok(Step::Right(issued)),
+            Ok(VerifyOutcome { accepted: true, new_session: issued, .. }) => {
+                return Ok(Step::Accepted(issued));
+            }
             Ok(proven) => {
-                if let Some(challenge) = proven.asked.and_then(|asked| asked.challenge) {
-                    return Ok(Step::Again(Some(OpenChallenge::of(&challenge)), None));
+                if let Some(challenge) = proven.prompt.and_then(|asked| asked.challenge) {
+                    return Ok(Step::Prompt(Some(OpenChallenge::of(&challenge)), None));
                 }
             }
             Err(failure) => failed = form_error(failure)?,
         }
     }
     if transaction.is_none() || is_passkey {
-        return Ok(Step::Again(None, Some(failed)));
+        return Ok(Step::Prompt(None, Some(failed)));
     }
     Ok(match watch().await?.challenges.into_iter().find(|status| status.open) {
-        Some(status) => Step::Again(
+        Some(status) => Step::Prompt(
             Some(OpenChallenge {
                 transaction: status.transaction_id.to_string(),
                 message: status.message,
@@ -83,7 +94,7 @@ pub(crate) async fn step(
             }),
             Some(failed),
         ),
-        None => Step::Again(None, Some(FormError::Over)),
+        None => Step::Prompt(None, Some(FormError::ChallengeClosed)),
     })
 }
 
@@ -112,7 +123,7 @@ impl OpenChallenge {
 
 pub(crate) const fn has_digits(token: &OwnToken) -> bool {
     matches!(
-        token.answers_as,
+        token.effective_type,
         TokenType::Hmac
             | TokenType::Totp
             | TokenType::Tan
@@ -129,47 +140,47 @@ pub(crate) fn common_digits(tokens: &[&OwnToken]) -> u32 {
 }
 
 pub(crate) fn is_unpaired(token: &OwnToken) -> bool {
-    answers_online(token.token_type)
-        && matches!(token.unfinished.as_deref(), Some("unpaired" | "pairing_url_sent"))
+    responds_out_of_band(token.token_type)
+        && matches!(token.pairing_state.as_deref(), Some("unpaired" | "pairing_url_sent"))
 }
 
 impl PortalContext {
-    pub(crate) fn question(
+    pub(crate) fn factor_form(
         &self,
         call: &Call,
         token: &OwnToken,
         open: Option<OpenChallenge>,
         error: Option<FormError>,
-    ) -> Question {
-        let way = self.way(call, token);
-        let wanted = match &open {
-            None if is_unpaired(token) => FactorInput::Pairing(way.serial.clone()),
+    ) -> FactorForm {
+        let method = self.token_card(call, token);
+        let requested = match &open {
+            None if is_unpaired(token) => FactorInput::Pairing(method.serial.clone()),
             None if token.needs_challenge() => FactorInput::Challenge,
             Some(OpenChallenge { request: Some(request), .. }) => FactorInput::Passkey(request.clone()),
-            Some(OpenChallenge { message, .. }) if token.answers_as == TokenType::Push => {
-                let (button, takes_code) = tessera_core::token::push_wish(message);
+            Some(OpenChallenge { message, .. }) if token.effective_type == TokenType::Push => {
+                let (button, takes_code) = tessera_core::token::parse_push_prompt(message);
                 FactorInput::Phone { prompt: button.to_owned(), image: None, takes_code }
             }
             Some(OpenChallenge { message, .. })
-                if matches!(token.answers_as, TokenType::Qr | TokenType::Ocra2) =>
+                if matches!(token.effective_type, TokenType::Qr | TokenType::Ocra2) =>
             {
                 FactorInput::Phone { prompt: String::new(), image: Some(svg_uri(message)), takes_code: true }
             }
             _ if has_digits(token) => FactorInput::Code(token.row.digits),
             _ => FactorInput::Text,
         };
-        let is_early = matches!(wanted, FactorInput::Challenge)
-            && !answers_online(token.token_type)
+        let is_early = matches!(requested, FactorInput::Challenge)
+            && !responds_out_of_band(token.token_type)
             && token.token_type != TokenType::Fido2;
-        Question {
-            address: way.trial_address(),
-            name: way.name(self.language).to_owned(),
-            serial: way.serial,
+        FactorForm {
+            address: method.verify_url(),
+            name: method.name(self.language).to_owned(),
+            serial: method.serial,
             transaction: open.map(|open| open.transaction).unwrap_or_default(),
-            wanted,
+            input: requested,
             pin: self.account.pin_rule.clone().filter(|_| token.is_pending && !token.has_pin && !is_early),
             error,
-            finishes: !token.is_finished(),
+            completes_enrollment: !token.is_finished(),
         }
     }
 }

@@ -7,9 +7,9 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, svg_uri, web_page};
 use tessera_core::decide::login::validate::{Check, Verdict};
-use tessera_core::decide::selfservice::prove::answers_online;
+use tessera_core::decide::selfservice::verify::responds_out_of_band;
 use tessera_core::record::{Key, Record, TokenType};
-use tessera_core::secret::{SecretText, equal};
+use tessera_core::secret::{SecretText, constant_time_eq};
 use tessera_core::state::StateRead as _;
 
 use super::view::TestLogin;
@@ -31,7 +31,7 @@ pub(crate) const PATHS: [&str; 8] = [
 pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     let address = format!("/{}", call.caller.action);
     let posed = own_challenge(&call).await?;
-    if !call.page_request.posts && call.params.has("ticket") {
+    if !call.page_request.is_post && call.params.has("ticket") {
         let waits = posed.is_some_and(|posed| posed.open);
         return Ok(Reply::empty(
             if waits { StatusCode::NO_CONTENT } else { StatusCode::OK },
@@ -39,7 +39,7 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
         ));
     }
     let (verdict, ending) = match posed {
-        _ if !call.page_request.posts => (None, ReplyOutcome::Ok),
+        _ if !call.page_request.is_post => (None, ReplyOutcome::Ok),
         // The phone has responded. Count this as a rejection, so that repeating it cannot offset failed guesses.
         Some(posed) if !posed.open => {
             (Some(Verdict { accepted: posed.valid, ..Verdict::default() }), ReplyOutcome::Rejected)
@@ -52,9 +52,9 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     };
     let asked = verdict.as_ref().and_then(|verdict| verdict.challenges().first());
     let code = asked.and_then(|asked| {
-        asked.seed().or(Some(asked.message.as_str()).filter(|message| message.contains("://")))
+        asked.enrollment_url().or(Some(asked.message.as_str()).filter(|message| message.contains("://")))
     });
-    let on_phone = asked.filter(|asked| TokenType::find(asked.token_type).is_some_and(answers_online));
+    let on_phone = asked.filter(|asked| TokenType::find(asked.token_type).is_some_and(responds_out_of_band));
     let ticket = on_phone.and_then(|asked| ticket(&call, asked.transaction_id.as_str())).unwrap_or_default();
     let (image, wait) = (
         code.map(svg_uri),
@@ -73,15 +73,15 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
             )
         }),
         image: image.as_deref(),
-        wait: wait.as_deref(),
+        poll_url: wait.as_deref(),
         ticket: &ticket,
     };
-    let reader = Viewer { language: call.page_request.language, csrf: "" };
+    let viewer = Viewer { language: call.page_request.language, csrf: "" };
     Ok(web_page(
-        PortalLayout { site: "Tessera", is_alone: true, ..PortalLayout::default() }
-            .page(reader, &page.show(reader)),
+        PortalLayout { site: "Tessera", is_standalone: true, ..PortalLayout::default() }
+            .page(viewer, &page.render(viewer)),
     )
-    .ending(ending))
+    .outcome(ending))
 }
 
 async fn check(call: &mut Call) -> Result<Verdict, Failure> {
@@ -110,10 +110,11 @@ fn ticket(call: &Call, transaction: &str) -> Option<String> {
 
 /// Returns the requested challenge if the request has a valid ticket for it.
 async fn own_challenge(call: &Call) -> Result<Option<Arc<tessera_core::record::ChallengeV1>>, Failure> {
-    let (Some(id), Some(sent)) = (call.params.filled("transactionid"), call.params.filled("ticket")) else {
+    let (Some(id), Some(sent)) = (call.params.non_empty("transactionid"), call.params.non_empty("ticket"))
+    else {
         return Ok(None);
     };
-    if !ticket(call, id).is_some_and(|right| equal(right.as_bytes(), sent.as_bytes())) {
+    if !ticket(call, id).is_some_and(|right| constant_time_eq(right.as_bytes(), sent.as_bytes())) {
         return Ok(None);
     }
     let state = call.shared.node.store().barrier().await.map_err(|error| Failure::Run(error.into()))?;

@@ -5,7 +5,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::selfservice::account::OwnToken;
 use tessera_core::decide::selfservice::change::{Change, ChangeToken};
-use tessera_core::decide::usage::limits::Obstacle;
+use tessera_core::decide::usage::limits::UnusableReason;
 use tessera_core::policy::catalogue::selfservice::{
     DELETE, DISABLE, ENABLE, RESET, SET_DESCRIPTION, SET_MOTP_PIN, UNASSIGN, VERIFY,
 };
@@ -15,49 +15,51 @@ use tessera_core::token_info;
 use super::view::{TokenCard, TokenPage};
 use crate::components::token::State;
 use crate::local_time;
-use crate::selfservice::context::{PortalContext, done, form_action, form_error};
+use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home};
 
 impl PortalContext {
-    pub(crate) fn way(&self, call: &Call, token: &OwnToken) -> TokenCard {
-        let state = match token.obstacle {
-            _ if !token.is_finished() => State::Unconnected,
-            None if token.codes_left == Some(0) => State::Ended,
-            None | Some(Obstacle::OutOfScope) => State::Ready,
-            Some(Obstacle::Inactive) => State::Disabled,
-            Some(Obstacle::Locked) => State::Locked,
-            Some(Obstacle::NotYetValid) => State::NotYet,
-            Some(Obstacle::RealmMismatch) => State::Forbidden,
-            Some(Obstacle::CountExceeded | Obstacle::SuccessCountExceeded | Obstacle::Expired) => {
-                State::Ended
-            }
+    pub(crate) fn token_card(&self, call: &Call, token: &OwnToken) -> TokenCard {
+        let state = match token.unusable_reason {
+            _ if !token.is_finished() => State::Unpaired,
+            None if token.codes_left == Some(0) => State::Expired,
+            None | Some(UnusableReason::OutOfScope) => State::Ready,
+            Some(UnusableReason::Inactive) => State::Disabled,
+            Some(UnusableReason::Locked) => State::Locked,
+            Some(UnusableReason::NotYetValid) => State::NotYetValid,
+            Some(UnusableReason::RealmMismatch) => State::Forbidden,
+            Some(
+                UnusableReason::CountExceeded
+                | UnusableReason::SuccessCountExceeded
+                | UnusableReason::Expired,
+            ) => State::Expired,
         };
         let target =
             ["phone", "email_address"].into_iter().find_map(|key| token_info::text(&token.row.info.0, key));
         // Trying a recovery code would use it up.
-        let is_tried = token.works() && token.codes_left.is_none() && self.account.may(&VERIFY);
+        let is_tried = token.is_usable() && token.codes_left.is_none() && self.account.may(&VERIFY);
         let is_finishable =
-            token.is_awaited || (!token.is_finished() && self.account.types.contains(&token.token_type));
+            token.is_unconfirmed || (!token.is_finished() && self.account.types.contains(&token.token_type));
         TokenCard {
             serial: token.row.serial.to_string(),
             description: token.row.description.clone(),
-            token_type: token.answers_as.name(),
-            target: target.map(partly_hidden).unwrap_or_default(),
+            token_type: token.effective_type.name(),
+            target: target.map(mask_target).unwrap_or_default(),
             state,
-            used: token.row.last_success_at.map(|at| local_time::format_timestamp(call, at)),
+            last_used: token.row.last_success_at.map(|at| local_time::format_timestamp(call, at)),
             codes_left: token.codes_left,
-            may_try: (is_tried || is_finishable) && token.answers_as != TokenType::U2f,
+            may_verify: (is_tried || is_finishable) && token.effective_type != TokenType::U2f,
         }
     }
 
     /// Returns the user's matching tokens, excluding pending enrollments.
-    pub(crate) fn ways(&self, call: &Call, is_wanted: &dyn Fn(&OwnToken) -> bool) -> Vec<TokenCard> {
+    pub(crate) fn token_cards(&self, call: &Call, is_wanted: &dyn Fn(&OwnToken) -> bool) -> Vec<TokenCard> {
         let tokens = self.account.tokens.iter().filter(|token| !token.is_pending && is_wanted(token));
-        tokens.map(|token| self.way(call, token)).collect()
+        tokens.map(|token| self.token_card(call, token)).collect()
     }
 }
 
 /// Masks a phone number or email address, because it is visible after the password step alone.
-fn partly_hidden(target: &str) -> String {
+fn mask_target(target: &str) -> String {
     match target.split_once('@') {
         Some((name, domain)) => format!("{}•••@{domain}", name.chars().take(1).collect::<String>()),
         None => format!(
@@ -68,12 +70,12 @@ fn partly_hidden(target: &str) -> String {
 }
 
 /// `ANY /selfservice/tokens/{serial}`.
-pub(crate) async fn one(mut call: Call) -> Result<Reply, Failure> {
-    let (serial, wanted) = (call.at("serial").to_owned(), form_action(&call));
+pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
+    let (serial, wanted) = (call.path_param("serial").to_owned(), form_action(&call));
     let change = match wanted.as_str() {
         "rename" => Some((
             "setdescription",
-            Change::Describe(call.params.text("description").map(|text| text.trim().to_owned())),
+            Change::Description(call.params.text("description").map(|text| text.trim().to_owned())),
         )),
         "pin" => Some(("setmpin", Change::DevicePin(call.params.take_secret("pin")))),
         "reset" => Some(("reset", Change::Reset)),
@@ -87,7 +89,7 @@ pub(crate) async fn one(mut call: Call) -> Result<Reply, Failure> {
     let mut problem = None;
     if let Some((name, change)) = change {
         match call.run_in_session(name, ChangeToken { serial: Some(serial.clone()), change }).await {
-            Ok(_) => return Ok(done(&wanted)),
+            Ok(_) => return Ok(redirect_home(&wanted)),
             Err(failure) => problem = Some(form_error(failure)?),
         }
     }
@@ -96,7 +98,7 @@ pub(crate) async fn one(mut call: Call) -> Result<Reply, Failure> {
     let possible = [
         ("rename", &SET_DESCRIPTION, true),
         ("pin", &SET_MOTP_PIN, token.token_type == TokenType::Motp),
-        ("reset", &RESET, token.obstacle == Some(Obstacle::Locked)),
+        ("reset", &RESET, token.unusable_reason == Some(UnusableReason::Locked)),
         ("enable", &ENABLE, !token.row.active && token.is_finished()),
         ("disable", &DISABLE, token.row.active),
         ("unassign", &UNASSIGN, true),
@@ -108,19 +110,19 @@ pub(crate) async fn one(mut call: Call) -> Result<Reply, Failure> {
         .map(|(what, ..)| what)
         .collect();
     let page = TokenPage {
-        way: &portal.way(&call, token),
-        may: &may,
-        may_resume: account.may(&ENABLE),
-        is_last: token.works() && account.tokens.iter().filter(|other| other.works()).count() == 1,
-        may_add: !portal.offers().is_empty(),
+        card: &portal.token_card(&call, token),
+        allowed_actions: &may,
+        may_enable: account.may(&ENABLE),
+        is_last: token.is_usable() && account.tokens.iter().filter(|other| other.is_usable()).count() == 1,
+        may_add: !portal.enrollable_types().is_empty(),
         error: problem.as_ref(),
     };
-    let sheet = match call.params.text("ask").filter(|what| may.contains(what)) {
+    let content = match call.params.text("ask").filter(|what| may.contains(what)) {
         Some(what @ ("delete" | "unassign" | "disable")) => {
-            portal.need_fresh()?;
-            page.ask(portal.reader(), what)
+            portal.require_fresh_factor()?;
+            page.confirmation(portal.viewer(), what)
         }
-        _ => page.show(portal.reader()),
+        _ => page.render(portal.viewer()),
     };
-    Ok(portal.page(&call, &sheet))
+    Ok(portal.page(&call, &content))
 }

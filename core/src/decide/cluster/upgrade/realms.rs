@@ -27,7 +27,8 @@ pub const CALLS: [&str; 5] =
     ["admin/init", "admin/assign", "admin/tokenrealm", "admin/copyTokenUser", "admin/losttoken"];
 
 /// Audit detail patterns of logins that assigned or enrolled a token. `%` is a wildcard.
-pub const GIVEN_BY_LOGIN: [&str; 2] = ["token % was assigned to user %", "%enrolled automatically%"];
+pub const ASSIGNING_LOGIN_PATTERNS: [&str; 2] =
+    ["token % was assigned to user %", "%enrolled automatically%"];
 
 /// Returns the tokens that are in more than one of their owner's realms. Scans all tokens.
 #[must_use]
@@ -38,13 +39,13 @@ pub fn in_several_realms(state: &dyn StateRead) -> BTreeSet<Serial> {
         if token.realms.len() > 1
             && let Some(owner) = token.owner
         {
-            let is_his = |realm: &&str| {
+            let is_owner_realm = |realm: &&str| {
                 let realm = configuration.realms.get(&RealmName::from(*realm));
                 realm.is_some_and(|realm| {
                     realm.resolvers.iter().any(|resolver| owner.resolver == *resolver.as_str())
                 })
             };
-            if token.realms.iter().map(|realm| realm.as_str()).filter(is_his).count() > 1 {
+            if token.realms.iter().map(|realm| realm.as_str()).filter(is_owner_realm).count() > 1 {
                 found.insert(Serial::from(serial));
             }
         }
@@ -55,36 +56,36 @@ pub fn in_several_realms(state: &dyn StateRead) -> BTreeSet<Serial> {
 
 /// How a token got its realms, according to the audit log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum RealmOrigin {
     /// The owner was found in this realm.
-    Of(RealmName),
+    OwnerRealm(RealmName),
     /// An administrator set the realms explicitly.
-    Chosen,
+    Explicit,
 }
 
 /// Collects the origin of token realms from audit rows.
 #[derive(Clone, Debug, Default)]
-pub struct Evidence {
-    about: BTreeSet<Serial>,
-    places: BTreeMap<Serial, Place>,
+pub struct RealmEvidence {
+    serials: BTreeSet<Serial>,
+    origins: BTreeMap<Serial, RealmOrigin>,
 }
 
-impl Evidence {
+impl RealmEvidence {
     #[must_use]
-    pub const fn about(tokens: BTreeSet<Serial>) -> Self {
-        Self { about: tokens, places: BTreeMap::new() }
+    pub const fn for_tokens(tokens: BTreeSet<Serial>) -> Self {
+        Self { serials: tokens, origins: BTreeMap::new() }
     }
 
     /// Processes the next audit row, oldest first. Only rows matching [`CALLS`] or `ASSIGNING_LOGIN_PATTERNS` matter.
-    pub fn learn(&mut self, row: &AuditRowV1) {
+    pub fn add_row(&mut self, row: &AuditRowV1) {
         // A login that enrolls a token is audited as failed, because it only issues a challenge.
         let is_enrolled = row.action_detail.contains("enrolled automatically");
         if !row.success && !is_enrolled {
             return;
         }
         let mut serials = row.serial.split_whitespace().map(Serial::from);
-        let place = match &*row.action {
-            "admin/tokenrealm" => Place::Chosen,
+        let origin = match &*row.action {
+            "admin/tokenrealm" => RealmOrigin::Explicit,
             "admin/copyTokenUser" => {
                 if let (Some(from), Some(to)) = (serials.next(), serials.next()) {
                     self.copy(&from, to);
@@ -97,101 +98,102 @@ impl Evidence {
                 }
                 return;
             }
-            "admin/init" | "admin/assign" => Place::Of(RealmName::folded(&row.realm)),
+            "admin/init" | "admin/assign" => RealmOrigin::OwnerRealm(RealmName::normalized(&row.realm)),
             // Other logins matter only if they assigned the token.
             _ if is_enrolled || row.action_detail.contains("was assigned to user") => {
-                Place::Of(RealmName::folded(&row.realm))
+                RealmOrigin::OwnerRealm(RealmName::normalized(&row.realm))
             }
             _ => return,
         };
         for serial in serials {
-            self.places.insert(serial, place.clone());
+            self.origins.insert(serial, origin.clone());
         }
     }
 
     /// Records that `to` inherited the realms of `from`, which may have been deleted since.
     fn copy(&mut self, from: &Serial, to: Serial) {
-        match self.places.get(from).cloned() {
-            Some(place) => self.places.insert(to, place),
-            None => self.places.remove(&to),
+        match self.origins.get(from).cloned() {
+            Some(origin) => self.origins.insert(to, origin),
+            None => self.origins.remove(&to),
         };
     }
 
     /// Returns each token with its origin. Unknown origins come last, so an interrupted migration has not yet reported
     /// them.
     #[must_use]
-    pub fn tokens(mut self) -> Vec<(Serial, Option<Place>)> {
-        let place = |serial: Serial| {
-            let place = self.places.remove(&serial);
-            (serial, place)
+    pub fn tokens(mut self) -> Vec<(Serial, Option<RealmOrigin>)> {
+        let origin = |serial: Serial| {
+            let origin = self.origins.remove(&serial);
+            (serial, origin)
         };
-        let mut tokens: Vec<_> = self.about.into_iter().map(place).collect();
-        tokens.sort_by_key(|(_, place)| place.is_none());
+        let mut tokens: Vec<_> = self.serials.into_iter().map(origin).collect();
+        tokens.sort_by_key(|(_, origin)| origin.is_none());
         tokens
     }
 }
 
 /// Removes tokens from realms they do not belong to and audits the result for each token.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct PlaceTokens {
-    pub tokens: Vec<(Serial, Option<Place>)>,
+pub struct FixTokenRealms {
+    pub tokens: Vec<(Serial, Option<RealmOrigin>)>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Placed {
+pub struct RealmFixCounts {
     /// Number of tokens removed from at least one realm.
     pub moved: u64,
     /// Number of tokens left in several realms for an administrator to resolve.
-    pub doubtful: u64,
+    pub ambiguous: u64,
 }
 
-impl Request for PlaceTokens {
-    type Reply = Placed;
+impl Request for FixTokenRealms {
+    type Reply = RealmFixCounts;
     const AUDITED: bool = false;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Placed, Stop> {
-        let mut placed = Placed::default();
-        for (serial, place) in &self.tokens {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<RealmFixCounts, Stop> {
+        let mut counts = RealmFixCounts::default();
+        for (serial, origin) in &self.tokens {
             let Some(token) = cx.view.token(serial) else { continue };
             let Some(owner) = &token.owner else { continue };
             let mut shared = realms_of(cx, owner);
             shared.retain(|realm| token.realms.contains(realm));
-            if shared.len() < 2 || *place == Some(Place::Chosen) {
+            if shared.len() < 2 || *origin == Some(RealmOrigin::Explicit) {
                 continue;
             }
-            let known = match place {
-                Some(Place::Of(realm)) if shared.contains(realm) => realm,
-                Some(Place::Of(_) | Place::Chosen) | None => {
-                    let text = format!("in the realms {}: {CHOOSE}", listed(&shared));
+            let home_realm = match origin {
+                Some(RealmOrigin::OwnerRealm(realm)) if shared.contains(realm) => realm,
+                Some(RealmOrigin::OwnerRealm(_) | RealmOrigin::Explicit) | None => {
+                    let text = format!("in the realms {}: {CHOOSE}", join_realms(&shared));
                     cx.rows.push(row(serial, &token, &text, false));
-                    placed.doubtful += 1;
+                    counts.ambiguous += 1;
                     continue;
                 }
             };
-            shared.retain(|realm| realm != known);
+            shared.retain(|realm| realm != home_realm);
             let policies = &cx.view.configuration().policies;
-            let (kept, left): (Vec<_>, Vec<_>) =
-                shared.into_iter().partition(|realm| lets_in_without(policies, realm));
+            let (kept, removed): (Vec<_>, Vec<_>) =
+                shared.into_iter().partition(|realm| accepts_tokenless_users(policies, realm));
             let mut changed = TokenV1::clone(&token);
-            changed.realms.retain(|realm| !left.contains(realm));
-            if !left.is_empty() {
-                let text = format!("removed from realms {}; it belongs to {known}", listed(&left));
+            changed.realms.retain(|realm| !removed.contains(realm));
+            if !removed.is_empty() {
+                let text =
+                    format!("removed from realms {}; it belongs to {home_realm}", join_realms(&removed));
                 cx.rows.push(row(serial, &changed, &text, true));
-                placed.moved += 1;
+                counts.moved += 1;
             }
             if !kept.is_empty() {
                 let text = format!(
-                    "belongs to {known}, but stays in {}, which accepts users without a token: {CHOOSE}",
-                    listed(&kept)
+                    "belongs to {home_realm}, but stays in {}, which accepts users without a token: {CHOOSE}",
+                    join_realms(&kept)
                 );
                 cx.rows.push(row(serial, &changed, &text, false));
-                placed.doubtful += 1;
+                counts.ambiguous += 1;
             }
-            if !left.is_empty() {
+            if !removed.is_empty() {
                 cx.view.put_token(serial, changed);
             }
         }
-        Ok(placed)
+        Ok(counts)
     }
 }
 
@@ -199,11 +201,11 @@ impl Request for PlaceTokens {
 const CHOOSE: &str = "choose with `tessera token set-realms`";
 
 /// Returns true if the realm's policies accept users who have no token there, with or without their password.
-fn lets_in_without(policies: &PolicySet, realm: &RealmName) -> bool {
+fn accepts_tokenless_users(policies: &PolicySet, realm: &RealmName) -> bool {
     [&PASSTHRU, &PASS_ON_NO_TOKEN].iter().any(|action| policies.mentions_realm(action, realm.as_str()))
 }
 
-fn listed(realms: &[RealmName]) -> String {
+fn join_realms(realms: &[RealmName]) -> String {
     realms.iter().map(RealmName::as_str).collect::<Vec<_>>().join(", ")
 }
 
@@ -232,7 +234,7 @@ mod tests {
         state
     }
 
-    fn told(action: &str, serial: &str, realm: &str) -> AuditRowV1 {
+    fn audit_row(action: &str, serial: &str, realm: &str) -> AuditRowV1 {
         AuditRowV1 {
             action: action.into(),
             serial: serial.into(),
@@ -243,8 +245,8 @@ mod tests {
     }
 
     /// Returns a login in `third`.
-    fn by_login(serial: &str, detail: &str, success: bool) -> AuditRowV1 {
-        AuditRowV1 { success, action_detail: detail.into(), ..told("validate/check", serial, "third") }
+    fn login_row(serial: &str, detail: &str, success: bool) -> AuditRowV1 {
+        AuditRowV1 { success, action_detail: detail.into(), ..audit_row("validate/check", serial, "third") }
     }
 
     #[test]
@@ -276,26 +278,26 @@ mod tests {
         ];
         assert_eq!(found, expected.map(Serial::from).into());
 
-        let mut evidence = Evidence::about(found);
+        let mut evidence = RealmEvidence::for_tokens(found);
         for row in [
-            told("admin/init", "INIT", "second"),
-            told("admin/init", "CHOSEN", "second"),
-            told("admin/tokenrealm", "CHOSEN", "corp,second,third"),
-            told("admin/init", "ASSIGNED MORE", "corp"),
-            told("admin/assign", "ASSIGNED MORE", "Second"),
+            audit_row("admin/init", "INIT", "second"),
+            audit_row("admin/init", "CHOSEN", "second"),
+            audit_row("admin/tokenrealm", "CHOSEN", "corp,second,third"),
+            audit_row("admin/init", "ASSIGNED MORE", "corp"),
+            audit_row("admin/assign", "ASSIGNED MORE", "Second"),
             // The source token of the copy and the lost token has been deleted.
-            told("admin/init", "GONE", "second"),
-            told("admin/copyTokenUser", "GONE COPIED", "second"),
-            told("admin/losttoken", "GONE", ""),
-            by_login("ENROLLED", "enrolled automatically, challenge created", false),
-            told("validate/check", "INIT", "third"),
-            AuditRowV1 { success: false, ..told("admin/init", "INIT", "third") },
-            by_login("GAVE", "token GAVE was assigned to user 'alice'@'third'", true),
+            audit_row("admin/init", "GONE", "second"),
+            audit_row("admin/copyTokenUser", "GONE COPIED", "second"),
+            audit_row("admin/losttoken", "GONE", ""),
+            login_row("ENROLLED", "enrolled automatically, challenge created", false),
+            audit_row("validate/check", "INIT", "third"),
+            AuditRowV1 { success: false, ..audit_row("admin/init", "INIT", "third") },
+            login_row("GAVE", "token GAVE was assigned to user 'alice'@'third'", true),
         ] {
-            evidence.learn(&row);
+            evidence.add_row(&row);
         }
-        let request = PlaceTokens { tokens: evidence.tokens() };
-        assert_eq!(state.run(&request), Ok(Placed { moved: 7, doubtful: 2 }));
+        let request = FixTokenRealms { tokens: evidence.tokens() };
+        assert_eq!(state.run(&request), Ok(RealmFixCounts { moved: 7, ambiguous: 2 }));
         for (serial, realms) in [
             ("ALONE", &["second"][..]),
             ("ASSIGNED", &["second"]),
@@ -315,12 +317,16 @@ mod tests {
             let found: Vec<String> = state.token(serial).realms.iter().map(ToString::to_string).collect();
             assert_eq!(found, realms, "{serial}");
         }
-        assert_eq!(state.run(&request), Ok(Placed { moved: 0, doubtful: 2 }), "nothing is left to do");
+        assert_eq!(
+            state.run(&request),
+            Ok(RealmFixCounts { moved: 0, ambiguous: 2 }),
+            "nothing is left to do"
+        );
     }
 
     /// Otherwise the password alone would be enough in `second` from now on.
     #[test]
-    fn a_token_stays_where_its_lack_would_open_the_door() {
+    fn token_stays_in_realm_that_accepts_tokenless_users() {
         for (action, realm, stays) in [
             ("passthru", "second", true),
             ("passOnNoToken", "corp,Second", true),
@@ -332,9 +338,9 @@ mod tests {
             let mut state = state();
             add_policy(&mut state, "open", "authentication", action, realm);
             add_token(&mut state, "A", Some(("staff", "u1")), &["corp", "second", "third"]);
-            let tokens = vec![("A".into(), Some(Place::Of("corp".into())))];
-            let placed = Placed { moved: 1, doubtful: stays.into() };
-            assert_eq!(state.run(&PlaceTokens { tokens }), Ok(placed), "{action} {realm}");
+            let tokens = vec![("A".into(), Some(RealmOrigin::OwnerRealm("corp".into())))];
+            let counts = RealmFixCounts { moved: 1, ambiguous: stays.into() };
+            assert_eq!(state.run(&FixTokenRealms { tokens }), Ok(counts), "{action} {realm}");
             let expected: &[&str] = if stays { &["corp", "second"] } else { &["corp"] };
             let token = state.token("A");
             assert!(

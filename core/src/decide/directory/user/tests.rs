@@ -8,11 +8,11 @@ use crate::test_state::TestState;
 struct Probe(UserParams);
 
 impl Request for Probe {
-    type Reply = (Identified, Vec<Serial>, Vec<RealmName>);
+    type Reply = (UserResolution, Vec<Serial>, Vec<RealmName>);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let identified = identify(cx, &self.0)?;
-        let Identified::Known(user) = &identified else {
+        let UserResolution::Known(user) = &identified else {
             return Ok((identified, Vec::new(), Vec::new()));
         };
         let tokens = tokens_of(cx, user)?;
@@ -35,13 +35,13 @@ fn directory() -> TestState {
 }
 
 /// Formats as `user@realm#id` if known, `?user@realm` if unknown, `!user@realm` if ambiguous, `-` if absent.
-fn outcome(identified: &Identified) -> String {
+fn outcome(identified: &UserResolution) -> String {
     let realm = |user: &RequestUser| user.realm.as_ref().map_or(String::new(), ToString::to_string);
     match identified {
-        Identified::NoUser => "-".to_owned(),
-        Identified::Unknown(user) => format!("?{}@{}", user.login, realm(user)),
-        Identified::Ambiguous(user) => format!("!{}@{}", user.login, realm(user)),
-        Identified::Known(user) => format!("{}@{}#{}", user.login, user.realm, user.owner.user_id),
+        UserResolution::NoUser => "-".to_owned(),
+        UserResolution::Unknown(user) => format!("?{}@{}", user.login, realm(user)),
+        UserResolution::Ambiguous(user) => format!("!{}@{}", user.login, realm(user)),
+        UserResolution::Known(user) => format!("{}@{}#{}", user.login, user.realm, user.owner.user_id),
     }
 }
 
@@ -53,7 +53,7 @@ fn check(state: &mut TestState, params: UserParams, expected: &str) {
 }
 
 #[test]
-fn logins_are_split_and_completed_with_a_realm() {
+fn login_names_resolve_to_user_and_realm() {
     let table = [
         // 1. None of the parameters.
         ("true", "", "", "", "-"),
@@ -147,14 +147,14 @@ fn different_ids_in_two_resolvers_are_ambiguous() {
     check(&mut state, params("alice", "both", ""), "!alice@both");
     check(&mut state, params("alice", "both", "guests"), "alice@both#u9");
     assert_eq!(
-        Identified::Ambiguous(RequestUser { login: "alice".into(), realm: None }).known(),
+        UserResolution::Ambiguous(RequestUser { login: "alice".into(), realm: None }).known(),
         Err(Refusal::AmbiguousUser("alice".into()))
     );
 }
 
 /// There is no way to tell which of the two users is logging in.
 #[test]
-fn a_login_that_one_resolver_gives_to_two_users_is_refused_in_the_others_too() {
+fn duplicate_login_in_one_resolver_is_ambiguous_in_the_whole_realm() {
     for resolvers in [["staff", "guests"], ["guests", "staff"]] {
         let mut state = TestState::with_users();
         state.add_realm("both", &resolvers);
@@ -176,12 +176,12 @@ fn a_login_that_one_resolver_gives_to_two_users_is_refused_in_the_others_too() {
 
 /// Timeouts must not add up when several resolvers are down.
 #[test]
-fn all_resolvers_of_a_realm_are_asked_at_once() {
+fn resolvers_are_queried_concurrently() {
     let mut state = TestState::with_users();
     state.add_realm("all", &["staff", "guests", "others"]);
     state.unavailable.extend(["guests", "others"].map(TestState::spec));
     check(&mut state, params("alice", "all", ""), "alice@all#u1");
-    assert_eq!((state.asked.len(), state.asked_at_once), (3, 3));
+    assert_eq!((state.asked.len(), state.max_concurrent_questions), (3, 3));
     // Both normalization forms are looked up in every resolver; otherwise two users could be confused.
     state.unavailable.clear();
     state.asked.clear();
@@ -201,14 +201,14 @@ fn same_id_in_two_resolvers_is_one_user_and_the_last_resolver_wins() {
     add_token(&mut state, "B", Some(("staff", "u1")), &["both"]);
     add_token(&mut state, "A", Some(("guests", "u1")), &["both"]);
     let (identified, tokens, _) = state.run(&Probe(params("alice", "both", ""))).unwrap();
-    let Identified::Known(user) = identified else { panic!("{identified:?}") };
+    let UserResolution::Known(user) = identified else { panic!("{identified:?}") };
     assert_eq!(user.owner, owner_of("guests", "u1"));
-    assert_eq!(user.also, [owner_of("staff", "u1")]);
+    assert_eq!(user.aliases, [owner_of("staff", "u1")]);
     assert_eq!(tokens, [Serial::from("A"), Serial::from("B")]);
 }
 
 #[test]
-fn an_unavailable_resolver_is_passed_over_and_noted() {
+fn unavailable_resolver_is_skipped_and_audited() {
     let mut state = TestState::with_users();
     state.add_realm("both", &["guests", "staff"]);
     state.unavailable.insert(TestState::spec("guests"));
@@ -220,7 +220,7 @@ fn an_unavailable_resolver_is_passed_over_and_noted() {
 }
 
 #[test]
-fn tokens_of_a_user_are_those_in_its_realm_or_in_none() {
+fn user_tokens_exclude_other_realms() {
     let mut state = TestState::with_users();
     state.add_realm("second", &["staff"]);
     add_token(&mut state, "T3", Some(("staff", "u1")), &[]);
@@ -247,7 +247,7 @@ fn the_audit_row_names_the_user_of_the_request() {
 }
 
 #[test]
-fn local_administrators_are_found_without_asking() {
+fn local_administrators_need_no_resolver_query() {
     let mut state = TestState::with_users();
     add_admins(&mut state);
     check(&mut state, params("root", "linotp_admins", ""), "root@linotp_admins#root");

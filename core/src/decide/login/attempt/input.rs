@@ -11,13 +11,13 @@ use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, TokenV1};
 use crate::secret::SecretText;
-use crate::token::Answered;
+use crate::token::AnsweredChallenge;
 use crate::user::Serial;
 
 static NO_OPTIONS: BTreeMap<String, String> = BTreeMap::new();
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Login<'a> {
+pub(crate) struct LoginInput<'a> {
     /// Entry point, user and caller.
     pub(crate) auth: AuthContext<'a>,
     /// The submitted credential.
@@ -29,13 +29,13 @@ pub(crate) struct Login<'a> {
     /// Parameters specific to the token type.
     pub(crate) options: &'a BTreeMap<String, String>,
     /// The challenge being answered, if it is not stored.
-    pub(crate) posed: Option<Answered<'a>>,
+    pub(crate) stateless_challenge: Option<AnsweredChallenge<'a>>,
     pub(crate) responder: Responder,
     /// Whether the user's password has already been verified. If so, the caller selects the tokens, from any realm.
     pub(crate) is_second_step: bool,
 }
 
-impl<'a> Login<'a> {
+impl<'a> LoginInput<'a> {
     pub(crate) fn new(auth: AuthContext<'a>, submitted: &'a SecretText) -> Self {
         Self {
             auth,
@@ -43,7 +43,7 @@ impl<'a> Login<'a> {
             auth_info: false,
             transaction: None,
             options: &NO_OPTIONS,
-            posed: None,
+            stateless_challenge: None,
             responder: Responder::Client,
             is_second_step: false,
         }

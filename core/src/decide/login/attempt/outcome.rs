@@ -1,14 +1,14 @@
 //! Combines the per-token results into a verdict and writes the changes.
 
-use super::phone::is_left_to_phone;
-use super::target::settle;
+use super::forward_target::update_target;
+use super::phone::is_unconfirmed_push;
 use std::sync::Arc;
 
-use super::target::Change;
-use super::{CheckResult, CheckedToken, Context, Login, Round};
+use super::forward_target::TargetUpdate;
+use super::{CheckResult, CheckedToken, Context, LoginInput, TokenChecker};
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;
-use crate::decide::challenge::{self, StoredChallenge, ToChallenge, origin};
+use crate::decide::challenge::{self, StoredChallenge, TokenToChallenge, origin};
 use crate::decide::login::validate::{UsedToken, Verdict};
 use crate::decide::login::{offline, rollout};
 use crate::decide::stored::quota::Quota;
@@ -20,17 +20,17 @@ use crate::policy::Scope;
 use crate::policy::value::OtpPinMode;
 use crate::record::{Key, Record, TokenV1};
 
-impl Round<'_> {
-    pub(super) fn conclude(mut self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
+impl TokenChecker<'_> {
+    pub(super) fn combine_results(mut self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
         let mut candidates = std::mem::take(&mut self.candidates);
-        let number = |is: fn(&CheckResult) -> bool| {
+        let count_where = |is: fn(&CheckResult) -> bool| {
             candidates.iter().filter(|candidate| is(&candidate.result)).count()
         };
-        let valid = number(|result| matches!(result, CheckResult::Valid { .. }));
-        let challenged = number(|result| matches!(result, CheckResult::Challenged(_)));
-        let blame = Blame::of(&candidates);
+        let valid = count_where(|result| matches!(result, CheckResult::Valid { .. }));
+        let challenged = count_where(|result| matches!(result, CheckResult::Challenged(_)));
+        let blame = FailureScope::of(&candidates);
         if valid == 0 {
-            if let Some(verdict) = Self::go_on(cx, &candidates) {
+            if let Some(verdict) = Self::complete_confirmed(cx, &candidates) {
                 return Ok(verdict);
             }
             if let Some(verdict) = self.decline(cx, &candidates)? {
@@ -38,36 +38,36 @@ impl Round<'_> {
             }
         }
         if valid + challenged == 0
-            && let Some(replayed) = self.replayed(cx, &candidates)?
+            && let Some(replayed) = self.find_replayed(cx, &candidates)?
         {
             cx.note_failure(FailureReason::WrongOtp);
             cx.note("the last accepted OTP was sent again, which does not count as a failure");
-            let token = Some(UsedToken::noted(cx, &replayed.serial, replayed.token.token_type));
+            let token = Some(UsedToken::record(cx, &replayed.serial, replayed.token.token_type));
             return Ok(Verdict { token, ..Verdict::default() });
         }
         let mut verdict = match (valid, challenged, candidates.is_empty()) {
             (1, ..) => self.succeed(cx, &mut candidates),
             (0, 0, true) => {
-                cx.note_failure(self.skipped.unwrap_or(FailureReason::NoMatchingToken));
+                cx.note_failure(self.skip_reason.unwrap_or(FailureReason::NoMatchingToken));
                 Verdict::default()
             }
             (0, 0, false) => self.fail(cx, &mut candidates, blame)?,
             // Fail counters stay unchanged.
             (0, ..) => return self.challenge(cx, &candidates),
-            (..) => several(cx, &mut candidates),
+            (..) => reject_multiple_matches(cx, &mut candidates),
         };
         for candidate in &mut candidates {
             self.write(cx, candidate);
         }
         for candidate in &candidates {
             let accepted = matches!(candidate.result, CheckResult::Valid { .. });
-            let blamed = valid == 0 && blame.concerns(candidate);
+            let blamed = valid == 0 && blame.includes(candidate);
             let change = match (accepted, blamed) {
-                (true, _) => Change::Accepted { alone: valid == 1 },
-                (false, true) => Change::Blamed,
-                (false, false) => Change::Seen,
+                (true, _) => TargetUpdate::Accepted { login_succeeded: valid == 1 },
+                (false, true) => TargetUpdate::Failed,
+                (false, false) => TargetUpdate::ResyncOnly,
             };
-            settle(cx, self.login.auth.user, candidate, &change)?;
+            update_target(cx, self.login.auth.user, candidate, &change)?;
         }
         if verdict.accepted
             && let Some(used) = candidates.iter().find(|one| matches!(one.result, CheckResult::Valid { .. }))
@@ -85,7 +85,7 @@ impl Round<'_> {
             if let Some(warning) = &verdict.warning {
                 cx.note(warning);
             }
-            rules.follow_up(cx, (&used.serial, &used.token), self.login.auth, self.login.options)?;
+            rules.after_login(cx, (&used.serial, &used.token), self.login.auth, self.login.options)?;
         }
         Ok(verdict)
     }
@@ -93,17 +93,17 @@ impl Round<'_> {
     /// Triggers the requested challenges.
     fn challenge(&self, cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Result<Verdict, Stop> {
         let is_challenged = |candidate: &CheckedToken| matches!(candidate.result, CheckResult::Challenged(_));
-        let tokens: Vec<ToChallenge> = candidates
+        let tokens: Vec<TokenToChallenge> = candidates
             .iter()
             .filter_map(|candidate| {
                 let CheckResult::Challenged(posed) = &candidate.result else { return None };
                 let (serial, token) = (candidate.serial.clone(), candidate.token.clone());
-                Some(ToChallenge { serial, token, posed: posed.clone() })
+                Some(TokenToChallenge { serial, token, prepared: posed.clone() })
             })
             .collect();
         let challenge = challenge::create(cx, &tokens, self.login.auth, self.login.options)?;
-        let token = note_tokens(cx, candidates, is_challenged);
-        detail(cx, CHALLENGE_CREATED);
+        let token = audit_tokens(cx, candidates, is_challenged);
+        append_audit_detail(cx, CHALLENGE_CREATED);
         Ok(Verdict { challenge: Some(challenge), token, ..Verdict::default() })
     }
 
@@ -111,7 +111,7 @@ impl Round<'_> {
     fn succeed(&self, cx: &mut Context<'_>, candidates: &mut [CheckedToken]) -> Verdict {
         let mut verdict = Verdict { accepted: true, ..Verdict::default() };
         for candidate in candidates {
-            if lock::has_failed(&candidate.usage) {
+            if lock::has_failures(&candidate.usage) {
                 lock::clear(Arc::make_mut(&mut candidate.usage));
             }
             if candidate.advance().is_none() {
@@ -122,16 +122,16 @@ impl Round<'_> {
                 verdict.auth_info = lengths.take();
                 if let Some(answered) = answered {
                     self.close(cx, answered, &candidate.token);
-                    Quota::of_token(&candidate.serial, &candidate.token).answered(cx);
+                    Quota::of_token(&candidate.serial, &candidate.token).record_answer(cx);
                 }
             }
-            if let Some(changed) = candidate.token.token_type.rules().accepted(&candidate.token) {
+            if let Some(changed) = candidate.token.token_type.rules().on_success(&candidate.token) {
                 candidate.token = Arc::new(changed);
                 cx.view.put(Key::Token(candidate.serial.clone()), Record::Token(candidate.token.clone()));
             }
             cx.audit.success = true;
             cx.note_verified(&candidate.serial);
-            verdict.token = Some(UsedToken::noted(cx, &candidate.serial, candidate.token.token_type));
+            verdict.token = Some(UsedToken::record(cx, &candidate.serial, candidate.token.token_type));
             let text = match self.login.auth.user {
                 Some(user) => {
                     ["user '", &user.login, "'@'", user.realm.as_str(), "' successfully authenticated."]
@@ -139,7 +139,7 @@ impl Round<'_> {
                 }
                 None => format!("serial '{}' successfully authenticated.", candidate.serial),
             };
-            detail(cx, &text);
+            append_audit_detail(cx, &text);
         }
         verdict
     }
@@ -155,7 +155,7 @@ impl Round<'_> {
         if is_own {
             challenge::close(cx, answered, self.login.by_phone());
         } else {
-            challenge::use_up(cx, answered, false);
+            challenge::consume(cx, answered, false);
         }
     }
 
@@ -165,19 +165,24 @@ impl Round<'_> {
         &self,
         cx: &mut Context<'_>,
         candidates: &mut [CheckedToken],
-        blame: Blame,
+        blame: FailureScope,
     ) -> Result<Verdict, Stop> {
-        let blamed = |candidate: &CheckedToken| blame.concerns(candidate);
-        let pin_known = blame != Blame::All;
+        let blamed = |candidate: &CheckedToken| blame.includes(candidate);
+        let pin_known = blame != FailureScope::All;
         if !candidates.iter().any(blamed) {
-            if candidates.iter().any(|candidate| is_left_to_phone(&candidate.result)) {
-                let token = note_tokens(cx, candidates, |candidate| is_left_to_phone(&candidate.result));
+            if candidates.iter().any(|candidate| is_unconfirmed_push(&candidate.result)) {
+                let token = audit_tokens(cx, candidates, |candidate| is_unconfirmed_push(&candidate.result));
                 cx.note_failure(FailureReason::PushNotConfirmed);
-                return Ok(Verdict { challenge: Self::still_asked(candidates), token, ..Verdict::default() });
+                return Ok(Verdict {
+                    challenge: Self::pending_challenge(candidates),
+                    token,
+                    ..Verdict::default()
+                });
             }
-            let token =
-                note_tokens(cx, candidates, |candidate| matches!(candidate.result, CheckResult::Unanswered));
-            cx.note_failure(if self.pins.store_is_silent() {
+            let token = audit_tokens(cx, candidates, |candidate| {
+                matches!(candidate.result, CheckResult::Unavailable)
+            });
+            cx.note_failure(if self.pins.resolver_unavailable() {
                 FailureReason::ResolverUnavailable
             } else {
                 FailureReason::OtpServerUnavailable
@@ -189,22 +194,22 @@ impl Round<'_> {
             (false, OtpPinMode::Password) => FailureReason::WrongPassword,
             (false, _) => FailureReason::WrongPin,
         };
-        let token = note_tokens(cx, candidates, blamed);
+        let token = audit_tokens(cx, candidates, blamed);
         cx.note_failure(reason);
         for candidate in candidates {
             if !blamed(candidate) {
                 continue;
             }
             let token = (&candidate.serial, &*candidate.token);
-            lock::fail(cx, self.login.auth.user, token, &mut candidate.usage)?;
+            lock::record_failure(cx, self.login.auth.user, token, &mut candidate.usage)?;
             let usage = Arc::make_mut(&mut candidate.usage);
             if pin_known {
                 count(&mut usage.count_auth);
             } else {
                 candidate.limits.count_attempt(usage);
             }
-            self.blame_challenges(cx, candidate);
-            if candidate.is_copied {
+            self.record_challenge_failure(cx, candidate);
+            if candidate.is_cloned {
                 disable(cx, candidate);
             }
         }
@@ -212,25 +217,28 @@ impl Round<'_> {
     }
 
     /// Records a wrong answer on every challenge it may have been meant for.
-    fn blame_challenges(&self, cx: &mut Context<'_>, candidate: &mut CheckedToken) {
+    fn record_challenge_failure(&self, cx: &mut Context<'_>, candidate: &mut CheckedToken) {
         let rules = candidate.otp_rules();
         let bound = self.login.transaction.filter(|_| rules.profile().binds_transactions);
-        let challenges =
-            Login { transaction: bound, ..self.login }.challenges(cx, &candidate.serial, &candidate.token);
+        let challenges = LoginInput { transaction: bound, ..self.login }.challenges(
+            cx,
+            &candidate.serial,
+            &candidate.token,
+        );
         if challenges.is_empty() {
             return;
         }
-        let wrong = challenge::count_wrong(cx, &challenges);
+        let wrong = challenge::record_wrong_answer(cx, &challenges);
         let settings = &self.configuration.settings;
         match &mut candidate.target {
             None => {
-                if let Some(changed) = rules.refused(&candidate.token, settings, wrong) {
+                if let Some(changed) = rules.on_wrong_answer(&candidate.token, settings, wrong) {
                     candidate.token = Arc::new(changed);
                     cx.view.put(Key::Token(candidate.serial.clone()), Record::Token(candidate.token.clone()));
                 }
             }
             Some(target) => {
-                if let Some(changed) = rules.refused(&target.token, settings, wrong) {
+                if let Some(changed) = rules.on_wrong_answer(&target.token, settings, wrong) {
                     cx.view.put_token(&target.serial, changed);
                 }
             }
@@ -239,7 +247,7 @@ impl Round<'_> {
 
     /// Stores the changes to a checked token.
     fn write(&self, cx: &mut Context<'_>, candidate: &mut CheckedToken) {
-        if let Some(stamp) = self.stamp {
+        if let Some(stamp) = self.access_time {
             let is_valid = matches!(candidate.result, CheckResult::Valid { .. });
             let usage = Arc::make_mut(&mut candidate.usage);
             usage.last_match_at = Some(stamp);
@@ -262,7 +270,7 @@ impl Round<'_> {
 
 /// The tokens that a failed login counts against.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Blame {
+enum FailureScope {
     All,
     /// Only the tokens whose PIN matched.
     PinMatching,
@@ -271,19 +279,19 @@ enum Blame {
     WrongAnswers,
 }
 
-impl Blame {
+impl FailureScope {
     fn of(candidates: &[CheckedToken]) -> Self {
         let any = |is: fn(&CheckResult) -> bool| candidates.iter().any(|candidate| is(&candidate.result));
         if any(|result| matches!(result, CheckResult::WrongOtp)) {
             Self::PinMatching
-        } else if any(|result| matches!(result, CheckResult::Unanswered) || is_left_to_phone(result)) {
+        } else if any(|result| matches!(result, CheckResult::Unavailable) || is_unconfirmed_push(result)) {
             Self::WrongAnswers
         } else {
             Self::All
         }
     }
 
-    const fn concerns(self, candidate: &CheckedToken) -> bool {
+    const fn includes(self, candidate: &CheckedToken) -> bool {
         match self {
             Self::All => true,
             Self::PinMatching => matches!(candidate.result, CheckResult::WrongOtp),
@@ -313,15 +321,15 @@ fn disable(cx: &mut Context<'_>, candidate: &mut CheckedToken) {
 }
 
 /// Handles an OTP that matches several tokens: consumes it on all of them and rejects the login.
-fn several(cx: &mut Context<'_>, candidates: &mut [CheckedToken]) -> Verdict {
-    note_tokens(cx, candidates, |candidate| matches!(candidate.result, CheckResult::Valid { .. }));
+fn reject_multiple_matches(cx: &mut Context<'_>, candidates: &mut [CheckedToken]) -> Verdict {
+    audit_tokens(cx, candidates, |candidate| matches!(candidate.result, CheckResult::Valid { .. }));
     cx.note_failure(FailureReason::SeveralTokensMatch);
     for candidate in candidates {
         if candidate.advance().is_some() {
             candidate.limits.count_attempt(Arc::make_mut(&mut candidate.usage));
         }
         if let CheckResult::Valid { answered: Some(answered), .. } = &candidate.result {
-            challenge::use_up(cx, answered, false);
+            challenge::consume(cx, answered, false);
         }
     }
     Verdict::default()
@@ -332,18 +340,18 @@ const AUDIT_SERIALS_MAX: usize = 29;
 const AUDIT_TYPES_MAX: usize = 39;
 
 /// Records the affected tokens in the audit row. Returns the token if there is exactly one.
-fn note_tokens(
+fn audit_tokens(
     cx: &mut Context<'_>,
     candidates: &[CheckedToken],
-    is_concerned: impl Fn(&CheckedToken) -> bool,
+    is_affected: impl Fn(&CheckedToken) -> bool,
 ) -> Option<UsedToken> {
-    let mut concerned = candidates.iter().filter(|candidate| is_concerned(candidate));
-    if let (Some(only), None) = (concerned.next(), concerned.next()) {
-        return Some(UsedToken::noted(cx, &only.serial, only.token.token_type));
+    let mut affected = candidates.iter().filter(|candidate| is_affected(candidate));
+    if let (Some(only), None) = (affected.next(), affected.next()) {
+        return Some(UsedToken::record(cx, &only.serial, only.token.token_type));
     }
     let mut serials: Vec<&str> = Vec::new();
     let mut types: Vec<&str> = Vec::new();
-    for candidate in candidates.iter().filter(|candidate| is_concerned(candidate)) {
+    for candidate in candidates.iter().filter(|candidate| is_affected(candidate)) {
         serials.push(candidate.serial.as_str());
         let name = candidate.token.token_type.stored_name();
         if !types.contains(&name) {
@@ -356,7 +364,7 @@ fn note_tokens(
 }
 
 /// Appends an outcome other than a failure to the audit row's `action_detail`; see [`Context::note_failure`].
-pub(crate) fn detail(cx: &mut Context<'_>, text: &str) {
+pub(crate) fn append_audit_detail(cx: &mut Context<'_>, text: &str) {
     let before = &cx.audit.action_detail;
     cx.audit.action_detail = if before.is_empty() { text.into() } else { format!("{before}{text}").into() };
 }

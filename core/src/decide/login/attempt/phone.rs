@@ -1,21 +1,23 @@
 //! Push logins: the client collects the decision that the user made on the phone.
 
-use super::{CheckResult, CheckedToken, Context, Interruption, Round, TokenInCheck, detail};
+use super::{
+    CandidateToken, CheckResult, CheckedToken, Context, Interruption, TokenChecker, append_audit_detail,
+};
 use crate::audit::reason::FailureReason;
 use crate::decide::challenge::{self, ChallengeReply, ChallengedToken};
 use crate::decide::login::validate::{UsedToken, Verdict};
-use crate::decide::policies::{Who, is_on, known_owner};
+use crate::decide::policies::{PolicyTarget, is_on, resolve_owner};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::PUSH_ALARM;
-use crate::token::{Decline, Heard, Proof};
+use crate::token::{DeclineReason, PhoneStatus, Proof};
 
-impl Round<'_> {
+impl TokenChecker<'_> {
     /// Checks the phone's response to the request's transaction.
-    pub(super) fn ask_phone(
+    pub(super) fn check_push_state(
         &self,
         cx: &mut Context<'_>,
-        subject: &TokenInCheck<'_>,
+        subject: &CandidateToken<'_>,
     ) -> Result<CheckResult, Interruption> {
         let rules = subject.rules();
         let mut result = CheckResult::Undecided(None);
@@ -27,22 +29,22 @@ impl Round<'_> {
                 continue;
             }
             let submitted = self.login.submitted.expose();
-            match rules.hear(cx.facts.keyring, &found.record, submitted)? {
-                Heard::Accepted(data) => return Ok(CheckResult::Confirmed(found, data)),
-                Heard::Code => {
+            match rules.poll_phone(cx.facts.keyring, &found.record, submitted)? {
+                PhoneStatus::Accepted(data) => return Ok(CheckResult::Confirmed(found, data)),
+                PhoneStatus::Code => {
                     let proof = Proof::UNCOUNTED;
                     return Ok(CheckResult::Valid { proof, lengths: None, answered: Some(found) });
                 }
-                Heard::WrongCode => return Ok(CheckResult::WrongAnswer),
-                Heard::Nothing => result = CheckResult::Undecided(Some(found)),
-                Heard::Refused => {}
+                PhoneStatus::WrongCode => return Ok(CheckResult::WrongAnswer),
+                PhoneStatus::Pending => result = CheckResult::Undecided(Some(found)),
+                PhoneStatus::Refused => {}
             }
         }
         Ok(result)
     }
 
     /// Completes a login that was confirmed on the phone. The token's success was already counted at confirmation.
-    pub(super) fn go_on(cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Option<Verdict> {
+    pub(super) fn complete_confirmed(cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Option<Verdict> {
         let confirmed = candidates.iter().find_map(|candidate| {
             let CheckResult::Confirmed(found, data) = &candidate.result else { return None };
             Some((candidate, found, data))
@@ -50,14 +52,14 @@ impl Round<'_> {
         let (candidate, found, data) = confirmed?;
         challenge::replace_data(cx, found, data);
         cx.audit.success = true;
-        detail(cx, "confirmed on the phone");
+        append_audit_detail(cx, "confirmed on the phone");
         cx.note_verified(&candidate.serial);
-        let token = Some(UsedToken::noted(cx, &candidate.serial, candidate.token.token_type));
+        let token = Some(UsedToken::record(cx, &candidate.serial, candidate.token.token_type));
         Some(Verdict { accepted: true, token, ..Verdict::default() })
     }
 
     /// Returns the pending challenge, so that the client can poll again.
-    pub(super) fn still_asked(candidates: &[CheckedToken]) -> Option<ChallengeReply> {
+    pub(super) fn pending_challenge(candidates: &[CheckedToken]) -> Option<ChallengeReply> {
         candidates.iter().find_map(|candidate| {
             let CheckResult::Undecided(Some(found)) = &candidate.result else { return None };
             Some(ChallengeReply::One(ChallengedToken {
@@ -83,19 +85,19 @@ impl Round<'_> {
         });
         let Some((candidate, answered, reason)) = declined else { return Ok(None) };
         challenge::decline(cx, answered);
-        let token = Some(UsedToken::noted(cx, &candidate.serial, candidate.token.token_type));
-        let owner = known_owner(cx, &candidate.token)?;
+        let token = Some(UsedToken::record(cx, &candidate.serial, candidate.token.token_type));
+        let owner = resolve_owner(cx, &candidate.token)?;
         if let Some(owner) = &owner {
             (cx.audit.user, cx.audit.realm) = (owner.login.as_str().into(), owner.realm.as_str().into());
         }
-        cx.audit.success = reason != Decline::WrongButton;
+        cx.audit.success = reason != DeclineReason::WrongButton;
         match reason {
-            Decline::Plain => detail(cx, "declined on the phone"),
-            Decline::Alarm => detail(cx, "declined on the phone: it was not me"),
-            Decline::WrongButton => cx.note_failure(FailureReason::PushWrongButton),
+            DeclineReason::Plain => append_audit_detail(cx, "declined on the phone"),
+            DeclineReason::Alarm => append_audit_detail(cx, "declined on the phone: it was not me"),
+            DeclineReason::WrongButton => cx.note_failure(FailureReason::PushWrongButton),
         }
-        let who = owner.as_ref().map_or_else(Who::default, Who::user);
-        if reason == Decline::Alarm && is_on(cx, &PUSH_ALARM, who)? {
+        let who = owner.as_ref().map_or_else(PolicyTarget::default, PolicyTarget::user);
+        if reason == DeclineReason::Alarm && is_on(cx, &PUSH_ALARM, who)? {
             change_token(cx, &candidate.serial, |token| token.active = false);
             cx.note(&format!("token {} is disabled pending review", candidate.serial));
         }
@@ -104,6 +106,6 @@ impl Round<'_> {
 }
 
 /// Returns true if the push is pending or was declined. Neither counts as a wrong answer.
-pub(super) const fn is_left_to_phone(result: &CheckResult) -> bool {
+pub(super) const fn is_unconfirmed_push(result: &CheckResult) -> bool {
     matches!(result, CheckResult::Undecided(_))
 }

@@ -1,8 +1,8 @@
 //! Selects challenge-response for token types that also accept PIN and OTP in one step.
 
-use super::{Context, Login};
-use crate::decide::pin::realms_concerned;
-use crate::decide::policies::{Who, value, value_at};
+use super::{Context, LoginInput};
+use crate::decide::pin::policy_realms;
+use crate::decide::policies::{PolicyTarget, value, value_at};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::CHALLENGE_RESPONSE;
 use crate::policy::value::words;
@@ -11,28 +11,29 @@ use crate::user::Serial;
 
 /// The token types to challenge.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Preference {
+pub(super) struct ChallengeTypes {
     all: bool,
     types: Vec<TokenType>,
 }
 
-impl Preference {
+impl ChallengeTypes {
     /// Reads the types from the policies of the user's realm, or of the tokens' realms if there is no user.
     /// Self-service logins challenge every type.
     pub(super) fn of_login(
         cx: &mut Context<'_>,
-        login: &Login<'_>,
+        login: &LoginInput<'_>,
         serials: &[Serial],
     ) -> Result<Self, Stop> {
         let entry = login.auth.entry;
         let mut preference = Self { all: login.is_second_step && entry.is_self_service(), types: Vec::new() };
         match login.auth.user {
             Some(user) => {
-                preference.add(value_at(cx, entry, &CHALLENGE_RESPONSE, Who::user(user))?.as_deref());
+                preference
+                    .add(value_at(cx, entry, &CHALLENGE_RESPONSE, PolicyTarget::user(user))?.as_deref());
             }
             None => {
-                for realm in realms_concerned(cx, serials) {
-                    preference.add(value(cx, &CHALLENGE_RESPONSE, Who::realm(&realm))?.as_deref());
+                for realm in policy_realms(cx, serials) {
+                    preference.add(value(cx, &CHALLENGE_RESPONSE, PolicyTarget::realm(&realm))?.as_deref());
                 }
             }
         }
@@ -57,9 +58,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lists_name_types_in_any_case_or_all() {
+    fn type_list_is_case_insensitive_and_accepts_wildcard() {
         let read = |list: &str| {
-            let mut preference = Preference::default();
+            let mut preference = ChallengeTypes::default();
             preference.add(Some(list));
             [TokenType::Hmac, TokenType::Totp, TokenType::Pw].map(|kind| preference.includes(kind))
         };

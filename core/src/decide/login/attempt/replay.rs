@@ -1,31 +1,31 @@
 //! Recognizes the last accepted OTP. VPN clients send it again when they reconnect, and that must not lock the token.
 
-use super::{CheckedToken, Context, Interruption, Round, TokenInCheck};
+use super::{CandidateToken, CheckedToken, Context, Interruption, TokenChecker};
 use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
 use crate::token::Attempt;
 
-impl Round<'_> {
+impl TokenChecker<'_> {
     /// Returns the token whose last accepted OTP was resent in this failed login.
-    pub(super) fn replayed<'c>(
+    pub(super) fn find_replayed<'c>(
         &mut self,
         cx: &mut Context<'_>,
         candidates: &'c [CheckedToken],
     ) -> Result<Option<&'c CheckedToken>, Stop> {
         for candidate in candidates {
             let CheckedToken { serial, token, usage, target, .. } = candidate;
-            let subject = TokenInCheck {
+            let subject = CandidateToken {
                 serial,
                 token,
                 usage: usage.clone(),
                 target: target.clone(),
-                is_copied: false,
+                is_cloned: false,
             };
             match self.is_replay(cx, &subject) {
                 Ok(true) => return Ok(Some(candidate)),
                 Err(Interruption::Stop(stop)) => return Err(stop),
                 Ok(false)
-                | Err(Interruption::Token(_) | Interruption::Unanswered(_) | Interruption::Deferred) => {}
+                | Err(Interruption::Token(_) | Interruption::Unavailable(_) | Interruption::Deferred) => {}
             }
         }
         Ok(None)
@@ -33,7 +33,11 @@ impl Round<'_> {
 
     /// Detects a replay. The PIN must be correct, or an old OTP would allow unlimited PIN guesses. A password is never
     /// checked after a wrong OTP, so nothing about it leaks.
-    fn is_replay(&mut self, cx: &mut Context<'_>, subject: &TokenInCheck<'_>) -> Result<bool, Interruption> {
+    fn is_replay(
+        &mut self,
+        cx: &mut Context<'_>,
+        subject: &CandidateToken<'_>,
+    ) -> Result<bool, Interruption> {
         if self.login.transaction.is_some()
             && self.was_accepted_last(cx, subject, self.login.submitted.expose())?
         {
@@ -47,15 +51,15 @@ impl Round<'_> {
     fn was_accepted_last(
         &self,
         cx: &Context<'_>,
-        subject: &TokenInCheck<'_>,
+        subject: &CandidateToken<'_>,
         otp: &str,
     ) -> Result<bool, Interruption> {
         let token = match &subject.target {
             Some(target) => (&target.serial, &*target.token, &*target.usage),
             None => (subject.serial, subject.token, &*subject.usage),
         };
-        let otp = subject.rules().read_otp(otp);
-        let attempt = Attempt::alone(token, otp.expose(), &cx.facts, &self.configuration.settings);
+        let otp = subject.rules().normalize_otp(otp);
+        let attempt = Attempt::standalone(token, otp.expose(), &cx.facts, &self.configuration.settings);
         Ok(subject.rules().was_accepted_last(&attempt)?)
     }
 }

@@ -8,7 +8,7 @@ use crate::decision::{Defect, Stop};
 use crate::record::{TokenV1, UsageV1};
 use crate::secret::SealError;
 use crate::token::forward::Target;
-use crate::token::{Decline, Posed, Proof, TokenFault, TokenRules};
+use crate::token::{DeclineReason, NewChallenge, Proof, TokenError, TokenRules};
 use crate::user::Serial;
 
 /// The result of checking one token.
@@ -19,11 +19,11 @@ pub(super) enum CheckResult {
         answered: Option<StoredChallenge>,
     },
     /// A challenge is needed. Holds the upstream server's challenge, if it issued one.
-    Challenged(Option<Posed>),
+    Challenged(Option<NewChallenge>),
     WrongOtp,
     /// The PIN was correct but the upstream OTP server did not respond, or the OTP was correct but the resolver could
     /// not check the password.
-    Unanswered,
+    Unavailable,
     /// The user confirmed on the phone. Holds the challenge and its updated data.
     Confirmed(StoredChallenge, String),
     /// The push is still pending or was declined earlier.
@@ -31,7 +31,7 @@ pub(super) enum CheckResult {
     /// The user declined on the phone with this request.
     Declined {
         answered: StoredChallenge,
-        reason: Decline,
+        reason: DeclineReason,
     },
     /// The answer to one of the token's challenges was wrong.
     WrongAnswer,
@@ -49,7 +49,7 @@ pub(super) struct CheckedToken {
     pub(super) limits: UsageLimits,
     pub(super) result: CheckResult,
     /// Whether the authenticator was detected as cloned.
-    pub(super) is_copied: bool,
+    pub(super) is_cloned: bool,
 }
 
 impl CheckedToken {
@@ -60,15 +60,15 @@ impl CheckedToken {
 }
 
 /// A token that is being checked.
-pub(super) struct TokenInCheck<'t> {
+pub(super) struct CandidateToken<'t> {
     pub(super) serial: &'t Serial,
     pub(super) token: &'t TokenV1,
     pub(super) usage: Arc<UsageV1>,
     pub(super) target: Option<Target>,
-    pub(super) is_copied: bool,
+    pub(super) is_cloned: bool,
 }
 
-impl TokenInCheck<'_> {
+impl CandidateToken<'_> {
     /// Returns the token whose OTPs are checked.
     pub(super) fn otp_token(&self) -> &TokenV1 {
         self.target.as_ref().map_or(self.token, |target| &target.token)
@@ -93,25 +93,25 @@ pub(super) enum Interruption {
     /// The whole request stops.
     Stop(Stop),
     /// This token is skipped.
-    Token(TokenFault),
+    Token(TokenError),
     /// This token is skipped because its upstream server did not respond.
-    Unanswered(TokenFault),
+    Unavailable(TokenError),
     /// This token must wait until the local tokens have been checked.
     Deferred,
 }
 
 /// A corrupt secret affects only its token. A missing key affects the whole node, so the request must fail.
-impl From<TokenFault> for Interruption {
-    fn from(fault: TokenFault) -> Self {
+impl From<TokenError> for Interruption {
+    fn from(fault: TokenError) -> Self {
         match fault {
-            TokenFault::Seal(error @ SealError::UnknownKey(_)) => Self::Stop(error.into()),
-            TokenFault::Seal(SealError::Damaged(_))
-            | TokenFault::NoSeed
-            | TokenFault::Seed(_)
-            | TokenFault::Digits(_)
-            | TokenFault::Length(_)
-            | TokenFault::Info(_)
-            | TokenFault::Unusable(_) => Self::Token(fault),
+            TokenError::Seal(error @ SealError::UnknownKey(_)) => Self::Stop(error.into()),
+            TokenError::Seal(SealError::Corrupt(_))
+            | TokenError::NoSeed
+            | TokenError::Seed(_)
+            | TokenError::Digits(_)
+            | TokenError::Length(_)
+            | TokenError::Info(_)
+            | TokenError::Unusable(_) => Self::Token(fault),
         }
     }
 }
@@ -119,7 +119,7 @@ impl From<TokenFault> for Interruption {
 impl From<Stop> for Interruption {
     fn from(stop: Stop) -> Self {
         match stop {
-            Stop::Defect(Defect::Seal(error)) => TokenFault::Seal(error).into(),
+            Stop::Defect(Defect::Seal(error)) => TokenError::Seal(error).into(),
             Stop::Ask(_) | Stop::Refuse(_) | Stop::Defect(_) => Self::Stop(stop),
         }
     }

@@ -9,16 +9,16 @@ use crate::user::{Owner, Serial};
 
 /// Maximum number of tokens to scan for a wildcard before rejecting the request. It is unauthenticated and could
 /// otherwise tie up the node.
-const WILD_CARD_SCAN_MAX: usize = 50_000;
+const WILDCARD_SCAN_MAX: usize = 50_000;
 
 /// Returns the tokens that match a serial. A wildcard matches nothing unless all matches have the same owner; otherwise
 /// one guess could be tried against every token.
-pub(super) fn by_serial(cx: &mut Context<'_>, wanted: &str) -> Vec<Serial> {
-    if !wanted.contains('*') {
-        let serial = Serial::from(wanted);
+pub(super) fn by_serial(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial> {
+    if !pattern.contains('*') {
+        let serial = Serial::from(pattern);
         return if cx.view.token(&serial).is_some() { vec![serial] } else { Vec::new() };
     }
-    let mut serials = scan(cx, wanted);
+    let mut serials = scan(cx, pattern);
     let mut owners: Vec<Option<Owner>> = Vec::new();
     // The scan records no preconditions, so read the matches again through the view.
     serials.retain(|serial| match cx.view.token(serial) {
@@ -56,7 +56,7 @@ fn scan(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial> {
             return Break(());
         }
         visited += 1;
-        if visited > WILD_CARD_SCAN_MAX {
+        if visited > WILDCARD_SCAN_MAX {
             serials.clear();
             return Break(());
         }
@@ -71,7 +71,7 @@ fn scan(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial> {
         }
         Continue(())
     });
-    if visited > WILD_CARD_SCAN_MAX {
+    if visited > WILDCARD_SCAN_MAX {
         cx.note("the wildcard covers too many tokens");
     }
     serials

@@ -18,7 +18,7 @@ use crate::user::{Owner, PolicyName, RealmName, ResolverSpec, UserEntry};
 
 /// Why the password is enough for an administrator.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Gap {
+enum MfaGap {
     NoPolicy,
     OverriddenBy(PolicyName),
     NoToken,
@@ -43,9 +43,9 @@ pub(super) fn without_second_factor(cx: &mut Context<'_>) -> Result<Vec<Finding>
             findings.push(Finding::AdminsUnchecked(name_of(resolver).into()));
             continue;
         };
-        let mut gaps: BTreeMap<Gap, Vec<&str>> = BTreeMap::new();
+        let mut gaps: BTreeMap<MfaGap, Vec<&str>> = BTreeMap::new();
         for user in &users {
-            let token_gap = (!has_token(cx, resolver, user)).then_some(Gap::NoToken);
+            let token_gap = (!has_token(cx, resolver, user)).then_some(MfaGap::NoToken);
             for gap in policy_gap(&configuration.policies, resolver, user).into_iter().chain(token_gap) {
                 gaps.entry(gap).or_default().push(&user.login);
             }
@@ -58,12 +58,12 @@ pub(super) fn without_second_factor(cx: &mut Context<'_>) -> Result<Vec<Finding>
                 }
             };
             findings.push(match gap {
-                Gap::NoPolicy => {
+                MfaGap::NoPolicy => {
                     let new_policy = unused_name(&configuration.policies, "admin_mfa");
                     Finding::AdminMfaMissing { administrators, new_policy }
                 }
-                Gap::OverriddenBy(policy) => Finding::AdminMfaOverridden { administrators, policy },
-                Gap::NoToken => Finding::AdminWithoutToken(administrators),
+                MfaGap::OverriddenBy(policy) => Finding::AdminMfaOverridden { administrators, policy },
+                MfaGap::NoToken => Finding::AdminWithoutToken(administrators),
             });
         }
     }
@@ -71,28 +71,29 @@ pub(super) fn without_second_factor(cx: &mut Context<'_>) -> Result<Vec<Finding>
 }
 
 /// Returns `None` if `mfa_login` applies to the administrator from every address at all times.
-fn policy_gap(policies: &PolicySet, resolver: &ResolverSpec, user: &UserEntry) -> Option<Gap> {
+fn policy_gap(policies: &PolicySet, resolver: &ResolverSpec, user: &UserEntry) -> Option<MfaGap> {
     let folded = user.ignores_case.then(|| user.login.to_lowercase());
     let identity = Identity {
         login: &user.login,
-        folded: folded.as_deref(),
+        lowercase_login: folded.as_deref(),
         realm: Some(ADMIN_REALM),
         resolver: Some(name_of(resolver)),
         entry: Some(user),
     };
     // Without a client and a time, these are the policies that apply from any address at any time.
-    let subject = Subject { user: Some(identity), realm: Some(ADMIN_REALM), client: None, moment: None };
+    let subject = Subject { user: Some(identity), realm: Some(ADMIN_REALM), client: None, time: None };
     let lookup = Lookup { selection: Precedence::Lazy, ..Lookup::strict(MFA_LOGIN.scope, MFA_LOGIN.name) };
     // A policy that cannot be parsed fails the sign-in, so the password alone is not enough.
     let matches = policies.select(&lookup, &subject, &mut OwnResolverOnly).ok()?;
-    let closeness = |found: &Match<'_>| (found.user, found.realm);
+    let specificity = |found: &Match<'_>| (found.user, found.realm);
     let (on, off): (Vec<Match<'_>>, Vec<Match<'_>>) =
         matches.into_iter().partition(|found| value(found.policy, &MFA_LOGIN) == Some(true));
-    let Some(required) = on.iter().filter(|found| is_unconditional(found.policy)).map(closeness).max() else {
-        return Some(Gap::NoPolicy);
+    let Some(required) = on.iter().filter(|found| is_unconditional(found.policy)).map(specificity).max()
+    else {
+        return Some(MfaGap::NoPolicy);
     };
-    let overriding = off.iter().find(|found| closeness(found) >= required)?;
-    Some(Gap::OverriddenBy(overriding.policy.name.clone()))
+    let overriding = off.iter().find(|found| specificity(found) >= required)?;
+    Some(MfaGap::OverriddenBy(overriding.policy.name.clone()))
 }
 
 fn has_token(cx: &mut Context<'_>, resolver: &ResolverSpec, user: &UserEntry) -> bool {

@@ -2,7 +2,7 @@
 
 use crate::settings::security;
 use crate::time::UnixMillis;
-use crate::user::{AdminLogin, GatewayName, PolicyName, RealmName, ResolverName, Serial};
+use crate::user::{AdminLogin, PolicyName, RadiusClientName, RealmName, ResolverName, Serial};
 
 /// Expiry within this many days is serious, because the next check may not happen until after a holiday.
 const EXPIRY_SERIOUS_DAYS: i64 = 7;
@@ -53,10 +53,10 @@ pub enum Finding {
     SafeDefaultOff {
         setting: SafeDefault,
         /// Whether a policy uses the feature that the setting protects.
-        matters: bool,
+        is_relevant: bool,
     },
     /// A RADIUS client may send requests without a Message-Authenticator over UDP.
-    UnsignedRadius(GatewayName),
+    UnsignedRadius(RadiusClientName),
     /// Tokens are waiting to be paired with LinOTP's app and have no pairing deadline.
     UnlimitedPairing(Tokens),
     /// Assigned tokens are static passwords that never expire.
@@ -94,7 +94,7 @@ pub enum PolicyRisk {
     /// `passthru`.
     Passthru {
         /// Whether the policy lists individual logins, such as service accounts.
-        names_logins: bool,
+        lists_logins: bool,
     },
     /// `passOnNoToken`.
     PassOnNoToken,
@@ -124,7 +124,7 @@ pub enum PolicyRisk {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SharedResolver {
     /// The realm in the policy.
-    pub named: RealmName,
+    pub policy_realm: RealmName,
     pub other: RealmName,
 }
 
@@ -134,10 +134,7 @@ pub enum Administrators {
     /// Local accounts.
     Local(Vec<AdminLogin>),
     /// Users from a resolver. Only the count is given, because listing users requires a separate permission.
-    InResolver {
-        resolver: ResolverName,
-        count: usize,
-    },
+    InResolver { resolver: ResolverName, count: usize },
 }
 
 /// The tokens affected by a finding.
@@ -234,7 +231,7 @@ impl Finding {
             | Self::UnsignedRadius(_)
             | Self::UnlimitedPairing(_) => true,
             Self::Policy { risk, shared, .. } => risk.is_serious() || shared.is_some(),
-            Self::SafeDefaultOff { matters, .. } => *matters,
+            Self::SafeDefaultOff { is_relevant: matters, .. } => *matters,
             Self::PlainHttp { is_loopback, .. } => !*is_loopback,
             Self::CertificateExpiry { days_left, .. } => *days_left < EXPIRY_SERIOUS_DAYS,
             Self::AdminsUnchecked(_)
@@ -253,7 +250,7 @@ impl PolicyRisk {
     const fn is_serious(&self) -> bool {
         match self {
             Self::PassOnNoToken | Self::AutoassignmentWithoutPassword | Self::StaticEnrollment => true,
-            Self::Passthru { names_logins } => !*names_logins,
+            Self::Passthru { lists_logins: names_logins } => !*names_logins,
             Self::FreshFactorOff { has_mfa_login } => !*has_mfa_login,
             Self::Autoenrollment
             | Self::SelfservicePassOnNoToken

@@ -3,9 +3,9 @@
 use super::finding::{Finding, PolicyRisk, SafeDefault, SharedResolver};
 use crate::configuration::Configuration;
 use crate::policy::catalogue::{Action, authentication, enrollment, selfservice};
-use crate::policy::condition::Class;
-use crate::policy::condition::user::Extent;
-use crate::policy::items::Items;
+use crate::policy::condition::Specificity;
+use crate::policy::condition::user::UserCoverage;
+use crate::policy::items::ActionMap;
 use crate::policy::value::{ActionValue, IntOrDuration, words};
 use crate::policy::{Policy, PolicySet, Scope};
 use crate::resolver_name::ADMIN_REALM;
@@ -17,7 +17,7 @@ const AUTOENROLLED: [&str; 5] = ["*", "sms", "email", "totp", "fido2"];
 const STATIC_RIGHTS: [&str; 2] = ["enrollPW", "enrollSPASS"];
 
 /// A risk, and the actions that cause it.
-type Risky<'a> = (PolicyRisk, Vec<&'a str>);
+type RiskyActions<'a> = (PolicyRisk, Vec<&'a str>);
 
 /// Returns the value that a policy sets explicitly for an action.
 pub(super) fn value<T: ActionValue>(policy: &Policy, action: &Action<T>) -> Option<T> {
@@ -81,15 +81,16 @@ pub(super) fn risky_actions(configuration: &Configuration) -> Vec<Finding> {
     findings
 }
 
-fn login_risks(policy: &Policy, items: &Items) -> Vec<Risky<'static>> {
+fn login_risks(policy: &Policy, items: &ActionMap) -> Vec<RiskyActions<'static>> {
     let mut risks = Vec::new();
     let passthru = authentication::PASSTHRU.name;
     // The mere presence of this action enables it, so `*` does too.
     if policy.scope == Some(Scope::Authentication) && policy.grants(passthru) {
-        let names_logins = policy.user().is_ok_and(|users| matches!(users.extent(), Extent::Logins(_)));
+        let names_logins =
+            policy.user().is_ok_and(|users| matches!(users.coverage(), UserCoverage::Logins(_)));
         let named = items.get(passthru).map(|_| passthru);
-        let actions = items.has_star().then_some("*").into_iter().chain(named).collect();
-        risks.push((PolicyRisk::Passthru { names_logins }, actions));
+        let actions = items.has_wildcard().then_some("*").into_iter().chain(named).collect();
+        risks.push((PolicyRisk::Passthru { lists_logins: names_logins }, actions));
     }
     for (action, risk) in [
         (&authentication::PASS_ON_NO_TOKEN, PolicyRisk::PassOnNoToken),
@@ -112,9 +113,9 @@ fn login_risks(policy: &Policy, items: &Items) -> Vec<Risky<'static>> {
 fn selfservice_risks<'a>(
     policies: &PolicySet,
     policy: &Policy,
-    items: &'a Items,
+    items: &'a ActionMap,
     has_mfa_login: bool,
-) -> Vec<Risky<'a>> {
+) -> Vec<RiskyActions<'a>> {
     let mut risks = Vec::new();
     if is_on(policy, &selfservice::MFA_PASS_ON_NO_TOKEN) {
         risks.push((PolicyRisk::SelfservicePassOnNoToken, vec![selfservice::MFA_PASS_ON_NO_TOKEN.name]));
@@ -162,13 +163,14 @@ const fn ignores_other_realms(risk: &PolicyRisk) -> bool {
 /// Returns the first realm named by the policy that has a resolver in common with another realm.
 fn shared_resolver(configuration: &Configuration, policy: &Policy) -> Option<SharedResolver> {
     let realms = &configuration.realms;
-    let mut named =
-        realms.iter().filter(|(name, _)| policy.realm().class(name.as_str()) == Some(Class::Exact));
+    let mut named = realms
+        .iter()
+        .filter(|(name, _)| policy.realm().specificity(name.as_str()) == Some(Specificity::Exact));
     named.find_map(|(name, realm)| {
         let (other, _) = realms.iter().find(|(other_name, other)| {
             *other_name != name && other.resolvers.iter().any(|resolver| realm.resolvers.contains(resolver))
         })?;
-        Some(SharedResolver { named: name.clone(), other: other.clone() })
+        Some(SharedResolver { policy_realm: name.clone(), other: other.clone() })
     })
 }
 
@@ -177,7 +179,7 @@ pub(super) fn missing_defaults(Configuration { settings, policies, .. }: &Config
     let has_passkeys = active(policies).any(|policy| value(policy, &enrollment::FIDO2_RP_ID).is_some());
     let has_general_otppin = active(policies).any(|policy| {
         value(policy, &authentication::OTPPIN).is_some()
-            && policy.realm().class(ADMIN_REALM) == Some(Class::Wildcard)
+            && policy.realm().specificity(ADMIN_REALM) == Some(Specificity::Wildcard)
     });
     let has_selfservice = policies.has_active(Scope::Selfservice);
     [
@@ -187,6 +189,6 @@ pub(super) fn missing_defaults(Configuration { settings, policies, .. }: &Config
     ]
     .into_iter()
     .filter(|(_, is_on, _)| !is_on)
-    .map(|(setting, _, matters)| Finding::SafeDefaultOff { setting, matters })
+    .map(|(setting, _, matters)| Finding::SafeDefaultOff { setting, is_relevant: matters })
     .collect()
 }

@@ -3,7 +3,8 @@ use std::sync::Arc;
 use super::*;
 use crate::decide::sample::{add_admins, add_policy, add_token};
 use crate::record::{
-    GatewayCredential, GatewayV1, InfoValue, Key, PolicyV1, RealmV1, Record, ResolverKind, TokenType, TokenV1,
+    InfoValue, Key, PolicyV1, RadiusClientV1, RadiusCredential, RealmV1, Record, ResolverKind, TokenType,
+    TokenV1,
 };
 use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::Purpose;
@@ -38,7 +39,7 @@ fn codes(findings: &[Finding]) -> String {
     findings.iter().map(code).collect::<Vec<_>>().join(" ")
 }
 
-fn found(state: &mut TestState) -> String {
+fn finding_codes(state: &mut TestState) -> String {
     codes(&state.run(&CheckConfiguration).unwrap())
 }
 
@@ -51,7 +52,7 @@ fn store(state: &mut TestState, name: &str, policy: PolicyV1) {
 }
 
 #[test]
-fn active_policies_that_accept_a_password_alone_are_found() {
+fn reports_active_password_only_policies() {
     for (scope, action, expected) in [
         ("authentication", "otppin=1", ""),
         ("authentication", "passthru", "passthru!"),
@@ -79,14 +80,14 @@ fn active_policies_that_accept_a_password_alone_are_found() {
     ] {
         let mut state = hardened();
         store(&mut state, "p", policy(scope, action));
-        assert_eq!(found(&mut state), expected, "{scope}: {action}");
+        assert_eq!(finding_codes(&mut state), expected, "{scope}: {action}");
         store(&mut state, "p", PolicyV1 { active: "False".into(), ..policy(scope, action) });
-        assert_eq!(found(&mut state), "", "inactive {scope}: {action}");
+        assert_eq!(finding_codes(&mut state), "", "inactive {scope}: {action}");
     }
 }
 
 #[test]
-fn a_policy_is_deleted_only_if_it_does_nothing_else() {
+fn suggests_deleting_only_single_purpose_policies() {
     for (action, expected) in [("passthru", true), ("passthru, otppin=1", false)] {
         let mut state = hardened();
         store(&mut state, "p", policy("authentication", action));
@@ -104,18 +105,18 @@ fn passthru_for_single_logins_is_a_warning() {
     {
         let mut state = hardened();
         store(&mut state, "p", PolicyV1 { user: user.into(), ..policy("authentication", "passthru") });
-        assert_eq!(found(&mut state), expected, "{user}");
+        assert_eq!(finding_codes(&mut state), expected, "{user}");
     }
 }
 
 #[test]
-fn a_rollout_is_serious_if_it_names_a_realm_whose_users_are_in_another_realm() {
+fn autoenrollment_is_serious_with_a_shared_resolver() {
     for (realm, expected) in [("wifi", "autoenrollment!"), ("lab", "autoenrollment"), ("*", "autoenrollment")]
     {
         let mut state = hardened();
         state.add_realm("wifi", &["staff"]);
         add_policy(&mut state, "p", "enrollment", "autoenrollment=totp", realm);
-        assert_eq!(found(&mut state), expected, "{realm}");
+        assert_eq!(finding_codes(&mut state), expected, "{realm}");
     }
 }
 
@@ -137,7 +138,7 @@ fn mfa_login_protects_enrollment_only_where_it_applies() {
             "b",
             PolicyV1 { client: enrolls_from.into(), ..policy("selfservice", "enrollTOTP") },
         );
-        assert_eq!(found(&mut state), expected, "{required_from}, {enrolls_from}");
+        assert_eq!(finding_codes(&mut state), expected, "{required_from}, {enrolls_from}");
     }
 }
 
@@ -150,7 +151,7 @@ fn settings_that_accept_any_password_are_serious() {
     ] {
         let mut state = hardened();
         state.set(key, value);
-        assert_eq!(found(&mut state), expected, "{key}={value}");
+        assert_eq!(finding_codes(&mut state), expected, "{key}={value}");
     }
 }
 
@@ -167,9 +168,9 @@ fn a_missing_safe_default_is_serious_where_a_policy_needs_it() {
     ] {
         let mut state = hardened();
         add_policy(&mut state, "p", scope, action, realm);
-        assert_eq!(found(&mut state), "", "{action}");
+        assert_eq!(finding_codes(&mut state), "", "{action}");
         state.delete(Key::Setting(key.into()));
-        assert_eq!(found(&mut state), expected, "{action}");
+        assert_eq!(finding_codes(&mut state), expected, "{action}");
     }
 }
 
@@ -188,7 +189,7 @@ fn administrators_need_mfa_login_from_everywhere_at_all_times() {
     ] {
         let mut state = hardened();
         store(&mut state, "admin_mfa", changed.clone());
-        assert_eq!(found(&mut state), expected, "{changed:?}");
+        assert_eq!(finding_codes(&mut state), expected, "{changed:?}");
     }
 }
 
@@ -202,7 +203,7 @@ fn the_suggested_policy_does_not_replace_an_existing_one() {
 }
 
 #[test]
-fn only_a_policy_at_least_as_close_overrides_mfa_login() {
+fn override_must_be_at_least_as_specific() {
     let off = || policy("authentication", "mfa_login=false");
     for (exception, expected) in [
         (off(), ""),
@@ -214,12 +215,12 @@ fn only_a_policy_at_least_as_close_overrides_mfa_login() {
     ] {
         let mut state = hardened();
         store(&mut state, "exception", exception.clone());
-        assert_eq!(found(&mut state), expected, "{exception:?}");
+        assert_eq!(finding_codes(&mut state), expected, "{exception:?}");
     }
 }
 
 #[test]
-fn disabled_static_and_unpaired_tokens_are_no_second_factor() {
+fn disabled_static_and_unpaired_tokens_do_not_count() {
     let changes: [fn(&mut TokenV1); 4] = [
         |token| token.active = false,
         |token| token.owner = None,
@@ -243,29 +244,29 @@ fn administrators_from_a_resolver_are_counted() {
     let bob = Administrators::InResolver { resolver: "staff".into(), count: 1 };
     assert_eq!(state.run(&CheckConfiguration).unwrap(), [Finding::AdminWithoutToken(bob)]);
     add_token(&mut state, "BOB", Some(("staff", "u2")), &[ADMIN_REALM]);
-    assert_eq!(found(&mut state), "");
+    assert_eq!(finding_codes(&mut state), "");
     state.unavailable.insert(TestState::spec("staff"));
-    assert_eq!(found(&mut state), "admins_unchecked");
+    assert_eq!(finding_codes(&mut state), "admins_unchecked");
 }
 
 #[test]
 fn unsigned_radius_requests_matter_over_udp_only() {
     let mut state = hardened();
     let secret =
-        GatewayCredential::Secret(state.keyring.seal(Purpose::Gateway, "vpn", b"s", [1; 12]).unwrap());
+        RadiusCredential::Secret(state.keyring.seal(Purpose::Gateway, "vpn", b"s", [1; 12]).unwrap());
     for (credential, allows_unsigned, expected) in [
         (secret.clone(), true, "radius_unsigned!"),
         (secret, false, ""),
-        (GatewayCredential::Certificate("vpn.example.com".into()), true, ""),
+        (RadiusCredential::Certificate("vpn.example.com".into()), true, ""),
     ] {
-        let client = GatewayV1 { networks: Vec::new(), credential, realm: None, allows_unsigned };
+        let client = RadiusClientV1 { networks: Vec::new(), credential, realm: None, allows_unsigned };
         state.put(Key::Gateway("vpn".into()), Record::Gateway(Arc::new(client)));
-        assert_eq!(found(&mut state), expected);
+        assert_eq!(finding_codes(&mut state), expected);
     }
 }
 
 #[test]
-fn old_pairings_and_fixed_passwords_are_found() {
+fn reports_unlimited_pairings_and_static_passwords() {
     let (waiting, deadline) = (("state", "unpaired"), ("pairing_until", "1795296600"));
     for (token_type, info, expected) in [
         (TokenType::Qr, vec![("state", "pairing_url_sent")], "pairing_never_expires!"),
@@ -290,7 +291,7 @@ fn old_pairings_and_fixed_passwords_are_found() {
 }
 
 #[test]
-fn serials_are_limited_and_named_only_to_those_who_may_list_tokens() {
+fn serials_are_capped_and_require_list_permission() {
     let mut state = hardened();
     for serial in (0..25).map(|number| format!("T{number}")) {
         add_token(&mut state, &serial, Some(("staff", "u1")), &["corp"]);

@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 
 use super::finding::{Finding, Tokens};
-use crate::decide::tokens::first_code::is_awaited;
+use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::record::{Key, PAIRING, Record, TokenInfo, TokenType, TokenV1};
 use crate::state::StateRead;
 use crate::token::phone::pairing::PAIRING_UNTIL;
@@ -21,37 +21,37 @@ const fn is_static(token_type: TokenType) -> bool {
 pub(super) fn is_second_factor(token: &TokenV1) -> bool {
     token.active
         && !is_static(token.token_type)
-        && !is_awaited(&token.info)
-        && token.token_type.rules().unfinished(&token.info).is_none()
+        && !is_unverified(&token.info)
+        && token.token_type.rules().pending_state(&token.info).is_none()
 }
 
 /// Returns true if a `qr` or `push` token from an earlier version awaits pairing with LinOTP's app with no deadline.
-fn pairs_for_ever(info: &TokenInfo) -> bool {
+fn pairing_never_expires(info: &TokenInfo) -> bool {
     matches!(token_info::text(info, PAIRING), Some("pairing_url_sent" | "unpaired"))
-        && !push::is_free(info)
+        && !push::uses_privacyidea_app(info)
         && !info.contains_key(PAIRING_UNTIL)
 }
 
 /// Scans all tokens. `include_serials` must be false unless the caller may list tokens, because the serial is the only
 /// secret that protects a legacy pairing.
 #[must_use]
-pub fn check_tokens(state: &dyn StateRead, names_serials: bool) -> Vec<Finding> {
+pub fn check_tokens(state: &dyn StateRead, include_serials: bool) -> Vec<Finding> {
     let (mut pairings, mut passwords) = (Tokens::default(), Tokens::default());
     let add = |tokens: &mut Tokens, serial: &str| {
         tokens.count += 1;
-        if names_serials && tokens.serials.len() < SERIALS_MAX {
+        if include_serials && tokens.serials.len() < SERIALS_MAX {
             tokens.serials.push(serial.into());
         }
     };
     state.tokens("", &mut |serial, _, head, _| {
         // The replacement of a lost token is a password too, but it expires.
-        if is_static(head.token_type) && head.active && head.owner.is_some() && head.ends.is_none() {
+        if is_static(head.token_type) && head.active && head.owner.is_some() && head.validity_end.is_none() {
             add(&mut passwords, serial);
         }
         if matches!(head.token_type, TokenType::Qr | TokenType::Push)
             && let Some(Record::Token(token)) =
                 state.record(&Key::Token(serial.into())).map(|slot| slot.record)
-            && pairs_for_ever(&token.info)
+            && pairing_never_expires(&token.info)
         {
             add(&mut pairings, serial);
         }

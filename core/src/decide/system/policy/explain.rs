@@ -3,19 +3,19 @@
 
 use std::sync::Arc;
 
-use super::renamed;
-use super::show::{Known, identity, sent};
+use super::rename_legacy_actions;
+use super::show::{SubjectUser, identity, non_empty};
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{Identified, UserParams, identify};
-use crate::decide::policies::{client, moment};
+use crate::decide::directory::user::{UserParams, UserResolution, identify};
+use crate::decide::policies::{local_time, parse_client};
 use crate::decide::rights::require;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::{SystemRight, WRITE};
 use crate::policy::query::{Applicability, Lookup, Precedence};
-use crate::policy::validate::written;
-use crate::policy::{Changes, Policy, Scope, Subject, exchange};
-use crate::typed::composed;
+use crate::policy::validate::normalize_policy;
+use crate::policy::{Policy, PolicyChanges, Scope, Subject, import_export};
 use crate::user::PolicyName;
+use crate::user_input::composed;
 
 /// Evaluates the policies for a hypothetical request made now. Empty parameters are treated as missing and not
 /// compared.
@@ -39,65 +39,69 @@ pub struct ExplainPolicy {
 
 /// A policy that sets the action, and whether it applies.
 #[derive(Clone, Debug)]
-pub struct Explained {
+pub struct PolicyExplanation {
     pub policy: Arc<Policy>,
-    pub verdict: Applicability,
+    pub applicability: Applicability,
 }
 
 /// Parses draft policies into their stored form.
-fn drafts(file: &str) -> Result<Changes, Refusal> {
-    let policies = exchange::import(file).map_err(|error| Refusal::Other(error.to_string()))?;
+fn parse_drafts(file: &str) -> Result<PolicyChanges, Refusal> {
+    let policies = import_export::import(file).map_err(|error| Refusal::Other(error.to_string()))?;
     let compile = |(name, record): (String, _)| {
-        let record = written(record).map_err(|error| Refusal::Other(format!("policy {name}: {error}")))?;
+        let record =
+            normalize_policy(record).map_err(|error| Refusal::Other(format!("policy {name}: {error}")))?;
         let name = PolicyName::from(name.as_str());
-        Ok((name.clone(), Some(Arc::new(Policy::compile(name, Arc::new(renamed(record)))))))
+        Ok((name.clone(), Some(Arc::new(Policy::compile(name, Arc::new(rename_legacy_actions(record)))))))
     };
     policies.into_iter().map(compile).collect()
 }
 
 /// Evaluates each policy that sets `action`.
-pub(super) fn explained(
+pub(super) fn explain_action(
     cx: &mut Context<'_>,
     scope: Scope,
     action: &str,
     subject: &Subject<'_>,
-) -> Result<Vec<Explained>, Stop> {
+) -> Result<Vec<PolicyExplanation>, Stop> {
     let lookup =
         Lookup { action: Some(action), selection: Precedence::Strict, ..Lookup::strict(scope, action) };
     let configuration = cx.view.configuration();
     let explained = configuration.policies.explain(&lookup, subject, cx)?;
-    Ok(explained.into_iter().map(|(policy, verdict)| Explained { policy, verdict }).collect())
+    Ok(explained
+        .into_iter()
+        .map(|(policy, verdict)| PolicyExplanation { policy, applicability: verdict })
+        .collect())
 }
 
 impl Request for ExplainPolicy {
     /// All policies of the scope that have the action, inactive ones included, ordered by name.
-    type Reply = Vec<Explained>;
-    const LISTS: bool = true;
+    type Reply = Vec<PolicyExplanation>;
+    const NEEDS_READ_BARRIER: bool = true;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Explained>, Stop> {
-        let name = sent(self.scope.as_deref()).ok_or(Refusal::MissingParameter("scope"))?;
-        let action = sent(self.action.as_deref()).ok_or(Refusal::MissingParameter("action"))?;
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<PolicyExplanation>, Stop> {
+        let name = non_empty(self.scope.as_deref()).ok_or(Refusal::MissingParameter("scope"))?;
+        let action = non_empty(self.action.as_deref()).ok_or(Refusal::MissingParameter("action"))?;
         let scope = Scope::find(name).ok_or_else(|| Refusal::Other(format!("there is no scope '{name}'")))?;
-        let address = client(self.client.as_deref().unwrap_or_default().trim())?;
-        if let Some(file) = sent(self.draft.as_deref()) {
+        let address = parse_client(self.client.as_deref().unwrap_or_default().trim())?;
+        if let Some(file) = non_empty(self.draft.as_deref()) {
             require(cx, &WRITE)?;
-            let supposed = cx.view.configuration().supposing(&drafts(file)?);
-            cx.view.suppose(Arc::new(supposed));
+            let hypothetical = cx.view.configuration().with_policy_changes(&parse_drafts(file)?);
+            cx.view.override_configuration(Arc::new(hypothetical));
         }
-        let realm = sent(self.realm.as_deref()).map(|realm| realm.trim().to_lowercase());
+        let realm = non_empty(self.realm.as_deref()).map(|realm| realm.trim().to_lowercase());
         let user = composed(self.user.as_deref().unwrap_or_default().trim()).into_owned();
         let params = UserParams { user, realm: realm.clone(), res_conf: None };
-        let about_users = !scope.is_about_administrators();
-        let known = if about_users { identify(cx, &params)? } else { Identified::NoUser };
-        let known = Known::of(cx, &known, &params.user);
+        let is_user_scope = !scope.applies_to_administrators();
+        let known = if is_user_scope { identify(cx, &params)? } else { UserResolution::NoUser };
+        let known = SubjectUser::of(cx, &known, &params.user);
         let subject = Subject {
             user: identity(&params.user, realm.as_deref(), known),
             realm: realm.as_deref(),
             client: address,
-            moment: Some(moment(cx)),
+            time: Some(local_time(cx)),
         };
-        let explained = explained(cx, scope, action, &subject)?;
+        let explained = explain_action(cx, scope, action, &subject)?;
         cx.audit.success = true;
         Ok(explained)
     }
@@ -122,7 +126,7 @@ mod tests {
             draft: some(draft),
         };
         let explained = state.run(&request)?.into_iter();
-        Ok(explained.map(|found| (found.policy.name.to_string(), found.verdict)).collect())
+        Ok(explained.map(|found| (found.policy.name.to_string(), found.applicability)).collect())
     }
 
     fn state() -> TestState {
@@ -134,26 +138,26 @@ mod tests {
     }
 
     #[test]
-    fn a_draft_joins_the_others_or_takes_a_place() {
+    fn draft_adds_or_replaces_a_policy() {
         let mut state = state();
-        let counts = |name: &str| (name.to_owned(), Applicability::Counts);
-        assert_eq!(explain(&mut state, "").unwrap(), [counts("a")]);
-        let hidden = ("a".to_owned(), Applicability::Hidden(Column::Realm));
+        let applies = |name: &str| (name.to_owned(), Applicability::Applies);
+        assert_eq!(explain(&mut state, "").unwrap(), [applies("a")]);
+        let hidden = ("a".to_owned(), Applicability::Overridden(Column::Realm));
         let draft = "[b]\naction = otppin=1\nscope = authentication\nrealm = corp\n";
-        assert_eq!(explain(&mut state, draft).unwrap(), [hidden, counts("b")]);
+        assert_eq!(explain(&mut state, draft).unwrap(), [hidden, applies("b")]);
         let draft = "[a]\naction = otppin=1\nscope = authentication\nrealm = lab\n";
         assert_eq!(
             explain(&mut state, draft).unwrap(),
-            [("a".to_owned(), Applicability::Differs(Column::Realm))]
+            [("a".to_owned(), Applicability::Mismatch(Column::Realm))]
         );
         assert!(!exists(&state, &Key::Policy(PolicyName::from("b"))), "nothing is written");
-        assert_eq!(explain(&mut state, "").unwrap(), [counts("a")]);
+        assert_eq!(explain(&mut state, "").unwrap(), [applies("a")]);
         assert!(explain(&mut state, "[b]\naction = otppin=1\n").is_err());
     }
 
     /// Custom conditions would let a read-only administrator probe user attributes.
     #[test]
-    fn readers_have_no_drafts() {
+    fn drafts_require_write_permission() {
         let mut state = state();
         add_policy_for(&mut state, "w", "system", "read, write", "somebody");
         add_policy_for(&mut state, "r", "system", "read", "root");

@@ -4,17 +4,17 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{Identified, KnownUser, UserParams, identify};
-use crate::decide::policies::{client, moment};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify};
+use crate::decide::policies::{local_time, parse_client};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::{Definition, definitions};
-use crate::policy::condition::Class;
+use crate::policy::condition::Specificity;
 use crate::policy::query::{Lookup, Precedence};
 use crate::policy::{Identity, Policy, Scope, Subject};
 use crate::record::Key;
 use crate::resolver_name::name_of;
-use crate::typed::composed;
+use crate::user_input::composed;
 
 /// `system/getPolicy`: returns the policies that match all filters. Empty filters are ignored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -72,7 +72,7 @@ pub struct CheckPolicy {
 }
 
 #[derive(Clone, Debug)]
-pub enum Checked {
+pub enum PolicyCheckResult {
     /// Everything is allowed: there is no active policy in the scope.
     Unrestricted(Scope),
     /// The matching policies. If there are none, the action is denied.
@@ -86,7 +86,7 @@ pub struct GetPolicyDef {
     pub scope: Option<String>,
 }
 
-pub(super) fn sent(text: Option<&str>) -> Option<&str> {
+pub(super) fn non_empty(text: Option<&str>) -> Option<&str> {
     text.filter(|text| !text.is_empty())
 }
 
@@ -94,34 +94,34 @@ impl GetPolicy {
     fn find(&self, cx: &mut Context<'_>) -> Vec<Arc<Policy>> {
         let configuration = cx.view.configuration();
         let names: Option<Vec<&str>> =
-            sent(self.name.as_deref()).map(|names| names.split(',').map(str::trim).collect());
-        let action = sent(self.action.as_deref())
+            non_empty(self.name.as_deref()).map(|names| names.split(',').map(str::trim).collect());
+        let action = non_empty(self.action.as_deref())
             .map(|action| action.split_once('=').map_or(action, |(name, _)| name).trim());
-        let realm = sent(self.realm.as_deref()).map(|realm| realm.trim().to_lowercase());
+        let realm = non_empty(self.realm.as_deref()).map(|realm| realm.trim().to_lowercase());
         let has_action = |policy: &Policy, action: &str| {
-            policy.items().is_ok_and(|items| items.get(action).is_some() || items.has_star())
+            policy.items().is_ok_and(|items| items.get(action).is_some() || items.has_wildcard())
         };
-        let mut found: Vec<(Arc<Policy>, Option<Class>)> = Vec::new();
+        let mut found: Vec<(Arc<Policy>, Option<Specificity>)> = Vec::new();
         for policy in configuration.policies.iter() {
-            let class = realm.as_deref().map(|realm| policy.realm().class(realm));
+            let class = realm.as_deref().map(|realm| policy.realm().specificity(realm));
             let passes = (self.inactive || policy.fields.active)
                 && names.as_ref().is_none_or(|names| names.contains(&policy.name.as_str()))
-                && sent(self.scope.as_deref()).is_none_or(|scope| *policy.fields.scope == *scope)
+                && non_empty(self.scope.as_deref()).is_none_or(|scope| *policy.fields.scope == *scope)
                 && action.is_none_or(|action| has_action(policy, action))
                 && class != Some(None);
             if passes {
                 found.push((policy.clone(), class.flatten()));
             }
         }
-        let closest = found.iter().map(|(_, class)| *class).max().flatten();
-        let kept = found.into_iter().filter(|(_, class)| *class == closest).map(|(policy, _)| policy);
-        let user = sent(self.user.as_deref()).map(str::trim);
-        kept.filter(|policy| user.is_none_or(|user| names_user(&policy.fields.user, user))).collect()
+        let most_specific = found.iter().map(|(_, class)| *class).max().flatten();
+        let kept = found.into_iter().filter(|(_, class)| *class == most_specific).map(|(policy, _)| policy);
+        let user = non_empty(self.user.as_deref()).map(str::trim);
+        kept.filter(|policy| user.is_none_or(|user| lists_user(&policy.fields.user, user))).collect()
     }
 }
 
 /// Returns true if a policy's user field contains exactly `user` or `*`.
-fn names_user(column: &str, user: &str) -> bool {
+fn lists_user(column: &str, user: &str) -> bool {
     let (column, user) = (composed(column), composed(user));
     column.split(',').any(|part| part == user || part == "*")
 }
@@ -129,7 +129,7 @@ fn names_user(column: &str, user: &str) -> bool {
 impl Request for GetPolicy {
     /// Ordered by name.
     type Reply = Vec<Arc<Policy>>;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Arc<Policy>>, Stop> {
@@ -176,7 +176,7 @@ impl SortBy {
 impl Request for ListPolicies {
     /// All rows, sorted. The caller paginates.
     type Reply = Vec<Arc<Policy>>;
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Arc<Policy>>, Stop> {
@@ -191,43 +191,43 @@ impl Request for ListPolicies {
 }
 
 impl Request for CheckPolicy {
-    type Reply = Checked;
-    const LISTS: bool = true;
+    type Reply = PolicyCheckResult;
+    const NEEDS_READ_BARRIER: bool = true;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Checked, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<PolicyCheckResult, Stop> {
         let required = |text: &Option<String>, name| text.clone().ok_or(Refusal::MissingParameter(name));
         let user = required(&self.user, "user")?;
         let realm = required(&self.realm, "realm")?.trim().to_lowercase();
         let scope = required(&self.scope, "scope")?;
         let action = required(&self.action, "action")?;
-        let address = client(required(&self.client, "client")?.trim())?;
+        let address = parse_client(required(&self.client, "client")?.trim())?;
         let scope =
             Scope::find(&scope).ok_or_else(|| Refusal::Other(format!("there is no scope '{scope}'")))?;
         let configuration = cx.view.configuration();
         cx.audit.success = true;
-        let is_right = matches!(scope, Scope::Admin | Scope::System);
-        if is_right && !configuration.policies.has_active(scope) {
-            return Ok(Checked::Unrestricted(scope));
+        let is_permission_scope = matches!(scope, Scope::Admin | Scope::System);
+        if is_permission_scope && !configuration.policies.has_active(scope) {
+            return Ok(PolicyCheckResult::Unrestricted(scope));
         }
         let realm = Some(realm.as_str()).filter(|realm| !realm.is_empty());
         let named = action.split_once('=').map_or(action.as_str(), |(name, _)| name).trim();
         let lookup = Lookup {
             scope,
-            action: sent(Some(named)),
+            action: non_empty(Some(named)),
             set_only: false,
             selection: Precedence::Strict,
-            complete: is_right,
+            complete: is_permission_scope,
         };
         let user = composed(user.trim()).into_owned();
         let params = UserParams { user, realm: realm.map(str::to_owned), res_conf: None };
-        let known = if is_right { Identified::NoUser } else { identify(cx, &params)? };
-        let who = identity(&params.user, realm, Known::of(cx, &known, &params.user));
-        let moment = (!is_right).then(|| moment(cx));
-        let subject = Subject { user: who, realm, client: address, moment };
+        let known = if is_permission_scope { UserResolution::NoUser } else { identify(cx, &params)? };
+        let subject_user = identity(&params.user, realm, SubjectUser::of(cx, &known, &params.user));
+        let moment = (!is_permission_scope).then(|| local_time(cx));
+        let subject = Subject { user: subject_user, realm, client: address, time: moment };
         let found = configuration.policies.select(&lookup, &subject, cx)?;
         let names: Vec<_> = found.iter().map(|found| found.policy.name.clone()).collect();
-        Ok(Checked::Policies(
+        Ok(PolicyCheckResult::Policies(
             names.iter().filter_map(|name| configuration.policies.get(name).cloned()).collect(),
         ))
     }
@@ -235,40 +235,46 @@ impl Request for CheckPolicy {
 
 /// The result of looking up the user in a hypothetical request.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Known<'a> {
+pub(super) enum SubjectUser<'a> {
     /// A user found in a resolver.
     User(&'a KnownUser),
     /// A local administrator, whose login is never split.
     Administrator,
-    Nothing,
+    Unknown,
 }
 
-impl<'a> Known<'a> {
-    pub(super) fn of(cx: &mut Context<'_>, identified: &'a Identified, user: &str) -> Self {
+impl<'a> SubjectUser<'a> {
+    pub(super) fn of(cx: &mut Context<'_>, identified: &'a UserResolution, user: &str) -> Self {
         match identified {
-            Identified::Known(known) => Self::User(known),
-            Identified::NoUser if cx.view.get(&Key::Admin(user.into())).is_some() => Self::Administrator,
-            Identified::NoUser | Identified::Unknown(_) | Identified::Ambiguous(_) => Self::Nothing,
+            UserResolution::Known(known) => Self::User(known),
+            UserResolution::NoUser if cx.view.get(&Key::Admin(user.into())).is_some() => Self::Administrator,
+            UserResolution::NoUser | UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => {
+                Self::Unknown
+            }
         }
     }
 }
 
 /// Builds the identity for policy matching, including the resolver entry if the user exists.
-pub(super) fn identity<'a>(user: &'a str, realm: Option<&'a str>, known: Known<'a>) -> Option<Identity<'a>> {
+pub(super) fn identity<'a>(
+    user: &'a str,
+    realm: Option<&'a str>,
+    known: SubjectUser<'a>,
+) -> Option<Identity<'a>> {
     if user.is_empty() {
         return None;
     }
     Some(match known {
-        Known::User(known) => Identity {
+        SubjectUser::User(known) => Identity {
             login: &known.login,
-            folded: known.folded.as_deref(),
+            lowercase_login: known.lowercase_login.as_deref(),
             realm: Some(known.realm.as_str()),
             resolver: Some(name_of(&known.owner.resolver)),
             entry: Some(&known.entry),
         },
-        Known::Administrator => Identity { login: user, realm, ..Identity::default() },
-        Known::Nothing => match user.rsplit_once('@') {
-            Some((login, own)) => Identity { login, realm: Some(own), ..Identity::default() },
+        SubjectUser::Administrator => Identity { login: user, realm, ..Identity::default() },
+        SubjectUser::Unknown => match user.rsplit_once('@') {
+            Some((login, suffix)) => Identity { login, realm: Some(suffix), ..Identity::default() },
             None => Identity { login: user, realm, ..Identity::default() },
         },
     })
@@ -280,7 +286,7 @@ impl Request for GetPolicyDef {
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let scopes: Vec<Scope> = match sent(self.scope.as_deref()) {
+        let scopes: Vec<Scope> = match non_empty(self.scope.as_deref()) {
             None => Scope::ALL.into_iter().filter(|scope| definitions(*scope).next().is_some()).collect(),
             Some(name) => {
                 vec![Scope::find(name).ok_or_else(|| Refusal::Other(format!("there is no scope '{name}'")))?]

@@ -11,39 +11,39 @@ use crate::user::{AdminLogin, RealmName};
 
 /// The administrators who can edit policies, ignoring time and client conditions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Writers {
+pub struct PolicyWriters {
     /// True if no policy restricts access.
-    pub everybody: bool,
+    pub unrestricted: bool,
     /// Local administrators with write access.
     pub local: Vec<AdminLogin>,
     /// User patterns that may match administrators from other resolvers, which are not queried here.
-    pub others: Vec<Box<str>>,
+    pub external: Vec<Box<str>>,
     /// Whether the caller has write access.
     pub caller: bool,
 }
 
-impl Writers {
+impl PolicyWriters {
     /// Returns true if no administrator has write access.
     #[must_use]
-    pub const fn is_nobody(&self) -> bool {
-        !self.everybody && !self.caller && self.local.is_empty() && self.others.is_empty()
+    pub const fn is_empty(&self) -> bool {
+        !self.unrestricted && !self.caller && self.local.is_empty() && self.external.is_empty()
     }
 
     /// Returns the logins and user patterns.
     #[must_use]
     pub fn names(&self) -> Vec<String> {
         let local = self.local.iter().map(ToString::to_string);
-        local.chain(self.others.iter().map(ToString::to_string)).collect()
+        local.chain(self.external.iter().map(ToString::to_string)).collect()
     }
 }
 
 /// Returns the administrators who can edit policies under the context's configuration.
-pub(super) fn writers(cx: &mut Context<'_>) -> Result<Writers, Stop> {
+pub(super) fn writers(cx: &mut Context<'_>) -> Result<PolicyWriters, Stop> {
     let configuration = cx.view.configuration();
     if !configuration.policies.has_active(Scope::System) {
-        return Ok(Writers { everybody: true, caller: true, ..Writers::default() });
+        return Ok(PolicyWriters { unrestricted: true, caller: true, ..PolicyWriters::default() });
     }
-    let mut writers = Writers::default();
+    let mut writers = PolicyWriters::default();
     let mut logins = Vec::new();
     for key in cx.view.index(&IndexKey::Admins) {
         let Key::Admin(login) = key else { continue };
@@ -52,7 +52,9 @@ pub(super) fn writers(cx: &mut Context<'_>) -> Result<Writers, Stop> {
         }
         logins.push(login);
     }
-    if let Some(Administrator { login, folded, resolver, .. }) = &cx.facts.caller.administrator {
+    if let Some(Administrator { login, lowercase_login: folded, resolver, .. }) =
+        &cx.facts.caller.administrator
+    {
         writers.caller = may_write(cx, login, folded.as_deref(), name_of(resolver))?;
     }
     let realm = configuration.realms.get(&RealmName::from(ADMIN_REALM));
@@ -63,14 +65,19 @@ pub(super) fn writers(cx: &mut Context<'_>) -> Result<Writers, Stop> {
             policy.fields.active && policy.scope == Some(Scope::System) && policy.grants(WRITE.name)
         });
         let columns = granting.map(|policy| &policy.fields.user);
-        writers.others = columns.filter(|users| !users.split(',').all(is_local)).cloned().collect();
+        writers.external = columns.filter(|users| !users.split(',').all(is_local)).cloned().collect();
     }
     Ok(writers)
 }
 
 fn may_write(cx: &mut Context<'_>, login: &str, folded: Option<&str>, resolver: &str) -> Result<bool, Stop> {
-    let identity =
-        Identity { login, folded, realm: Some(ADMIN_REALM), resolver: Some(resolver), entry: None };
+    let identity = Identity {
+        login,
+        lowercase_login: folded,
+        realm: Some(ADMIN_REALM),
+        resolver: Some(resolver),
+        entry: None,
+    };
     let subject = Subject { user: Some(identity), ..Subject::default() };
     let configuration = cx.view.configuration();
     match configuration.policies.is_set(Scope::System, WRITE.name, &subject, cx) {
@@ -89,22 +96,22 @@ mod tests {
     use crate::resolver_name::spec;
     use crate::test_state::TestState;
 
-    struct Ask;
+    struct GetWriters;
 
-    impl Request for Ask {
-        type Reply = Writers;
+    impl Request for GetWriters {
+        type Reply = PolicyWriters;
 
-        fn decide(&self, cx: &mut Context<'_>) -> Result<Writers, Stop> {
+        fn decide(&self, cx: &mut Context<'_>) -> Result<PolicyWriters, Stop> {
             writers(cx)
         }
     }
 
     #[test]
-    fn those_who_keep_the_right_are_named() {
+    fn lists_administrators_with_write_access() {
         let mut state = TestState::with_users();
         add_admins(&mut state);
         state.caller.administrator = Some(root());
-        assert!(state.run(&Ask).unwrap().everybody);
+        assert!(state.run(&GetWriters).unwrap().unrestricted);
         for (users, local, caller) in [
             ("root", vec!["root"], true),
             ("*", vec!["root"], true),
@@ -113,24 +120,24 @@ mod tests {
             ("ro*@linotp_admins", vec!["root"], true),
         ] {
             add_policy_for(&mut state, "s", "system", "read, write", users);
-            let writers = state.run(&Ask).unwrap();
+            let writers = state.run(&GetWriters).unwrap();
             let names: Vec<&str> = writers.local.iter().map(AdminLogin::as_str).collect();
-            assert_eq!((names, writers.caller, writers.is_nobody()), (local, caller, !caller), "{users}");
+            assert_eq!((names, writers.caller, writers.is_empty()), (local, caller, !caller), "{users}");
         }
     }
 
     /// Only the resolver knows whether such an administrator exists.
     #[test]
-    fn administrators_of_user_stores_may_be_meant() {
+    fn unknown_names_may_match_external_administrators() {
         let mut state = TestState::with_users();
         add_admins(&mut state);
         let resolvers = vec![spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER), TestState::spec("staff")];
         state.put(Key::Realm(RealmName::from(ADMIN_REALM)), Record::Realm(RealmV1 { resolvers }.into()));
         add_policy_for(&mut state, "s", "system", "write", "ghost");
         add_policy_for(&mut state, "t", "system", "write", "root");
-        let writers = state.run(&Ask).unwrap();
+        let writers = state.run(&GetWriters).unwrap();
         assert_eq!(
-            (writers.names(), writers.is_nobody()),
+            (writers.names(), writers.is_empty()),
             (vec!["root".to_owned(), "ghost".to_owned()], false)
         );
     }

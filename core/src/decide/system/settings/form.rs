@@ -1,6 +1,6 @@
 //! Settings for the admin UI. Changes are atomic and fail if a value has changed since the form was loaded.
 
-use super::{Entry, Imported, remove, writable_key};
+use super::{Entry, LegacyProviderKey, remove, writable_key};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::{STAMP, stamp};
 use crate::decision::{Refusal, Stop};
@@ -9,16 +9,16 @@ use crate::record::SettingValue;
 use crate::settings::Settings;
 
 /// Entries managed by other calls, in addition to those that [`writable_key`] rejects.
-const MAINTAINED: [&str; 4] = [STAMP, "DefaultRealm", "license", "license_duration"];
+const MANAGED_KEYS: [&str; 4] = [STAMP, "DefaultRealm", "license", "license_duration"];
 /// Key prefix of the default provider settings.
-const PROVIDERS: &str = "Provider.Default.";
+const DEFAULT_PROVIDER_PREFIX: &str = "Provider.Default.";
 
 /// Lists the stored settings, excluding resolvers, realms, providers, policies and the subscription.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ListSettings;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Listed {
+pub struct StoredSetting {
     /// Its key, without the prefix `linotp.`.
     pub key: String,
     /// Its value; `None` if it is secret.
@@ -28,40 +28,40 @@ pub struct Listed {
 /// Changes several settings atomically.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ChangeSettings {
-    pub changes: Vec<Change>,
+    pub changes: Vec<SettingChange>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Change {
+pub struct SettingChange {
     pub key: String,
     /// The value shown in the form. Empty if the setting was unset or is secret.
-    pub seen: String,
+    pub expected: String,
     /// The new value; `None` removes the entry.
     pub value: Option<String>,
 }
 
 /// Returns the value that the form shows for a setting.
-fn seen<'a>(settings: &'a Settings, key: &str) -> &'a str {
+fn form_value<'a>(settings: &'a Settings, key: &str) -> &'a str {
     settings.text(key).unwrap_or_default()
 }
 
 impl Request for ListSettings {
     /// Ordered by key.
-    type Reply = Vec<Listed>;
+    type Reply = Vec<StoredSetting>;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Listed>, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<StoredSetting>, Stop> {
         cx.audit.success = true;
         let configuration = cx.view.configuration();
         let is_setting = |key: &str| {
             writable_key(key).is_ok()
-                && Imported::of(key).is_none()
-                && !MAINTAINED.contains(&key)
-                && !key.starts_with(PROVIDERS)
+                && LegacyProviderKey::of(key).is_none()
+                && !MANAGED_KEYS.contains(&key)
+                && !key.starts_with(DEFAULT_PROVIDER_PREFIX)
         };
         let entries = configuration.settings.iter().filter(|(key, _)| is_setting(key.as_str()));
-        let listed = entries.map(|(key, entry)| Listed {
+        let listed = entries.map(|(key, entry)| StoredSetting {
             key: key.to_string(),
             value: match &entry.value {
                 SettingValue::Plain(text) => Some(text.to_string()),
@@ -78,13 +78,13 @@ impl Request for ChangeSettings {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let configuration = cx.view.configuration();
-        for Change { key, seen: before, value } in &self.changes {
-            let now = seen(&configuration.settings, key);
+        for SettingChange { key, expected: before, value } in &self.changes {
+            let current = form_value(&configuration.settings, key);
             // Compare by line, because browsers rewrite line endings.
-            if !now.lines().eq(before.lines()) {
-                let problem = match now {
+            if !current.lines().eq(before.lines()) {
+                let problem = match current {
                     "" => "another administrator removed this setting in the meantime".to_owned(),
-                    _ => format!("another administrator changed it to '{now}' in the meantime"),
+                    _ => format!("another administrator changed it to '{current}' in the meantime"),
                 };
                 return Err(Refusal::InvalidParameter { name: key.clone(), problem }.into());
             }
@@ -102,7 +102,7 @@ impl Request for ChangeSettings {
                 stored: stored.map(|entry| &entry.value),
             };
             entry.store(cx)?;
-            cx.note(&format!("{key}={}", entry.shown()));
+            cx.note(&format!("{key}={}", entry.display_value()));
         }
         if !self.changes.is_empty() {
             stamp(cx);
@@ -120,11 +120,11 @@ mod tests {
     use crate::decide::system::settings::SetConfig;
     use crate::test_state::TestState;
 
-    fn change(key: &str, seen: &str, value: Option<&str>) -> Change {
-        Change { key: key.to_owned(), seen: seen.to_owned(), value: value.map(str::to_owned) }
+    fn change(key: &str, seen: &str, value: Option<&str>) -> SettingChange {
+        SettingChange { key: key.to_owned(), expected: seen.to_owned(), value: value.map(str::to_owned) }
     }
 
-    fn run(state: &mut TestState, changes: &[Change]) -> Result<(), Refusal> {
+    fn run(state: &mut TestState, changes: &[SettingChange]) -> Result<(), Refusal> {
         state.run(&ChangeSettings { changes: changes.to_vec() })
     }
 
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_has_settings_and_nothing_else() {
+    fn list_excludes_entries_managed_by_other_calls() {
         let mut state = TestState::with_users();
         state.run(&Bootstrap::default()).unwrap();
         for key in ["license", "Provider.Default.sms_provider", "my.own"] {
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn all_changes_are_made_or_none() {
+    fn changes_are_atomic() {
         let mut state = TestState::new();
         state.set("DefaultOtpLen", "6");
         state.set("PrependPin", "True");
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn what_somebody_else_has_changed_is_not_overwritten() {
+    fn concurrent_change_is_not_overwritten() {
         let mut state = TestState::new();
         state.set("DefaultOtpLen", "8");
         let refused = run(&mut state, &[change("DefaultOtpLen", "6", Some("10"))]).unwrap_err().to_string();
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn what_belongs_to_an_entry_stays() {
+    fn change_keeps_type_and_description() {
         let mut state = TestState::with_users();
         let named = SetConfig::Single {
             key: "pass".to_owned(),
@@ -203,7 +203,7 @@ mod tests {
         run(&mut state, &[change("pass", "", Some("second"))]).unwrap();
         assert!(!state.last_audit().info.contains("second"));
         let settings = Configuration::load(&state).settings;
-        assert_eq!(settings.opened("pass", &state.keyring).unwrap().unwrap().expose(), "second");
+        assert_eq!(settings.decrypted("pass", &state.keyring).unwrap().unwrap().expose(), "second");
         assert_eq!(&*settings.entry("pass").unwrap().description, "of the printer");
     }
 }

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use data_encoding::HEXLOWER;
 
 use crate::configuration::Configuration;
-use crate::decide::system::provider::is_imported;
-use crate::decide::users::resolver::shown;
+use crate::decide::system::provider::is_legacy_provider;
+use crate::decide::users::resolver::display_parameter;
 use crate::record::SettingValue;
 use crate::resolver_name::type_name;
 use crate::secret::Sealed;
@@ -17,13 +17,13 @@ use crate::user::ResolverSpec;
 pub(super) fn value(configuration: &Configuration, key: &str) -> Option<String> {
     let key = key.strip_prefix("enclinotp.").unwrap_or(key);
     match configuration.settings.entry(key) {
-        Some(entry) => Some(shown_value(&entry.value)),
-        None => listing(configuration).remove(stored_key(key)),
+        Some(entry) => Some(display_value(&entry.value)),
+        None => flat_config(configuration).remove(stored_key(key)),
     }
 }
 
 /// Formats a setting for display.
-pub(super) fn shown_value(value: &SettingValue) -> String {
+pub(super) fn display_value(value: &SettingValue) -> String {
     match value {
         SettingValue::Plain(text) => text.to_string(),
         SettingValue::Secret(sealed) => cipher_text(sealed),
@@ -36,10 +36,10 @@ pub(crate) fn cipher_text(sealed: &Sealed) -> String {
 }
 
 /// Returns the whole configuration as LinOTP's flat table: settings, realms, resolvers, providers, policies.
-pub(crate) fn listing(configuration: &Configuration) -> BTreeMap<String, String> {
+pub(crate) fn flat_config(configuration: &Configuration) -> BTreeMap<String, String> {
     let mut all = BTreeMap::new();
     for (key, entry) in configuration.settings.iter() {
-        all.insert(key.to_string(), shown_value(&entry.value));
+        all.insert(key.to_string(), display_value(&entry.value));
     }
     for (name, realm) in &configuration.realms {
         let specs: Vec<&str> = realm.resolvers.iter().map(ResolverSpec::as_str).collect();
@@ -48,14 +48,14 @@ pub(crate) fn listing(configuration: &Configuration) -> BTreeMap<String, String>
     for (name, resolver) in &configuration.resolvers {
         let kind = type_name(resolver.kind);
         for (key, parameter) in &resolver.parameters {
-            all.insert(format!("{kind}.{key}.{name}"), shown(parameter));
+            all.insert(format!("{kind}.{key}.{name}"), display_parameter(parameter));
         }
         if resolver.readonly {
             all.insert(format!("{kind}.readonly.{name}"), "True".to_owned());
         }
     }
     for ((channel, name), provider) in &configuration.providers {
-        if is_imported(*channel, name) {
+        if is_legacy_provider(*channel, name) {
             // Its class is a setting.
             all.insert(format!("{}Config", channel.config_key()), cipher_text(&provider.config));
             continue;
@@ -88,12 +88,12 @@ pub(crate) fn listing(configuration: &Configuration) -> BTreeMap<String, String>
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::system::provider::{Named, SetProvider};
+    use crate::decide::system::provider::{ProviderParams, SetProvider};
     use crate::decide::users::resolver::SetResolver;
     use crate::test_state::TestState;
 
     #[test]
-    fn the_listing_is_the_flat_table_of_the_original() {
+    fn listing_matches_linotps_flat_table() {
         let mut state = TestState::with_users();
         state.add_realm("both", &["guests", "staff"]);
         let request = SetResolver {
@@ -104,7 +104,7 @@ mod tests {
         };
         state.run(&request).unwrap();
         let configuration = Configuration::load(&state);
-        let all = listing(&configuration);
+        let all = flat_config(&configuration);
         assert_eq!(all["DefaultRealm"], "corp");
         assert_eq!(
             all["useridresolver.group.both"],
@@ -119,7 +119,7 @@ mod tests {
     fn providers_are_listed_with_sealed_settings() {
         let mut state = TestState::new();
         let request = SetProvider {
-            named: Named {
+            params: ProviderParams {
                 channel: Some("sms".into()),
                 name: Some("smsA".into()),
                 managed: Some("guarded".into()),
@@ -131,7 +131,7 @@ mod tests {
         };
         state.run(&request).unwrap();
         let configuration = Configuration::load(&state);
-        let all = listing(&configuration);
+        let all = flat_config(&configuration);
         assert_eq!(all["SMSProvider.smsA"], "HttpSMSProvider");
         assert_eq!(all["SMSProvider.smsA.Timeout"], "3,30");
         assert_eq!(all["Provider.Default.sms_provider"], "smsA");

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::context::Context;
-use crate::decide::directory::user::{Identified, KnownUser, UserParams, identify};
-use crate::decide::rights::{Granted, denied_user};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify};
+use crate::decide::rights::{GrantedRealms, denied_user};
 use crate::decision::{Refusal, Stop};
 use crate::import::Row;
 use crate::policy::catalogue::admin;
@@ -12,17 +12,17 @@ use crate::user::RealmName;
 
 /// The caller's permissions. Both are required, as if each token were imported and then assigned.
 pub(super) struct Rights<'a> {
-    pub(super) import: &'a Granted,
-    pub(super) assign: &'a Granted,
+    pub(super) import: &'a GrantedRealms,
+    pub(super) assign: &'a GrantedRealms,
 }
 
 /// Lookup results, keyed by the login in the file.
 #[derive(Debug, Default)]
-pub(super) struct FoundOwners<'r>(BTreeMap<&'r str, Result<KnownUser, Refusal>>);
+pub(super) struct ResolvedOwners<'r>(BTreeMap<&'r str, Result<KnownUser, Refusal>>);
 
-impl<'r> FoundOwners<'r> {
+impl<'r> ResolvedOwners<'r> {
     /// Looks up each distinct user concurrently, in the import's realm if there is one.
-    pub(super) fn all(
+    pub(super) fn resolve(
         cx: &mut Context<'_>,
         rows: &'r [Row],
         realm: Option<&RealmName>,
@@ -30,29 +30,29 @@ impl<'r> FoundOwners<'r> {
     ) -> Result<Self, Stop> {
         let mut found = Self::default();
         let mut questions = Vec::new();
-        for login in rows.iter().filter_map(written) {
+        for login in rows.iter().filter_map(owner_login) {
             if found.0.contains_key(login) {
                 continue;
             }
             let realm = realm.map(ToString::to_string);
-            match one(cx, &UserParams { realm, ..UserParams::login(login) }, rights) {
+            match resolve_owner(cx, &UserParams { realm, ..UserParams::login(login) }, rights) {
                 Ok(user) => found.0.insert(login, Ok(user)),
                 Err(Stop::Refuse(refusal)) => found.0.insert(login, Err(refusal)),
                 Err(Stop::Ask(question)) => {
-                    questions.append(&mut cx.beside);
+                    questions.append(&mut cx.concurrent_questions);
                     questions.push(question);
                     None
                 }
                 Err(defect @ Stop::Defect(_)) => return Err(defect),
             };
         }
-        cx.ask_together(questions)?;
+        cx.ask_all(questions)?;
         Ok(found)
     }
 
     /// Returns the owner for a row. Fails if the user is unknown or the caller may not manage them.
-    pub(super) fn of(&self, row: &Row) -> Result<Option<&KnownUser>, Refusal> {
-        match written(row).and_then(|login| self.0.get(login)) {
+    pub(super) fn for_row(&self, row: &Row) -> Result<Option<&KnownUser>, Refusal> {
+        match owner_login(row).and_then(|login| self.0.get(login)) {
             None => Ok(None),
             Some(Ok(user)) => Ok(Some(user)),
             Some(Err(refusal)) => Err(refusal.clone()),
@@ -60,12 +60,12 @@ impl<'r> FoundOwners<'r> {
     }
 }
 
-fn written(row: &Row) -> Option<&str> {
+fn owner_login(row: &Row) -> Option<&str> {
     row.token.holder.as_ref()?.user.as_deref()
 }
 
-fn one(cx: &mut Context<'_>, params: &UserParams, rights: &Rights<'_>) -> Result<KnownUser, Stop> {
-    cx.store_is_silent = false;
+fn resolve_owner(cx: &mut Context<'_>, params: &UserParams, rights: &Rights<'_>) -> Result<KnownUser, Stop> {
+    cx.resolver_unavailable = false;
     let identified = identify(cx, params)?;
     // Check permissions first, so that errors do not reveal which users exist in other realms.
     for (granted, action) in [(rights.import, &admin::IMPORT), (rights.assign, &admin::ASSIGN)] {
@@ -74,13 +74,13 @@ fn one(cx: &mut Context<'_>, params: &UserParams, rights: &Rights<'_>) -> Result
         }
     }
     let user = match identified {
-        Identified::Known(user) => return Ok(user),
-        Identified::Ambiguous(user) => return Err(Refusal::AmbiguousUser(user.login).into()),
-        Identified::Unknown(user) => user,
-        Identified::NoUser => return Err(Refusal::UnknownUser(params.user.clone()).into()),
+        UserResolution::Known(user) => return Ok(user),
+        UserResolution::Ambiguous(user) => return Err(Refusal::AmbiguousUser(user.login).into()),
+        UserResolution::Unknown(user) => user,
+        UserResolution::NoUser => return Err(Refusal::UnknownUser(params.user.clone()).into()),
     };
     let login = user.login;
-    if cx.store_is_silent {
+    if cx.resolver_unavailable {
         let text = format!("failed to look up user {login}: a resolver is unavailable");
         return Err(Refusal::Other(text).into());
     }

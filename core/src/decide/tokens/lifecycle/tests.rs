@@ -1,5 +1,5 @@
 use super::*;
-use crate::decide::rights::selection::Missing;
+use crate::decide::rights::selection::NoMatch;
 use crate::decide::sample::{add_challenge, exists, four_tokens, owner_of, selection, token_exists};
 use crate::record::Key;
 use crate::test_state::TestState;
@@ -22,23 +22,23 @@ fn remove(serials: &[&str], user: &str) -> Remove {
     Remove { serials, user: UserParams::login(user) }
 }
 
-fn count(tokens: u32) -> Result<Count, Refusal> {
-    Ok(Count { tokens, missing: None })
+fn count(tokens: u32) -> Result<ChangeCount, Refusal> {
+    Ok(ChangeCount { tokens, missing: None })
 }
 
-fn none_of_serial(serial: &str) -> Result<Count, Refusal> {
-    Ok(Count { tokens: 0, missing: Some(Missing::Serial(serial.into())) })
+fn no_match_for_serial(serial: &str) -> Result<ChangeCount, Refusal> {
+    Ok(ChangeCount { tokens: 0, missing: Some(NoMatch::Serial(serial.into())) })
 }
 
-fn none_of_user(user: &str) -> Result<Count, Refusal> {
-    Ok(Count { tokens: 0, missing: Some(Missing::User(user.into())) })
+fn no_match_for_user(user: &str) -> Result<ChangeCount, Refusal> {
+    Ok(ChangeCount { tokens: 0, missing: Some(NoMatch::User(user.into())) })
 }
 
 #[test]
-fn removal_takes_serials_and_users_together() {
+fn remove_combines_serials_and_user() {
     let all = ["H1", "H2", "H3", "X1"];
     let unknown = || Err(Refusal::UnknownSerial("H9".into()));
-    type Row<'a> = (&'a [&'a str], &'a str, Result<Count, Refusal>, &'a [&'a str]);
+    type Row<'a> = (&'a [&'a str], &'a str, Result<ChangeCount, Refusal>, &'a [&'a str]);
     let table: [Row<'_>; 9] = [
         (&[], "", Err(Refusal::MissingParameter("user or serial")), &all),
         (&["H1"], "", count(1), &["H2", "H3", "X1"]),
@@ -47,7 +47,7 @@ fn removal_takes_serials_and_users_together() {
         (&["H*"], "", Err(Refusal::UnknownSerial("H*".into())), &all),
         (&[], "alice", count(2), &["H3", "X1"]),
         (&["H1", "H3"], "alice", count(3), &["X1"]),
-        (&[], "nobody", none_of_user("nobody"), &all),
+        (&[], "nobody", no_match_for_user("nobody"), &all),
         (&["H9"], "alice", unknown(), &all),
     ];
     for (serials, user, expected, left) in table {
@@ -62,7 +62,7 @@ fn removal_takes_serials_and_users_together() {
 }
 
 #[test]
-fn removal_leaves_neither_usage_nor_challenges() {
+fn remove_deletes_usage_and_challenges() {
     let mut state = state();
     add_challenge(&mut state, "1", "H1");
     add_challenge(&mut state, "2.01", "H1");
@@ -77,17 +77,17 @@ fn removal_leaves_neither_usage_nor_challenges() {
 }
 
 #[test]
-fn tokens_are_switched_and_counted_as_selected() {
+fn enable_and_disable_count_the_selected_tokens() {
     let unknown = Err(Refusal::UnknownSerial("H9".into()));
     let table = [
         ("H1", "", count(1), count(1)),
         ("H*", "", count(3), count(3)),
         ("", "alice", count(2), count(2)),
         ("H1", "alice", count(2), count(2)),
-        ("H9", "", none_of_serial("H9"), unknown.clone()),
-        ("H9", "alice", none_of_serial("H9"), unknown),
-        ("Z*", "", none_of_serial("Z*"), none_of_serial("Z*")),
-        ("", "nobody", none_of_user("nobody"), none_of_user("nobody")),
+        ("H9", "", no_match_for_serial("H9"), unknown.clone()),
+        ("H9", "alice", no_match_for_serial("H9"), unknown),
+        ("Z*", "", no_match_for_serial("Z*"), no_match_for_serial("Z*")),
+        ("", "nobody", no_match_for_user("nobody"), no_match_for_user("nobody")),
         ("", "", count(0), count(0)),
     ];
     for (serial, user, disabled, enabled) in table {
@@ -142,7 +142,7 @@ fn assignment_sets_the_pin_only_if_one_is_sent() {
 }
 
 #[test]
-fn assignment_refuses_unknown_tokens_and_users_as_a_whole() {
+fn assignment_with_unknown_token_or_user_changes_nothing() {
     let mut state = state();
     let unknown = Refusal::UnknownOwner { login: "nobody".into(), realm: "corp".into() };
     assert_eq!(state.run(&assign(&["X1"], "nobody", "", None)), Err(unknown));
@@ -156,7 +156,7 @@ fn assignment_refuses_unknown_tokens_and_users_as_a_whole() {
 }
 
 #[test]
-fn assignment_to_nobody_takes_owner_and_realms() {
+fn assignment_without_user_clears_owner_and_realms() {
     let mut state = state();
     assert_eq!(state.run(&assign(&["H1"], "", "", None)), Ok(1));
     assert_eq!(state.token("H1").owner, None);
@@ -190,7 +190,7 @@ fn reset_clears_failures_only() {
     assert_eq!(state.usage("H3").fail_count, 3);
     assert_eq!(state.run(&reset("H*", "")), count(3));
     assert_eq!(state.usage("H3").fail_count, 0);
-    assert_eq!(state.run(&reset("H9", "")), none_of_serial("H9"));
+    assert_eq!(state.run(&reset("H9", "")), no_match_for_serial("H9"));
     assert_eq!(state.run(&reset("", "")), count(0));
 }
 

@@ -4,12 +4,12 @@ use super::is_finished;
 use crate::context::Context;
 use crate::decide::directory::user::realms_of;
 use crate::record::{CREDENTIAL_ID, TokenV1};
-use crate::secret::{Purpose, Sealed, equal};
+use crate::secret::{Purpose, Sealed, constant_time_eq};
 use crate::token::forward::FORWARD_SERIAL;
 use crate::user::{RealmName, Serial};
 
 /// Token info keys that, like the seed, determine who can authenticate with the token.
-const IDENTIFYING: [&str; 11] = [
+const CREDENTIAL_KEYS: [&str; 11] = [
     CREDENTIAL_ID,
     FORWARD_SERIAL,
     "email_address",
@@ -24,7 +24,7 @@ const IDENTIFYING: [&str; 11] = [
 ];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Loss {
+pub(super) enum RevocationKind {
     /// The device is no longer trusted: the token is removed, disabled or unpaired, or has a new secret.
     Device,
     /// The token was taken from its owner, entirely or in one realm.
@@ -32,33 +32,33 @@ pub(super) enum Loss {
 }
 
 /// Classifies a change to an active or fully enrolled token. `after` is `None` if the token was removed.
-pub(super) fn loss(
+pub(super) fn revocation_kind(
     cx: &mut Context<'_>,
     serial: &Serial,
     before: &TokenV1,
     after: Option<&TokenV1>,
-) -> Option<Loss> {
+) -> Option<RevocationKind> {
     if !before.active && !is_finished(before) {
         return None;
     }
-    let Some(after) = after else { return Some(Loss::Device) };
+    let Some(after) = after else { return Some(RevocationKind::Device) };
     let is_replaced = |key: &str| before.info.get(key).is_some_and(|was| after.info.get(key) != Some(was));
     // Ignore unfinished tokens, because enrollment steps also change secrets.
     let has_new_secret = is_finished(before)
         && (!is_finished(after)
-            || IDENTIFYING.into_iter().any(is_replaced)
+            || CREDENTIAL_KEYS.into_iter().any(is_replaced)
             || has_new_seed(cx, serial, before, after));
     if has_new_secret || (before.active && !after.active) {
-        return Some(Loss::Device);
+        return Some(RevocationKind::Device);
     }
-    (before.owner != after.owner || leaves_realm(cx, before, after)).then_some(Loss::Ownership)
+    (before.owner != after.owner || leaves_realm(cx, before, after)).then_some(RevocationKind::Ownership)
 }
 
 /// Compares the decrypted seeds, because key rotation changes the ciphertext.
 fn has_new_seed(cx: &Context<'_>, serial: &Serial, before: &TokenV1, after: &TokenV1) -> bool {
     let Some(old) = before.seed.as_ref().filter(|_| before.seed != after.seed) else { return false };
     let open = |seed: &Sealed| cx.facts.keyring.open(Purpose::Seed, serial.as_str(), seed).ok();
-    !open(old).zip(after.seed.as_ref().and_then(open)).is_some_and(|(old, new)| equal(&old, &new))
+    !open(old).zip(after.seed.as_ref().and_then(open)).is_some_and(|(old, new)| constant_time_eq(&old, &new))
 }
 
 /// Returns true if the token stops working in some realm. A token without realms works in all realms of its owner.

@@ -17,7 +17,10 @@ use crate::user::{Owner, ResolverSpec, UserEntry};
 const COMPARED_MAX: usize = 16;
 
 /// Extends `owners` with their identities in other resolvers. Only identities that may have a session are looked up.
-pub(super) fn of(cx: &mut Context<'_>, mut owners: BTreeSet<Owner>) -> Result<BTreeSet<Owner>, Stop> {
+pub(super) fn with_aliases(
+    cx: &mut Context<'_>,
+    mut owners: BTreeSet<Owner>,
+) -> Result<BTreeSet<Owner>, Stop> {
     let configuration = cx.view.configuration();
     let mut neighbours: BTreeMap<&ResolverSpec, BTreeSet<&ResolverSpec>> = BTreeMap::new();
     for realm in configuration.realms.values() {
@@ -34,9 +37,9 @@ pub(super) fn of(cx: &mut Context<'_>, mut owners: BTreeSet<Owner>) -> Result<BT
             }
         }
     }
-    let compares = pairs.len() <= COMPARED_MAX;
+    let should_compare = pairs.len() <= COMPARED_MAX;
     for (owner, other) in pairs {
-        if !compares || !are_different(cx, &owner, &other)? {
+        if !should_compare || !are_different(cx, &owner, &other)? {
             owners.insert(other);
         }
     }
@@ -65,6 +68,6 @@ fn are_different(cx: &mut Context<'_>, owner: &Owner, other: &Owner) -> Result<b
 }
 
 fn logins(entry: &UserEntry) -> BTreeSet<String> {
-    let further = entry.values("username").unwrap_or_default();
-    further.iter().chain([&entry.login]).map(|login| login.to_lowercase()).collect()
+    let aliases = entry.values("username").unwrap_or_default();
+    aliases.iter().chain([&entry.login]).map(|login| login.to_lowercase()).collect()
 }

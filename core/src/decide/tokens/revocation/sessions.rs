@@ -8,8 +8,8 @@ use crate::context::Context;
 use crate::decide::admins::sign_out::sign_out;
 use crate::decide::stored::sessions::{live, of_owner};
 use crate::decide::stored::tokens::remove_token;
-use crate::decide::tokens::pending::{Origin, is_pending};
-use crate::record::{IndexKey, Key, Record, SessionV1, Stage, TokenV1};
+use crate::decide::tokens::pending::{EnrollmentOrigin, is_pending};
+use crate::record::{IndexKey, Key, Record, SessionStage, SessionV1, TokenV1};
 use crate::user::{Owner, Serial};
 
 /// Maximum number of users for whom having no sessions is recorded as a precondition. More would not fit in a log entry
@@ -21,13 +21,13 @@ const RECORDED_MAX: usize = 4000;
 pub(super) enum Links {
     /// Links created in a user session, possibly by an attacker. Helpdesk links are kept, as one may replace the lost
     /// token.
-    OfUser,
+    UserCreated,
     /// The helpdesk's links too.
     All,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Ended {
+pub struct SignOutSummary {
     /// The number of sessions in the portal and at `/userservice`.
     pub sessions: u32,
     /// The number of links revoked.
@@ -37,19 +37,25 @@ pub struct Ended {
 }
 
 /// Ends all sessions of these users, except the session that makes the request.
-pub(super) fn end(cx: &mut Context<'_>, users: &BTreeSet<Owner>, links: Links) -> Ended {
-    let mut ended = Ended { administrator: sign_out(cx, users), ..Ended::default() };
-    let own = cx.session.clone();
-    let own_token = own.as_ref().and_then(|key| live(cx, key)).and_then(|session| session.setting_up.clone());
+pub(super) fn end(cx: &mut Context<'_>, users: &BTreeSet<Owner>, links: Links) -> SignOutSummary {
+    let mut ended = SignOutSummary { administrator: sign_out(cx, users), ..SignOutSummary::default() };
+    let own_session = cx.session.clone();
+    let own_token =
+        own_session.as_ref().and_then(|key| live(cx, key)).and_then(|session| session.setting_up.clone());
     for owner in users {
         for (key, session) in sessions_of(cx, owner, users.len() <= RECORDED_MAX) {
-            let is_link = session.stage == Stage::Invited;
+            let is_link = session.stage == SessionStage::Invited;
             let is_kept = |serial: &Serial| {
                 own_token.as_ref() == Some(serial)
-                    || cx.view.token(serial).is_some_and(|token| Origin::Administrator.has_begun(&token))
+                    || cx
+                        .view
+                        .token(serial)
+                        .is_some_and(|token| EnrollmentOrigin::Administrator.is_origin_of(&token))
             };
-            if own.as_ref() == Some(&key)
-                || (is_link && links == Links::OfUser && session.setting_up.as_ref().is_some_and(is_kept))
+            if own_session.as_ref() == Some(&key)
+                || (is_link
+                    && links == Links::UserCreated
+                    && session.setting_up.as_ref().is_some_and(is_kept))
             {
                 continue;
             }
@@ -78,7 +84,7 @@ fn sessions_of(cx: &mut Context<'_>, owner: &Owner, is_recorded: bool) -> Vec<(K
 /// The token list is not recorded: a session that starts an enrollment concurrently changes its own record, which is
 /// already a precondition.
 fn discard_own_enrollments(cx: &mut Context<'_>, owner: &Owner, except: Option<&Serial>) {
-    let is_own = |token: &TokenV1| is_pending(token) && !Origin::Administrator.has_begun(token);
+    let is_own = |token: &TokenV1| is_pending(token) && !EnrollmentOrigin::Administrator.is_origin_of(token);
     let (_, keys) = cx.view.unrecorded().index(&IndexKey::TokensOfOwner(owner.clone()));
     for key in keys {
         if let Some((serial, stored)) = stored_token(cx, key)
@@ -98,7 +104,7 @@ pub(super) fn withdraw_links(cx: &mut Context<'_>, serial: &Serial, token: &Toke
         if session.setting_up.as_ref() != Some(serial) || cx.session.as_ref() == Some(&key) {
             continue;
         }
-        if session.stage == Stage::Invited {
+        if session.stage == SessionStage::Invited {
             cx.view.delete(key);
         } else {
             let session = SessionV1 { setting_up: None, ..SessionV1::clone(&session) };

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-pub use super::sessions::Ended;
+pub use super::sessions::SignOutSummary;
 use super::sessions::{Links, end};
 use super::{forget_cached_logins, identities};
 use crate::context::{Context, GUARDS_LEVEL, Request, format_level};
-use crate::decide::directory::user::{Identified, KnownUser, UserParams, identify, lane};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify, queue_key};
 use crate::decide::rights::require_user;
-use crate::decide::tokens::pending::{Origin, discard};
+use crate::decide::tokens::pending::{EnrollmentOrigin, discard};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{IndexKey, Key};
@@ -24,28 +24,28 @@ pub struct EndSessions {
 }
 
 impl Request for EndSessions {
-    type Reply = Ended;
+    type Reply = SignOutSummary;
     /// Cached logins are found by a scan.
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
 
-    fn lane(&self) -> Option<String> {
-        Some(lane(&self.user, None))
+    fn queue_key(&self) -> Option<String> {
+        Some(queue_key(&self.user, None))
     }
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Ended, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<SignOutSummary, Stop> {
         let identified = identify(cx, &self.user)?;
         require_user(cx, &admin::DISABLE, &self.user, &identified)?;
         let user = match identified {
-            Identified::Known(user) => user,
-            Identified::NoUser => return Err(Refusal::MissingParameter("user").into()),
-            Identified::Unknown(user) => return Err(Refusal::UnknownUser(user.login).into()),
-            Identified::Ambiguous(user) => return Err(Refusal::AmbiguousUser(user.login).into()),
+            UserResolution::Known(user) => user,
+            UserResolution::NoUser => return Err(Refusal::MissingParameter("user").into()),
+            UserResolution::Unknown(user) => return Err(Refusal::UnknownUser(user.login).into()),
+            UserResolution::Ambiguous(user) => return Err(Refusal::AmbiguousUser(user.login).into()),
         };
         if user.is_administrator() && format_level(cx) < GUARDS_LEVEL {
             let text = "the sessions of administrators can be ended once all nodes run this version";
             return Err(Refusal::Other(text.to_owned()).into());
         }
-        let ended = end_all(cx, &user, Links::OfUser)?;
+        let ended = end_all(cx, &user, Links::UserCreated)?;
         cx.audit.success = true;
         Ok(ended)
     }
@@ -53,14 +53,14 @@ impl Request for EndSessions {
 
 /// Ends the sessions, links and pending enrollments of a user whose tokens were all disabled or removed.
 pub(crate) fn block(cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
-    let Ended { sessions, links, administrator } = end_all(cx, user, Links::All)?;
+    let SignOutSummary { sessions, links, administrator } = end_all(cx, user, Links::All)?;
     cx.audit.success |= sessions > 0 || links > 0 || administrator;
-    discard(cx, user, &[Origin::Administrator, Origin::Portal, Origin::Login])
+    discard(cx, user, &[EnrollmentOrigin::Administrator, EnrollmentOrigin::Portal, EnrollmentOrigin::Login])
 }
 
-fn end_all(cx: &mut Context<'_>, user: &KnownUser, links: Links) -> Result<Ended, Stop> {
+fn end_all(cx: &mut Context<'_>, user: &KnownUser, links: Links) -> Result<SignOutSummary, Stop> {
     let owners: BTreeSet<Owner> = user.owners().cloned().collect();
-    let owners = identities::of(cx, owners)?;
+    let owners = identities::with_aliases(cx, owners)?;
     let keys = owners.iter().flat_map(|owner| cx.view.index(&IndexKey::TokensOfOwner(owner.clone())));
     let serials =
         keys.filter_map(|key| if let Key::Token(serial) = key { Some(serial) } else { None }).collect();

@@ -3,21 +3,21 @@
 use std::collections::BTreeSet;
 
 use super::Candidate;
-use super::names::{Asked, Names};
+use super::owner_names::{OwnerIds, OwnerNames};
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams, identify, tokens_of};
 use crate::decision::{Refusal, Stop};
-use crate::pattern::matches_folded;
-use crate::record::{HeldText, OwnerHead, TokenHead, TokenType};
-use crate::typed::composed;
+use crate::pattern::matches_ignore_case;
+use crate::record::{OwnerHead, RawStr, TokenHead, TokenType};
 use crate::user::{RealmName, ResolverSpec, Serial};
+use crate::user_input::composed;
 
 /// Shown as the login of an owner who no longer exists; also a value of the owner filter.
 pub(crate) const NO_USER_INFO: &str = "/:no user info:/";
 
 /// The realm filter. A token passes if any part matches.
-pub(super) struct Realms(Option<Vec<RealmPart>>);
+pub(super) struct RealmFilter(Option<Vec<RealmPart>>);
 
 enum RealmPart {
     /// Tokens in no realm.
@@ -28,7 +28,7 @@ enum RealmPart {
 }
 
 impl RealmPart {
-    fn fits(&self, realm: HeldText<'_>) -> bool {
+    fn matches(&self, realm: RawStr<'_>) -> bool {
         match self {
             Self::None => false,
             Self::Name(name) => realm == **name,
@@ -37,7 +37,7 @@ impl RealmPart {
     }
 }
 
-impl Realms {
+impl RealmFilter {
     pub(super) fn parse(text: Option<&str>) -> Self {
         let Some(text) = text.map(str::trim).filter(|text| !text.is_empty() && *text != "*") else {
             return Self(None);
@@ -50,29 +50,31 @@ impl Realms {
         Self(Some(text.split(',').map(part).collect()))
     }
 
-    pub(super) const fn everything() -> Self {
+    pub(super) const fn unfiltered() -> Self {
         Self(None)
     }
 
-    pub(super) const fn is_everything(&self) -> bool {
+    pub(super) const fn is_unfiltered(&self) -> bool {
         self.0.is_none()
     }
 
     /// Returns true if any part is a realm name or pattern, as opposed to "no realm".
-    pub(super) fn names_any(&self) -> bool {
+    pub(super) fn has_realm_parts(&self) -> bool {
         self.0.iter().flatten().any(|part| !matches!(part, RealmPart::None))
     }
 
     /// Returns true if any part matches `realm`.
-    pub(super) fn names(&self, realm: &RealmName) -> bool {
-        self.0.iter().flatten().any(|part| part.fits(realm.as_str().into()))
+    pub(super) fn matches_realm(&self, realm: &RealmName) -> bool {
+        self.0.iter().flatten().any(|part| part.matches(realm.as_str().into()))
     }
 
     pub(super) fn passes(&self, token: &TokenHead<'_>) -> bool {
         let Some(parts) = &self.0 else { return true };
         parts.iter().any(|part| match part {
             RealmPart::None => token.realms.is_empty(),
-            RealmPart::Name(_) | RealmPart::Pattern(_) => token.realms.iter().any(|realm| part.fits(*realm)),
+            RealmPart::Name(_) | RealmPart::Pattern(_) => {
+                token.realms.iter().any(|realm| part.matches(*realm))
+            }
         })
     }
 }
@@ -87,7 +89,7 @@ fn shell_match(pattern: &str, text: &str) -> bool {
         match (pattern.next(), text.clone().next()) {
             (Some('*'), _) => retry = Some((pattern.clone(), text.clone())),
             (None, None) => return true,
-            (Some(wanted), Some(given)) if wanted == '?' || wanted == given => {
+            (Some(requested), Some(given)) if requested == '?' || requested == given => {
                 text.next();
             }
             (Some(_) | None, _) => {
@@ -104,15 +106,15 @@ fn shell_match(pattern: &str, text: &str) -> bool {
     }
 }
 
-pub(super) enum Text {
+pub(super) enum TextFilter {
     Any,
     Active(bool),
-    Part(Part),
+    Substring(SubstringSearch),
 }
 
 /// A substring search across several fields. Types and resolvers are shared by many tokens, so they are matched up
 /// front.
-pub(super) struct Part {
+pub(super) struct SubstringSearch {
     /// In lower case.
     text: String,
     types: Vec<TokenType>,
@@ -120,7 +122,7 @@ pub(super) struct Part {
     resolvers: Vec<(ResolverSpec, bool)>,
 }
 
-impl Text {
+impl TextFilter {
     pub(super) fn parse(text: Option<&str>, configuration: &Configuration) -> Self {
         match text {
             None => Self::Any,
@@ -130,7 +132,7 @@ impl Text {
             Some("/:inactive:/" | "/:disabled:/" | "/:token is inactive:/" | "/:token is disabled:/") => {
                 Self::Active(false)
             }
-            Some(text) => Self::Part(Part::new(text.to_lowercase(), configuration)),
+            Some(text) => Self::Substring(SubstringSearch::new(text.to_lowercase(), configuration)),
         }
     }
 
@@ -138,37 +140,40 @@ impl Text {
         match self {
             Self::Any => true,
             Self::Active(active) => token.active == *active,
-            Self::Part(part) => part.is_in(serial, token),
+            Self::Substring(part) => part.matches(serial, token),
         }
     }
 }
 
-impl Part {
+impl SubstringSearch {
     fn new(text: String, configuration: &Configuration) -> Self {
-        let types =
-            TokenType::ALL.iter().copied().filter(|known| contains_folded(known.stored_name().into(), &text));
+        let types = TokenType::ALL
+            .iter()
+            .copied()
+            .filter(|known| contains_ignore_case(known.stored_name().into(), &text));
         let resolvers = configuration.sources.keys();
-        let resolvers = resolvers.map(|spec| (spec.clone(), contains_folded(spec.as_str().into(), &text)));
+        let resolvers =
+            resolvers.map(|spec| (spec.clone(), contains_ignore_case(spec.as_str().into(), &text)));
         Self { types: types.collect(), resolvers: resolvers.collect(), text }
     }
 
-    fn is_in(&self, serial: &str, token: &TokenHead<'_>) -> bool {
+    fn matches(&self, serial: &str, token: &TokenHead<'_>) -> bool {
         let in_resolver =
-            |spec: HeldText<'_>| match self.resolvers.iter().find(|(known, _)| spec == *known.as_str()) {
+            |spec: RawStr<'_>| match self.resolvers.iter().find(|(known, _)| spec == *known.as_str()) {
                 Some((_, contains)) => *contains,
-                None => contains_folded(spec, &self.text),
+                None => contains_ignore_case(spec, &self.text),
             };
         self.types.contains(&token.token_type)
-            || contains_folded(serial.into(), &self.text)
-            || contains_folded(token.description, &self.text)
+            || contains_ignore_case(serial.into(), &self.text)
+            || contains_ignore_case(token.description, &self.text)
             || token.owner.is_some_and(|owner| {
-                in_resolver(owner.resolver) || contains_folded(owner.user_id, &self.text)
+                in_resolver(owner.resolver) || contains_ignore_case(owner.user_id, &self.text)
             })
     }
 }
 
 /// Returns true if `text` contains `part`, ignoring case. `part` must be lower case.
-fn contains_folded(text: HeldText<'_>, part: &str) -> bool {
+fn contains_ignore_case(text: RawStr<'_>, part: &str) -> bool {
     if !text.as_bytes().is_ascii() {
         return text.as_str().to_lowercase().contains(part);
     }
@@ -178,29 +183,29 @@ fn contains_folded(text: HeldText<'_>, part: &str) -> bool {
     text.windows(part.len()).any(|window| begins(window) && window.eq_ignore_ascii_case(part))
 }
 
-pub(super) enum Owners {
+pub(super) enum OwnerFilter {
     Any,
     Unassigned,
     /// The tokens of one user.
-    Listed(Vec<Serial>),
+    Serials(Vec<Serial>),
     /// A login pattern with `*` wildcards.
     Pattern(String),
 }
 
-impl Owners {
+impl OwnerFilter {
     pub(super) fn parse(cx: &mut Context<'_>, params: &UserParams) -> Result<Self, Stop> {
         let user = params.user.trim();
         Ok(match user {
             "" => Self::Any,
             "/:no user:/" | "/:none:/" | "''" | "\"\"" => Self::Unassigned,
             _ if user.contains('*') || user == NO_USER_INFO => Self::Pattern(composed(user).into_owned()),
-            _ => Self::Listed(tokens_of_all(cx, params)?),
+            _ => Self::Serials(user_tokens(cx, params)?),
         })
     }
 
     pub(super) fn serials(&self) -> Option<&[Serial]> {
         match self {
-            Self::Listed(serials) => Some(serials),
+            Self::Serials(serials) => Some(serials),
             Self::Any | Self::Unassigned | Self::Pattern(_) => None,
         }
     }
@@ -208,38 +213,45 @@ impl Owners {
     /// Applies the part of the filter that does not need the owner's name.
     pub(super) const fn may_pass(&self, token: &TokenHead<'_>) -> bool {
         match self {
-            Self::Any | Self::Listed(_) => true,
+            Self::Any | Self::Serials(_) => true,
             Self::Unassigned => token.owner.is_none(),
             Self::Pattern(_) => token.owner.is_some(),
         }
     }
 
     /// Keeps the tokens whose owner's name matches. This looks up all owners, not just those on the page.
-    pub(super) fn narrow(&self, cx: &mut Context<'_>, found: &mut Vec<Candidate<'_>>) -> Result<(), Stop> {
+    pub(super) fn retain_matching(
+        &self,
+        cx: &mut Context<'_>,
+        found: &mut Vec<Candidate<'_>>,
+    ) -> Result<(), Stop> {
         let Self::Pattern(pattern) = self else { return Ok(()) };
-        let mut owners = Asked::default();
+        let mut owners = OwnerIds::default();
         for owner in found.iter().filter_map(|candidate| candidate.owner) {
             owners.add(owner.resolver.as_str(), owner.user_id.as_str());
         }
-        let names = Names::ask(cx, &owners, &[], None)?;
-        let fitting: BTreeSet<OwnerHead<'_>> = owners
+        let names = OwnerNames::look_up(cx, &owners, &[], None)?;
+        let matching: BTreeSet<OwnerHead<'_>> = owners
             .iter()
             .filter(|(resolver, user_id)| {
-                matches_folded(pattern, names.get(resolver, user_id).map_or(NO_USER_INFO, |name| &name.login))
+                matches_ignore_case(
+                    pattern,
+                    names.get(resolver, user_id).map_or(NO_USER_INFO, |name| &name.login),
+                )
             })
             .map(|(resolver, user_id)| OwnerHead {
                 resolver: resolver.as_str().into(),
                 user_id: user_id.as_str().into(),
             })
             .collect();
-        let keep = |candidate: &Candidate<'_>| candidate.owner.is_some_and(|owner| fitting.contains(&owner));
+        let keep = |candidate: &Candidate<'_>| candidate.owner.is_some_and(|owner| matching.contains(&owner));
         found.retain(keep);
         Ok(())
     }
 }
 
 /// Returns the tokens of a user in one realm, or in all realms with `realm=*`; nothing for an unknown user.
-fn tokens_of_all(cx: &mut Context<'_>, params: &UserParams) -> Result<Vec<Serial>, Stop> {
+fn user_tokens(cx: &mut Context<'_>, params: &UserParams) -> Result<Vec<Serial>, Stop> {
     if params.realm() != Some("*") {
         return match identify(cx, params)?.known()? {
             Some(user) => tokens_of(cx, &user),
@@ -250,12 +262,12 @@ fn tokens_of_all(cx: &mut Context<'_>, params: &UserParams) -> Result<Vec<Serial
     let mut users: Vec<KnownUser> = Vec::new();
     for realm in configuration.realms.keys().map(RealmName::as_str) {
         let params = UserParams { realm: Some(realm.to_owned()), ..params.clone() };
-        users.extend(only_user(cx, &params)?);
+        users.extend(unique_user(cx, &params)?);
     }
     if users.is_empty() {
         // The login may include the realm.
         let params = UserParams { realm: None, ..params.clone() };
-        users.extend(only_user(cx, &params)?);
+        users.extend(unique_user(cx, &params)?);
     }
     let mut serials = BTreeSet::new();
     for user in &users {
@@ -265,7 +277,7 @@ fn tokens_of_all(cx: &mut Context<'_>, params: &UserParams) -> Result<Vec<Serial
 }
 
 /// Looks up a user, treating an ambiguous login as not found. Used when listing across all realms.
-fn only_user(cx: &mut Context<'_>, params: &UserParams) -> Result<Option<KnownUser>, Stop> {
+fn unique_user(cx: &mut Context<'_>, params: &UserParams) -> Result<Option<KnownUser>, Stop> {
     match identify(cx, params).and_then(|identified| Ok(identified.known()?)) {
         Err(Stop::Refuse(Refusal::AmbiguousUser(_))) => Ok(None),
         found => found,
@@ -277,7 +289,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shell_patterns_know_star_and_question_mark() {
+    fn shell_patterns_support_star_and_question_mark() {
         let table = [
             ("my*", "myrealm", true),
             ("my*", "mine", false),
@@ -297,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn text_search_ignores_case_also_beyond_ascii() {
+    fn text_search_ignores_unicode_case() {
         for (text, part, contains) in [
             ("Büro ÄRGER", "ärger", true),
             ("My Token", "token", true),
@@ -305,7 +317,7 @@ mod tests {
             ("", "x", false),
             ("x", "", true),
         ] {
-            assert_eq!(contains_folded(text.into(), part), contains, "{text} {part}");
+            assert_eq!(contains_ignore_case(text.into(), part), contains, "{text} {part}");
         }
     }
 }

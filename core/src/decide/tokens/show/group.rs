@@ -1,67 +1,67 @@
 //! The summary state of a token in lists, and counts by state.
 
-use crate::decide::usage::lock::failures;
+use crate::decide::usage::lock::effective_fail_count;
 use crate::record::{TokenHead, TokenType, UsageV1};
 use crate::time::UnixMillis;
 use crate::validity::parse_validity;
 
 /// A token is expiring if it has fewer seconds left than this: two weeks, enough time to get a replacement.
-const SOON: u64 = 14 * 86_400;
+const EXPIRY_WARNING_SECONDS: u64 = 14 * 86_400;
 
 /// The summary state of a token. If several apply, the first one wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Group {
+pub enum TokenGroup {
     /// Locked after too many failures.
     Locked,
     Disabled,
     /// Expired or about to expire.
-    Ending,
-    Stock,
+    Expiring,
+    Unassigned,
     /// Has never accepted an OTP.
     Unused,
     /// In use.
     Ready,
 }
 
-impl Group {
+impl TokenGroup {
     pub const ALL: [Self; 6] =
-        [Self::Locked, Self::Disabled, Self::Ending, Self::Stock, Self::Unused, Self::Ready];
+        [Self::Locked, Self::Disabled, Self::Expiring, Self::Unassigned, Self::Unused, Self::Ready];
 
     #[must_use]
     pub(super) fn of(token: &TokenHead<'_>, usage: &UsageV1, now: UnixMillis) -> Self {
-        if failures(token.fail_count_max, usage, now) >= token.fail_count_max {
+        if effective_fail_count(token.fail_count_max, usage, now) >= token.fail_count_max {
             return Self::Locked;
         }
         if !token.active {
             return Self::Disabled;
         }
         if token
-            .ends
+            .validity_end
             .and_then(|end| parse_validity(end.as_str()))
-            .is_some_and(|end| end < now.plus_seconds(SOON))
+            .is_some_and(|end| end < now.plus_seconds(EXPIRY_WARNING_SECONDS))
         {
-            return Self::Ending;
+            return Self::Expiring;
         }
         if token.owner.is_none() {
-            return Self::Stock;
+            return Self::Unassigned;
         }
-        let has_begun = usage.next_counter > 0 || usage.last_success_at.is_some();
-        if counts(token.token_type) && !has_begun { Self::Unused } else { Self::Ready }
+        let was_used = usage.next_counter > 0 || usage.last_success_at.is_some();
+        if has_counter(token.token_type) && !was_used { Self::Unused } else { Self::Ready }
     }
 
     /// Returns the sort order: tokens that need attention first, unassigned tokens last.
     pub(super) const fn urgency(self) -> u64 {
         match self {
             Self::Locked => 0,
-            Self::Ending => 1,
+            Self::Expiring => 1,
             Self::Disabled | Self::Unused | Self::Ready => 2,
-            Self::Stock => 3,
+            Self::Unassigned => 3,
         }
     }
 }
 
 /// Returns true if accepting an OTP advances a counter, which makes unused tokens detectable.
-const fn counts(token_type: TokenType) -> bool {
+const fn has_counter(token_type: TokenType) -> bool {
     matches!(
         token_type,
         TokenType::Hmac
@@ -74,13 +74,13 @@ const fn counts(token_type: TokenType) -> bool {
     )
 }
 
-/// How many tokens have each state, in the order of [`Group::ALL`].
+/// How many tokens have each state, in the order of [`TokenGroup::ALL`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Groups(pub [u64; 6]);
+pub struct GroupCounts(pub [u64; 6]);
 
-impl Groups {
-    pub(super) fn add(&mut self, group: Group) {
-        for (known, count) in Group::ALL.into_iter().zip(&mut self.0) {
+impl GroupCounts {
+    pub(super) fn add(&mut self, group: TokenGroup) {
+        for (known, count) in TokenGroup::ALL.into_iter().zip(&mut self.0) {
             if known == group {
                 *count += 1;
             }
@@ -89,8 +89,12 @@ impl Groups {
 
     /// Returns the number of tokens in a state.
     #[must_use]
-    pub fn of(&self, group: Group) -> u64 {
-        Group::ALL.into_iter().zip(self.0).find(|(known, _)| *known == group).map_or(0, |(_, count)| count)
+    pub fn of(&self, group: TokenGroup) -> u64 {
+        TokenGroup::ALL
+            .into_iter()
+            .zip(self.0)
+            .find(|(known, _)| *known == group)
+            .map_or(0, |(_, count)| count)
     }
 
     /// Returns the total number of tokens.
@@ -102,7 +106,7 @@ impl Groups {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Show;
+    use super::super::ShowTokens;
     use super::*;
     use crate::decide::sample::add_token;
     use crate::record::InfoValue;
@@ -135,24 +139,24 @@ mod tests {
         state
     }
 
-    fn show(groups: Option<Vec<Group>>) -> (Vec<String>, Groups) {
-        let request = Show { groups, sort_by: Some("State".to_owned()), ..Show::default() };
+    fn show(groups: Option<Vec<TokenGroup>>) -> (Vec<String>, GroupCounts) {
+        let request = ShowTokens { groups, sort_by: Some("State".to_owned()), ..ShowTokens::default() };
         let page = state().run(&request).unwrap();
         (page.rows.iter().map(|row| row.serial.to_string()).collect(), page.groups)
     }
 
     #[test]
-    fn each_token_has_one_state_and_the_numbers_cover_all() {
+    fn each_token_is_counted_in_exactly_one_state() {
         let (all, groups) = show(Some(Vec::new()));
         assert_eq!((all.len(), groups.sum()), (7, 7));
         assert_eq!((all.first().unwrap().as_str(), all.last().unwrap().as_str()), ("LOCKED", "STOCK"));
         for (group, expected) in [
-            (Group::Locked, &["LOCKED"][..]),
-            (Group::Disabled, &["DISABLED"]),
-            (Group::Ending, &["ENDING"]),
-            (Group::Stock, &["STOCK"]),
-            (Group::Unused, &["UNUSED"]),
-            (Group::Ready, &["LATER", "READY"]),
+            (TokenGroup::Locked, &["LOCKED"][..]),
+            (TokenGroup::Disabled, &["DISABLED"]),
+            (TokenGroup::Expiring, &["ENDING"]),
+            (TokenGroup::Unassigned, &["STOCK"]),
+            (TokenGroup::Unused, &["UNUSED"]),
+            (TokenGroup::Ready, &["LATER", "READY"]),
         ] {
             let (mut shown, again) = show(Some(vec![group]));
             shown.sort_unstable();
@@ -162,6 +166,6 @@ mod tests {
             );
             assert_eq!(again, groups, "the counts do not depend on the state filter");
         }
-        assert_eq!(show(None).1, Groups::default(), "counts are computed only on request");
+        assert_eq!(show(None).1, GroupCounts::default(), "counts are computed only on request");
     }
 }

@@ -7,11 +7,11 @@ use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use super::{Candidate, Group, LazyUsage};
+use super::{Candidate, LazyUsage, TokenGroup};
 use crate::configuration::Configuration;
-use crate::decide::usage::lock::failures;
+use crate::decide::usage::lock::effective_fail_count;
 use crate::decision::Refusal;
-use crate::record::{HeldText, TokenHead};
+use crate::record::{RawStr, TokenHead};
 use crate::resolver_name::resolver_id;
 use crate::time::UnixMillis;
 use crate::user::ResolverSpec;
@@ -62,12 +62,12 @@ impl SortBy {
     /// Returns a token's numeric sort key and a string for breaking ties. For strings, the key is their prefix.
     ///
     /// `sort_page` fills in keys that depend on other tokens or on resolvers.
-    pub(super) fn place<'a>(
+    pub(super) fn sort_key<'a>(
         self,
         token: &TokenHead<'a>,
         usage: LazyUsage<'_>,
         now: UnixMillis,
-    ) -> (u64, Option<HeldText<'a>>) {
+    ) -> (u64, Option<RawStr<'a>>) {
         let at = |instant: Option<UnixMillis>| instant.map_or(0, |at| at.0);
         let text = match self {
             Self::Description => token.description,
@@ -78,31 +78,31 @@ impl SortBy {
             },
             Self::Active => return (token.active.into(), None),
             Self::Created => return (token.created_at.0, None),
-            Self::FailCount => return (failures(token.fail_count_max, usage, now).into(), None),
+            Self::FailCount => return (effective_fail_count(token.fail_count_max, usage, now).into(), None),
             Self::Count => return (usage.next_counter, None),
             Self::LastMatch => return (at(usage.last_match_at), None),
             Self::LastSuccess => return (at(usage.last_success_at), None),
             Self::State => {
                 let since = u64::MAX - at(usage.last_success_at);
-                return (Group::of(token, usage, now).urgency() << 62 | since >> 2, None);
+                return (TokenGroup::of(token, usage, now).urgency() << 62 | since >> 2, None);
             }
             Self::Id | Self::Serial | Self::ResolverId | Self::ResolverSpec => return (0, None),
         };
-        (beginning(text), Some(text))
+        (prefix_key(text), Some(text))
     }
 }
 
 /// Moves the page's tokens into `range`, sorted. The candidates must be ordered by serial.
-pub(super) fn cut(
+pub(super) fn sort_page(
     configuration: &Configuration,
     found: &mut [Candidate<'_>],
     (by, descending): (SortBy, bool),
-    shown: Range<usize>,
+    range: Range<usize>,
 ) {
     if by == SortBy::Serial {
-        (0..).zip(found.iter_mut()).for_each(|(place, candidate)| candidate.rank = place);
+        (0..).zip(found.iter_mut()).for_each(|(position, candidate)| candidate.rank = position);
     } else if matches!(by, SortBy::ResolverId | SortBy::ResolverSpec) {
-        let places = places(configuration, found, by);
+        let places = resolver_ranks(configuration, found, by);
         for candidate in found.iter_mut() {
             let owner = candidate.owner.as_ref();
             candidate.rank = owner.and_then(|owner| places.get(&owner.resolver)).copied().unwrap_or(0);
@@ -112,11 +112,11 @@ pub(super) fn cut(
         let order = a.rank.cmp(&b.rank).then_with(|| a.text.cmp(&b.text)).then(a.created.cmp(&b.created));
         if descending { order.reverse() } else { order }
     };
-    bring_forward(found, shown, &compare);
+    sort_range(found, range, &compare);
 }
 
 /// Partially sorts a slice, so that `range` holds the same elements as after a full sort.
-fn bring_forward<T>(all: &mut [T], range: Range<usize>, compare: &dyn Fn(&T, &T) -> Ordering) {
+fn sort_range<T>(all: &mut [T], range: Range<usize>, compare: &dyn Fn(&T, &T) -> Ordering) {
     let Range { start, end } = range;
     if start >= end || end > all.len() {
         return;
@@ -134,7 +134,7 @@ fn bring_forward<T>(all: &mut [T], range: Range<usize>, compare: &dyn Fn(&T, &T)
 }
 
 /// Packs the first eight bytes of a string into an order-preserving integer.
-fn beginning(text: HeldText<'_>) -> u64 {
+fn prefix_key(text: RawStr<'_>) -> u64 {
     let mut bytes = [0; 8];
     for (to, from) in bytes.iter_mut().zip(text.as_bytes()) {
         *to = *from;
@@ -143,14 +143,14 @@ fn beginning(text: HeldText<'_>) -> u64 {
 }
 
 /// Ranks the resolvers by spec or ID. Rank 0 is for unassigned tokens and for deleted resolvers, which have no ID.
-fn places<'a>(
+fn resolver_ranks<'a>(
     configuration: &Configuration,
     found: &[Candidate<'a>],
     by: SortBy,
-) -> BTreeMap<HeldText<'a>, u64> {
-    let specs: BTreeSet<HeldText<'_>> =
+) -> BTreeMap<RawStr<'a>, u64> {
+    let specs: BTreeSet<RawStr<'_>> =
         found.iter().filter_map(|candidate| candidate.owner).map(|owner| owner.resolver).collect();
-    let name = |spec: HeldText<'_>| {
+    let name = |spec: RawStr<'_>| {
         let spec = spec.as_str();
         if by == SortBy::ResolverId {
             configuration.sources.get(&ResolverSpec::from(spec)).map(resolver_id).unwrap_or_default()
@@ -161,8 +161,8 @@ fn places<'a>(
     let names: BTreeSet<String> = specs.iter().map(|spec| name(*spec)).collect();
     let numbered: BTreeMap<String, u64> =
         names.into_iter().filter(|name| !name.is_empty()).zip(1..).collect();
-    let place = |spec| numbered.get(&name(spec)).copied().unwrap_or(0);
-    specs.into_iter().map(|spec| (spec, place(spec))).collect()
+    let position = |spec| numbered.get(&name(spec)).copied().unwrap_or(0);
+    specs.into_iter().map(|spec| (spec, position(spec))).collect()
 }
 
 #[cfg(test)]
@@ -170,24 +170,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_page_is_sorted_and_it_is_the_right_one() {
+    fn sort_range_matches_a_full_sort() {
         // A permutation of 0..101: 101 is prime.
-        let mixed: Vec<u32> = (0..101).map(|number| number * 37 % 101).collect();
+        let shuffled: Vec<u32> = (0..101).map(|number| number * 37 % 101).collect();
         for (start, end) in [(0, 10), (10, 20), (95, 101), (0, 101), (100, 101), (40, 41)] {
-            let mut all = mixed.clone();
-            bring_forward(&mut all, start..end, &Ord::cmp);
+            let mut all = shuffled.clone();
+            sort_range(&mut all, start..end, &Ord::cmp);
             let expected: Vec<u32> = (0..101).skip(start).take(end - start).collect();
             assert_eq!(all[start..end], expected, "{start}..{end}");
         }
-        bring_forward(&mut Vec::<u32>::new(), 0..0, &Ord::cmp);
+        sort_range(&mut Vec::<u32>::new(), 0..0, &Ord::cmp);
     }
 
     #[test]
-    fn beginnings_are_ordered_as_their_texts() {
+    fn prefix_keys_preserve_order() {
         let texts = ["", "A", "AB", "Abcdefgh", "Abcdefghi", "B", "a", "\u{e4}"];
         for pair in texts.windows(2) {
-            assert!(beginning(pair[0].into()) <= beginning(pair[1].into()), "{pair:?}");
+            assert!(prefix_key(pair[0].into()) <= prefix_key(pair[1].into()), "{pair:?}");
         }
-        assert!(beginning("A".into()) < beginning("AB".into()));
+        assert!(prefix_key("A".into()) < prefix_key("AB".into()));
     }
 }

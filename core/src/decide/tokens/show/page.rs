@@ -2,10 +2,10 @@
 
 use std::ops::Range;
 
-use super::{Candidate, Groups, ROWS_MAX, Show};
+use super::{Candidate, GroupCounts, ROWS_MAX, ShowTokens};
 use crate::context::Context;
 use crate::decision::Refusal;
-use crate::facts::FoundPage;
+use crate::facts::SerialPage;
 
 /// Rows per page if `pagesize` was sent but is not a positive number.
 const PAGE_SIZE_FALLBACK: u64 = 20;
@@ -20,9 +20,9 @@ pub(super) struct Page {
 
 impl Page {
     /// Combines the pagination details with the page's tokens.
-    pub(super) fn with(&self, shown: &[Candidate<'_>], groups: Groups) -> FoundPage {
-        FoundPage {
-            serials: shown.iter().map(|candidate| candidate.serial.into()).collect(),
+    pub(super) fn with_tokens(&self, candidates: &[Candidate<'_>], groups: GroupCounts) -> SerialPage {
+        SerialPage {
+            serials: candidates.iter().map(|candidate| candidate.serial.into()).collect(),
             number: self.number,
             size: self.size,
             pages: self.pages,
@@ -45,7 +45,7 @@ fn positive(text: &str) -> Option<u64> {
     text.trim().parse().ok().filter(|number| *number > 0)
 }
 
-impl Show {
+impl ShowTokens {
     /// Returns the page size, or `None` if the request is not paginated.
     fn size(&self, cx: &mut Context<'_>) -> Option<u64> {
         self.page.as_ref()?;

@@ -4,13 +4,13 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 
 use super::filter::NO_USER_INFO;
-use super::group::Group;
-use super::names::{Asked, Name, Names};
+use super::group::TokenGroup;
+use super::owner_names::{OwnerIds, OwnerInfo, OwnerNames};
 use crate::context::Context;
 use crate::decide::usage::lock;
 use crate::decide::usage::lock::Lock;
 use crate::decision::Stop;
-use crate::facts::FoundPage;
+use crate::facts::SerialPage;
 use crate::record::{InfoValue, Key, Record, TokenHead, TokenInfo, TokenType, TokenV1, UsageV1};
 use crate::resolver_name::resolver_id;
 use crate::state::Slot;
@@ -62,7 +62,7 @@ pub struct TokenRow {
     /// `User.…`.
     pub user: RowUser,
     /// The token's summary state.
-    pub group: Group,
+    pub group: TokenGroup,
 }
 
 /// The owner's attributes; all empty if unassigned.
@@ -87,8 +87,8 @@ impl InfoView {
     pub fn new(token: &TokenV1, usage: &UsageV1) -> Self {
         let mut info = token.info.clone();
         crate::token::mask_server(&mut info);
-        let learnt = usage.info.iter().filter(|(key, _)| !lock::is_memory(key));
-        info.extend(learnt.map(|(key, value)| (key.clone(), value.clone())));
+        let usage_info = usage.info.iter().filter(|(key, _)| !lock::is_state_key(key));
+        info.extend(usage_info.map(|(key, value)| (key.clone(), value.clone())));
         let mut number = |key: &str, value: Option<u64>| {
             if let Some(value) = value {
                 let value = InfoValue::Integer(i64::try_from(value).unwrap_or(i64::MAX));
@@ -97,8 +97,8 @@ impl InfoView {
         };
         number("count_auth", usage.count_auth.map(u64::from));
         number("count_auth_success", usage.count_auth_success.map(u64::from));
-        number("otp1c", usage.auto_resync.map(|memory| memory.counter));
-        number("dueDate", usage.auto_resync.and_then(|memory| memory.due_at));
+        number("otp1c", usage.auto_resync.map(|resync| resync.counter));
+        number("dueDate", usage.auto_resync.and_then(|resync| resync.due_at));
         if token.token_type == TokenType::Totp || usage.time_shift != 0 {
             info.insert("timeShift".into(), InfoValue::Integer(usage.time_shift));
         }
@@ -172,13 +172,13 @@ fn quoted(text: &str) -> String {
 }
 
 /// A token that is on the page.
-pub(super) struct Shown {
+pub(super) struct PageToken {
     serial: Serial,
     created: u64,
     token: Arc<TokenV1>,
 }
 
-impl Shown {
+impl PageToken {
     /// Returns `None` if the slot does not hold a token.
     pub(super) fn new(serial: &Serial, slot: Slot) -> Option<Self> {
         let Record::Token(token) = slot.record else { return None };
@@ -191,35 +191,35 @@ pub(super) fn rows(
     cx: &mut Context<'_>,
     serials: &[Serial],
     user_fields: &[String],
-    page: Option<&Arc<FoundPage>>,
-    known: &Names,
+    page: Option<&Arc<SerialPage>>,
+    known: &OwnerNames,
 ) -> Result<Vec<TokenRow>, Stop> {
     let state = cx.view.unrecorded();
-    let shown = |serial| Shown::new(serial, state.record(&Key::Token(Serial::clone(serial)))?);
-    let shown: Vec<Shown> = serials.iter().filter_map(shown).collect();
-    let mut owners = Asked::default();
-    for owner in shown.iter().filter_map(|shown| shown.token.owner.as_ref()) {
-        if !known.has_asked(&owner.resolver) {
+    let listed = |serial| PageToken::new(serial, state.record(&Key::Token(Serial::clone(serial)))?);
+    let listed: Vec<PageToken> = serials.iter().filter_map(listed).collect();
+    let mut owners = OwnerIds::default();
+    for owner in listed.iter().filter_map(|listed| listed.token.owner.as_ref()) {
+        if !known.has_resolver(&owner.resolver) {
             owners.add(owner.resolver.as_str(), owner.user_id.as_str());
         }
     }
-    let asked = Names::ask(cx, &owners, user_fields, page)?;
+    let fetched = OwnerNames::look_up(cx, &owners, user_fields, page)?;
     let name = |owner: &Owner| {
-        let names = if known.has_asked(&owner.resolver) { known } else { &asked };
+        let names = if known.has_resolver(&owner.resolver) { known } else { &fetched };
         names.get(&owner.resolver, &owner.user_id)
     };
-    let row = |shown: &Shown| row(cx, shown, shown.token.owner.as_ref().and_then(name), user_fields);
-    Ok(shown.iter().map(row).collect())
+    let row = |listed: &PageToken| row(cx, listed, listed.token.owner.as_ref().and_then(name), user_fields);
+    Ok(listed.iter().map(row).collect())
 }
 
 /// Builds one row. If `name` is `None`, the owner is shown as unknown.
 pub(super) fn row(
     cx: &mut Context<'_>,
-    shown: &Shown,
-    name: Option<&Name>,
+    listed: &PageToken,
+    name: Option<&OwnerInfo>,
     user_fields: &[String],
 ) -> TokenRow {
-    let Shown { serial, created, token } = shown;
+    let PageToken { serial, created, token } = listed;
     let usage = cx.view.unrecorded().usage(serial);
     let configuration = cx.view.configuration();
     let source = token.owner.as_ref().and_then(|owner| configuration.sources.get(&owner.resolver));
@@ -233,7 +233,7 @@ pub(super) fn row(
         owner: token.owner.clone(),
         digits: token.digits,
         fail_count_max: token.fail_count_max,
-        fail_count: lock::failures(token.fail_count_max, &usage, cx.facts.now),
+        fail_count: lock::effective_fail_count(token.fail_count_max, &usage, cx.facts.now),
         locked_until: Lock::of(token.fail_count_max, &usage, cx.facts.now).end(),
         next_counter: usage.next_counter,
         count_window: token.count_window,
@@ -244,13 +244,13 @@ pub(super) fn row(
         last_match_at: usage.last_match_at,
         realms: token.realms.clone(),
         user: row_user(token.owner.as_ref(), name, user_fields),
-        group: Group::of(&TokenHead::from(&**token), &usage, cx.facts.now),
+        group: TokenGroup::of(&TokenHead::from(&**token), &usage, cx.facts.now),
     }
 }
 
-fn row_user(owner: Option<&Owner>, name: Option<&Name>, user_fields: &[String]) -> RowUser {
-    let mut texts = name.into_iter().flat_map(|name| &name.fields);
-    let mut next = || texts.next().map(ToString::to_string).unwrap_or_default();
+fn row_user(owner: Option<&Owner>, name: Option<&OwnerInfo>, user_fields: &[String]) -> RowUser {
+    let mut values = name.into_iter().flat_map(|name| &name.fields);
+    let mut next = || values.next().map(ToString::to_string).unwrap_or_default();
     let fields = user_fields.iter().map(|field| (field.clone(), next())).collect();
     match (owner, name) {
         (None, _) => RowUser { fields, ..RowUser::default() },

@@ -27,9 +27,9 @@ fn serials(page: &TokenPage) -> Vec<&str> {
 }
 
 #[track_caller]
-fn check(request: &Show, expected: &[&str]) {
+fn check(request: &ShowTokens, expected: &[&str]) {
     let mut state = state();
-    let request = Show { sort_by: Some("TokenSerialnumber".into()), ..request.clone() };
+    let request = ShowTokens { sort_by: Some("TokenSerialnumber".into()), ..request.clone() };
     let page = state.run(&request).unwrap();
     assert_eq!(serials(&page), expected, "{request:?}");
     assert_eq!((page.pages, page.page), (1, 1));
@@ -49,7 +49,7 @@ fn tokens_are_filtered_by_serial() {
         ("X", &[]),
     ];
     for (serial, expected) in table {
-        check(&Show { serial: Some(serial.into()), ..Show::default() }, expected);
+        check(&ShowTokens { serial: Some(serial.into()), ..ShowTokens::default() }, expected);
     }
 }
 
@@ -78,13 +78,13 @@ fn tokens_are_filtered_by_owner() {
     ];
     for (user, realm, expected) in table {
         let user = UserParams { user: user.into(), realm: Some(realm.into()), res_conf: None };
-        check(&Show { user, ..Show::default() }, expected);
+        check(&ShowTokens { user, ..ShowTokens::default() }, expected);
     }
 }
 
 /// An ambiguous login matches nothing across all realms, but is an error within one realm.
 #[test]
-fn an_ambiguous_login_is_left_out_of_all_realms() {
+fn ambiguous_login_matches_nothing_across_realms() {
     let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");
     let mut state = state();
     state.add_realm("corp", &["staff", "guests"]);
@@ -94,7 +94,7 @@ fn an_ambiguous_login_is_left_out_of_all_realms() {
     state.delete(Key::Realm("lab".into()));
     let mut show = |user: &str, realm: &str| {
         let user = UserParams { user: user.into(), realm: Some(realm.into()), res_conf: None };
-        state.run(&Show { user, ..Show::default() })
+        state.run(&ShowTokens { user, ..ShowTokens::default() })
     };
     for login in ["bob", one, two] {
         assert_eq!(show(login, "*").map(|page| page.tokens), Ok(0), "{login}");
@@ -120,7 +120,7 @@ fn tokens_are_filtered_by_realm() {
     ];
     for (view_realm, realm, expected) in table {
         let user = UserParams { realm: Some(realm.into()), ..UserParams::default() };
-        check(&Show { user, view_realm: Some(view_realm.into()), ..Show::default() }, expected);
+        check(&ShowTokens { user, view_realm: Some(view_realm.into()), ..ShowTokens::default() }, expected);
     }
 }
 
@@ -145,7 +145,7 @@ fn tokens_are_filtered_by_text_and_state() {
         ("/:token is disabled:/", &["B1"]),
     ];
     for (filter, expected) in table {
-        check(&Show { filter: Some(filter.into()), ..Show::default() }, expected);
+        check(&ShowTokens { filter: Some(filter.into()), ..ShowTokens::default() }, expected);
     }
 }
 
@@ -177,20 +177,20 @@ fn tokens_are_sorted_by_linotps_columns() {
         ("LastAuthSuccess", &["N1", "C1", "E1", "N2", "A2", "B1", "A1"]),
     ];
     for (column, expected) in table {
-        let request = Show { sort_by: Some(column.into()), ..Show::default() };
+        let request = ShowTokens { sort_by: Some(column.into()), ..ShowTokens::default() };
         assert_eq!(serials(&state.run(&request).unwrap()), expected, "{column}");
         let reversed: Vec<&str> = expected.iter().rev().copied().collect();
-        let request = Show { descending: true, ..request };
+        let request = ShowTokens { descending: true, ..request };
         assert_eq!(serials(&state.run(&request).unwrap()), reversed, "{column} desc");
     }
-    let by_default = state.run(&Show::default()).unwrap();
+    let by_default = state.run(&ShowTokens::default()).unwrap();
     assert_eq!(serials(&by_default), table[0].1);
-    let unknown = Show { sort_by: Some("Seed".into()), ..Show::default() };
+    let unknown = ShowTokens { sort_by: Some("Seed".into()), ..ShowTokens::default() };
     assert!(matches!(state.run(&unknown), Err(Refusal::InvalidParameter { .. })));
 }
 
 #[test]
-fn pages_are_cut_and_counted() {
+fn paginates_tokens() {
     let table = [
         ("1", "3", Some((3, 3, 1, 3))),
         ("3", "3", Some((3, 3, 3, 1))),
@@ -205,32 +205,34 @@ fn pages_are_cut_and_counted() {
         ("99999999999999999999", "3", Some((3, 3, 1, 3))),
     ];
     for (page, size, expected) in table {
-        let request = Show { page: Some(page.into()), page_size: Some(size.into()), ..Show::default() };
+        let request =
+            ShowTokens { page: Some(page.into()), page_size: Some(size.into()), ..ShowTokens::default() };
         let reply = state().run(&request);
         let shown = reply.as_ref().map(|page| (page.pages, page.page_size, page.page, page.rows.len()));
         assert_eq!(shown.ok(), expected, "page {page} size {size}");
     }
     let mut state = state();
     state.set("pagesize", "2");
-    let request = Show { page: Some("2".into()), ..Show::default() };
+    let request = ShowTokens { page: Some("2".into()), ..ShowTokens::default() };
     let page = state.run(&request).unwrap();
     assert_eq!((page.pages, page.page_size, page.tokens, page.page), (4, 2, 7, 2));
-    let unpaged = Show { page_size: Some("1".into()), ..Show::default() };
+    let unpaged = ShowTokens { page_size: Some("1".into()), ..ShowTokens::default() };
     assert_eq!(state.run(&unpaged).unwrap().rows.len(), 7);
     let mut empty = TestState::new();
-    let page = empty.run(&Show { page: Some("1".into()), ..Show::default() }).unwrap();
+    let page = empty.run(&ShowTokens { page: Some("1".into()), ..ShowTokens::default() }).unwrap();
     assert_eq!((page.pages, page.tokens, page.page, page.rows.len()), (0, 0, 1, 0));
     assert!(empty.run(&request).is_err());
-    let page = empty.run(&Show::default()).unwrap();
+    let page = empty.run(&ShowTokens::default()).unwrap();
     assert_eq!((page.pages, page.page_size, page.page), (1, 0, 1));
 }
 
 #[test]
-fn rows_name_the_owner() {
+fn rows_include_the_owner() {
     let mut state = state();
     let fields = vec!["userid".to_owned(), "shoesize".to_owned()];
     let mut one = |serial: &str| {
-        let request = Show { serial: Some(serial.into()), user_fields: fields.clone(), ..Show::default() };
+        let request =
+            ShowTokens { serial: Some(serial.into()), user_fields: fields.clone(), ..ShowTokens::default() };
         state.run(&request).unwrap().rows.remove(0)
     };
     let known = one("A1");
@@ -246,14 +248,14 @@ fn rows_name_the_owner() {
 
 /// A realm the administrator may not see does not narrow the list.
 #[test]
-fn a_realm_out_of_sight_is_passed_over_or_refused() {
+fn forbidden_realm_is_ignored_or_rejected() {
     let mut state = state();
     state.caller.administrator = Some(root());
     add_policy(&mut state, "p", "admin", "enable", "lab");
     let mut shown = |view_realm: &str, strict: bool| {
         let view_realm = Some(view_realm.to_owned());
         let sort_by = Some("TokenSerialnumber".to_owned());
-        let page = state.run(&Show { view_realm, sort_by, strict, ..Show::default() })?;
+        let page = state.run(&ShowTokens { view_realm, sort_by, strict, ..ShowTokens::default() })?;
         Ok(serials(&page).join(" "))
     };
     for (realm, strict, expected) in [
@@ -272,25 +274,25 @@ fn a_realm_out_of_sight_is_passed_over_or_refused() {
 }
 
 #[test]
-fn owners_are_chosen_by_id_and_resolver() {
+fn filters_by_owner_id_and_resolver() {
     for (owner_id, resolver_name, expected) in [
         (Some("u1"), None, vec!["A1", "A2"]),
         (None, Some("guests"), vec!["C1"]),
         (Some("u1"), Some("guests"), vec![]),
     ] {
         let (owner_id, resolver_name) = (owner_id.map(str::to_owned), resolver_name.map(str::to_owned));
-        check(&Show { owner_id, resolver_name, ..Show::default() }, &expected);
+        check(&ShowTokens { owner_id, resolver_name, ..ShowTokens::default() }, &expected);
     }
 }
 
 #[test]
-fn owners_are_asked_for_the_rows_of_the_page_only() {
+fn owners_are_looked_up_only_for_the_page() {
     let mut state = state();
-    let request = Show {
+    let request = ShowTokens {
         sort_by: Some("TokenSerialnumber".into()),
         page: Some("1".into()),
         page_size: Some("2".into()),
-        ..Show::default()
+        ..ShowTokens::default()
     };
     state.run(&request).unwrap();
     assert_eq!(state.asked.len(), 1);
@@ -299,14 +301,14 @@ fn owners_are_asked_for_the_rows_of_the_page_only() {
 }
 
 #[test]
-fn many_owners_cost_one_question_per_resolver() {
+fn many_owners_cost_one_query_per_resolver() {
     let mut state = TestState::with_users();
     for number in 0..200 {
         let id = format!("id{number}");
         state.add_user("staff", &format!("user{number}"), &id);
         add_token(&mut state, &format!("S{number:03}"), Some(("staff", &id)), &["corp"]);
     }
-    let page = state.run(&Show::default()).unwrap();
+    let page = state.run(&ShowTokens::default()).unwrap();
     assert_eq!(page.rows.len(), 200);
     assert_eq!(page.rows[150].user.username, "user150");
     assert_eq!(state.asked.len(), 1);
@@ -316,7 +318,7 @@ fn many_owners_cost_one_question_per_resolver() {
 #[test]
 fn token_information_joins_definition_and_usage() {
     let mut state = state();
-    assert_eq!(state.run(&Show::default()).unwrap().rows[0].info.text(), "");
+    assert_eq!(state.run(&ShowTokens::default()).unwrap().rows[0].info.text(), "");
     state.change_token("A1", |token| {
         for (key, value) in [
             ("hashlib", InfoValue::Text("sha256".into())),
@@ -332,7 +334,7 @@ fn token_information_joins_definition_and_usage() {
         usage.time_shift = -30;
         usage.auto_resync = Some(AutoResync { counter: 9, due_at: Some(100) });
     });
-    let request = Show { serial: Some("A1".into()), ..Show::default() };
+    let request = ShowTokens { serial: Some("A1".into()), ..ShowTokens::default() };
     let row = state.run(&request).unwrap().rows.remove(0);
     let expected = "{\n\"count_auth\": 2,\n\"dueDate\": 100,\n\"hashlib\": \"sha256\",\n\
                         \"note\": \"a\\\"b\\\\\\u00e4\\ud83d\\ude00\\n\",\n\"otp1c\": 9,\n\
@@ -349,15 +351,16 @@ fn token_information_joins_definition_and_usage() {
 fn totp_tokens_always_show_their_time_shift() {
     let mut state = state();
     state.change_token("N1", |token| token.token_type = crate::record::TokenType::Totp);
-    let request = Show { serial: Some("N1".into()), ..Show::default() };
+    let request = ShowTokens { serial: Some("N1".into()), ..ShowTokens::default() };
     let row = state.run(&request).unwrap().rows.remove(0);
     assert_eq!((row.token_type, row.info.text().as_str()), ("TOTP", "{\n\"timeShift\": 0\n}"));
 }
 
 #[test]
-fn the_audit_row_says_what_was_listed() {
+fn audit_row_records_the_filters() {
     let mut state = state();
-    let request = Show { view_realm: Some("lab".into()), filter: Some("key".into()), ..Show::default() };
+    let request =
+        ShowTokens { view_realm: Some("lab".into()), filter: Some("key".into()), ..ShowTokens::default() };
     state.run(&request).unwrap();
     assert_eq!(&*state.last_audit().info, "realm: lab, filter: key");
     assert!(state.last_audit().success);

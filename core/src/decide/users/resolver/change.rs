@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::owners::{compare_ids, move_tokens};
-use super::parameters::{Previous, Reader, has_other_ids, renamed};
-use super::{is_name, required};
+use super::migrate::{map_user_ids, move_tokens};
+use super::parameters::{ParameterReader, PreviousResolver, changes_user_ids, renamed};
+use super::{is_valid_name, required};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::stamp;
 use crate::decision::{Refusal, Stop};
@@ -13,7 +13,7 @@ use crate::facts::{Question, ResolverRef};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Parameter, RealmV1, Record, ResolverKind, ResolverV1};
 use crate::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, name_of};
-use crate::settings::parse_word;
+use crate::settings::parse_bool;
 use crate::user::{ResolverName, ResolverSpec};
 
 /// `system/setResolver`: creates, updates or renames a definition.
@@ -35,7 +35,7 @@ impl Request for SetResolver {
     type Reply = ();
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
     /// A rename scans and rewrites tokens.
-    const LISTS: bool = true;
+    const NEEDS_READ_BARRIER: bool = true;
     /// Changing the user ID attribute requires listing all users.
     const SLOW: bool = true;
 
@@ -67,8 +67,8 @@ impl Request for SetResolver {
                 max_age: None,
                 attributes: Arc::default(),
             };
-            let ids = match has_other_ids(kind, &old, &definition) {
-                true => Some(compare_ids(cx, &before, &resolver)?),
+            let ids = match changes_user_ids(kind, &old, &definition) {
+                true => Some(map_user_ids(cx, &before, &resolver)?),
                 false => None,
             };
             if old_name != name || ids.is_some() {
@@ -89,23 +89,23 @@ impl SetResolver {
     fn readonly(&self) -> Result<Option<bool>, Refusal> {
         let Some(text) = self.readonly.as_deref().filter(|text| !text.is_empty()) else { return Ok(None) };
         let problem = "expected a boolean such as 'true' or 'false'".to_owned();
-        parse_word(text)
+        parse_bool(text)
             .map(Some)
             .ok_or_else(|| Refusal::InvalidParameter { name: "readonly".to_owned(), problem })
     }
 
     fn kind(&self, name: &ResolverName) -> Result<ResolverKind, Refusal> {
-        if !is_name(name.as_str()) {
+        if !is_valid_name(name.as_str()) {
             let problem = "must be at least 4 letters, digits, '_' or '-'".to_owned();
             return Err(Refusal::InvalidParameter { name: "name".to_owned(), problem });
         }
-        self.known_kind()
+        self.parse_kind()
     }
 
-    pub(super) fn known_kind(&self) -> Result<ResolverKind, Refusal> {
-        let wanted = required(self.kind.as_deref(), "type")?;
-        let known = KINDS.iter().find(|known| known.1 == wanted).map(|known| known.0);
-        known.ok_or_else(|| Refusal::Other(format!("there is no resolver type '{wanted}'")))
+    pub(super) fn parse_kind(&self) -> Result<ResolverKind, Refusal> {
+        let requested = required(self.kind.as_deref(), "type")?;
+        let known = KINDS.iter().find(|known| known.1 == requested).map(|known| known.0);
+        known.ok_or_else(|| Refusal::Other(format!("there is no resolver type '{requested}'")))
     }
 
     /// Returns the definition to replace, with its name, or `None` when creating.
@@ -144,11 +144,11 @@ impl SetResolver {
         readonly: Option<bool>,
         previous: Option<&(ResolverName, Arc<ResolverV1>)>,
     ) -> Result<Arc<ResolverV1>, Stop> {
-        let previous = previous.map(|(name, definition)| Previous { name, definition });
+        let previous = previous.map(|(name, definition)| PreviousResolver { name, definition });
         let (sent, keyring, nonce) = (&self.parameters, cx.facts.keyring, cx.random.bytes());
-        let reader = Reader { name, kind, sent, previous, keyring, nonce };
+        let reader = ParameterReader { name, kind, sent, previous, keyring, nonce };
         if let Some(previous) = previous.filter(|previous| previous.definition.readonly) {
-            if readonly == Some(false) || !self.repeats(previous.definition) {
+            if readonly == Some(false) || !self.is_unchanged(previous.definition) {
                 return Err(Refusal::Other("a managed resolver can only be renamed".to_owned()).into());
             }
             let parameters = renamed(&reader, previous)?;
@@ -163,7 +163,7 @@ impl SetResolver {
     }
 
     /// Returns true if the submitted parameters match the stored definition.
-    fn repeats(&self, stored: &ResolverV1) -> bool {
+    fn is_unchanged(&self, stored: &ResolverV1) -> bool {
         self.parameters.iter().all(|(name, sent)| match stored.parameters.get(name.as_str()) {
             Some(Parameter::Plain(text)) => **text == *sent.trim(),
             Some(Parameter::Secret(_)) => sent.is_empty(),

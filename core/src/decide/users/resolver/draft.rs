@@ -15,7 +15,7 @@ use crate::user::{ResolverName, UserEntry};
 /// The name of a draft. It is too short for a stored resolver, so a test never affects that resolver's connections.
 const NAME: &str = "new";
 /// Number of users in the preview.
-const SHOWN: usize = 5;
+const SAMPLE_SIZE: usize = 5;
 /// Parameters that identify the servers.
 const SERVERS: [&str; 4] = ["LDAPURI", "Server", "Database", "Connect"];
 
@@ -23,11 +23,11 @@ const SERVERS: [&str; 4] = ["LDAPURI", "Server", "Database", "Connect"];
 ///
 /// As when saving, a stored secret is reused only if its destination is unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Draft(pub SetResolver);
+pub struct TestResolverDraft(pub SetResolver);
 
 /// A preview of a resolver's users.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Sample {
+pub struct UserSample {
     /// The first users.
     pub first: Vec<Arc<UserEntry>>,
     /// The total number of users.
@@ -36,51 +36,51 @@ pub struct Sample {
     pub problem: String,
 }
 
-impl Request for Draft {
+impl Request for TestResolverDraft {
     /// The preview, or the resolver's error.
-    type Reply = Result<Sample, String>;
+    type Reply = Result<UserSample, String>;
     /// Requires write access, because a draft can make the nodes connect to any host.
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
     const SLOW: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         cx.audit.info = "not stored".into();
-        let kind = self.0.known_kind()?;
+        let kind = self.0.parse_kind()?;
         let name = ResolverName::from(NAME);
         let previous = self.0.previous(cx, &name, kind)?;
         let definition = self.0.definition(cx, &name, kind, None, previous.as_ref())?;
         let resolver =
             ResolverRef { spec: spec(kind, NAME), definition, max_age: None, attributes: Arc::default() };
-        let tested = cx.ask(Question::TestResolver { resolver: resolver.clone() })?.tested()?;
-        let tested = match tested {
-            Ok(tested) => tested.clone(),
+        let result = cx.ask(Question::TestResolver { resolver: resolver.clone() })?.tested()?;
+        let result = match result {
+            Ok(result) => result.clone(),
             Err(problem) => {
                 let problem = problem.to_owned();
-                reach_again(cx, &resolver)?;
+                probe_shared_servers(cx, &resolver)?;
                 cx.note(&problem);
                 return Ok(Err(problem));
             }
         };
-        let sample = sample(cx, resolver, tested)?;
+        let sample = sample(cx, resolver, result)?;
         cx.note(&format!("{} users", sample.users));
         cx.audit.success = true;
         Ok(Ok(sample))
     }
 }
 
-fn sample(cx: &mut Context<'_>, resolver: ResolverRef, tested: ResolverTest) -> Result<Sample, Stop> {
-    let (counted, problem) = match tested {
+fn sample(cx: &mut Context<'_>, resolver: ResolverRef, result: ResolverTest) -> Result<UserSample, Stop> {
+    let (counted, problem) = match result {
         ResolverTest::Rows(rows) => (rows, String::new()),
-        ResolverTest::Partly { rows, problem } => (rows, problem),
+        ResolverTest::RowsWithWarning { rows, problem } => (rows, problem),
         ResolverTest::Users { uids, problem, .. } => (to_u64(uids.len()), problem),
     };
-    cx.wait_turn(LongList::Users, None)?;
+    cx.acquire_permit(LongList::Users, None)?;
     Ok(match cx.ask(Question::SearchUsers { resolver, terms: Vec::new() })?.users()? {
         Ok(users) => {
-            let first = users.iter().take(SHOWN).cloned().collect();
-            Sample { first, users: to_u64(users.len()), problem }
+            let first = users.iter().take(SAMPLE_SIZE).cloned().collect();
+            UserSample { first, users: to_u64(users.len()), problem }
         }
-        Err(unlisted) => Sample { first: Vec::new(), users: counted, problem: unlisted.to_owned() },
+        Err(error) => UserSample { first: Vec::new(), users: counted, problem: error.to_owned() },
     })
 }
 
@@ -88,14 +88,15 @@ fn sample(cx: &mut Context<'_>, resolver: ResolverRef, tested: ResolverTest) -> 
 ///
 /// Nodes back off from a server after a failure, but the draft may be at fault rather than the server. A successful
 /// probe ends the backoff, so that the test does not disrupt logins.
-fn reach_again(cx: &mut Context<'_>, draft: &ResolverRef) -> Result<(), Stop> {
+fn probe_shared_servers(cx: &mut Context<'_>, draft: &ResolverRef) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
-    let wanted = servers(&draft.definition);
+    let draft_servers = servers(&draft.definition);
     let others = configuration.sources.values().filter(|other| {
-        other.definition.kind == draft.definition.kind && !wanted.is_disjoint(&servers(&other.definition))
+        other.definition.kind == draft.definition.kind
+            && !draft_servers.is_disjoint(&servers(&other.definition))
     });
     let questions = others.map(|other| Question::TestResolver { resolver: other.clone() }).collect();
-    cx.ask_together(questions)
+    cx.ask_all(questions)
 }
 
 fn servers(definition: &ResolverV1) -> BTreeSet<&str> {
@@ -149,13 +150,13 @@ mod tests {
     }
 
     #[test]
-    fn people_are_seen_before_anything_is_stored() {
+    fn previews_users_without_storing_the_resolver() {
         let mut state = TestState::with_users();
         for number in 0..7 {
             state.add_user(NAME, &format!("user{number}"), &format!("n{number}"));
         }
         let before = state.run(&GetResolvers).unwrap();
-        let sample = state.run(&Draft(file("/f"))).unwrap().unwrap();
+        let sample = state.run(&TestResolverDraft(file("/f"))).unwrap().unwrap();
         let logins: Vec<&str> = sample.first.iter().map(|user| user.login.as_str()).collect();
         assert_eq!(logins, ["user0", "user1", "user2", "user3", "user4"]);
         assert_eq!((sample.users, sample.problem.as_str()), (7, ""));
@@ -163,41 +164,41 @@ mod tests {
     }
 
     #[test]
-    fn a_store_that_does_not_answer_is_no_refusal() {
+    fn unavailable_resolver_is_reported_as_a_test_failure() {
         let mut state = TestState::with_users();
         state.unavailable.insert(TestState::spec(NAME));
-        let problem = state.run(&Draft(file("/f"))).unwrap().unwrap_err();
+        let problem = state.run(&TestResolverDraft(file("/f"))).unwrap().unwrap_err();
         assert!(problem.contains("does not answer"), "{problem}");
         assert!(!state.last_audit().success);
-        assert_eq!(state.run(&Draft(file(""))), Err(Refusal::MissingParameter("fileName")));
+        assert_eq!(state.run(&TestResolverDraft(file(""))), Err(Refusal::MissingParameter("fileName")));
     }
 
     #[test]
     fn a_stored_password_is_not_sent_to_another_server() {
         let mut state = TestState::with_users();
         state.run(&directory("corp", "", "ldap://a", "geheim")).unwrap();
-        assert!(state.run(&Draft(directory("corp", "corp", "ldap://a", ""))).unwrap().is_ok());
-        let elsewhere = Draft(directory("corp", "corp", "ldap://evil", ""));
+        assert!(state.run(&TestResolverDraft(directory("corp", "corp", "ldap://a", ""))).unwrap().is_ok());
+        let elsewhere = TestResolverDraft(directory("corp", "corp", "ldap://evil", ""));
         assert_eq!(state.run(&elsewhere), Err(Refusal::MissingParameter("BINDPW")));
     }
 
     /// Otherwise a wrong certificate in a draft would make the node back off from the production server.
     #[test]
-    fn after_a_failure_stores_on_the_same_server_are_asked() {
+    fn failed_draft_probes_resolvers_on_the_same_server() {
         let mut state = TestState::with_users();
         state.run(&directory("corp", "", "ldap://a, ldap://b", "geheim")).unwrap();
         state.run(&directory("other", "", "ldap://c", "geheim")).unwrap();
         state.unavailable.insert(spec(crate::record::ResolverKind::Ldap, NAME));
-        let mut asked = |uri: &str| {
+        let mut probed = |uri: &str| {
             state.asked.clear();
-            assert!(state.run(&Draft(directory("", "", uri, "x"))).unwrap().is_err());
+            assert!(state.run(&TestResolverDraft(directory("", "", uri, "x"))).unwrap().is_err());
             let name = |question: &Question| {
                 let Question::TestResolver { resolver } = question else { return None };
                 Some(resolver.spec.resolver().to_string())
             };
             state.asked.iter().filter_map(name).collect::<Vec<_>>()
         };
-        assert_eq!(asked("ldap://b"), [NAME, "corp"]);
-        assert_eq!(asked("ldap://d"), [NAME]);
+        assert_eq!(probed("ldap://b"), [NAME, "corp"]);
+        assert_eq!(probed("ldap://d"), [NAME]);
     }
 }

@@ -6,26 +6,26 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::is_name;
-use super::parameters::{critical, field_type, has_other_ids, place, plain};
+use super::is_valid_name;
+use super::parameters::{changes_user_ids, destination_parameters, field_type, plain, secret_identity};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::fields::FieldType;
 use crate::record::{Key, Parameter, Record, ResolverKind, ResolverV1};
 use crate::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, spec};
-use crate::secret::{Purpose, equal};
+use crate::secret::{Purpose, constant_time_eq};
 use crate::settings::stored_key;
 use crate::user::ResolverName;
 
 /// A parameter of a resolver.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Field {
+pub(crate) struct ResolverField {
     kind: ResolverKind,
     parameter: Box<str>,
     name: ResolverName,
 }
 
-impl Field {
+impl ResolverField {
     /// Parses a configuration key, returning `None` if it is not a resolver parameter.
     pub(crate) fn of(key: &str) -> Option<Self> {
         let mut parts = stored_key(key).split('.');
@@ -47,7 +47,7 @@ impl Field {
         let before = self.definition(cx)?;
         let mut after = match &before {
             Some(definition) => ResolverV1::clone(definition),
-            None if is_name(self.name.as_str()) => {
+            None if is_valid_name(self.name.as_str()) => {
                 ResolverV1 { kind: self.kind, parameters: BTreeMap::new(), readonly: false }
             }
             None => {
@@ -60,17 +60,17 @@ impl Field {
         } else {
             plain(&self.parameter, value_type, value.trim())?
         };
-        let former = after.parameters.insert(self.parameter.clone(), parameter.clone());
-        if former.as_ref() == Some(&parameter) {
+        let previous = after.parameters.insert(self.parameter.clone(), parameter.clone());
+        if previous.as_ref() == Some(&parameter) {
             return Ok(());
         }
-        if former.is_some() {
-            self.forget_secrets(&mut after);
+        if previous.is_some() {
+            self.clear_secrets(&mut after);
         }
         if let Some(before) = before.filter(|before| {
-            before.parameters.contains_key(&self.parameter) && has_other_ids(self.kind, before, &after)
+            before.parameters.contains_key(&self.parameter) && changes_user_ids(self.kind, before, &after)
         }) {
-            self.refuse_in_use(cx, &before, "this would change the user IDs; use system/setResolver")?;
+            self.check_not_in_use(cx, &before, "this would change the user IDs; use system/setResolver")?;
         }
         cx.view.put(Key::Resolver(self.name.clone()), Record::Resolver(Arc::new(after)));
         Ok(())
@@ -83,8 +83,8 @@ impl Field {
         if after.parameters.remove(&self.parameter).is_none() {
             return Ok(());
         }
-        self.refuse_in_use(cx, &before, "belongs to a resolver that is still used by a realm")?;
-        self.forget_secrets(&mut after);
+        self.check_not_in_use(cx, &before, "belongs to a resolver that is still used by a realm")?;
+        self.clear_secrets(&mut after);
         let key = Key::Resolver(self.name.clone());
         if after.parameters.is_empty() {
             cx.view.delete(key);
@@ -118,10 +118,10 @@ impl Field {
         definition: &ResolverV1,
         value: &str,
     ) -> Result<Option<Parameter>, Stop> {
-        let place = place(&self.name, &self.parameter);
+        let place = secret_identity(&self.name, &self.parameter);
         if let Some(Parameter::Secret(sealed)) = definition.parameters.get(&self.parameter) {
             let stored = cx.facts.keyring.open(Purpose::Resolver, &place, sealed)?;
-            if value.is_empty() || equal(&stored, value.as_bytes()) {
+            if value.is_empty() || constant_time_eq(&stored, value.as_bytes()) {
                 return Ok(None);
             }
         }
@@ -132,13 +132,13 @@ impl Field {
 
     /// Clears the secrets if this field determines where they are sent, so that only a caller who knows them can
     /// redirect them.
-    fn forget_secrets(&self, definition: &mut ResolverV1) {
-        if critical(self.kind).contains(&&*self.parameter) {
+    fn clear_secrets(&self, definition: &mut ResolverV1) {
+        if destination_parameters(self.kind).contains(&&*self.parameter) {
             definition.parameters.retain(|_, parameter| matches!(parameter, Parameter::Plain(_)));
         }
     }
 
-    fn refuse_in_use(
+    fn check_not_in_use(
         &self,
         cx: &mut Context<'_>,
         definition: &ResolverV1,

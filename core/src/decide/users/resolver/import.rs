@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::is_name;
-use super::parameters::place;
+use super::is_valid_name;
+use super::parameters::secret_identity;
 use crate::context::{Context, Request};
 use crate::decide::rights::{require, require_system};
 use crate::decide::stored::settings::stamp;
 use crate::decision::{Refusal, Stop};
-use crate::import::spelling::is_formatted;
-use crate::managed::{Differences, ManagedUser, USERS, stored_form};
+use crate::import::normalize::is_formatted;
+use crate::managed_users::{ManagedUser, USERS, UserDiff, serialize_users};
 use crate::policy::catalogue::access;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Parameter, Record, ResolverKind, ResolverV1};
@@ -29,9 +29,9 @@ pub struct ImportUsers {
 }
 
 impl Request for ImportUsers {
-    type Reply = Differences;
+    type Reply = UserDiff;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Differences, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<UserDiff, Stop> {
         require(cx, &access::IMPORT_USERS)?;
         require_system(cx, SystemRight::Write)?;
         cx.audit.info = self.resolver.as_str().into();
@@ -40,22 +40,22 @@ impl Request for ImportUsers {
             Some(_) if self.resolver.as_str() == LOCAL_ADMIN_RESOLVER => {
                 return Err(Refusal::Other("local administrators cannot be imported".to_owned()).into());
             }
-            Some(known) if known.kind != ResolverKind::Sql || !known.readonly => {
+            Some(existing) if existing.kind != ResolverKind::Sql || !existing.readonly => {
                 let text = format!("resolver {} exists already and is not a managed resolver", self.resolver);
                 return Err(Refusal::Other(text).into());
             }
-            Some(known) => stored_users(known, &self.resolver, cx.facts.keyring)?,
-            None if !is_name(self.resolver.as_str()) => {
+            Some(existing) => stored_users(existing, &self.resolver, cx.facts.keyring)?,
+            None if !is_valid_name(self.resolver.as_str()) => {
                 let problem = "must be at least 4 letters, digits, '_' or '-'".to_owned();
                 return Err(Refusal::InvalidParameter { name: "resolver".to_owned(), problem }.into());
             }
             None => Vec::new(),
         };
-        let differences = Differences::of(&stored, &self.users);
-        if let Some(problem) = damaged_id(&stored, &differences) {
+        let differences = UserDiff::between(&stored, &self.users);
+        if let Some(problem) = find_mangled_id(&stored, &differences) {
             return Err(Refusal::Other(problem).into());
         }
-        let Differences { created, modified, deleted, .. } = &differences;
+        let UserDiff { created, modified, deleted, .. } = &differences;
         let counts = (created.len(), modified.len(), deleted.len());
         let what = if self.dry_run { "would be " } else { "" };
         cx.note(&format!("{} users {what}created, {} modified, {} deleted", counts.0, counts.1, counts.2));
@@ -69,9 +69,14 @@ impl Request for ImportUsers {
 
 impl ImportUsers {
     fn store(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let text = stored_form(&self.users).map_err(|problem| Refusal::Other(problem.to_string()))?;
+        let text = serialize_users(&self.users).map_err(|problem| Refusal::Other(problem.to_string()))?;
         let nonce = cx.random.bytes();
-        let sealed = cx.facts.keyring.seal(Purpose::Resolver, &place(&self.resolver, USERS), &text, nonce)?;
+        let sealed = cx.facts.keyring.seal(
+            Purpose::Resolver,
+            &secret_identity(&self.resolver, USERS),
+            &text,
+            nonce,
+        )?;
         let parameters = BTreeMap::from([(Box::from(USERS), Parameter::Secret(sealed))]);
         let definition = ResolverV1 { kind: ResolverKind::Sql, parameters, readonly: true };
         cx.view.put(Key::Resolver(self.resolver.clone()), Record::Resolver(Arc::new(definition)));
@@ -82,7 +87,7 @@ impl ImportUsers {
 
 /// Returns an error if a spreadsheet appears to have mangled a user ID, which would create a new user and orphan the
 /// tokens. IDs that are already stored are accepted as they are.
-fn damaged_id(stored: &[ManagedUser], differences: &Differences) -> Option<String> {
+fn find_mangled_id(stored: &[ManagedUser], differences: &UserDiff) -> Option<String> {
     const REMEDY: &str = "format the column as text";
     let before: BTreeMap<&str, &str> =
         stored.iter().map(|user| (user.username.as_str(), user.userid.as_str())).collect();
@@ -91,9 +96,9 @@ fn damaged_id(stored: &[ManagedUser], differences: &Differences) -> Option<Strin
             return Some(format!("the userid of {login}, {id}, was formatted by a spreadsheet: {REMEDY}"));
         }
         let before = before.get(login.as_str())?;
-        let is_shortened = before.starts_with('0') && before.trim_start_matches('0') == id;
-        let has_points = id.contains('.') && id.replace('.', "") == *before;
-        (is_shortened || has_points).then(|| {
+        let lost_leading_zeros = before.starts_with('0') && before.trim_start_matches('0') == id;
+        let has_separators = id.contains('.') && id.replace('.', "") == *before;
+        (lost_leading_zeros || has_separators).then(|| {
             format!("the userid of {login} was {before}, but a spreadsheet changed it to {id}: {REMEDY}")
         })
     })
@@ -106,6 +111,6 @@ pub fn stored_users(
     keyring: &Keyring,
 ) -> Result<Vec<ManagedUser>, SealError> {
     let Some(Parameter::Secret(sealed)) = definition.parameters.get(USERS) else { return Ok(Vec::new()) };
-    let text = keyring.open(Purpose::Resolver, &place(name, USERS), sealed)?;
+    let text = keyring.open(Purpose::Resolver, &secret_identity(name, USERS), sealed)?;
     Ok(serde_json::from_slice(&text).unwrap_or_default())
 }

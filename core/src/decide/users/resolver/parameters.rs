@@ -8,8 +8,8 @@ use crate::fields::Presence::{MayBeEmpty, Optional, Required};
 use crate::fields::resolver::fields;
 use crate::fields::{Field, Role, by_key, by_role};
 use crate::record::{Parameter, ResolverKind, ResolverV1};
-use crate::secret::{Keyring, Purpose, Sealed, SecretText, equal};
-use crate::settings::parse_word;
+use crate::secret::{Keyring, Purpose, Sealed, SecretText, constant_time_eq};
+use crate::settings::parse_bool;
 use crate::user::ResolverName;
 
 /// Maximum parameter size in bytes, large enough for certificates and mappings.
@@ -24,7 +24,7 @@ pub(super) fn field_type(kind: ResolverKind, parameter: &str) -> Option<FieldTyp
 /// it cannot be redirected to an attacker's server.
 ///
 /// `Connect` and `conParams` can do the same, and `Where` can query other tables; LinOTP does not protect these.
-pub(super) const fn critical(kind: ResolverKind) -> &'static [&'static str] {
+pub(super) const fn destination_parameters(kind: ResolverKind) -> &'static [&'static str] {
     match kind {
         ResolverKind::Passwd => &["fileName"],
         ResolverKind::Ldap => &["LDAPBASE", "BINDDN", "LDAPURI"],
@@ -41,12 +41,12 @@ fn account(kind: ResolverKind) -> &'static str {
 
 /// The stored definition, whose secrets may be carried over.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Previous<'a> {
+pub(super) struct PreviousResolver<'a> {
     pub(super) name: &'a ResolverName,
     pub(super) definition: &'a ResolverV1,
 }
 
-impl Previous<'_> {
+impl PreviousResolver<'_> {
     fn text(&self, parameter: &str) -> &str {
         match self.definition.parameters.get(parameter) {
             Some(Parameter::Plain(text)) => text,
@@ -56,22 +56,22 @@ impl Previous<'_> {
 }
 
 /// Returns the identity that a resolver secret's encryption is bound to.
-pub(super) fn place(name: &ResolverName, parameter: &str) -> String {
+pub(super) fn secret_identity(name: &ResolverName, parameter: &str) -> String {
     format!("{name}/{parameter}")
 }
 
 /// Parses the submitted parameters of a resolver.
 #[derive(Debug)]
-pub(super) struct Reader<'a> {
+pub(super) struct ParameterReader<'a> {
     pub(super) name: &'a ResolverName,
     pub(super) kind: ResolverKind,
     pub(super) sent: &'a BTreeMap<String, String>,
-    pub(super) previous: Option<Previous<'a>>,
+    pub(super) previous: Option<PreviousResolver<'a>>,
     pub(super) keyring: &'a Keyring,
     pub(super) nonce: [u8; 12],
 }
 
-impl Reader<'_> {
+impl ParameterReader<'_> {
     /// Returns all declared parameters, including those left at their default. Others are ignored.
     pub(super) fn read(&self) -> Result<BTreeMap<Box<str>, Parameter>, Stop> {
         let mut parameters = BTreeMap::new();
@@ -102,7 +102,7 @@ impl Reader<'_> {
             (Some(text), _) if !text.is_empty() => SecretText::from(text),
             (Some(_), None) => SecretText::from(""),
             (Some(_), Some((_, secret))) if secret.expose().is_empty() => SecretText::from(""),
-            (_, Some((_, secret))) if !self.goes_elsewhere() => secret.clone(),
+            (_, Some((_, secret))) if !self.destination_changed() => secret.clone(),
             // A change to an anonymous account.
             (Some(_), Some(_))
                 if self.sent.get(account(self.kind)).is_none_or(|name| name.trim().is_empty()) =>
@@ -121,7 +121,7 @@ impl Reader<'_> {
         let secret = match (self.sent.get(parameter), &stored) {
             (Some(text), _) if text.is_empty() => return Ok(None),
             (Some(text), _) => SecretText::from(text.as_str()),
-            (None, Some((_, secret))) if !self.goes_elsewhere() => secret.clone(),
+            (None, Some((_, secret))) if !self.destination_changed() => secret.clone(),
             (None, _) => return Ok(None),
         };
         self.sealed(parameter, &secret, stored.as_ref()).map(Some)
@@ -135,12 +135,12 @@ impl Reader<'_> {
     ) -> Result<Sealed, Stop> {
         if let (Some((sealed, stored)), Some(previous)) = (stored, self.previous)
             && previous.name == self.name
-            && equal(stored.expose().as_bytes(), secret.expose().as_bytes())
+            && constant_time_eq(stored.expose().as_bytes(), secret.expose().as_bytes())
         {
             // Re-encrypting would look like a change.
             return Ok((*sealed).clone());
         }
-        let place = place(self.name, parameter);
+        let place = secret_identity(self.name, parameter);
         Ok(self.keyring.seal(Purpose::Resolver, &place, secret.expose().as_bytes(), self.nonce)?)
     }
 
@@ -149,13 +149,16 @@ impl Reader<'_> {
         let Some(Parameter::Secret(sealed)) = previous.definition.parameters.get(parameter) else {
             return Ok(None);
         };
-        let opened = self.keyring.open(Purpose::Resolver, &place(previous.name, parameter), sealed)?;
+        let opened =
+            self.keyring.open(Purpose::Resolver, &secret_identity(previous.name, parameter), sealed)?;
         Ok(Some((sealed, SecretText::new(String::from_utf8_lossy(&opened).into_owned()))))
     }
 
-    fn goes_elsewhere(&self) -> bool {
+    fn destination_changed(&self) -> bool {
         let sent = |name: &str| self.sent.get(name).map_or("", |text| text.trim());
-        self.previous.is_none_or(|old| critical(self.kind).iter().any(|name| old.text(name) != sent(name)))
+        self.previous.is_none_or(|old| {
+            destination_parameters(self.kind).iter().any(|name| old.text(name) != sent(name))
+        })
     }
 }
 
@@ -169,7 +172,7 @@ pub(super) fn plain(name: &str, value_type: FieldType, text: &str) -> Result<Par
         Text | Multiline | Secret | Mapping | Json | Choice(_) => text,
         Number if text.parse::<i32>().is_ok() => text,
         Number => return Err(invalid("expected a whole number")),
-        Switch => match parse_word(text) {
+        Switch => match parse_bool(text) {
             Some(true) => "True",
             Some(false) => "False",
             None => return Err(invalid("expected a boolean such as 'true' or 'false'")),
@@ -180,22 +183,27 @@ pub(super) fn plain(name: &str, value_type: FieldType, text: &str) -> Result<Par
 
 /// Returns the parameters of a renamed managed resolver, with its secrets re-encrypted for the new name.
 pub(super) fn renamed(
-    reader: &Reader<'_>,
-    previous: Previous<'_>,
+    reader: &ParameterReader<'_>,
+    previous: PreviousResolver<'_>,
 ) -> Result<BTreeMap<Box<str>, Parameter>, Stop> {
     let mut parameters = previous.definition.parameters.clone();
     for (name, value) in &mut parameters {
         if let Parameter::Secret(sealed) = value {
-            let opened = reader.keyring.open(Purpose::Resolver, &place(previous.name, name), sealed)?;
-            *sealed =
-                reader.keyring.seal(Purpose::Resolver, &place(reader.name, name), &opened, reader.nonce)?;
+            let opened =
+                reader.keyring.open(Purpose::Resolver, &secret_identity(previous.name, name), sealed)?;
+            *sealed = reader.keyring.seal(
+                Purpose::Resolver,
+                &secret_identity(reader.name, name),
+                &opened,
+                reader.nonce,
+            )?;
         }
     }
     Ok(parameters)
 }
 
 /// Returns true if the user ID attribute or column has changed.
-pub(super) fn has_other_ids(kind: ResolverKind, old: &ResolverV1, new: &ResolverV1) -> bool {
+pub(super) fn changes_user_ids(kind: ResolverKind, old: &ResolverV1, new: &ResolverV1) -> bool {
     let text = |resolver: &ResolverV1, parameter: &str| match resolver.parameters.get(parameter) {
         Some(Parameter::Plain(text)) => text.to_string(),
         Some(Parameter::Secret(_)) | None => String::new(),

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use crate::configuration::Configuration;
 use crate::facts::{Answer, LongList, Question, ResolverTest};
-use crate::managed::{Differences, ManagedUser};
+use crate::managed_users::{ManagedUser, UserDiff};
 use crate::record::{IndexKey, Record};
 use crate::secret::Purpose;
 use crate::state::{Slot, StateRead};
@@ -34,7 +34,7 @@ fn data(state: &mut TestState, name: &str) -> Option<ResolverView> {
 }
 
 #[track_caller]
-fn refused(state: &mut TestState, request: &SetResolver) -> String {
+fn rejection_message(state: &mut TestState, request: &SetResolver) -> String {
     let before = state.run(&GetResolvers).unwrap();
     let refusal = state.run(request).unwrap_err();
     assert!(!state.last_audit().success);
@@ -92,16 +92,16 @@ fn definitions_that_cannot_be_used_are_not_stored() {
         (set("LinOTP_local_admins", "", "/f"), "cannot be changed"),
     ];
     for (request, part) in table {
-        let text = refused(&mut state, &request);
+        let text = rejection_message(&mut state, &request);
         assert!(text.contains(part), "{text} should contain {part}");
     }
     state.unavailable.insert(TestState::spec("pwres"));
-    assert!(refused(&mut state, &base()).contains("unable to instantiate"));
+    assert!(rejection_message(&mut state, &base()).contains("unable to instantiate"));
 }
 
 /// The content of a passwd file stored in the cluster is tied to its file name.
 #[test]
-fn a_file_in_the_cluster_stays_until_another_one_is_named() {
+fn stored_file_content_is_kept_until_the_file_name_changes() {
     let mut state = TestState::with_users();
     let kept = |state: &TestState| match state.record(&Key::Resolver("pwres".into())) {
         Some(Slot { record: Record::Resolver(resolver), .. }) => resolver.parameters.contains_key("content"),
@@ -125,7 +125,7 @@ fn a_file_in_the_cluster_stays_until_another_one_is_named() {
 }
 
 #[test]
-fn an_import_makes_the_users_of_a_resolver_those_of_the_file() {
+fn import_replaces_the_users() {
     let user = |id: &str, login: &str, phone: &str| ManagedUser {
         userid: id.to_owned(),
         username: login.to_owned(),
@@ -143,10 +143,8 @@ fn an_import_makes_the_users_of_a_resolver_those_of_the_file() {
     };
     let mut state = TestState::with_users();
     let first = [user("1", "alice", ""), user("2", "bob", ""), user("3", "carol", "")];
-    let expected = Differences {
-        created: group(&[("1", "alice"), ("2", "bob"), ("3", "carol")]),
-        ..Differences::default()
-    };
+    let expected =
+        UserDiff { created: group(&[("1", "alice"), ("2", "bob"), ("3", "carol")]), ..UserDiff::default() };
     assert_eq!(state.run(&import(&first, true)).unwrap(), expected);
     assert_eq!(data(&mut state, "imported"), None);
     assert_eq!(state.run(&import(&first, false)).unwrap(), expected);
@@ -155,7 +153,7 @@ fn an_import_makes_the_users_of_a_resolver_those_of_the_file() {
     assert!(view.data.values().all(String::is_empty), "{view:?}");
 
     let second = [user("1", "alice", ""), user("2", "bob", "+49 1"), user("4", "dave", "")];
-    let expected = Differences {
+    let expected = UserDiff {
         created: group(&[("4", "dave")]),
         updated: group(&[("1", "alice")]),
         modified: group(&[("2", "bob")]),
@@ -186,7 +184,7 @@ fn an_import_makes_the_users_of_a_resolver_those_of_the_file() {
 }
 
 #[test]
-fn an_import_may_leave_nobody() {
+fn import_can_remove_all_users() {
     let hans = ManagedUser { userid: "1".to_owned(), username: "hans".to_owned(), ..ManagedUser::default() };
     let import = |users: Vec<ManagedUser>| ImportUsers {
         resolver: "imported".into(),
@@ -231,15 +229,15 @@ fn a_managed_resolver_can_only_be_renamed() {
     let managed = SetResolver { readonly: Some("True".into()), ..set("pwres", "", "/f") };
     state.run(&managed).unwrap();
     assert!(data(&mut state, "pwres").unwrap().readonly);
-    assert!(refused(&mut state, &set("pwres", "pwres", "/g")).contains("only be renamed"));
+    assert!(rejection_message(&mut state, &set("pwres", "pwres", "/g")).contains("only be renamed"));
     let freed = SetResolver { readonly: Some("false".into()), ..set("pwres", "pwres", "/f") };
-    assert!(refused(&mut state, &freed).contains("only be renamed"));
+    assert!(rejection_message(&mut state, &freed).contains("only be renamed"));
     assert_eq!(state.run(&set("renamed", "pwres", "/f")), Ok(()));
     assert!(data(&mut state, "renamed").unwrap().readonly);
 }
 
 #[test]
-fn a_rename_rewrites_realms_in_place_and_owners() {
+fn rename_updates_realms_and_token_owners() {
     let mut state = TestState::with_users();
     state.add_realm("both", &["guests", "staff"]);
     add_token(&mut state, "H1", Some(("staff", "u1")), &["corp"]);
@@ -257,7 +255,7 @@ fn a_rename_rewrites_realms_in_place_and_owners() {
 }
 
 #[test]
-fn a_resolver_in_use_stays() {
+fn resolver_in_use_cannot_be_deleted() {
     let mut state = TestState::with_users();
     add_admins(&mut state);
     let delete = |name: &str| DelResolver { resolver: Some(name.to_owned()) };
@@ -272,7 +270,7 @@ fn a_resolver_in_use_stays() {
 }
 
 #[test]
-fn specifications_are_read_in_all_their_spellings() {
+fn parses_all_spec_formats() {
     use ResolverKind::{Ldap, Passwd, Sql};
     let table = [
         ("useridresolver.PasswdIdResolver.IdResolver.abcd", Some((Passwd, "abcd"))),
@@ -358,7 +356,7 @@ fn an_ldap_resolver_is_stored_with_all_its_parameters_and_its_password_sealed() 
 }
 
 #[test]
-fn a_password_is_carried_over_only_to_where_it_went_before() {
+fn password_is_kept_only_for_the_same_destination() {
     let none = ("BINDPW", None);
     let missing = Err(Refusal::MissingParameter("BINDPW"));
     let table: [(&str, Changes<'_>, Result<&str, Refusal>); 9] = [
@@ -387,7 +385,7 @@ fn a_password_is_carried_over_only_to_where_it_went_before() {
 
 /// Scripts repeat the same settings, which must not drop caches and connections.
 #[test]
-fn setting_the_same_again_changes_nothing() {
+fn unchanged_definition_is_not_rewritten() {
     let mut state = TestState::with_users();
     state.run(&ldap("corp", "", &[])).unwrap();
     let before = state.index_revision(&IndexKey::Configuration);
@@ -399,7 +397,7 @@ fn setting_the_same_again_changes_nothing() {
 
 /// Tokens follow their users to the new ids, by login.
 #[test]
-fn another_user_id_attribute_gives_the_tokens_their_owners_new_ids() {
+fn changing_the_id_attribute_remaps_token_owners() {
     let mut state = TestState::with_users();
     state.run(&ldap("corp", "", &[])).unwrap();
     let spec = spec(ResolverKind::Ldap, "corp");
@@ -422,9 +420,9 @@ fn another_user_id_attribute_gives_the_tokens_their_owners_new_ids() {
     changed.parameters.insert("UIDTYPE".into(), Parameter::Plain("DN".into()));
     let new = ResolverRef { definition: Arc::new(changed), ..old };
     state.answers.push((search(new), users("new", &["alice"])));
-    state.turns.clear();
+    state.permits.clear();
     state.run(&ldap("corp", "corp", &[("UIDTYPE", Some("DN"))])).unwrap();
-    assert_eq!(state.turns, [LongList::Tokens, LongList::Users]);
+    assert_eq!(state.permits, [LongList::Tokens, LongList::Users]);
     let owner_now = |serial: &str| state.token(serial).owner.clone();
     assert_eq!(owner_now("T1"), Some(owner("new-alice")));
     assert_eq!(owner_now("T2"), Some(owner("old-gone")));
@@ -432,7 +430,7 @@ fn another_user_id_attribute_gives_the_tokens_their_owners_new_ids() {
 }
 
 #[test]
-fn a_migration_moves_the_tokens_of_logins_both_resolvers_know() {
+fn migration_moves_tokens_of_shared_logins() {
     let mut state = TestState::with_users();
     state.add_user("guests", "alice", "g1");
     add_token(&mut state, "T1", Some(("staff", "u1")), &["corp"]);
@@ -441,10 +439,10 @@ fn a_migration_moves_the_tokens_of_logins_both_resolvers_know() {
         let some = |text: &str| Some(text.to_owned());
         MigrateResolver { from: some(from), to: some(to) }
     };
-    state.turns.clear();
-    let Migrated { tokens, of, .. } = state.run(&migrate("staff", "guests")).unwrap();
+    state.permits.clear();
+    let MigrationSummary { tokens, total: of, .. } = state.run(&migrate("staff", "guests")).unwrap();
     assert_eq!((tokens, of), (1, 2));
-    assert_eq!(state.turns, [LongList::Tokens, LongList::Users]);
+    assert_eq!(state.permits, [LongList::Tokens, LongList::Users]);
     assert_eq!(state.token("T1").owner, Some(owner_of("guests", "g1")));
     assert_eq!(state.token("T2").owner, Some(owner_of("staff", "u2")));
     for (from, to) in [("staff", "missing"), ("", "guests"), ("staff", "staff")] {
@@ -456,7 +454,7 @@ fn a_migration_moves_the_tokens_of_logins_both_resolvers_know() {
 }
 
 #[test]
-fn a_test_says_what_the_user_store_said() {
+fn connection_test_returns_the_resolver_result() {
     let mut state = TestState::with_users();
     let test = |name: &str| TestResolver { name: Some(name.to_owned()) };
     let tested = state.run(&test("staff")).unwrap();
@@ -507,7 +505,7 @@ fn fields_can_be_written_and_deleted_one_by_one() {
 
 /// A stored password must not be redirected to another server.
 #[test]
-fn a_field_that_says_where_the_password_goes_takes_it_away() {
+fn changing_the_destination_clears_the_password() {
     for (fields, password) in [
         (&[("LDAPURI", "ldap://evil.example")][..], None),
         (&[("LDAPURI", "ldap://new.example"), ("BINDPW", "neu")], Some("neu")),
@@ -533,7 +531,7 @@ fn a_field_that_says_where_the_password_goes_takes_it_away() {
 }
 
 #[test]
-fn fields_that_cannot_be_are_refused() {
+fn rejects_invalid_fields() {
     let mut state = TestState::with_users();
     state.run(&ldap("corp", "", &[])).unwrap();
     let resolvers = "useridresolver.LDAPIdResolver.IdResolver.corp";

@@ -1,16 +1,16 @@
 use super::*;
-use crate::policy::sample::{People, identity};
+use crate::policy::fixtures::{FakeDirectory, identity};
 
 #[track_caller]
-fn check(text: &str, who: &Identity<'_>, expected: Option<Class>) {
+fn check(text: &str, user: &Identity<'_>, expected: Option<Specificity>) {
     let condition = UserCondition::parse(text).unwrap_or_else(|error| panic!("{text}: {error}"));
-    let class = condition.class(who, &mut People::of_the_reference()).unwrap();
-    assert_eq!(class, expected, "{text} on {}", who.login);
+    let class = condition.specificity(user, &mut FakeDirectory::with_sample_users()).unwrap();
+    assert_eq!(class, expected, "{text} on {}", user.login);
 }
 
-const EXACT: Option<Class> = Some(Class::Exact);
-const PATTERN: Option<Class> = Some(Class::Pattern);
-const WILDCARD: Option<Class> = Some(Class::Wildcard);
+const EXACT: Option<Specificity> = Some(Specificity::Exact);
+const PATTERN: Option<Specificity> = Some(Specificity::Pattern);
+const WILDCARD: Option<Specificity> = Some(Specificity::Wildcard);
 
 #[test]
 fn users_match_by_login_pattern_realm_resolver_or_attribute() {
@@ -61,26 +61,26 @@ fn users_match_by_login_pattern_realm_resolver_or_attribute() {
 }
 
 #[test]
-fn the_text_alone_tells_how_many_can_match() {
+fn coverage_is_derived_from_syntax() {
     for (text, expected) in [
-        ("*", Extent::Everybody),
-        ("hans, *", Extent::Everybody),
-        ("*, !hans", Extent::Some),
-        ("hans", Extent::Logins(1)),
-        ("hans, eva, !max", Extent::Logins(2)),
-        ("h*", Extent::Some),
-        ("hans.maier", Extent::Some),
-        ("*@r1", Extent::Some),
-        ("res1:", Extent::Some),
-        ("#mobile", Extent::Some),
-        ("", Extent::Logins(0)),
+        ("*", UserCoverage::AllUsers),
+        ("hans, *", UserCoverage::AllUsers),
+        ("*, !hans", UserCoverage::Unknown),
+        ("hans", UserCoverage::Logins(1)),
+        ("hans, eva, !max", UserCoverage::Logins(2)),
+        ("h*", UserCoverage::Unknown),
+        ("hans.maier", UserCoverage::Unknown),
+        ("*@r1", UserCoverage::Unknown),
+        ("res1:", UserCoverage::Unknown),
+        ("#mobile", UserCoverage::Unknown),
+        ("", UserCoverage::Logins(0)),
     ] {
-        assert_eq!(UserCondition::parse(text).unwrap().extent(), expected, "{text}");
+        assert_eq!(UserCondition::parse(text).unwrap().coverage(), expected, "{text}");
     }
 }
 
 #[test]
-fn rules_without_vector_hold() {
+fn edge_cases() {
     let hans = identity("hans", "r1", "res1");
     for (text, expected) in [
         ("- hans, *", WILDCARD),
@@ -104,10 +104,10 @@ fn rules_without_vector_hold() {
     check("*", &mail, WILDCARD);
     let odd = identity("a+b", "r1", "res1");
     check("a+b", &odd, EXACT);
-    let nobody = Identity::default();
-    check("*", &nobody, WILDCARD);
-    check("*@.*", &nobody, None);
-    check("#mobile", &nobody, None);
+    let anonymous = Identity::default();
+    check("*", &anonymous, WILDCARD);
+    check("*@.*", &anonymous, None);
+    check("#mobile", &anonymous, None);
 }
 
 /// A string that looks like `login@realm` may be a plain login.
@@ -135,7 +135,7 @@ fn logins_may_be_addresses() {
         let condition = UserCondition::parse(text).unwrap();
         assert!(!condition.rules_out(&mail) || expected.is_none(), "{text}");
     }
-    let folded = Identity { login: "A@B.c", folded: Some("a@b.c"), ..mail };
+    let folded = Identity { login: "A@B.c", lowercase_login: Some("a@b.c"), ..mail };
     check("*, !a@B.C", &folded, None);
     check("a@B.C", &folded, EXACT);
     // The `login@realm` interpretation still applies.
@@ -145,10 +145,10 @@ fn logins_may_be_addresses() {
 
 /// LDAP also finds HANS as `hans`, so policies must apply however the login is spelled.
 #[test]
-fn case_counts_only_where_the_user_store_counts_it() {
+fn case_sensitivity_follows_resolver() {
     let entry = UserEntry::new("1".into(), "HANS".to_owned(), std::collections::BTreeMap::new());
     let exact = Identity { entry: Some(&entry), ..identity("HANS", "r1", "res1") };
-    let folded = Identity { folded: Some("hans"), ..exact };
+    let folded = Identity { lowercase_login: Some("hans"), ..exact };
     for (text, with_case, without) in [
         ("HANS", EXACT, EXACT),
         ("hans", None, EXACT),
@@ -169,28 +169,28 @@ fn case_counts_only_where_the_user_store_counts_it() {
 
 /// `ü` can be U+00FC or U+0075 U+0308 (Unicode Standard Annex 15), in both policies and resolvers.
 #[test]
-fn accents_may_be_written_in_two_ways() {
+fn matching_normalizes_unicode() {
     let (one, two) = ("M\u{fc}ller", "Mu\u{308}ller");
     for (written, stored) in [(one, one), (one, two), (two, one), (two, two)] {
         let mut entry = UserEntry::new("1".into(), one.to_owned(), std::collections::BTreeMap::new());
-        entry.several.insert("surname".to_owned(), vec![stored.to_owned()]);
-        let who = Identity { entry: Some(&entry), ..identity(one, "r1", "res1") };
-        check(written, &who, EXACT);
-        check(&format!("#surname == {written}"), &who, PATTERN);
-        check(&format!("#surname ~= ^{written}$"), &who, PATTERN);
-        check(&format!("#surname != {written}"), &who, None);
+        entry.multi_valued.insert("surname".to_owned(), vec![stored.to_owned()]);
+        let user = Identity { entry: Some(&entry), ..identity(one, "r1", "res1") };
+        check(written, &user, EXACT);
+        check(&format!("#surname == {written}"), &user, PATTERN);
+        check(&format!("#surname ~= ^{written}$"), &user, PATTERN);
+        check(&format!("#surname != {written}"), &user, None);
     }
 }
 
 /// The user is a member of two LDAP groups.
 #[test]
-fn any_of_several_values_counts() {
+fn multi_valued_attribute_matches_any_value() {
     let mut entry = UserEntry::new("1".into(), "hans".to_owned(), std::collections::BTreeMap::new());
     let groups = ["CN=Staff,OU=Groups,DC=example", "CN=VPN\\, old,OU=Groups,DC=example"];
-    entry.several.insert("memberOf".to_owned(), groups.map(str::to_owned).into());
+    entry.multi_valued.insert("memberOf".to_owned(), groups.map(str::to_owned).into());
     let exactly = |text| (text, PATTERN, PATTERN);
     let folded = |text| (text, None, PATTERN);
-    for (text, where_case_counts, where_it_does_not) in [
+    for (text, case_sensitive, case_insensitive) in [
         exactly("#memberOf"),
         exactly("#memberOf == CN=Staff,OU=Groups,DC=example"),
         exactly("#memberOf == CN=VPN\\, old,OU=Groups,DC=example"),
@@ -208,17 +208,17 @@ fn any_of_several_values_counts() {
         ("#groups", None, None),
     ] {
         let condition = UserCondition::parse(text).unwrap();
-        for (ignores_case, expected) in [(false, where_case_counts), (true, where_it_does_not)] {
+        for (ignores_case, expected) in [(false, case_sensitive), (true, case_insensitive)] {
             let entry = UserEntry { ignores_case, ..entry.clone() };
             let hans = Identity { entry: Some(&entry), ..identity("hans", "r1", "res1") };
-            let class = condition.class(&hans, &mut People::nobody()).unwrap();
+            let class = condition.specificity(&hans, &mut FakeDirectory::empty()).unwrap();
             assert_eq!(class, expected, "{text}, {ignores_case}");
         }
     }
 }
 
 #[test]
-fn commas_inside_of_names_separate_nothing() {
+fn commas_in_dn_do_not_split_conditions() {
     let group = "#memberOf == cn=a,ou=b, dc=c";
     for (list, expected) in [
         ("", &[][..]),
@@ -238,7 +238,7 @@ fn commas_inside_of_names_separate_nothing() {
 }
 
 #[test]
-fn what_has_no_meaning_is_refused() {
+fn rejects_invalid_syntax() {
     for text in ["han[s", "a@(", "res1:x", "a:b:", ":", "#", "# == 5", "#a == 1 != 2", "#a ~= ("] {
         assert!(UserCondition::parse(text).is_err(), "{text}");
     }

@@ -12,39 +12,39 @@ fn with_token_in(realm: &str) -> Site {
     site
 }
 
-fn whole(counter: usize) -> String {
+fn pin_and_otp(counter: usize) -> String {
     format!("{PIN}{}", O[counter])
 }
 
-fn is_needed(step: &SecondStep) -> bool {
-    matches!(step, SecondStep::Needed { .. })
+fn is_needed(step: &SecondFactorResult) -> bool {
+    matches!(step, SecondFactorResult::Needed { .. })
 }
 
 #[test]
-fn a_namesake_in_the_realm_waives_nothing() {
+fn user_with_the_same_name_does_not_waive_mfa() {
     let mut site = with_token_in(ADMINS);
     site.state.add_user("res2", "hans", "another-hans");
     site.state.add_realm(ADMINS, &["res1", "res2"]);
-    assert!(is_needed(&site.administer("res1", "")) && is_needed(&site.administer("res2", "")));
-    assert_eq!(site.administer("res2", &whole(0)), SecondStep::Wrong);
-    assert_eq!(site.administer("res1", &whole(0)), SecondStep::Right);
+    assert!(is_needed(&site.admin_sign_in("res1", "")) && is_needed(&site.admin_sign_in("res2", "")));
+    assert_eq!(site.admin_sign_in("res2", &pin_and_otp(0)), SecondFactorResult::Rejected);
+    assert_eq!(site.admin_sign_in("res1", &pin_and_otp(0)), SecondFactorResult::Accepted);
 }
 
 #[test]
-fn an_outage_between_the_steps_waives_nothing() {
+fn outage_between_steps_does_not_waive_mfa() {
     let mut site = with_token_in(ADMINS);
     site.state.unavailable.insert(TestState::spec("res1"));
-    assert_eq!(site.administer("res1", ""), SecondStep::Wrong);
+    assert_eq!(site.admin_sign_in("res1", ""), SecondFactorResult::Rejected);
 }
 
 #[test]
-fn the_outage_of_another_resolver_locks_no_administrator_out() {
+fn outage_of_another_resolver_does_not_lock_out_administrators() {
     let mut site = with_token_in(ADMINS);
     site.state.add_realm(ADMINS, &["res1", "res2"]);
     site.state.unavailable.insert(TestState::spec("res2"));
-    assert_eq!(site.administer("res1", &whole(0)), SecondStep::Right);
+    assert_eq!(site.admin_sign_in("res1", &pin_and_otp(0)), SecondFactorResult::Accepted);
     site.state.delete(Key::Token("H1".into()));
-    assert_eq!(site.administer("res1", ""), SecondStep::NotNeeded);
+    assert_eq!(site.admin_sign_in("res1", ""), SecondFactorResult::NotNeeded);
 }
 
 #[test]
@@ -57,36 +57,36 @@ fn policies_for_users_do_not_apply() {
             p("setrealm=r12, tokentype=totp, authorize").named("moved").scope("authorization").user("*"),
         );
         for wrong in [PASSWORD, O[0]] {
-            assert_eq!(site.administer("res1", wrong), SecondStep::Wrong, "{realm}");
+            assert_eq!(site.admin_sign_in("res1", wrong), SecondFactorResult::Rejected, "{realm}");
         }
         assert_eq!(
-            [(); 2].map(|()| site.administer("res1", &whole(0))),
-            [SecondStep::Right, SecondStep::Wrong],
+            [(); 2].map(|()| site.admin_sign_in("res1", &pin_and_otp(0))),
+            [SecondFactorResult::Accepted, SecondFactorResult::Rejected],
             "{realm}"
         );
     }
 }
 
 #[test]
-fn policies_that_name_their_realm_do_apply() {
+fn policies_naming_the_admin_realm_apply() {
     let mut site = with_token_in(ADMINS);
     site.policy(p("otppin=only_otp").realm(ADMINS));
-    assert_eq!(site.administer("res1", O[0]), SecondStep::Right);
+    assert_eq!(site.admin_sign_in("res1", O[0]), SecondFactorResult::Accepted);
     site.policy(p("authorize").named("only").scope("authorization").realm(ADMINS).client("10.0.0.0/8"));
-    assert_eq!(site.administer("res1", O[1]), SecondStep::Wrong);
+    assert_eq!(site.admin_sign_in("res1", O[1]), SecondFactorResult::Rejected);
     site.policy(p("tokentype=fido2").named("only").scope("authorization").realm(ADMINS));
-    assert_eq!(site.administer("res1", O[1]), SecondStep::Wrong);
+    assert_eq!(site.admin_sign_in("res1", O[1]), SecondFactorResult::Rejected);
 }
 
 #[test]
 fn an_upgraded_cluster_keeps_its_rule_for_the_pin() {
     let mut site = with_token_in(ADMINS);
     site.policy(p("otppin=password")).state.set(security::ADMIN_TOKEN_PIN, "False");
-    assert_eq!(site.administer("res1", &format!("{PASSWORD}{}", O[0])), SecondStep::Right);
+    assert_eq!(site.admin_sign_in("res1", &format!("{PASSWORD}{}", O[0])), SecondFactorResult::Accepted);
 }
 
 #[test]
-fn no_login_gives_their_realm_a_token_or_a_yes() {
+fn admin_realm_gets_no_autoenrollment_or_bypass() {
     for has_token in [true, false] {
         let mut site = with_token_in("r1");
         if !has_token {
@@ -101,14 +101,14 @@ fn no_login_gives_their_realm_a_token_or_a_yes() {
 }
 
 #[test]
-fn a_token_that_another_realm_handed_out_is_not_their_second_factor() {
+fn token_autoenrolled_in_another_realm_is_not_accepted() {
     let mut site = with_token_in("r1");
     site.policy(p("autoenrollment=totp").scope("enrollment").realm("r12")).wait(1);
-    let begun = site.verdict("hans@r12", PASSWORD);
-    let seed = begun.challenges()[0].seed().unwrap();
+    let started = site.verdict("hans@r12", PASSWORD);
+    let seed = started.challenges()[0].enrollment_url().unwrap();
     let code = site.code(seed);
-    assert!(site.state.run(&answer("hans@r12", &code, &transaction(&begun))).unwrap().accepted);
+    assert!(site.state.run(&answer("hans@r12", &code, &transaction(&started))).unwrap().accepted);
     let code = site.code(seed);
-    assert_eq!(site.administer("res1", &format!("{PASSWORD}{code}")), SecondStep::Wrong);
-    assert_eq!(site.administer("res1", &whole(0)), SecondStep::Right);
+    assert_eq!(site.admin_sign_in("res1", &format!("{PASSWORD}{code}")), SecondFactorResult::Rejected);
+    assert_eq!(site.admin_sign_in("res1", &pin_and_otp(0)), SecondFactorResult::Accepted);
 }

@@ -1,6 +1,6 @@
 //! A challenge belongs to one login.
 
-use tessera_core::decide::login::plugin::PollTransaction;
+use tessera_core::decide::login::privacyidea::PollTransaction;
 use tessera_core::decide::login::transaction::{CheckStatus, CheckTransaction, TransactionVerdict};
 use tessera_core::decide::login::validate::CheckSerial;
 
@@ -29,7 +29,7 @@ impl Site {
 }
 
 #[test]
-fn one_tap_lets_in_only_the_login_that_it_confirms() {
+fn push_confirmation_completes_only_its_own_login() {
     for entry in LOGINS {
         for (thief_at, owner_at) in [("203.0.113.66", "198.51.100.7"), ("same", "same"), ("", "")] {
             let mut site = site();
@@ -53,8 +53,9 @@ fn one_tap_lets_in_only_the_login_that_it_confirms() {
 fn two_stations_with_the_same_packet_key_are_two_logins() {
     let mut site = site();
     site.add_phone("r1");
-    let packet =
-        |station| at_station(Check { repeat_key: Some("0".to_owned()), ..request("hans", PIN) }, station);
+    let packet = |station| {
+        at_station(Check { idempotency_key: Some("0".to_owned()), ..request("hans", PIN) }, station)
+    };
     let [first, again, other] =
         ["a", "a", "b"].map(|station| transaction(&site.log_in_at(EntryPoint::Radius, packet(station))));
     assert_eq!(first, again);
@@ -84,7 +85,7 @@ fn a_confirmation_is_collected_by_its_own_caller_from_any_address() {
     assert!(site.tap(verdict.challenges()));
     let collect = |station| at_station(answer("hans", "", &transaction(&verdict)), station);
     let mut other_gateway = collect("home");
-    other_gateway.source.gateway = Some("wlan".to_owned());
+    other_gateway.source.radius_client = Some("wlan".to_owned());
     for foreign in [collect("elsewhere"), collect(""), other_gateway] {
         assert!(!site.log_in_at(EntryPoint::Radius, foreign).accepted);
     }
@@ -112,13 +113,14 @@ fn a_challenge_is_answered_only_at_its_entry_point() {
 }
 
 #[test]
-fn a_challenge_of_the_self_service_is_no_login_and_spares_no_pin() {
+fn self_service_challenge_cannot_be_used_for_a_login() {
     let mut site = site();
     site.add_phone("r1");
-    site.allow(GOOD_START);
-    let (mut session, _) = site.enter(Door::Userservice, "hans", "", false).unwrap();
-    let by_code = site.ask(&mut session, "H1");
-    let asked = site.step(&mut session, Move::Ask, Some("P1"), None).asked.unwrap().challenge.unwrap();
+    site.allow(RECOMMENDED_POLICY);
+    let (mut session, _) = site.start_sign_in(SessionKind::Userservice, "hans", "", false).unwrap();
+    let by_code = site.request_challenge(&mut session, "H1");
+    let asked =
+        site.step(&mut session, VerifyStep::Challenge, Some("P1"), None).prompt.unwrap().challenge.unwrap();
     assert!(site.prompt(asked.tokens()).unwrap().1.starts_with("Selfservice Login Request"));
     assert!(site.tap(asked.tokens()));
     let by_phone = asked.transaction_id().as_str();
@@ -128,19 +130,19 @@ fn a_challenge_of_the_self_service_is_no_login_and_spares_no_pin() {
         }
         assert!(!site.check_t(id, pass) && !site.is_valid(id));
     }
-    assert!(site.step(&mut session, Move::Collect, None, None).accepted);
+    assert!(site.step(&mut session, VerifyStep::Collect, None, None).accepted);
 }
 
 #[test]
-fn a_request_in_the_blocking_time_gets_an_id_of_its_own() {
+fn request_during_cooldown_gets_its_own_id() {
     for sent_by in ["sms", "email"] {
         let mut site = site();
         site.add_phone("r1");
         site.init(&device(sent_by, "S1", "r1")).unwrap();
-        site.allow(GOOD_START);
+        site.allow(RECOMMENDED_POLICY);
         let own = site.verdict("hans", PIN);
-        let (mut session, _) = site.enter(Door::Portal, "hans", "", false).unwrap();
-        let in_portal = site.ask(&mut session, "S1");
+        let (mut session, _) = site.start_sign_in(SessionKind::Portal, "hans", "", false).unwrap();
+        let in_portal = site.request_challenge(&mut session, "S1");
         let by_login = transaction(&site.log_in_at(
             EntryPoint::Validate,
             Check { serial: Some("S1".to_owned()), ..request("hans", PIN) },
@@ -149,7 +151,7 @@ fn a_request_in_the_blocking_time_gets_an_id_of_its_own() {
         assert!(site.tap(own.challenges()));
         let own = transaction(&own);
         for id in [&in_portal, &by_login, &own] {
-            for step in [Move::Collect, Move::Answer("x".into())] {
+            for step in [VerifyStep::Collect, VerifyStep::Answer("x".into())] {
                 assert!(!site.step(&mut session, step, None, Some(id)).accepted);
             }
         }
@@ -159,7 +161,7 @@ fn a_request_in_the_blocking_time_gets_an_id_of_its_own() {
 }
 
 #[test]
-fn one_code_answers_one_of_the_logins_that_wait_for_it() {
+fn shared_code_completes_only_one_login() {
     for sent_by in ["sms", "email"] {
         for answered in 0..2 {
             let mut site = site();
@@ -176,7 +178,7 @@ fn one_code_answers_one_of_the_logins_that_wait_for_it() {
 }
 
 #[test]
-fn a_code_without_a_transaction_completes_no_login_that_polls() {
+fn code_without_a_transaction_does_not_complete_a_polling_login() {
     for sent_by in ["sms", "email"] {
         for owner_asks in [true, false] {
             let mut site = site();
@@ -193,7 +195,7 @@ fn a_code_without_a_transaction_completes_no_login_that_polls() {
 }
 
 #[test]
-fn the_code_of_a_namesake_is_no_yes_for_the_user_of_the_default_realm() {
+fn same_name_in_another_realm_cannot_authenticate_the_default_realm_user() {
     for entry in LOGINS {
         let mut site = site();
         site.state.add_user("res2", "hans", "another-hans");
@@ -202,12 +204,15 @@ fn the_code_of_a_namesake_is_no_yes_for_the_user_of_the_default_realm() {
         let id = transaction(&site.log_in_at(entry, request("hans@r2", "his-pin")));
         assert!(!site.log_in_at(entry, at_station(answer("hans", O[0], &id), "elsewhere")).accepted);
         assert!(!site.from("198.51.100.7").log_in_at(entry, answer("hans", O[0], &id)).accepted, "{entry:?}");
-        assert!(site.from("127.0.0.1").log_in_at(entry, answer("hans", O[0], &id)).accepted, "the original client is accepted");
+        assert!(
+            site.from("127.0.0.1").log_in_at(entry, answer("hans", O[0], &id)).accepted,
+            "the original client is accepted"
+        );
     }
 }
 
 #[test]
-fn a_challenge_of_one_realm_spares_no_pin_in_another() {
+fn challenge_cannot_be_answered_in_another_realm() {
     let mut site = site();
     site.state.change_token("H1", |token| token.realms.clear());
     site.policy(p("challenge_response=*")).policy(p("otppin=password").named("lax").realm("r12"));
@@ -217,7 +222,7 @@ fn a_challenge_of_one_realm_spares_no_pin_in_another() {
 }
 
 #[test]
-fn a_check_by_serial_is_no_yes_for_another_user_and_tells_of_no_one() {
+fn check_by_serial_rejects_other_users_without_revealing_them() {
     let mut site = site();
     let named = |user: &str, serial: Option<&str>| {
         CheckSerial(Check { serial: serial.map(str::to_owned), ..request(user, &format!("{PIN}{}", O[0])) })
@@ -232,7 +237,7 @@ fn a_check_by_serial_is_no_yes_for_another_user_and_tells_of_no_one() {
 }
 
 #[test]
-fn the_label_of_a_request_decides_nothing() {
+fn request_path_does_not_affect_the_result() {
     for label in ["userservice/verify", "userservice/login", "admin/login", ""] {
         let mut site = site();
         site.state.caller.action = label.to_owned();

@@ -1,7 +1,7 @@
 //! Limits on messages per user and on stored challenge data.
 
 use tessera_core::decide::rights::selection::Selection;
-use tessera_core::decide::selfservice::enroll::SetUp;
+use tessera_core::decide::selfservice::enroll::EnrollmentStep;
 use tessera_core::decide::tokens::lifecycle::Reset;
 use tessera_core::decision::Refusal;
 use tessera_core::record::IndexKey;
@@ -21,11 +21,11 @@ impl Site {
 fn a_user_gets_ten_prompts_until_time_passes_or_the_helpdesk_resets_them() {
     let mut site = site();
     site.add_phone("r1");
-    site.allow(GOOD_START);
+    site.allow(RECOMMENDED_POLICY);
     assert_eq!(site.flood(), 10);
-    let (session, _) = site.enter(Door::Portal, "hans", "", false).unwrap();
-    let ask = Prove::new(Aim::SignIn, Move::Ask, Some("P1".to_owned()));
-    assert_eq!(site.errand(&session, ask).err(), Some(Refusal::SentTooOften("push prompts")));
+    let (session, _) = site.start_sign_in(SessionKind::Portal, "hans", "", false).unwrap();
+    let ask = VerifyFactor::new(VerifyPurpose::SignIn, VerifyStep::Challenge, Some("P1".to_owned()));
+    assert_eq!(site.run_action(&session, ask).err(), Some(Refusal::SentTooOften("push prompts")));
     site.check("hans", &format!("{PIN}{}", O[0]), true).wait(15 * 60);
     assert_eq!(site.flood(), 10);
     site.state.run(&Reset { selection: Selection::serial("P1") }).unwrap();
@@ -47,31 +47,35 @@ fn confirmed_prompts_and_answered_messages_do_not_count() {
 #[test]
 fn new_tokens_do_not_reset_the_limit_on_messages() {
     let mut site = site();
-    site.allow(GOOD_START);
-    let session = site.sign_in(Door::Portal, "eva");
+    site.allow(RECOMMENDED_POLICY);
+    let session = site.sign_in(SessionKind::Portal, "eva");
     for number in 0..30 {
-        let wish = Box::new(Init {
+        let params = Box::new(Init {
             token_type: Some("sms".to_owned()),
             phone: Some(format!("+49 170 {number}")),
             ..Init::default()
         });
-        let serial = site.errand(&session, SetUp::Begin { wish, replaces: None }).unwrap().serial;
-        let asked = site.errand(&session, Prove::new(Aim::Try, Move::Ask, Some(serial.to_string())));
+        let serial =
+            site.run_action(&session, EnrollmentStep::Begin { params, replaces: None }).unwrap().serial;
+        let asked = site.run_action(
+            &session,
+            VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Challenge, Some(serial.to_string())),
+        );
         assert_eq!(asked.is_ok(), number < 10);
     }
     assert_eq!(site.state.messages.len(), 10);
 }
 
 #[test]
-fn messages_of_all_channels_count_together_unless_no_provider_takes_them() {
+fn message_quota_spans_channels_and_excludes_failed_deliveries() {
     let mut site = site();
     for (sent_by, blocking) in [("sms", "SMSBlockingTimeout"), ("email", "EmailBlockingTimeout")] {
         site.init(&device(sent_by, sent_by, "r1")).unwrap();
         site.state.set(blocking, "0");
     }
-    site.state.silent.insert("A");
+    site.state.failing_providers.insert("A");
     assert_eq!(site.flood(), 0);
-    site.state.silent.clear();
+    site.state.failing_providers.clear();
     assert_eq!((site.flood(), site.state.messages.len()), (5, 10));
     site.wait(3600);
     assert_eq!(site.flood(), 5);
@@ -82,17 +86,17 @@ fn notices_are_limited_too() {
     let mut site = site();
     site.state.delete(Key::Token("H1".into()));
     site.allow("enrollTOTP, fresh_factor=0");
-    let session = site.sign_in(Door::Userservice, "hans");
+    let session = site.sign_in(SessionKind::Userservice, "hans");
     for _ in 0..40 {
-        let wish = Box::new(Init { token_type: Some("totp".to_owned()), ..Init::default() });
-        site.errand(&session, SetUp::Enroll(wish)).unwrap();
+        let params = Box::new(Init { token_type: Some("totp".to_owned()), ..Init::default() });
+        site.run_action(&session, EnrollmentStep::Enroll(params)).unwrap();
     }
     site.state.deliver_later();
     assert_eq!(site.state.messages.len(), 30);
 }
 
 #[test]
-fn a_flood_of_challenges_replaces_its_own() {
+fn challenge_flood_evicts_only_its_own_challenges() {
     let mut site = site();
     site.policy(p("challenge_response=*"));
     let own = transaction(&site.from("198.51.100.7").verdict("hans", PIN));

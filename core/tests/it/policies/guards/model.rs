@@ -23,12 +23,12 @@ fn number(variable: &str) -> Option<u32> {
 }
 
 #[test]
-fn a_password_alone_gets_no_one_in() {
+fn password_alone_never_grants_access() {
     let (first, worlds) =
         (number("TESSERA_MODEL_SEED").unwrap_or(0), number("TESSERA_MODEL_WORLDS").unwrap_or(WORLDS));
     let mut reached = std::collections::BTreeSet::new();
     for seed in (0..worlds).map(|world| first.wrapping_add(world)) {
-        let mut world = World::draw(seed);
+        let mut world = World::generate(seed);
         let (mut owner, mut thief) = (owner::Owner::default(), thief::Thief::default());
         for _ in 0..STEPS {
             match world.below(20) {

@@ -29,7 +29,7 @@ fn with_key_of(url: &str, other: &str) -> String {
 impl Site {
     fn pairing_url(&mut self, request: &Init) -> String {
         let enrolled = self.state.run(request).unwrap();
-        let (_, Shown::Text(url)) = &enrolled.detail[0] else { panic!("no pairing URL") };
+        let (_, EnrollmentDetail::Text(url)) = &enrolled.detail[0] else { panic!("no pairing URL") };
         url.expose().to_owned()
     }
 
@@ -63,7 +63,7 @@ fn the_serial_and_another_pairing_url_are_not_enough() {
 }
 
 #[test]
-fn a_pairing_url_ends_after_an_hour_or_with_the_next_one() {
+fn pairing_url_expires_after_an_hour_or_when_replaced() {
     for token_type in ["qr", "push"] {
         let mut site = with_urls();
         let [replaced, late] = [(); 2].map(|()| site.pairing_url(&device(token_type, "T1", "r1")));
@@ -92,9 +92,9 @@ fn an_unpaired_token_is_still_a_second_factor() {
     let mut site = with_urls();
     site.state.delete(Key::Token("H1".into()));
     site.add_qr_phone();
-    site.allow(GOOD_START);
+    site.allow(RECOMMENDED_POLICY);
     site.state.run(&Unpair { selection: Selection::serial("Q1") }).unwrap();
-    assert_eq!(site.enter(Door::Portal, "hans", "", false).unwrap().1, Stage::Password);
+    assert_eq!(site.start_sign_in(SessionKind::Portal, "hans", "", false).unwrap().1, SessionStage::Password);
 }
 
 #[test]
@@ -107,19 +107,26 @@ fn generated_serials_of_phones_cannot_be_guessed() {
 }
 
 #[test]
-fn waiting_tokens_are_listed_only_after_the_second_factor() {
+fn unpaired_tokens_are_listed_only_after_the_second_factor() {
     for action in ["mfa_login, verify", "verify"] {
         let mut site = with_urls();
         site.pairing_url(&device("qr", "Q1", "r1"));
         site.allow(action);
-        let (mut session, stage) = site.enter(Door::Userservice, "hans", "", false).unwrap();
-        assert_eq!(site.errand(&session, ListTokens).unwrap().len(), 1, "{action}");
-        if stage == Stage::Password {
-            site.step(&mut session, Move::Answer(O[0].into()), None, None);
+        let (mut session, stage) = site.start_sign_in(SessionKind::Userservice, "hans", "", false).unwrap();
+        assert_eq!(site.run_action(&session, ListTokens).unwrap().len(), 1, "{action}");
+        if stage == SessionStage::Password {
+            site.step(&mut session, VerifyStep::Answer(O[0].into()), None, None);
         } else {
-            site.errand(&session, Prove::new(Aim::Try, Move::Answer(O[0].into()), Some("H1".to_owned())))
-                .unwrap();
+            site.run_action(
+                &session,
+                VerifyFactor::new(
+                    VerifyPurpose::Test,
+                    VerifyStep::Answer(O[0].into()),
+                    Some("H1".to_owned()),
+                ),
+            )
+            .unwrap();
         }
-        assert_eq!(site.errand(&session, ListTokens).unwrap().len(), 2, "{action}");
+        assert_eq!(site.run_action(&session, ListTokens).unwrap().len(), 2, "{action}");
     }
 }

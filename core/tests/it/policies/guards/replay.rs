@@ -16,7 +16,7 @@ impl Site {
 }
 
 #[test]
-fn a_client_that_reconnects_locks_no_token_of_the_user() {
+fn reconnecting_client_does_not_lock_tokens() {
     for (mode, pin) in [("token_pin", PIN), ("password", PASSWORD), ("only_otp", "")] {
         let mut site = site();
         site.policy(p(&format!("otppin={mode}")));
@@ -38,7 +38,7 @@ fn sent_codes_and_recovery_codes_are_recognized_too() {
     }
     let mut site = site();
     let printed = site.state.run(&device("tan", "R1", "r1")).unwrap();
-    let (_, Shown::Json(codes)) = &printed.detail[0] else { panic!("no codes") };
+    let (_, EnrollmentDetail::Json(codes)) = &printed.detail[0] else { panic!("no codes") };
     let codes: Vec<String> = serde_json::from_str(codes).unwrap();
     for number in [7, 2] {
         site.reconnect(&format!("{PIN}{}", codes[number]), &["H1", "R1"]);
@@ -55,11 +55,11 @@ fn the_answer_to_a_challenge_can_be_repeated_without_a_failure() {
 }
 
 #[test]
-fn an_old_otp_buys_no_guess_and_clears_no_failure() {
+fn old_otp_allows_no_pin_guesses_and_clears_no_failures() {
     let mut site = site();
-    let whole = |counter: usize| format!("{PIN}{}", O[counter]);
-    site.check("hans", &whole(0), true).check("hans", &whole(1), true);
+    let pin_and_otp = |counter: usize| format!("{PIN}{}", O[counter]);
+    site.check("hans", &pin_and_otp(0), true).check("hans", &pin_and_otp(1), true);
     assert_eq!(site.check("hans", &format!("0000{}", O[1]), false).failures("H1"), 1, "a guess at the PIN");
-    assert_eq!(site.check("hans", &whole(0), false).failures("H1"), 2, "not the last one");
-    assert_eq!(site.check("hans", &whole(1), false).failures("H1"), 2);
+    assert_eq!(site.check("hans", &pin_and_otp(0), false).failures("H1"), 2, "not the last one");
+    assert_eq!(site.check("hans", &pin_and_otp(1), false).failures("H1"), 2);
 }

@@ -2,7 +2,7 @@
 
 use tessera_core::decide::selfservice::account::{ListTokens, ShowAccount};
 use tessera_core::decide::selfservice::change::{Change, ChangeToken};
-use tessera_core::decide::selfservice::enroll::SetUp;
+use tessera_core::decide::selfservice::enroll::EnrollmentStep;
 use tessera_core::decision::Refusal;
 use tessera_core::facts::Question;
 
@@ -50,7 +50,7 @@ fn another_realm_waives_the_token_only_if_the_policy_names_it() {
 }
 
 #[test]
-fn another_realm_assigns_no_stock_token_and_forwards_no_login() {
+fn another_realm_neither_autoassigns_nor_forwards() {
     let mut site = site();
     site.state.add_realm("wifi", &["res1"]);
     site.enroll("STOCK", "", "", "wifi");
@@ -58,12 +58,12 @@ fn another_realm_assigns_no_stock_token_and_forwards_no_login() {
     site.policy(p("autoassignment").scope("enrollment"));
     site.policy(p("forward_server=https://old.example.org/validate/check, forward_on_no_token").named("old"));
     site.check("hans@wifi", &format!("{PASSWORD}{}", O[0]), false);
-    assert!(!site.state.asked.iter().any(|question| matches!(question, Question::AskServer { .. })));
+    assert!(!site.state.asked.iter().any(|question| matches!(question, Question::ForwardLogin { .. })));
     site.check("eva@wifi", &format!("pw-eva{}", O[0]), true);
 }
 
 #[test]
-fn an_outage_waives_nothing_and_blocks_only_those_it_concerns() {
+fn outage_blocks_only_affected_users() {
     let mut site = site();
     site.mirror_hans();
     site.add_user("mirror", "otto", &[]);
@@ -73,7 +73,7 @@ fn an_outage_waives_nothing_and_blocks_only_those_it_concerns() {
 }
 
 #[test]
-fn the_same_number_under_another_login_is_another_person() {
+fn same_short_id_with_another_login_is_a_different_person() {
     let mut site = site();
     site.state.add_user("res2", "otto", "id-hans");
     site.policy(p("passthru")).check("otto@r2", "otto-password", true);
@@ -90,7 +90,7 @@ fn the_same_guid_under_another_login_is_the_same_person() {
 }
 
 #[test]
-fn naming_a_resolver_hides_no_token() {
+fn res_conf_cannot_hide_a_token() {
     for (action, scope) in WAIVERS {
         for id in ["id-hans", "another-id"] {
             let mut site = site();
@@ -108,7 +108,7 @@ fn naming_a_resolver_hides_no_token() {
 }
 
 #[test]
-fn naming_a_resolver_makes_no_user_unknown() {
+fn res_conf_cannot_make_a_user_unknown() {
     let mut site = site();
     site.state.set("PassOnUserNotFound", "True");
     let mut check = request("hans@r12", "anything");
@@ -118,58 +118,62 @@ fn naming_a_resolver_makes_no_user_unknown() {
 }
 
 #[test]
-fn a_login_cannot_finish_its_token_once_the_user_has_one_in_another_realm() {
+fn autoenrollment_cannot_finish_once_a_token_exists_in_another_realm() {
     let mut site = site();
     site.policy(p("autoenrollment=totp").scope("enrollment"));
-    let begun = site.verdict("eva@r12", "pw-eva");
+    let started = site.verdict("eva@r12", "pw-eva");
     site.enroll("E1", PIN, "eva", "r1");
-    let code = site.code(begun.challenges()[0].seed().unwrap());
-    site.no_challenge(&answer("eva@r12", &code, &transaction(&begun)));
+    let code = site.code(started.challenges()[0].enrollment_url().unwrap());
+    site.no_challenge(&answer("eva@r12", &code, &transaction(&started)));
 }
 
 #[test]
 fn the_portal_of_another_realm_asks_for_the_token_first() {
-    for (realm, door) in [("*", Door::Portal), ("r12", Door::Portal), ("*", Door::Userservice)] {
+    for (realm, kind) in
+        [("*", SessionKind::Portal), ("r12", SessionKind::Portal), ("*", SessionKind::Userservice)]
+    {
         let mut site = site();
-        site.policy(p(GOOD_START).scope("selfservice").realm(realm));
-        let (mut session, stage) = site.enter(door, "hans@r12", "", false).unwrap();
-        assert_eq!(stage, Stage::Password);
+        site.policy(p(RECOMMENDED_POLICY).scope("selfservice").realm(realm));
+        let (mut session, stage) = site.start_sign_in(kind, "hans@r12", "", false).unwrap();
+        assert_eq!(stage, SessionStage::Password);
         assert_eq!(site.begin(&session, "totp", None).err(), Some(Refusal::NoSession));
-        assert!(site.step(&mut session, Move::Answer(O[0].into()), None, None).accepted);
-        assert!(site.errand(&session, ShowAccount).unwrap().tokens.is_empty(), "H1 is not managed here");
+        assert!(site.step(&mut session, VerifyStep::Answer(O[0].into()), None, None).accepted);
+        assert!(site.run_action(&session, ShowAccount).unwrap().tokens.is_empty(), "H1 is not managed here");
         site.begin(&session, "totp", None).unwrap();
     }
 }
 
 #[test]
-fn the_token_of_another_realm_opens_no_portal_that_is_closed_to_users_without_token() {
+fn token_from_another_realm_needs_mfa_pass_on_no_token() {
     let mut site = site();
     site.allow("mfa_login, enrollTOTP");
-    assert!(site.enter(Door::Portal, "hans@r12", O[0], false).is_none());
+    assert!(site.start_sign_in(SessionKind::Portal, "hans@r12", O[0], false).is_none());
 }
 
 #[test]
-fn without_mfa_login_another_realm_still_wants_the_token_before_a_change() {
+fn changes_in_another_realm_need_the_token_even_without_mfa_login() {
     let mut site = site();
     site.allow("enrollTOTP");
-    let (mut session, _) = site.enter(Door::Portal, "hans@r12", "", false).unwrap();
+    let (mut session, _) = site.start_sign_in(SessionKind::Portal, "hans@r12", "", false).unwrap();
     assert_eq!(site.begin(&session, "totp", None).err(), Some(Refusal::StaleFactor));
-    assert!(site.step(&mut session, Move::Answer(O[0].into()), Some("H1"), None).accepted);
+    assert!(site.step(&mut session, VerifyStep::Answer(O[0].into()), Some("H1"), None).accepted);
     site.begin(&session, "totp", None).unwrap();
 }
 
 #[test]
-fn rules_for_logins_do_not_open_the_self_service() {
+fn login_fallbacks_do_not_apply_to_self_service() {
     for action in ["passthru", "passOnNoToken", "otppin=0"] {
         let mut site = site();
         site.state.delete(Key::Token("H1".into()));
         site.state.set("PassOnUserNoToken", if action == "otppin=0" { "True" } else { "False" });
         site.policy(p(action)).allow("mfa_login, enrollTOTP");
         site.check("hans", PASSWORD, true);
-        for (door, otp, at_once) in
-            [(Door::Userservice, "", true), (Door::Userservice, "1", false), (Door::Portal, "1", false)]
-        {
-            assert!(site.enter(door, "hans", otp, at_once).is_none(), "{action} {door:?} {at_once}");
+        for (kind, otp, at_once) in [
+            (SessionKind::Userservice, "", true),
+            (SessionKind::Userservice, "1", false),
+            (SessionKind::Portal, "1", false),
+        ] {
+            assert!(site.start_sign_in(kind, "hans", otp, at_once).is_none(), "{action} {kind:?} {at_once}");
         }
     }
 }
@@ -182,11 +186,13 @@ fn userservice_needs_a_second_factor_for_changes_unless_that_is_turned_off() {
         let mut site = site();
         site.state.set(security::USERSERVICE_FACTOR, setting);
         site.allow(&format!("enrollTOTP, delete{action}"));
-        let (session, _) = site.enter(Door::Userservice, "hans", "", false).unwrap();
-        let wish = Box::new(Init { token_type: Some("totp".to_owned()), ..Init::default() });
+        let (session, _) = site.start_sign_in(SessionKind::Userservice, "hans", "", false).unwrap();
+        let params = Box::new(Init { token_type: Some("totp".to_owned()), ..Init::default() });
         let delete = ChangeToken { serial: Some("H1".to_owned()), change: Change::Delete };
-        let refusals =
-            [site.errand(&session, SetUp::Enroll(wish)).err(), site.errand(&session, delete).err()];
+        let refusals = [
+            site.run_action(&session, EnrollmentStep::Enroll(params)).err(),
+            site.run_action(&session, delete).err(),
+        ];
         assert_eq!(
             refusals,
             [(); 2].map(|()| is_guarded.then_some(Refusal::StaleFactor)),
@@ -198,6 +204,6 @@ fn userservice_needs_a_second_factor_for_changes_unless_that_is_turned_off() {
 #[test]
 fn a_user_sees_the_name_of_the_resolver_and_not_its_file() {
     let mut site = site();
-    let (session, _) = site.enter(Door::Userservice, "hans", "", false).unwrap();
-    assert_eq!(site.errand(&session, ListTokens).unwrap()[0].row.resolver_id, "res1");
+    let (session, _) = site.start_sign_in(SessionKind::Userservice, "hans", "", false).unwrap();
+    assert_eq!(site.run_action(&session, ListTokens).unwrap()[0].row.resolver_id, "res1");
 }

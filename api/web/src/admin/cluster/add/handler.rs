@@ -3,10 +3,10 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::{Failure, message};
 use tessera_api_http::reply::Reply;
-use tessera_core::decide::cluster::membership::Invite;
+use tessera_core::decide::cluster::membership::InviteNode;
 use tessera_core::record::NodeEntry;
 
-use super::view::{Arrival, NewNode, Progress, Question};
+use super::view::{HostForm, JoinStatus, NewNode, Progress};
 use crate::admin::cluster::nodes::handler::{ClusterView, Rights};
 use crate::admin::cluster::nodes::view::JoiningNode;
 use crate::admin::context::AdminContext;
@@ -19,12 +19,12 @@ const HOST_MAX: usize = 253;
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Cluster).await?;
     if let Some(node) = call.params.number("node")? {
-        let cluster_view = ClusterView::of(&call.shared.node).await;
-        let progress = Progress { node, stage: arrival(&call, &ctx, &cluster_view, node) };
+        let cluster_view = ClusterView::fetch(&call.shared.node).await;
+        let progress = Progress { node, stage: join_status(&call, &ctx, &cluster_view, node) };
         let title = ctx.language.say("New node", "Neuer Knoten");
-        return Ok(ctx.page(title, &progress.show(ctx.language, &ctx.csrf), None));
+        return Ok(ctx.page(title, &progress.render(ctx.language, &ctx.csrf), None));
     }
-    asked(&call, &ctx, None)
+    host_form(&call, &ctx, None)
 }
 
 /// `POST /manage/cluster/token`: creates a join token and shows it once, with the setup commands.
@@ -36,14 +36,17 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
             "Enter a valid hostname or IP address.",
             "Geben Sie einen gültigen Hostnamen oder eine IP-Adresse ein.",
         );
-        return asked(&call, &ctx, Some(problem));
+        return host_form(&call, &ctx, Some(problem));
     }
     let invited = match call
-        .run_as("cluster/token", Invite { replaces: call.params.number("replaces")?, lifetime_seconds: None })
+        .run_as(
+            "cluster/token",
+            InviteNode { replaces: call.params.number("replaces")?, lifetime_seconds: None },
+        )
         .await
     {
         Ok(invited) => invited,
-        Err(Failure::Refused { refusal, .. }) => return asked(&call, &ctx, Some(&message(&refusal))),
+        Err(Failure::Refused { refusal, .. }) => return host_form(&call, &ctx, Some(&message(&refusal))),
         Err(other) => return Err(other),
     };
     let config = call.shared.node.config();
@@ -54,7 +57,7 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
     let new = NewNode {
         node: invited.node,
         token: invited.token.expose(),
-        until: ctx.when(&call, invited.expires_at),
+        until: ctx.timestamp(&call, invited.expires_at),
         host: &host,
         cluster: &config.cluster.id,
         peers: &peers.collect::<Vec<_>>(),
@@ -63,29 +66,29 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
         has_secure_cookies: config.session.cookie_secure,
     };
     let title = ctx.language.say("Add a node", "Knoten hinzufügen");
-    Ok(ctx.page(title, &new.show(ctx.language, &ctx.csrf), None))
+    Ok(ctx.page(title, &new.render(ctx.language, &ctx.csrf), None))
 }
 
-fn asked(call: &Call, ctx: &AdminContext, problem: Option<&str>) -> Result<Reply, Failure> {
-    let question = Question {
+fn host_form(call: &Call, ctx: &AdminContext, problem: Option<&str>) -> Result<Reply, Failure> {
+    let question = HostForm {
         host: call.params.text("host").unwrap_or_default(),
         replaces: call.params.number("replaces")?,
         problem,
         csrf: &ctx.csrf,
     };
-    Ok(ctx.page(&question.title(ctx.language), &question.show(ctx.language), None))
+    Ok(ctx.page(&question.title(ctx.language), &question.render(ctx.language), None))
 }
 
-fn arrival(call: &Call, ctx: &AdminContext, cluster_view: &ClusterView, node: u64) -> Arrival {
+fn join_status(call: &Call, ctx: &AdminContext, cluster_view: &ClusterView, node: u64) -> JoinStatus {
     let rights = Rights { members: true, maintenance: false };
-    let coming: Option<JoiningNode> =
-        cluster_view.coming(call, ctx, rights).into_iter().find(|coming| coming.node == node);
-    match (coming, cluster_view.record.nodes.get(&node)) {
-        (Some(coming), _) => Arrival::Comes(coming),
+    let joining: Option<JoiningNode> =
+        cluster_view.joining(call, ctx, rights).into_iter().find(|joining| joining.node == node);
+    match (joining, cluster_view.record.nodes.get(&node)) {
+        (Some(joining), _) => JoinStatus::Joining(joining),
         (None, Some(NodeEntry::Member(_))) => {
-            Arrival::Votes(cluster_view.members.tolerates.unwrap_or_default())
+            JoinStatus::Joined(cluster_view.members.tolerates.unwrap_or_default())
         }
-        (None, _) => Arrival::Gone,
+        (None, _) => JoinStatus::Aborted,
     }
 }
 
@@ -107,7 +110,7 @@ mod tests {
     use crate::components::timestamp::Day;
 
     #[test]
-    fn only_machines_get_into_commands() {
+    fn rejects_shell_syntax_in_hostnames() {
         for (text, expected) in [
             ("otp4.example.com", true),
             ("10.1.2.3", true),
@@ -125,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn the_configuration_of_a_new_node_is_complete() {
+    fn generated_node_config_parses() {
         let peers = ["otp1.example.com:7580".to_owned(), "otp2.example.com:7580".to_owned()];
         let until = Timestamp { exact: String::new(), day: Day::Today, hour: 1, minute: 2 };
         let new = NewNode {

@@ -9,14 +9,14 @@ use crate::admin::cluster::view::PAGE;
 use crate::components::{Form, Note, Timestamp, Tone, button, field, hidden};
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Question<'a> {
+pub(crate) struct HostForm<'a> {
     pub(crate) host: &'a str,
     pub(crate) replaces: Option<u64>,
     pub(crate) problem: Option<&'a str>,
     pub(crate) csrf: &'a str,
 }
 
-impl Question<'_> {
+impl HostForm<'_> {
     pub(crate) fn title(&self, language: Language) -> String {
         match self.replaces {
             Some(old) => say!(language, "Replace node {old}", "Knoten {old} ersetzen"),
@@ -24,9 +24,8 @@ impl Question<'_> {
         }
     }
 
-    pub(crate) fn show(&self, language: Language) -> Markup {
-        let label =
-            language.say("Hostname or IP address", "Hostname oder IP-Adresse");
+    pub(crate) fn render(&self, language: Language) -> Markup {
+        let label = language.say("Hostname or IP address", "Hostname oder IP-Adresse");
         let help = language.say(
             "The address at which the other nodes reach the new one, such as otp4.example.com",
             "Die Adresse, unter der die anderen Knoten den neuen erreichen, etwa otp4.example.com",
@@ -55,7 +54,7 @@ impl Question<'_> {
                         "Die nächste Seite zeigt die nötigen Befehle. Auf dem neuen Host muss Tessera installiert \
                          und das Datenverzeichnis leer sein."))
                 }
-                (Form { action: "/manage/cluster/token", csrf: self.csrf }.around("question narrow-form", &form))
+                (Form { action: "/manage/cluster/token", csrf: self.csrf }.wrap("question narrow-form", &form))
             }
         }
     }
@@ -79,10 +78,10 @@ pub(crate) struct NewNode<'a> {
 }
 
 /// Default ports, which the generated configuration omits.
-const USUAL_PORTS: [u16; 2] = [7580, 7480];
+const DEFAULT_PORTS: [u16; 2] = [7580, 7480];
 
 impl NewNode<'_> {
-    pub(crate) fn certificate(&self) -> String {
+    pub(crate) fn certificate_command(&self) -> String {
         let Self { node, host, cluster, .. } = self;
         format!(
             "tessera cert node --cluster-id {cluster} --node-id {node} --host {host} --ca ca.pem --ca-key ca-key.pem --out node.pem \
@@ -98,7 +97,7 @@ impl NewNode<'_> {
             true => String::new(),
             false => format!("listen = \"0.0.0.0:{port}\"\n"),
         };
-        let [usual_for_nodes, usual_for_clients] = USUAL_PORTS;
+        let [usual_for_nodes, usual_for_clients] = DEFAULT_PORTS;
         let http = match self.is_https {
             true => {
                 "certificate_file = \"/etc/tessera/https.pem\"\nprivate_key_file = \"/etc/tessera/https-key.pem\"\n"
@@ -118,7 +117,7 @@ impl NewNode<'_> {
         )
     }
 
-    pub(crate) fn start(&self) -> String {
+    pub(crate) fn start_commands(&self) -> String {
         format!(
             "chown tessera: /etc/tessera/* && chmod 600 /etc/tessera/*\nsystemctl enable --now tessera\n\
              runuser -u tessera -- tessera cluster join --config /etc/tessera/node.toml --token {}",
@@ -126,14 +125,14 @@ impl NewNode<'_> {
         )
     }
 
-    fn copy(&self) -> String {
+    fn copy_command(&self) -> String {
         let certificate = if self.is_https { " https.pem https-key.pem" } else { "" };
         let host = if self.host.contains(':') { format!("[{}]", self.host) } else { self.host.to_owned() };
         format!("scp ca.pem cluster.key node.pem node-key.pem{certificate} root@{host}:/etc/tessera/")
     }
 
-    pub(crate) fn show(&self, language: Language, csrf: &str) -> Markup {
-        let coming =
+    pub(crate) fn render(&self, language: Language, csrf: &str) -> Markup {
+        let joining =
             JoiningNode { node: self.node, stage: Stage::Invited(self.until.clone()), may_change: true };
         let files = match self.is_https {
             true => language.say(
@@ -159,14 +158,14 @@ impl NewNode<'_> {
         html! {
             div.work.person {
                 header.head { h1 { (say!(language, "Add node {0}", "Knoten {0} hinzufügen", self.node)) } }
-                (Progress { node: self.node, stage: Arrival::Comes(coming) }.part(language, csrf))
+                (Progress { node: self.node, stage: JoinStatus::Joining(joining) }.fragment(language, csrf))
                 ol.steps {
                     (step(
                         language.say("On the host with ca-key.pem: create the node certificate", "Auf dem Host mit ca-key.pem: Zertifikat erstellen"),
                         "",
-                        &self.certificate(),
+                        &self.certificate_command(),
                     ))
-                    (step(language.say("Copy the files to the new host", "Dateien auf den neuen Host kopieren"), files, &self.copy()))
+                    (step(language.say("Copy the files to the new host", "Dateien auf den neuen Host kopieren"), files, &self.copy_command()))
                     (step(
                         language.say("On the new host: write the configuration", "Auf dem neuen Host: Konfiguration anlegen"),
                         language.say("Add any other settings from node.toml on the existing nodes.",
@@ -176,7 +175,7 @@ impl NewNode<'_> {
                     (step(
                         language.say("On the new host: start Tessera and join the cluster", "Auf dem neuen Host: Tessera starten und dem Cluster beitreten"),
                         language.say("The join token is single-use and will not be shown again.", "Das Token gilt einmal und wird nur jetzt angezeigt."),
-                        &self.start(),
+                        &self.start_commands(),
                     ))
                 }
             }
@@ -187,40 +186,40 @@ impl NewNode<'_> {
 #[derive(Clone, Debug)]
 pub(crate) struct Progress {
     pub(crate) node: u64,
-    pub(crate) stage: Arrival,
+    pub(crate) stage: JoinStatus,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) enum Arrival {
-    Comes(JoiningNode),
+pub(crate) enum JoinStatus {
+    Joining(JoiningNode),
     /// The node is a voter. Holds the number of failures the cluster now tolerates.
-    Votes(usize),
+    Joined(usize),
     /// The join was cancelled, the node was removed, or the join token expired.
-    Gone,
+    Aborted,
 }
 
 impl Progress {
-    pub(crate) fn show(&self, language: Language, csrf: &str) -> Markup {
+    pub(crate) fn render(&self, language: Language, csrf: &str) -> Markup {
         html! {
             div.work.person {
                 header.head { h1 { (say!(language, "Node {0}", "Knoten {0}", self.node)) } }
-                (self.part(language, csrf))
+                (self.fragment(language, csrf))
             }
         }
     }
 
     /// Renders the fragment that a script polls until the join ends.
-    fn part(&self, language: Language, csrf: &str) -> Markup {
+    fn fragment(&self, language: Language, csrf: &str) -> Markup {
         let node = self.node;
         let back = || html! { (button("main", PAGE, None, language.say("Back to cluster", "Zum Cluster"))) };
         let address = format!("/manage/cluster/add?node={node}");
-        let waits = matches!(self.stage, Arrival::Comes(_));
+        let waits = matches!(self.stage, JoinStatus::Joining(_));
         html! {
             div #progress data-again=[waits.then_some(&address)] {
                 @match &self.stage {
-                    Arrival::Comes(coming) => (coming.card(language, csrf)),
-                    Arrival::Votes(spare) => (Note {
-                        tone: Tone::Good,
+                    JoinStatus::Joining(coming) => (coming.card(language, csrf)),
+                    JoinStatus::Joined(spare) => (Note {
+                        tone: Tone::Success,
                         title: &say!(language, "Node {node} has joined as a voter", "Knoten {node} ist dem Cluster beigetreten"),
                         text: &match spare {
                             0 => language.say("The cluster needs three nodes to tolerate a failure.", "Der Cluster braucht drei Knoten, um einen Ausfall zu verkraften.").to_owned(),
@@ -228,15 +227,15 @@ impl Progress {
                             _ => say!(language, "The cluster now tolerates {spare} failures.", "Der Cluster verkraftet jetzt {spare} Ausfälle."),
                         },
                         buttons: Some(back()),
-                    }.answer()),
-                    Arrival::Gone => (Note {
-                        tone: Tone::Plain,
+                    }.banner()),
+                    JoinStatus::Aborted => (Note {
+                        tone: Tone::Info,
                         title: &say!(language, "Node {node} did not join", "Knoten {node} ist nicht beigetreten"),
                         text: language.say("The join was cancelled, the node was removed, or its join token expired. If you add the node again, it gets a new ID.",
                             "Der Beitritt wurde abgebrochen, der Knoten entfernt oder sein Token ist abgelaufen. \
                              Wenn Sie ihn erneut hinzufügen, erhält er eine neue ID."),
                         buttons: Some(back()),
-                    }.answer()),
+                    }.banner()),
                 }
             }
         }

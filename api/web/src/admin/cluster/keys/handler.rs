@@ -10,14 +10,14 @@ use tessera_api_ops::cluster::rotate_key;
 use tessera_core::secret::KeyId;
 use tessera_node::KeyStatus;
 
-use super::view::{Keys, Next, Row};
+use super::view::{ClusterKeysPage, RotationStep, Row};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::layout::Section;
 
 /// `GET /manage/cluster/keys`.
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
-    shown(&call, None).await
+    render_page(&call, None).await
 }
 
 /// `POST /manage/cluster/keys/rotate`: activates a key that all nodes already have.
@@ -26,30 +26,36 @@ pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
     match rotate_key(&call).await {
         Ok((_, KeyId(key))) => {
             let about = say!(call.page_request.language, "Key {key}", "Schlüssel {key}");
-            Ok(Flash { what: "switch", about: &about, count: 1 }.back_to("/manage/cluster/keys"))
+            Ok(Flash { action: "switch", subject: &about, count: 1 }.redirect_to("/manage/cluster/keys"))
         }
-        Err(Failure::Refused { refusal, .. } | Failure::Unread(refusal)) => {
-            shown(&call, Some(&message(&refusal))).await
+        Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
+            render_page(&call, Some(&message(&refusal))).await
         }
         Err(other) => Err(other),
     }
 }
 
-async fn shown(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
+async fn render_page(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Cluster).await?;
     let status = call.shared.node.key_status().await;
     let current = status.current.unwrap_or(KeyId(0));
     let rows = rows(&status);
-    let content = Keys { current: current.0, next: next(&status), rows: &rows, problem, csrf: &ctx.csrf };
+    let content = ClusterKeysPage {
+        current: current.0,
+        next: next_step(&status),
+        rows: &rows,
+        problem,
+        csrf: &ctx.csrf,
+    };
     let title = ctx.language.say("Cluster key", "Cluster-Schlüssel");
-    Ok(ctx.answer(call, title, &content.show(ctx.language)))
+    Ok(ctx.page_with_flash(call, title, &content.render(ctx.language)))
 }
 
 /// Lists the keys that are present on a node or still referenced.
 fn rows(status: &KeyStatus) -> Vec<Row> {
     let held =
         || status.nodes.iter().flat_map(|(node, keys)| keys.iter().flatten().map(move |key| (*node, key)));
-    let found = &status.found;
+    let found = &status.usage;
     let mut keys: BTreeSet<KeyId> = held().map(|(_, (key, _))| *key).collect();
     keys.extend(found.sealed.keys().chain(found.pins.keys()).chain(&status.current));
     let row = |key: KeyId| Row {
@@ -65,10 +71,10 @@ fn rows(status: &KeyStatus) -> Vec<Row> {
     keys.into_iter().map(row).collect()
 }
 
-fn next(status: &KeyStatus) -> Next {
+fn next_step(status: &KeyStatus) -> RotationStep {
     let stale = status.stale();
     if stale > 0 {
-        return Next::Wait(stale);
+        return RotationStep::Wait(stale);
     }
     let held = || status.nodes.values().flatten().flatten();
     let current = status.current.unwrap_or(KeyId(0));
@@ -81,16 +87,16 @@ fn next(status: &KeyStatus) -> Next {
             .filter(|(_, keys)| keys.as_ref().is_some_and(lacks))
             .map(|(node, _)| *node)
             .collect();
-        let silent: Vec<u64> = nodes.filter(|(_, keys)| keys.is_none()).map(|(node, _)| *node).collect();
-        return match without.is_empty() && silent.is_empty() {
-            true => Next::Switch(newest.0),
-            false => Next::Copy { key: newest.0, without, silent },
+        let unreachable: Vec<u64> = nodes.filter(|(_, keys)| keys.is_none()).map(|(node, _)| *node).collect();
+        return match without.is_empty() && unreachable.is_empty() {
+            true => RotationStep::Switch(newest.0),
+            false => RotationStep::Copy { key: newest.0, missing: without, unreachable },
         };
     }
-    let needed: BTreeSet<KeyId> = status.found.needed().collect();
+    let needed: BTreeSet<KeyId> = status.usage.needed().collect();
     match held().map(|(key, _)| *key).filter(|key| *key < current && !needed.contains(key)).min() {
-        Some(former) => Next::Remove(former.0),
-        None => Next::Add,
+        Some(former) => RotationStep::Remove(former.0),
+        None => RotationStep::Add,
     }
 }
 
@@ -98,35 +104,35 @@ fn next(status: &KeyStatus) -> Next {
 mod tests {
     use std::collections::BTreeMap;
 
-    use tessera_core::decide::cluster::rotation::KeyUse;
+    use tessera_core::decide::cluster::key_rotation::ClusterKeyUsage;
 
     use super::*;
 
     /// Returns the next step, given the active key and each node's keys (`None` if unreachable).
-    fn step(current: u32, sealed: &[(u32, u64)], nodes: &[Option<&[(u32, &str)]>]) -> Next {
+    fn step(current: u32, sealed: &[(u32, u64)], nodes: &[Option<&[(u32, &str)]>]) -> RotationStep {
         let keys = |keys: &[(u32, &str)]| {
             keys.iter().map(|(key, check)| (KeyId(*key), (*check).to_owned())).collect()
         };
         let nodes = (1..).zip(nodes.iter().map(|node| node.map(keys)));
         let sealed: BTreeMap<KeyId, u64> = sealed.iter().map(|(key, count)| (KeyId(*key), *count)).collect();
-        let found = KeyUse { sealed, ..KeyUse::default() };
-        next(&KeyStatus { current: Some(KeyId(current)), found, nodes: nodes.collect() })
+        let found = ClusterKeyUsage { sealed, ..ClusterKeyUsage::default() };
+        next_step(&KeyStatus { current: Some(KeyId(current)), usage: found, nodes: nodes.collect() })
     }
 
     #[test]
-    fn each_step_follows_from_what_the_nodes_hold() {
+    fn next_step_depends_on_key_distribution() {
         let (old, both): (&[_], &[_]) = (&[(1, "a")], &[(1, "a"), (2, "b")]);
-        let copy = |without: &[u64], silent: &[u64]| Next::Copy {
+        let copy = |without: &[u64], silent: &[u64]| RotationStep::Copy {
             key: 2,
-            without: without.to_vec(),
-            silent: silent.to_vec(),
+            missing: without.to_vec(),
+            unreachable: silent.to_vec(),
         };
-        assert_eq!(step(1, &[(1, 5)], &[Some(old), Some(old)]), Next::Add);
+        assert_eq!(step(1, &[(1, 5)], &[Some(old), Some(old)]), RotationStep::Add);
         assert_eq!(step(1, &[(1, 5)], &[Some(both), Some(old), None]), copy(&[2], &[3]));
         assert_eq!(step(1, &[(1, 5)], &[Some(both), Some(&[(1, "a"), (2, "c")])]), copy(&[1], &[]));
-        assert_eq!(step(1, &[(1, 5)], &[Some(both), Some(both)]), Next::Switch(2));
-        assert_eq!(step(2, &[(1, 3), (2, 2)], &[Some(both), Some(both)]), Next::Wait(3));
-        assert_eq!(step(2, &[(2, 5)], &[Some(both), Some(both)]), Next::Remove(1));
-        assert_eq!(step(2, &[(2, 5)], &[Some(&[(2, "b")])]), Next::Add);
+        assert_eq!(step(1, &[(1, 5)], &[Some(both), Some(both)]), RotationStep::Switch(2));
+        assert_eq!(step(2, &[(1, 3), (2, 2)], &[Some(both), Some(both)]), RotationStep::Wait(3));
+        assert_eq!(step(2, &[(2, 5)], &[Some(both), Some(both)]), RotationStep::Remove(1));
+        assert_eq!(step(2, &[(2, 5)], &[Some(&[(2, "b")])]), RotationStep::Add);
     }
 }

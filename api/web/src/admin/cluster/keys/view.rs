@@ -9,15 +9,15 @@ use crate::admin::cluster::view::PAGE;
 use crate::components::{Form, Note, Tone, hidden};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Next {
+pub(crate) enum RotationStep {
     /// Add a key to the key file.
     Add,
     /// Copy the key file to the nodes that lack the newest key.
     Copy {
         key: u32,
         /// Nodes that lack the key or have a different key with the same ID.
-        without: Vec<u64>,
-        silent: Vec<u64>,
+        missing: Vec<u64>,
+        unreachable: Vec<u64>,
     },
     /// Activate the newest key, which all nodes have.
     Switch(u32),
@@ -38,16 +38,16 @@ pub(crate) struct Row {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Keys<'a> {
+pub(crate) struct ClusterKeysPage<'a> {
     pub(crate) current: u32,
-    pub(crate) next: Next,
+    pub(crate) next: RotationStep,
     pub(crate) rows: &'a [Row],
     pub(crate) problem: Option<&'a str>,
     pub(crate) csrf: &'a str,
 }
 
-impl Keys<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
+impl ClusterKeysPage<'_> {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         html! {
             div.work.person {
                 header.head {
@@ -73,27 +73,27 @@ impl Keys<'_> {
     }
 
     fn step(&self, language: Language) -> Markup {
-        let (tone, title, text) = self.words(language);
+        let (tone, title, text) = self.instructions(language);
         let command = match &self.next {
-            Next::Add => Some("tessera key add cluster.key".to_owned()),
-            Next::Remove(key) => Some(format!("tessera key remove cluster.key {key}")),
-            Next::Copy { .. } | Next::Switch(_) | Next::Wait(_) => None,
+            RotationStep::Add => Some("tessera key add cluster.key".to_owned()),
+            RotationStep::Remove(key) => Some(format!("tessera key remove cluster.key {key}")),
+            RotationStep::Copy { .. } | RotationStep::Switch(_) | RotationStep::Wait(_) => None,
         };
         let buttons = match &self.next {
-            Next::Switch(key) => Some(Form { action: "/manage/cluster/keys/rotate", csrf: self.csrf }.around("", &html! {
+            RotationStep::Switch(key) => Some(Form { action: "/manage/cluster/keys/rotate", csrf: self.csrf }.wrap("", &html! {
                 (hidden("key", &key.to_string()))
                 button.button.main { (say!(language, "Activate key {key}", "Schlüssel {key} aktivieren")) }
             })),
-            Next::Add | Next::Copy { .. } | Next::Wait(_) | Next::Remove(_) => command.map(|command| html! { pre.command tabindex="0" { code { (command) } } }),
+            RotationStep::Add | RotationStep::Copy { .. } | RotationStep::Wait(_) | RotationStep::Remove(_) => command.map(|command| html! { pre.command tabindex="0" { code { (command) } } }),
         };
-        Note { tone, title: &title, text: &text, buttons }.answer()
+        Note { tone, title: &title, text: &text, buttons }.banner()
     }
 
-    fn words(&self, language: Language) -> (Tone, String, String) {
+    fn instructions(&self, language: Language) -> (Tone, String, String) {
         let current = self.current;
         match &self.next {
-            Next::Add => (
-                Tone::Good,
+            RotationStep::Add => (
+                Tone::Success,
                 say!(language, "Key {current} is active", "Schlüssel {current} ist aktiv"),
                 language.say(
                     "To rotate it, add a key to the key file on one host and copy the file to every node. The nodes \
@@ -102,7 +102,7 @@ impl Keys<'_> {
                      jeden Knoten. Die Knoten laden sie automatisch, und diese Seite zeigt den nächsten Schritt.",
                 ).to_owned(),
             ),
-            Next::Copy { key, without, silent } => {
+            RotationStep::Copy { key, missing: without, unreachable: silent } => {
                 let lacking = match without.is_empty() {
                     true => String::new(),
                     false => say!(language, "Copy cluster.key to {0}. ", "Kopieren Sie cluster.key auf {0}. ", node_list(language, without)),
@@ -117,8 +117,8 @@ impl Keys<'_> {
                     format!("{lacking}{starting}"),
                 )
             }
-            Next::Switch(key) => (
-                Tone::Plain,
+            RotationStep::Switch(key) => (
+                Tone::Info,
                 say!(language, "Every node has key {key}", "Jeder Knoten hat Schlüssel {key}"),
                 say!(
                     language,
@@ -128,13 +128,13 @@ impl Keys<'_> {
                      werden automatisch neu verschlüsselt."
                 ),
             ),
-            Next::Wait(left) => (
-                Tone::Plain,
+            RotationStep::Wait(left) => (
+                Tone::Info,
                 say!(language, "{0} secrets left to re-encrypt", "Noch {0} Secrets neu zu verschlüsseln", language.number(*left)),
                 language.say("This runs in the background. You can leave this page.", "Der Vorgang läuft im Hintergrund. Sie können diese Seite verlassen.").to_owned(),
             ),
-            Next::Remove(former) => (
-                Tone::Good,
+            RotationStep::Remove(former) => (
+                Tone::Success,
                 say!(language, "Key {current} is active", "Schlüssel {current} ist aktiv"),
                 say!(
                     language,

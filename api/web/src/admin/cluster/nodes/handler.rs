@@ -7,15 +7,15 @@ use tessera_api_http::call::Call;
 use tessera_core::decide::cluster::membership::nodes;
 use tessera_core::record::{NodeEntry, NodesV1};
 use tessera_node::store::{LocalStatus, NodeStatus, Role};
-use tessera_node::{Condition, Members, Node, Trouble};
+use tessera_node::{HealthWarning, Members, MembershipState, Node};
 
 use super::view::{self, JoiningNode, Menu, NodeRole, Removal, Stage, State};
-use crate::admin::cluster::view::{PAGE, Votes};
+use crate::admin::cluster::view::{PAGE, QuorumStatus};
 use crate::admin::cluster::warning::Warning;
 use crate::admin::context::AdminContext;
 
 /// A node with less lag counts as in sync, because under load some entries are always in flight.
-const IN_STEP: u64 = 100;
+const SYNC_LAG_THRESHOLD: u64 = 100;
 
 pub(crate) struct ClusterView {
     pub(crate) members: Members,
@@ -31,19 +31,23 @@ pub(crate) struct Rights {
 
 impl ClusterView {
     /// Queries all members. Takes a second if one is unreachable.
-    pub(crate) async fn of(node: &Node) -> Self {
+    pub(crate) async fn fetch(node: &Node) -> Self {
         let members = node.members().await;
         Self { members, local: node.store().status(), record: nodes(&*node.store().view()) }
     }
 
-    fn silent(&self) -> Vec<u64> {
-        let silent = self.members.nodes.iter().filter(|(node, _)| node.voter && !node.is_live());
-        silent.map(|(node, _)| node.id).collect()
+    fn unreachable_voters(&self) -> Vec<u64> {
+        let unreachable = self.members.nodes.iter().filter(|(node, _)| node.voter && !node.is_live());
+        unreachable.map(|(node, _)| node.id).collect()
     }
 
-    pub(crate) fn votes(&self) -> Votes {
+    pub(crate) fn quorum_status(&self) -> QuorumStatus {
         let all = self.members.nodes.iter().filter(|(node, _)| node.voter).count();
-        Votes { all, silent: self.silent(), tolerates: self.members.tolerates }
+        QuorumStatus {
+            voters: all,
+            unreachable: self.unreachable_voters(),
+            tolerates: self.members.tolerates,
+        }
     }
 
     pub(crate) fn warnings(&self, rights: Rights) -> Vec<Warning> {
@@ -53,28 +57,29 @@ impl ClusterView {
                 warnings.push(Warning::NoLeader);
             }
             // Without a quorum, the page's summary already lists the unreachable nodes.
-            let silent = self.members.nodes.iter().filter(|(node, _)| !node.is_live());
+            let unreachable = self.members.nodes.iter().filter(|(node, _)| !node.is_live());
             warnings.extend(
-                silent.map(|(node, _)| Warning::Silent { node: node.id, may_replace: rights.members }),
+                unreachable
+                    .map(|(node, _)| Warning::Unreachable { node: node.id, may_replace: rights.members }),
             );
         }
         let differ = self.members.nodes.iter().flat_map(|(node, _)| {
             node.diverged_from.iter().map(|other| [node.id.min(*other), node.id.max(*other)])
         });
-        warnings.extend(differ.collect::<BTreeSet<_>>().into_iter().map(Warning::Differ));
+        warnings.extend(differ.collect::<BTreeSet<_>>().into_iter().map(Warning::Diverged));
         for (status, condition) in &self.members.nodes {
             let node = status.id;
-            warnings.extend(tessera_node::troubles(status).into_iter().map(|trouble| match trouble {
-                Trouble::Disk(free) => Warning::Disk { node, free },
-                Trouble::Clock(behind_ms) => Warning::Clock {
+            warnings.extend(tessera_node::health_warnings(status).into_iter().map(|cause| match cause {
+                HealthWarning::Disk(free) => Warning::Disk { node, free },
+                HealthWarning::Clock(behind_ms) => Warning::Clock {
                     node,
                     seconds: behind_ms.unsigned_abs() / 1000,
                     is_behind: behind_ms > 0,
                 },
             }));
-            if matches!(condition, Condition::Leaving(Some(_))) {
-                let silent = self.silent().into_iter().filter(|id| *id != node).collect();
-                warnings.push(Warning::Stuck { node, silent });
+            if matches!(condition, MembershipState::Leaving(Some(_))) {
+                let unreachable = self.unreachable_voters().into_iter().filter(|id| *id != node).collect();
+                warnings.push(Warning::RemovalBlocked { node, unreachable });
             }
         }
         warnings
@@ -85,21 +90,21 @@ impl ClusterView {
         all.map(|(node, condition)| view::Node {
             id: node.id,
             address: node.api_url.split_once("://").map_or(&*node.api_url, |(_, rest)| rest).to_owned(),
-            is_own: node.id == self.local.node_id,
-            part: part(node, condition),
+            is_local: node.id == self.local.node_id,
+            role: node_role(node, condition),
             state: state(node),
-            behind: node.lag,
+            lag: node.lag,
             version: node.version.clone(),
             menu: self.menu(node, condition, rights),
         })
         .collect()
     }
 
-    fn menu(&self, node: &NodeStatus, condition: &Condition, rights: Rights) -> Menu {
-        let stays = !matches!(condition, Condition::Leaving(_));
+    fn menu(&self, node: &NodeStatus, condition: &MembershipState, rights: Rights) -> Menu {
+        let stays = !matches!(condition, MembershipState::Leaving(_));
         let leads = node.role == Some(Role::Leader);
         Menu {
-            lead: rights.members && stays && node.voter && node.is_live() && !leads,
+            make_leader: rights.members && stays && node.voter && node.is_live() && !leads,
             snapshot: rights.maintenance && node.reachable,
             removal: (rights.members && stays).then(|| self.removal(node.id)),
         }
@@ -111,12 +116,14 @@ impl ClusterView {
         }
         let has_others = self.members.nodes.iter().any(|(other, _)| other.voter && other.id != node);
         match has_others {
-            true => Removal::TooFew(self.silent().into_iter().filter(|id| *id != node).collect()),
-            false => Removal::IsLast,
+            true => {
+                Removal::LosesQuorum(self.unreachable_voters().into_iter().filter(|id| *id != node).collect())
+            }
+            false => Removal::LastVoter,
         }
     }
 
-    pub(crate) fn coming(&self, call: &Call, ctx: &AdminContext, rights: Rights) -> Vec<JoiningNode> {
+    pub(crate) fn joining(&self, call: &Call, ctx: &AdminContext, rights: Rights) -> Vec<JoiningNode> {
         let stage = |(node, entry): (&u64, &NodeEntry)| {
             let stage = self.stage(call, ctx, *node, entry)?;
             Some(JoiningNode { node: *node, stage, may_change: rights.members })
@@ -129,43 +136,43 @@ impl ClusterView {
             NodeEntry::Expected => Some(Stage::Expected),
             NodeEntry::Invited(invitation) => {
                 let until = invitation.expires_at;
-                (until > ctx.now).then(|| Stage::Invited(ctx.when(call, until)))
+                (until > ctx.now).then(|| Stage::Invited(ctx.timestamp(call, until)))
             }
             NodeEntry::Member(_) => {
                 let known =
                     self.members.nodes.iter().map(|(status, _)| status).find(|known| known.id == node);
                 let has = known.map_or((0, 1), |known| (known.applied_index, known.lag));
                 let percent = has.0.saturating_mul(100) / has.0.saturating_add(has.1).max(1);
-                known.is_none_or(|known| !known.voter).then_some(Stage::Receives(percent))
+                known.is_none_or(|known| !known.voter).then_some(Stage::Syncing(percent))
             }
             NodeEntry::Retired(_) => None,
         }
     }
 
     /// Returns this page's URL on another node, if `node` is the local node.
-    pub(crate) fn page_elsewhere(&self, node: u64) -> Option<String> {
+    pub(crate) fn fallback_url(&self, node: u64) -> Option<String> {
         let others = self.members.nodes.iter().map(|(status, _)| status);
         let mut others = others.filter(|other| other.id != node && other.reachable);
         (node == self.local.node_id).then(|| others.next().map(|other| format!("{}{PAGE}", other.api_url)))?
     }
 }
 
-const fn part(node: &NodeStatus, condition: &Condition) -> NodeRole {
+const fn node_role(node: &NodeStatus, condition: &MembershipState) -> NodeRole {
     match condition {
-        Condition::Leaving(_) => NodeRole::Leaves,
-        Condition::Joining => NodeRole::Joins,
-        Condition::Settled => match node.role {
-            Some(Role::Leader) => NodeRole::Leads,
-            Some(Role::Follower | Role::Learner) | None => NodeRole::Votes,
+        MembershipState::Leaving(_) => NodeRole::Leaving,
+        MembershipState::Joining => NodeRole::Joining,
+        MembershipState::Settled => match node.role {
+            Some(Role::Leader) => NodeRole::Leader,
+            Some(Role::Follower | Role::Learner) | None => NodeRole::Follower,
         },
     }
 }
 
 const fn state(node: &NodeStatus) -> State {
     match node.reachable {
-        false => State::Silent,
-        true if !node.diverged_from.is_empty() => State::Differs,
-        true if node.lag >= IN_STEP => State::CatchesUp,
-        true => State::InStep,
+        false => State::Unreachable,
+        true if !node.diverged_from.is_empty() => State::Diverged,
+        true if node.lag >= SYNC_LAG_THRESHOLD => State::CatchingUp,
+        true => State::InSync,
     }
 }

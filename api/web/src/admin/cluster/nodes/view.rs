@@ -10,32 +10,32 @@ use crate::components::{Form, Icon, Timestamp, hidden};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NodeRole {
-    Leads,
-    Votes,
+    Leader,
+    Follower,
     /// Receiving data; not yet a voter.
-    Joins,
-    Leaves,
+    Joining,
+    Leaving,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum State {
-    InStep,
-    CatchesUp,
-    Differs,
-    Silent,
+    InSync,
+    CatchingUp,
+    Diverged,
+    Unreachable,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Removal {
     Possible,
-    IsLast,
+    LastVoter,
     /// Removal would lose the quorum because these nodes are unreachable.
-    TooFew(Vec<u64>),
+    LosesQuorum(Vec<u64>),
 }
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Menu {
-    pub(crate) lead: bool,
+    pub(crate) make_leader: bool,
     pub(crate) snapshot: bool,
     pub(crate) removal: Option<Removal>,
 }
@@ -45,11 +45,11 @@ pub(crate) struct Node {
     pub(crate) id: u64,
     /// The API address, without the scheme.
     pub(crate) address: String,
-    pub(crate) is_own: bool,
-    pub(crate) part: NodeRole,
+    pub(crate) is_local: bool,
+    pub(crate) role: NodeRole,
     pub(crate) state: State,
     /// Replication lag in log entries.
-    pub(crate) behind: u64,
+    pub(crate) lag: u64,
     pub(crate) version: String,
     pub(crate) menu: Menu,
 }
@@ -57,23 +57,23 @@ pub(crate) struct Node {
 impl NodeRole {
     const fn name(self, language: Language) -> &'static str {
         match self {
-            Self::Leads => language.say("Leader", "Leader"),
-            Self::Votes => language.say("Follower", "Follower"),
-            Self::Joins => language.say("Joining", "Tritt bei"),
-            Self::Leaves => language.say("Leaving", "Wird entfernt"),
+            Self::Leader => language.say("Leader", "Leader"),
+            Self::Follower => language.say("Follower", "Follower"),
+            Self::Joining => language.say("Joining", "Tritt bei"),
+            Self::Leaving => language.say("Leaving", "Wird entfernt"),
         }
     }
 }
 
 impl State {
-    fn show(self, language: Language) -> Markup {
+    fn render(self, language: Language) -> Markup {
         let (look, text) = match self {
-            Self::InStep => (StatusStyle::Well, language.say("In sync", "Synchron")),
-            Self::CatchesUp => (StatusStyle::New, language.say("Catching up", "Holt auf")),
-            Self::Differs => (StatusStyle::Stop, language.say("Diverged", "Abweichend")),
-            Self::Silent => (StatusStyle::Stop, language.say("Unreachable", "Nicht erreichbar")),
+            Self::InSync => (StatusStyle::Healthy, language.say("In sync", "Synchron")),
+            Self::CatchingUp => (StatusStyle::New, language.say("Catching up", "Holt auf")),
+            Self::Diverged => (StatusStyle::Error, language.say("Diverged", "Abweichend")),
+            Self::Unreachable => (StatusStyle::Error, language.say("Unreachable", "Nicht erreichbar")),
         };
-        look.state(&text)
+        look.badge(&text)
     }
 }
 
@@ -100,31 +100,31 @@ pub(crate) fn table(language: Language, nodes: &[Node], csrf: &str) -> Markup {
 
 impl Node {
     fn row(&self, language: Language, csrf: &str) -> Markup {
-        let answers = self.state != State::Silent;
+        let answers = self.state != State::Unreachable;
         html! {
             tr {
                 td {
                     b { (say!(language, "Node {0}", "Knoten {0}", self.id)) }
                     " " span.soft {
                         (self.address)
-                        @if self.is_own { (language.say(", this node", ", dieser Knoten")) }
+                        @if self.is_local { (language.say(", this node", ", dieser Knoten")) }
                     }
                 }
-                td { (self.part.name(language)) }
-                td { (self.state.show(language)) }
-                td.end { @if answers { (language.number(self.behind)) } @else { "–" } }
+                td { (self.role.name(language)) }
+                td { (self.state.render(language)) }
+                td.end { @if answers { (language.number(self.lag)) } @else { "–" } }
                 td.soft { @if answers { (self.version) } @else { "–" } }
-                td.end { (self.more(language, csrf)) }
+                td.end { (self.action_menu(language, csrf)) }
             }
         }
     }
 
-    fn more(&self, language: Language, csrf: &str) -> Markup {
-        let Menu { lead, snapshot, removal } = &self.menu;
+    fn action_menu(&self, language: Language, csrf: &str) -> Markup {
+        let Menu { make_leader: lead, snapshot, removal } = &self.menu;
         let id = self.id.to_string();
         let act = |address: &str, text: &str| {
             let fields = html! { (hidden("node", &id)) button.button.bare { (text) } };
-            Form { action: address, csrf }.around("", &fields)
+            Form { action: address, csrf }.wrap("", &fields)
         };
         html! {
             @if *lead || *snapshot || removal.is_some() {
@@ -151,13 +151,13 @@ impl Removal {
     pub(crate) fn reason(&self, language: Language) -> String {
         match self {
             Self::Possible => String::new(),
-            Self::IsLast => language
+            Self::LastVoter => language
                 .say(
                     "This node cannot be removed because it is the only voter.",
                     "Der einzige stimmberechtigte Knoten kann nicht entfernt werden.",
                 )
                 .to_owned(),
-            Self::TooFew(silent) => {
+            Self::LosesQuorum(silent) => {
                 let silent = node_list(language, silent);
                 say!(
                     language,
@@ -184,14 +184,14 @@ pub(crate) enum Stage {
     /// An initial member that has not connected yet.
     Expected,
     /// Has received this percentage of the data.
-    Receives(u64),
+    Syncing(u64),
 }
 
 impl JoiningNode {
     pub(crate) fn card(&self, language: Language, csrf: &str) -> Markup {
         let node = self.node;
         let (title, text) = match &self.stage {
-            Stage::Receives(_) => (
+            Stage::Syncing(_) => (
                 say!(language, "Node {node} is joining", "Knoten {node} tritt bei"),
                 html! { (language.say("It becomes a voter automatically once it has caught up. You can leave this page.",
                 "Er wird automatisch stimmberechtigt, sobald er synchron ist. Sie können diese Seite verlassen.")) },
@@ -209,12 +209,12 @@ impl JoiningNode {
             section.card.joining {
                 div { h2 { (title) } p.soft { (text) } }
                 @match &self.stage {
-                    Stage::Receives(percent) => {
+                    Stage::Syncing(percent) => {
                         progress max="100" value=(percent) aria-label=(say!(language, "Node {node} has {percent}% of the data", "Knoten {node} hat {percent} % der Daten")) { (percent) "%" }
                     }
                     Stage::Invited(_) | Stage::Expected => {
                         @if self.may_change {
-                            (Form { action: "/manage/cluster/remove", csrf }.around("buttons", &html! {
+                            (Form { action: "/manage/cluster/remove", csrf }.wrap("buttons", &html! {
                                 (hidden("node", &node.to_string()))
                                 button.button { (language.say("Cancel join", "Beitritt abbrechen")) }
                             }))

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_core::decide::cluster::rotation::current_key;
+use tessera_core::decide::cluster::key_rotation::current_key;
 use tessera_core::decision::Refusal;
 
 use super::view::{AuditIntegrity, Safety, StateComparison};
@@ -13,51 +13,51 @@ use crate::admin::context::AdminContext;
 
 /// Audit log entries verified per batch.
 const ROWS: usize = 20_000;
-const PATIENCE: Duration = Duration::from_secs(4);
+const VERIFY_TIMEOUT: Duration = Duration::from_secs(4);
 
-pub(crate) async fn found(
+pub(crate) async fn collect(
     call: &Call,
     ctx: &AdminContext,
     cluster_view: &ClusterView,
 ) -> Result<Safety, Failure> {
     let state = call.shared.node.store().view();
     Ok(Safety {
-        same: same(call, cluster_view),
-        backup: call.shared.node.last_backup().await.map(|at| ctx.when(call, at)),
+        consistency: consistency(call, cluster_view),
+        backup: call.shared.node.last_backup().await.map(|at| ctx.timestamp(call, at)),
         key: current_key(&*state).map(|(key, _)| key.0),
-        trail: match call.params.number("check")? {
-            Some(from) => checked(call, from).await?,
-            None => AuditIntegrity::Complete(call.shared.node.store().history().status().complete),
+        audit_log: match call.params.number("check")? {
+            Some(from) => verify_audit_log(call, from).await?,
+            None => AuditIntegrity::Complete(call.shared.node.store().history().status().contiguous),
         },
     })
 }
 
-fn same(call: &Call, cluster_view: &ClusterView) -> StateComparison {
+fn consistency(call: &Call, cluster_view: &ClusterView) -> StateComparison {
     let members = || cluster_view.members.nodes.iter().map(|(node, _)| node);
     if members().any(|node| !node.diverged_from.is_empty()) {
-        StateComparison::No
+        StateComparison::Diverged
     } else if members().count() < 2 {
-        StateComparison::Alone
+        StateComparison::SingleNode
     } else if cluster_view.local.checkpoint.is_none() {
         StateComparison::Unknown
     } else {
-        StateComparison::Yes(call.shared.node.config().cluster.checkpoint_interval)
+        StateComparison::Consistent(call.shared.node.config().cluster.checkpoint_interval)
     }
 }
 
 /// Verifies entries starting at `from`, until the end of the log or the timeout.
-async fn checked(call: &Call, mut from: u64) -> Result<AuditIntegrity, Failure> {
-    let begun = Instant::now();
+async fn verify_audit_log(call: &Call, mut from: u64) -> Result<AuditIntegrity, Failure> {
+    let started = Instant::now();
     loop {
         let check = call.shared.node.verify_audit(from.max(1), ROWS).await;
         let check =
             check.map_err(|error| Refusal::Other(format!("failed to read the audit log: {error}")))?;
-        let faults = [check.chain.fault.map(|fault| fault.row()), check.fault.map(|fault| fault.row())];
-        if let Some(first) = faults.into_iter().flatten().min() {
+        let errors = [check.chain.fault.map(|fault| fault.row()), check.fault.map(|fault| fault.row())];
+        if let Some(first) = errors.into_iter().flatten().min() {
             return Ok(AuditIntegrity::Broken(first));
         }
         let (row, is_newest) = (check.chain.verified.number, check.chain.is_complete());
-        if is_newest || begun.elapsed() > PATIENCE {
+        if is_newest || started.elapsed() > VERIFY_TIMEOUT {
             return Ok(AuditIntegrity::Checked { row, is_newest });
         }
         from = row.saturating_add(1);

@@ -13,12 +13,12 @@ use crate::components::{Form, Timestamp};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StateComparison {
-    Alone,
+    SingleNode,
     /// No comparison has run since startup.
     Unknown,
     /// The nodes match and are compared automatically at this interval.
-    Yes(Duration),
-    No,
+    Consistent(Duration),
+    Diverged,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,42 +26,39 @@ pub(crate) enum AuditIntegrity {
     /// No entries are missing up to this one.
     Complete(u64),
     /// All entries up to `row` were just verified.
-    Checked {
-        row: u64,
-        is_newest: bool,
-    },
+    Checked { row: u64, is_newest: bool },
     /// This entry is missing or was modified.
     Broken(u64),
 }
 
 #[derive(Clone, Debug)]
 pub(crate) struct Safety {
-    pub(crate) same: StateComparison,
+    pub(crate) consistency: StateComparison,
     /// Time of the last backup recorded in the audit log.
     pub(crate) backup: Option<Timestamp>,
     pub(crate) key: Option<u32>,
-    pub(crate) trail: AuditIntegrity,
+    pub(crate) audit_log: AuditIntegrity,
 }
 
 impl Safety {
-    pub(crate) fn show(&self, language: Language, may: ClusterPermissions, csrf: &str) -> Markup {
+    pub(crate) fn render(&self, language: Language, may: ClusterPermissions, csrf: &str) -> Markup {
         html! {
             section {
                 div.head { h2 { (language.say("Data integrity", "Integrität")) } }
                 dl.facts {
                     dt { (language.say("Data consistent", "Daten konsistent")) }
                     dd {
-                        (self.same.show(language))
-                        @if may.compare && self.same != StateComparison::Alone {
+                        (self.consistency.render(language))
+                        @if may.compare && self.consistency != StateComparison::SingleNode {
                             (Form { action: "/manage/cluster/compare", csrf }
-                                .around("act", &html! { button.plain { (language.say("Compare now", "Jetzt vergleichen")) } }))
+                                .wrap("act", &html! { button.plain { (language.say("Compare now", "Jetzt vergleichen")) } }))
                         }
                     }
                     dt { (language.say("Last backup", "Letzte Sicherung")) }
                     dd {
                         @match &self.backup {
                             Some(when) => (when.long(language)),
-                            None => (StatusStyle::Warn.state(&language.say("none recorded", "keine bekannt"))),
+                            None => (StatusStyle::Warn.badge(&language.say("none recorded", "keine bekannt"))),
                         }
                     }
                     dt { (language.say("Cluster key", "Cluster-Schlüssel")) }
@@ -70,7 +67,7 @@ impl Safety {
                         @if may.keys { a.act href="/manage/cluster/keys" { (language.say("Rotate key…", "Schlüssel wechseln…")) } }
                     }
                     dt { (language.say("Audit log", "Audit-Log")) }
-                    dd { (self.trail.show(language)) }
+                    dd { (self.audit_log.render(language)) }
                 }
             }
         }
@@ -78,11 +75,13 @@ impl Safety {
 }
 
 impl StateComparison {
-    fn show(self, language: Language) -> Markup {
+    fn render(self, language: Language) -> Markup {
         match self {
-            Self::Alone => html! { (language.say("there is only one node", "es gibt nur einen Knoten")) },
+            Self::SingleNode => {
+                html! { (language.say("there is only one node", "es gibt nur einen Knoten")) }
+            }
             Self::Unknown => html! { (language.say("not compared yet", "noch nicht verglichen")) },
-            Self::Yes(interval) => {
+            Self::Consistent(interval) => {
                 let minutes = interval.as_secs().div_ceil(60);
                 html! {
                     (match minutes {
@@ -91,13 +90,13 @@ impl StateComparison {
                     })
                 }
             }
-            Self::No => StatusStyle::Stop.state(&language.say("no", "nein")),
+            Self::Diverged => StatusStyle::Error.badge(&language.say("no", "nein")),
         }
     }
 }
 
 impl AuditIntegrity {
-    fn show(&self, language: Language) -> Markup {
+    fn render(&self, language: Language) -> Markup {
         let row = |row: u64| language.number(row);
         let check =
             |from: u64, text: &str| html! { a.act href={ "/manage/cluster?check=" (from) } { (text) } };
@@ -110,7 +109,7 @@ impl AuditIntegrity {
                 (say!(language, "verified up to entry {0}", "geprüft bis Eintrag {0}", row(*last)))
                 @if !is_newest { (check(last.saturating_add(1), language.say("Continue", "Weiter"))) }
             },
-            Self::Broken(first) => StatusStyle::Stop.state(&say!(
+            Self::Broken(first) => StatusStyle::Error.badge(&say!(
                 language,
                 "entry {0} was modified or is missing",
                 "Eintrag {0} wurde verändert oder fehlt",
@@ -124,25 +123,26 @@ impl AuditIntegrity {
 pub(crate) struct Load {
     pub(crate) node: u64,
     /// The measurement window; `None` means since startup.
-    pub(crate) lately: Option<Duration>,
+    pub(crate) window: Option<Duration>,
     pub(crate) per_minute: u64,
     /// Median login latency; `None` if there were no logins.
-    pub(crate) half: Option<Duration>,
-    pub(crate) most: Option<Duration>,
+    pub(crate) p50: Option<Duration>,
+    pub(crate) p99: Option<Duration>,
     /// Messages waiting in the cluster's outbox.
     pub(crate) waiting: u64,
 }
 
 impl Load {
-    pub(crate) fn show(&self, language: Language) -> Markup {
-        let time = |time: Option<Duration>| time.map_or("–".to_owned(), |time| brief(language, time));
+    pub(crate) fn render(&self, language: Language) -> Markup {
+        let time =
+            |time: Option<Duration>| time.map_or("–".to_owned(), |time| format_latency(language, time));
         html! {
             section #load data-again=(cluster::view::PAGE) {
                 div.head { h2 { (language.say("Load", "Last")) } }
                 dl.facts {
                     dt { (language.say("Logins", "Anmeldungen")) } dd { (self.logins(language)) }
-                    dt { (language.say("Latency (p50)", "Latenz (p50)")) } dd { (time(self.half)) }
-                    dt { (language.say("Latency (p99)", "Latenz (p99)")) } dd { (time(self.most)) }
+                    dt { (language.say("Latency (p50)", "Latenz (p50)")) } dd { (time(self.p50)) }
+                    dt { (language.say("Latency (p99)", "Latenz (p99)")) } dd { (time(self.p99)) }
                     dt { (language.say("Queued messages", "Wartende Nachrichten")) }
                     dd { @if self.waiting == 0 { (language.say("none", "keine")) } @else { (language.number(self.waiting)) } }
                 }
@@ -161,7 +161,7 @@ impl Load {
 
     fn scope(&self, language: Language) -> String {
         let node = self.node;
-        match self.lately.map(|time| time.as_secs()) {
+        match self.window.map(|time| time.as_secs()) {
             None => say!(
                 language,
                 "Logins on node {node} only, since startup.",
@@ -183,7 +183,7 @@ impl Load {
 }
 
 /// Formats a duration as "0.5 ms", "20 ms" or "1 s".
-fn brief(language: Language, time: Duration) -> String {
+fn format_latency(language: Language, time: Duration) -> String {
     let micros = time.as_micros();
     match (micros / 1_000_000, micros / 1000, micros % 1000 / 100) {
         (0, whole, 0) => format!("{whole} ms"),
@@ -197,10 +197,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_short() {
+    fn formats_latencies() {
         for (micros, expected) in [(500, "0.5 ms"), (7500, "7.5 ms"), (20_000, "20 ms"), (5_000_000, "5 s")] {
-            assert_eq!(brief(Language::English, Duration::from_micros(micros)), expected);
+            assert_eq!(format_latency(Language::English, Duration::from_micros(micros)), expected);
         }
-        assert_eq!(brief(Language::German, Duration::from_micros(7500)), "7,5 ms");
+        assert_eq!(format_latency(Language::German, Duration::from_micros(7500)), "7,5 ms");
     }
 }

@@ -8,22 +8,22 @@ use tessera_api_http::params::invalid;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::policy::{ImportPolicy, ImportedPolicies};
 use tessera_core::decision::Refusal;
-use tessera_core::policy::{Policy, exchange};
-use tessera_core::text_file::decoded;
+use tessera_core::policy::{Policy, import_export};
+use tessera_core::text_file::decode_text;
 use tessera_core::user::PolicyName;
 
 use super::view::{Change, Import, Preview};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::admin::policies::handler::{Found, answer};
+use crate::admin::policies::handler::{PolicySearch, page_with_flash};
 use crate::admin::policies::{self, convert};
 use crate::layout::Section;
 
 /// `ANY /manage/policies/import`.
 pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Policies).await?;
-    ctx.need(policies::handler::WRITE)?;
-    let found = Found::run(&call, &ctx).await?;
+    ctx.require(policies::handler::WRITE)?;
+    let found = PolicySearch::run(&call, &ctx).await?;
     let sent = call.params.text("action");
     let outcome = match sent {
         Some("preview") => preview(&call, &found, file(&call)).await.map(Some),
@@ -31,7 +31,9 @@ pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
             let text = call.params.text("text").unwrap_or_default().to_owned();
             match write(&call, text).await {
                 Ok(count) => {
-                    return Ok(Flash { what: "import", about: "", count }.back_to(policies::view::ADDRESS));
+                    return Ok(
+                        Flash { action: "import", subject: "", count }.redirect_to(policies::view::ADDRESS)
+                    );
                 }
                 Err(failure) => Err(failure),
             }
@@ -40,25 +42,38 @@ pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
     };
     let (preview, problem) = match outcome {
         Ok(preview) => (preview, None),
-        Err(Failure::Refused { refusal, .. } | Failure::Unread(refusal)) => (None, Some(message(&refusal))),
+        Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
+            (None, Some(message(&refusal)))
+        }
         Err(other) => return Err(other),
     };
     let content = Import { preview: preview.as_ref(), problem: problem.as_deref(), csrf: &ctx.csrf };
-    let content = found.index(policies::view::ADDRESS, "").around(ctx.language, &content.show(ctx.language));
-    Ok(answer(&call, &ctx, ctx.language.say("Import policies", "Richtlinien importieren"), &content, None))
+    let content =
+        found.index(policies::view::ADDRESS, "").render_sidebar(ctx.language, &content.render(ctx.language));
+    Ok(page_with_flash(
+        &call,
+        &ctx,
+        ctx.language.say("Import policies", "Richtlinien importieren"),
+        &content,
+        None,
+    ))
 }
 
 fn file(call: &Call) -> Result<String, Refusal> {
     let bytes = call.params.file("file").filter(|bytes| !bytes.is_empty());
     let bytes = bytes.ok_or_else(|| invalid("file", "choose a file with policies"))?;
-    decoded(bytes.to_vec(), "").map_err(|problem| invalid("file", &problem.to_string()))
+    decode_text(bytes.to_vec(), "").map_err(|problem| invalid("file", &problem.to_string()))
 }
 
-async fn preview(call: &Call, found: &Found, file: Result<String, Refusal>) -> Result<Preview, Failure> {
+async fn preview(
+    call: &Call,
+    found: &PolicySearch,
+    file: Result<String, Refusal>,
+) -> Result<Preview, Failure> {
     let imported =
         call.run_as("system/importPolicy", ImportPolicy { file: Some(file?), dry_run: true }).await?;
     let ImportedPolicies { created, changed, unchanged, stored, writers } = imported;
-    let policies: Vec<Policy> = exchange::import(&stored)
+    let policies: Vec<Policy> = import_export::import(&stored)
         .map_err(|problem| Refusal::Other(problem.to_string()))?
         .into_iter()
         .map(|(name, record)| Policy::compile(PolicyName::from(name.as_str()), Arc::new(record)))
@@ -67,7 +82,7 @@ async fn preview(call: &Call, found: &Found, file: Result<String, Refusal>) -> R
         let policy = policies.iter().find(|policy| policy.name == *name)?;
         let before = found.get(name.as_str());
         let texts = before.map(|before| convert::differences(&before.fields, &policy.fields));
-        Some(Change { policy: convert::policy(policy), texts: texts.unwrap_or_default() })
+        Some(Change { policy: convert::policy(policy), differences: texts.unwrap_or_default() })
     };
     Ok(Preview {
         created: created.iter().filter_map(change).collect(),
@@ -83,7 +98,7 @@ async fn preview(call: &Call, found: &Found, file: Result<String, Refusal>) -> R
 async fn write(call: &Call, text: String) -> Result<usize, Failure> {
     let request = ImportPolicy { file: Some(text), dry_run: true };
     let would = call.run_as("system/importPolicy", request.clone()).await?;
-    if would.writers.is_some_and(|writers| writers.is_nobody()) {
+    if would.writers.is_some_and(|writers| writers.is_empty()) {
         return Err(Refusal::Other("no administrator would be able to change policies".to_owned()).into());
     }
     let imported = call.run_as("system/importPolicy", ImportPolicy { dry_run: false, ..request }).await?;

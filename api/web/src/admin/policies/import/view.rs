@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::system::policy::Writers;
+use tessera_core::decide::system::policy::PolicyWriters;
 
 use crate::admin::policies::dry_run::writers_note;
 use crate::admin::policies::view::{ADDRESS, IMPORT, Policy};
@@ -13,7 +13,7 @@ use crate::components::{Form, button, hidden};
 pub(crate) struct Change {
     pub(crate) policy: Policy,
     /// Name, stored value and imported value of each changed field. Empty for new policies.
-    pub(crate) texts: Vec<(&'static str, String, String)>,
+    pub(crate) differences: Vec<(&'static str, String, String)>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -22,7 +22,7 @@ pub(crate) struct Preview {
     pub(crate) changed: Vec<Change>,
     pub(crate) unchanged: usize,
     /// The administrators who could edit policies after the import.
-    pub(crate) writers: Option<Writers>,
+    pub(crate) writers: Option<PolicyWriters>,
     /// The file, with its secrets encrypted.
     pub(crate) file: String,
 }
@@ -35,17 +35,17 @@ pub(crate) struct Import<'a> {
 }
 
 impl Import<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         html! {
             div.rule {
                 h1 { (language.say("Import policies", "Richtlinien importieren")) }
                 @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
-                @match self.preview { Some(preview) => (self.preview(language, preview)), None => (self.choose(language)) }
+                @match self.preview { Some(preview) => (self.preview(language, preview)), None => (self.upload_form(language)) }
             }
         }
     }
 
-    fn choose(&self, language: Language) -> Markup {
+    fn upload_form(&self, language: Language) -> Markup {
         html! {
             p { (language.say("Choose a policy file exported from LinOTP or Tessera. You can review the changes before importing.",
                 "Wählen Sie eine aus LinOTP oder Tessera exportierte Datei. Sie können die Änderungen vor dem \
@@ -80,7 +80,7 @@ impl Import<'_> {
             (list(language, language.say("Changed", "Geändert"), changed))
             @if let Some(writers) = writers.as_ref().filter(|writers| !writers.caller) { (writers_note(language, writers)) }
             div.buttons {
-                @if count > 0 && !writers.as_ref().is_some_and(Writers::is_nobody) { (form.around("", &send)) }
+                @if count > 0 && !writers.as_ref().is_some_and(PolicyWriters::is_empty) { (form.wrap("", &send)) }
                 (button("", IMPORT, None, language.say("Choose another file", "Andere Datei wählen")))
             }
         }
@@ -93,9 +93,9 @@ fn list(language: Language, title: &str, changes: &[Change]) -> Markup {
             section {
                 h2 { (title) }
                 ul.card.lines {
-                    @for Change { policy, texts } in changes {
+                    @for Change { policy, differences: texts } in changes {
                         li {
-                            b { (policy.title(language)) } " " span.soft { (policy.whom(language)) } " " span.code.soft {
+                            b { (policy.title(language)) } " " span.soft { (policy.conditions_summary(language)) } " " span.code.soft {
                                 (policy.name) }
                             @for (name, before, after) in texts {
                                 p.small { span.code.soft { (name) ": " } del.code { (before) } " → " ins.code { (after) } }

@@ -8,11 +8,11 @@ use super::view::ResolverProblem;
 use crate::admin::resolvers::test_result::TestResult;
 
 /// Error message fragments and their causes. The first match wins.
-static KNOWN: [(&str, ResolverProblem); 34] = [
-    ("refuses the anonymous bind", ResolverProblem::Anonymous),
-    ("refuses the bind of the service account", ResolverProblem::Account),
-    ("BINDDN needs its password", ResolverProblem::Account),
-    ("UnknownIssuer", ResolverProblem::Authority),
+static ERROR_PATTERNS: [(&str, ResolverProblem); 34] = [
+    ("refuses the anonymous bind", ResolverProblem::AnonymousBindDenied),
+    ("refuses the bind of the service account", ResolverProblem::InvalidCredentials),
+    ("BINDDN needs its password", ResolverProblem::InvalidCredentials),
+    ("UnknownIssuer", ResolverProblem::UnknownCa),
     ("certificate expired", ResolverProblem::Expired),
     ("certificate not valid yet", ResolverProblem::Expired),
     ("certificate is not accepted", ResolverProblem::Certificate),
@@ -23,15 +23,15 @@ static KNOWN: [(&str, ResolverProblem); 34] = [
     ("something that is not LDAP", ResolverProblem::Encryption),
     ("lookup address", ResolverProblem::UnknownHost),
     ("service not known", ResolverProblem::UnknownHost),
-    ("onnection refused", ResolverProblem::Refused),
-    ("no answer", ResolverProblem::Silent),
-    ("not answered", ResolverProblem::Silent),
-    ("timed out", ResolverProblem::Silent),
-    ("unreachable", ResolverProblem::Silent),
-    ("noSuchObject", ResolverProblem::Base),
-    ("invalidDNSyntax", ResolverProblem::Base),
-    ("password authentication failed", ResolverProblem::Account),
-    ("Access denied", ResolverProblem::Account),
+    ("onnection refused", ResolverProblem::ConnectionRefused),
+    ("no answer", ResolverProblem::Timeout),
+    ("not answered", ResolverProblem::Timeout),
+    ("timed out", ResolverProblem::Timeout),
+    ("unreachable", ResolverProblem::Timeout),
+    ("noSuchObject", ResolverProblem::BaseDnNotFound),
+    ("invalidDNSyntax", ResolverProblem::BaseDnNotFound),
+    ("password authentication failed", ResolverProblem::InvalidCredentials),
+    ("Access denied", ResolverProblem::InvalidCredentials),
     ("Unknown database", ResolverProblem::Database),
     ("unable to open database", ResolverProblem::Database),
     ("has no column", ResolverProblem::Table),
@@ -42,36 +42,36 @@ static KNOWN: [(&str, ResolverProblem); 34] = [
     ("No such file", ResolverProblem::File),
     ("not a regular file", ResolverProblem::File),
     ("Permission denied", ResolverProblem::Unreadable),
-    ("no usable line", ResolverProblem::Lines),
+    ("no usable line", ResolverProblem::NoValidLines),
 ];
 
-pub(crate) fn explained(text: &str) -> TestResult {
-    let words = essence(text);
-    let trouble = match words.split_once("certificate not valid for name") {
-        Some((_, names)) => ResolverProblem::OtherName(presented(names)),
-        None => KNOWN
+pub(crate) fn diagnose(text: &str) -> TestResult {
+    let words = strip_resolver_prefix(text);
+    let cause = match words.split_once("certificate not valid for name") {
+        Some((_, names)) => ResolverProblem::HostnameMismatch(certificate_names(names)),
+        None => ERROR_PATTERNS
             .iter()
             .find(|(part, _)| words.contains(part))
-            .map_or(ResolverProblem::Other, |(_, trouble)| trouble.clone()),
+            .map_or(ResolverProblem::Other, |(_, cause)| cause.clone()),
     };
-    TestResult::Fails { trouble, words: words.to_owned() }
+    TestResult::Failure { cause, message: words.to_owned() }
 }
 
-pub(crate) fn refused(refusal: &Refusal) -> TestResult {
+pub(crate) fn diagnose_refusal(refusal: &Refusal) -> TestResult {
     if matches!(refusal, Refusal::MissingParameter("BINDPW" | "Password")) {
-        return TestResult::Fails { trouble: ResolverProblem::PasswordAgain, words: String::new() };
+        return TestResult::Failure { cause: ResolverProblem::PasswordRequired, message: String::new() };
     }
-    explained(&refusal.to_string())
+    diagnose(&refusal.to_string())
 }
 
 /// Strips the prefix that names the resolver.
-fn essence(text: &str) -> &str {
+fn strip_resolver_prefix(text: &str) -> &str {
     let frames = ["is unavailable: ", "is misconfigured: "];
-    frames.iter().find_map(|frame| text.split_once(frame)).map_or(text, |(_, rest)| rest)
+    frames.iter().find_map(|layout| text.split_once(layout)).map_or(text, |(_, rest)| rest)
 }
 
 /// Extracts the hostnames from `certificate is only valid for DnsName("a.example") or DnsName("b.example")`.
-fn presented(text: &str) -> Vec<String> {
+fn certificate_names(text: &str) -> Vec<String> {
     let Some((_, names)) = text.split_once("valid for ") else { return Vec::new() };
     let named = |part: &str| Some(part.split_once("(\"")?.1.split_once('"')?.0.to_owned());
     names.split("Name").filter_map(named).collect()
@@ -82,28 +82,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_stores_say_is_sorted_by_what_helps() {
+    fn classifies_resolver_errors() {
         for (text, expected) in [
             (
                 "user store new is unavailable: ldap://a refuses the bind of the service account: rc=49 (invalidCredentials)",
-                ResolverProblem::Account,
+                ResolverProblem::InvalidCredentials,
             ),
             (
                 "user store new is unavailable: no directory server can be used: ldaps://a: its certificate is not accepted: UnknownIssuer",
-                ResolverProblem::Authority,
+                ResolverProblem::UnknownCa,
             ),
             (
                 "ldaps://a: its certificate is not accepted: certificate not valid for name \"a\"; certificate is only valid for DnsName(\"b.example\") or DnsName(\"c.example\")",
-                ResolverProblem::OtherName(vec!["b.example".to_owned(), "c.example".to_owned()]),
+                ResolverProblem::HostnameMismatch(vec!["b.example".to_owned(), "c.example".to_owned()]),
             ),
-            ("ldap://a: Connection refused (os error 111)", ResolverProblem::Refused),
-            ("the directory answered rc=32 (noSuchObject)", ResolverProblem::Base),
+            ("ldap://a: Connection refused (os error 111)", ResolverProblem::ConnectionRefused),
+            ("the directory answered rc=32 (noSuchObject)", ResolverProblem::BaseDnNotFound),
             ("db:5432, database staff: database \"staff\" does not exist", ResolverProblem::Database),
             ("db:5432, database staff: relation \"people\" does not exist", ResolverProblem::Table),
             ("cannot read password file /f: No such file or directory (os error 2)", ResolverProblem::File),
             ("the moon is full", ResolverProblem::Other),
         ] {
-            let TestResult::Fails { trouble, words } = explained(text) else { panic!("{text}") };
+            let TestResult::Failure { cause: trouble, message: words } = diagnose(text) else {
+                panic!("{text}")
+            };
             assert_eq!(trouble, expected, "{text}");
             assert!(!words.starts_with("user store"), "{words}");
         }

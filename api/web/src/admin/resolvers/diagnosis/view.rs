@@ -5,59 +5,59 @@ use tessera_api_http::say;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ResolverProblem {
-    Account,
-    Anonymous,
+    InvalidCredentials,
+    AnonymousBindDenied,
     /// The server or account changed, so the stored password must not be reused.
-    PasswordAgain,
-    Authority,
+    PasswordRequired,
+    UnknownCa,
     /// The certificate is only valid for these names.
-    OtherName(Vec<String>),
+    HostnameMismatch(Vec<String>),
     /// The certificate has expired or is not yet valid.
     Expired,
     Certificate,
     Encryption,
     UnknownHost,
-    Refused,
-    Silent,
-    Base,
+    ConnectionRefused,
+    Timeout,
+    BaseDnNotFound,
     Database,
     /// The table or one of its columns is missing.
     Table,
     File,
     Unreadable,
-    Lines,
+    NoValidLines,
     Other,
 }
 
 impl ResolverProblem {
-    pub(crate) fn words(&self, language: Language) -> (&'static str, String) {
+    pub(crate) fn advice(&self, language: Language) -> (&'static str, String) {
         let Advice { title, help } = match self {
-            Self::OtherName(names) if !names.is_empty() => {
+            Self::HostnameMismatch(names) if !names.is_empty() => {
                 let names = names.join(", ");
                 let help = say!(
                     language,
                     "Connect using one of the hostnames in the certificate: {names}",
                     "Verwenden Sie einen der Hostnamen aus dem Zertifikat: {names}"
                 );
-                return (language.say(NAMELESS.title[0], NAMELESS.title[1]), help);
+                return (language.say(HOSTNAME_MISMATCH.title[0], HOSTNAME_MISMATCH.title[1]), help);
             }
-            Self::OtherName(_) => NAMELESS,
-            Self::Account => ACCOUNT,
-            Self::Anonymous => ANONYMOUS,
-            Self::PasswordAgain => PASSWORD_AGAIN,
-            Self::Authority => AUTHORITY,
+            Self::HostnameMismatch(_) => HOSTNAME_MISMATCH,
+            Self::InvalidCredentials => INVALID_CREDENTIALS,
+            Self::AnonymousBindDenied => ANONYMOUS,
+            Self::PasswordRequired => PASSWORD_REQUIRED,
+            Self::UnknownCa => UNKNOWN_CA,
             Self::Expired => EXPIRED,
             Self::Certificate => CERTIFICATE,
             Self::Encryption => ENCRYPTION,
             Self::UnknownHost => UNKNOWN_HOST,
-            Self::Refused => REFUSED,
-            Self::Silent => SILENT,
-            Self::Base => BASE,
+            Self::ConnectionRefused => REFUSED,
+            Self::Timeout => TIMEOUT,
+            Self::BaseDnNotFound => BASE_DN_NOT_FOUND,
             Self::Database => DATABASE,
             Self::Table => TABLE,
             Self::File => FILE,
             Self::Unreadable => UNREADABLE,
-            Self::Lines => LINES,
+            Self::NoValidLines => NO_VALID_LINES,
             Self::Other => OTHER,
         };
         (language.say(title[0], title[1]), language.say(help[0], help[1]).to_owned())
@@ -69,7 +69,7 @@ struct Advice {
     help: [&'static str; 2],
 }
 
-const ACCOUNT: Advice = Advice {
+const INVALID_CREDENTIALS: Advice = Advice {
     title: ["Invalid credentials", "Ungültige Zugangsdaten"],
     help: [
         "Check the account and password. The account may also be locked or expired.",
@@ -83,7 +83,7 @@ const ANONYMOUS: Advice = Advice {
         "Geben Sie Bind-DN und Passwort eines Kontos mit Lesezugriff ein.",
     ],
 };
-const PASSWORD_AGAIN: Advice = Advice {
+const PASSWORD_REQUIRED: Advice = Advice {
     title: ["Enter the password again", "Passwort erneut eingeben"],
     help: [
         "The server or account has changed, so the stored password is not reused. Enter it under “Service account”.",
@@ -91,18 +91,18 @@ const PASSWORD_AGAIN: Advice = Advice {
          unter „Dienstkonto“ ein.",
     ],
 };
-const AUTHORITY: Advice = Advice {
-    title: [
-        "The certificate was issued by an unknown CA",
-        "Das Zertifikat stammt von einer unbekannten CA",
-    ],
+const UNKNOWN_CA: Advice = Advice {
+    title: ["The certificate was issued by an unknown CA", "Das Zertifikat stammt von einer unbekannten CA"],
     help: [
         "Open “Encryption” and paste the CA certificate.",
         "Öffnen Sie „Verschlüsselung“ und fügen Sie das CA-Zertifikat ein.",
     ],
 };
 const EXPIRED: Advice = Advice {
-    title: ["The certificate has expired or is not yet valid", "Das Zertifikat ist abgelaufen oder noch nicht gültig"],
+    title: [
+        "The certificate has expired or is not yet valid",
+        "Das Zertifikat ist abgelaufen oder noch nicht gültig",
+    ],
     help: [
         "Renew the server’s certificate. If it is current, check the system clocks.",
         "Erneuern Sie das Zertifikat des Servers. Ist es aktuell, prüfen Sie die Systemzeit.",
@@ -136,14 +136,14 @@ const REFUSED: Advice = Advice {
         "Prüfen Sie Hostname und Port und ob der Dienst läuft.",
     ],
 };
-const SILENT: Advice = Advice {
+const TIMEOUT: Advice = Advice {
     title: ["Connection timed out", "Timeout der Verbindung"],
     help: [
         "A firewall may be blocking traffic between the nodes and the server.",
         "Möglicherweise blockiert eine Firewall die Verbindung zwischen den Knoten und dem Server.",
     ],
 };
-const BASE: Advice = Advice {
+const BASE_DN_NOT_FOUND: Advice = Advice {
     title: ["Base DN not found", "Basis-DN nicht gefunden"],
     help: [
         "Check the base DN. It should look like dc=corp,dc=example.",
@@ -178,14 +178,14 @@ const UNREADABLE: Advice = Advice {
         "Geben Sie dem Konto, unter dem Tessera läuft, Lesezugriff.",
     ],
 };
-const LINES: Advice = Advice {
+const NO_VALID_LINES: Advice = Advice {
     title: ["The file contains no users", "Die Datei enthält keine Benutzer"],
     help: [
         "Each line must use the /etc/passwd format: login:hash:id:…",
         "Jede Zeile muss dem Format von /etc/passwd folgen: login:hash:id:…",
     ],
 };
-const NAMELESS: Advice = Advice {
+const HOSTNAME_MISMATCH: Advice = Advice {
     title: ["The certificate does not match the hostname", "Das Zertifikat passt nicht zum Hostnamen"],
     help: [
         "The certificate contains no hostnames. Issue one with the server’s hostname as a subject alternative name \

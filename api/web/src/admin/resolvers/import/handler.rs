@@ -5,56 +5,60 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::users::resolver::{ImportUsers, ResolverView};
 use tessera_core::decision::Refusal;
-use tessera_core::managed::{Differences, FileForm, ManagedUser, parse};
-use tessera_core::text_file::decoded;
+use tessera_core::managed_users::{ManagedUser, UserDiff, UserFileFormat, parse};
+use tessera_core::text_file::decode_text;
 use tessera_core::user::ResolverName;
 use tessera_node::{check_passwords, has_password};
 
 use super::view::{Changes, Import, ImportPreview};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::admin::resolvers::edit::handler::{Answer, half_done};
+use crate::admin::resolvers::edit::handler::{FormOutcome, saved_without_realm};
 use crate::admin::resolvers::handler::refusal;
 use crate::admin::resolvers::test_result::SampleUser;
-use crate::admin::resolvers::view::{ResolverType, resolver_address};
+use crate::admin::resolvers::view::{ResolverType, resolver_url};
 use crate::admin::resolvers::{detail, placement};
 
-const SHOWN: usize = 5;
+const SAMPLE_SIZE: usize = 5;
 const PASSWD_FIELDS: usize = 7;
 
 struct File {
     users: Vec<ManagedUser>,
-    form: FileForm,
+    form: UserFileFormat,
 }
 
 /// `ANY /manage/stores/new?kind=people`.
 pub(crate) async fn new(call: Call, ctx: &AdminContext, address: &str) -> Result<Reply, Failure> {
-    let title = ResolverType::People.name(ctx.language);
-    match answer(&call, ctx, None, address).await? {
-        Answer::Done(reply) => Ok(reply),
-        Answer::Form(form) => {
-            Ok(ctx.page(title, &detail::new(ctx.language, ResolverType::People, &form), None))
+    let title = ResolverType::Imported.name(ctx.language);
+    match handle_form(&call, ctx, None, address).await? {
+        FormOutcome::Done(reply) => Ok(reply),
+        FormOutcome::Form(form) => {
+            Ok(ctx.page(title, &detail::new(ctx.language, ResolverType::Imported, &form), None))
         }
     }
 }
 
 /// Handles an import into an existing resolver.
-pub(crate) async fn change(call: &Call, ctx: &AdminContext, view: &ResolverView) -> Result<Answer, Failure> {
-    answer(call, ctx, Some(&view.name), &resolver_address(&view.name)).await
+pub(crate) async fn change(
+    call: &Call,
+    ctx: &AdminContext,
+    view: &ResolverView,
+) -> Result<FormOutcome, Failure> {
+    handle_form(call, ctx, Some(&view.name), &resolver_url(&view.name)).await
 }
 
-async fn answer(
+async fn handle_form(
     call: &Call,
     ctx: &AdminContext,
     stored: Option<&str>,
     address: &str,
-) -> Result<Answer, Failure> {
-    let mut placement = placement::placement(call, ResolverType::People, stored, stored.is_some()).await?;
+) -> Result<FormOutcome, Failure> {
+    let mut placement = placement::placement(call, ResolverType::Imported, stored, stored.is_some()).await?;
     let name = stored.unwrap_or(&placement.name).trim().to_owned();
     let looked = match call.params.text("action") {
-        Some("look") => Some(look(call, &name).await),
+        Some("look") => Some(preview(call, &name).await),
         Some("import") => match import(call, ctx, &name, stored.is_none()).await {
-            Ok(reply) => return Ok(Answer::Done(reply)),
+            Ok(reply) => return Ok(FormOutcome::Done(reply)),
             Err(failure) => Some(Err(failure)),
         },
         _ => None,
@@ -64,8 +68,8 @@ async fn answer(
         Some(Ok(fits)) => Some(fits),
         Some(Err(failure)) => {
             let refusal = refusal(failure)?;
-            placement.problem = placement::is_about_place(&refusal).then(|| refusal.to_string());
-            Some(ImportPreview::Fails(refusal.to_string()))
+            placement.problem = placement::is_placement_error(&refusal).then(|| refusal.to_string());
+            Some(ImportPreview::Invalid(refusal.to_string()))
         }
     };
     let form = Import {
@@ -73,50 +77,53 @@ async fn answer(
         is_stored: stored.is_some(),
         is_plain: call.params.is_set("passwords_in_plaintext"),
         encoding: call.params.text("encoding").unwrap_or_default(),
-        looked: looked.as_ref(),
-        wants_file: !call.page_request.is_part && looked.is_some(),
+        preview: looked.as_ref(),
+        wants_file: !call.page_request.is_fragment && looked.is_some(),
         placement: &placement,
         csrf: &ctx.csrf,
     };
-    Ok(Answer::Form(form.show(ctx.language)))
+    Ok(FormOutcome::Form(form.render(ctx.language)))
 }
 
-async fn look(call: &Call, name: &str) -> Result<ImportPreview, Failure> {
-    let users = people(call, name, true).await?;
-    let first = users.iter().take(SHOWN).map(person).collect();
+async fn preview(call: &Call, name: &str) -> Result<ImportPreview, Failure> {
+    let users = uploaded_users(call, name, true).await?;
+    let first = users.iter().take(SAMPLE_SIZE).map(sample_user).collect();
     let passwords = users.iter().filter(|user| has_password(user)).count();
     let request = ImportUsers { resolver: ResolverName::from(name), users: users.into(), dry_run: true };
-    let Differences { created, updated, modified, deleted } =
-        call.run_as("tools/import_users", request).await?;
+    let UserDiff { created, updated, modified, deleted } = call.run_as("tools/import_users", request).await?;
     let changes = Changes {
         new: created.into_values().collect(),
         changed: modified.into_values().collect(),
-        gone: deleted.into_values().collect(),
-        same: u64::try_from(updated.len()).unwrap_or(u64::MAX),
+        removed: deleted.into_values().collect(),
+        unchanged: u64::try_from(updated.len()).unwrap_or(u64::MAX),
     };
-    Ok(ImportPreview::Fits { changes, first, passwords: u64::try_from(passwords).unwrap_or(u64::MAX) })
+    Ok(ImportPreview::Valid {
+        changes,
+        sample: first,
+        passwords: u64::try_from(passwords).unwrap_or(u64::MAX),
+    })
 }
 
 async fn import(call: &Call, ctx: &AdminContext, name: &str, is_new: bool) -> Result<Reply, Failure> {
-    let realm = if is_new { placement::chosen(call).await? } else { None };
-    let users = people(call, name, false).await?;
+    let realm = if is_new { placement::selected_realm(call).await? } else { None };
+    let users = uploaded_users(call, name, false).await?;
     let request = ImportUsers { resolver: ResolverName::from(name), users: users.into(), dry_run: false };
     call.run_as("tools/import_users", request).await?;
     if let Some(realm) = realm
-        && let Err(problem) = placement::join(call, &realm, name).await
+        && let Err(problem) = placement::add_to_realm(call, &realm, name).await
     {
-        return Ok(half_done(ctx, name, &refusal(problem)?));
+        return Ok(saved_without_realm(ctx, name, &refusal(problem)?));
     }
-    let page = if is_new { "/manage/stores".to_owned() } else { resolver_address(name) };
-    Ok(Flash { what: "people", about: name, count: 1 }.back_to(&page))
+    let page = if is_new { "/manage/stores".to_owned() } else { resolver_url(name) };
+    Ok(Flash { action: "people", subject: name, count: 1 }.redirect_to(&page))
 }
 
 /// Parses the uploaded users and hashes any plain-text passwords.
-async fn people(call: &Call, name: &str, dry_run: bool) -> Result<Vec<ManagedUser>, Failure> {
+async fn uploaded_users(call: &Call, name: &str, dry_run: bool) -> Result<Vec<ManagedUser>, Failure> {
     let said = |problem: String| Failure::from(Refusal::Other(problem));
     let is_plain = call.params.is_set("passwords_in_plaintext");
     let File { users, form } = read(call)?;
-    if is_plain || form != FileForm::Passwd {
+    if is_plain || form != UserFileFormat::Passwd {
         check_passwords(&users, is_plain).map_err(|problem| said(problem.to_string()))?;
     }
     if !is_plain {
@@ -130,8 +137,9 @@ fn read(call: &Call) -> Result<File, Refusal> {
     let content = call.params.file("file").filter(|content| !content.is_empty());
     let content = content.ok_or_else(|| Refusal::Other("no file was chosen, or it is empty".to_owned()))?;
     let encoding = call.params.text("encoding").unwrap_or_default();
-    let text = decoded(content.to_vec(), encoding).map_err(|problem| Refusal::Other(problem.to_string()))?;
-    let form = if is_passwd(&text) { FileForm::Passwd } else { FileForm::default() };
+    let text =
+        decode_text(content.to_vec(), encoding).map_err(|problem| Refusal::Other(problem.to_string()))?;
+    let form = if is_passwd(&text) { UserFileFormat::Passwd } else { UserFileFormat::default() };
     let users = parse(&text, &form).map_err(|problem| Refusal::Other(problem.to_string()))?;
     Ok(File { users, form })
 }
@@ -145,7 +153,7 @@ fn is_passwd(text: &str) -> bool {
     })
 }
 
-fn person(user: &ManagedUser) -> SampleUser {
+fn sample_user(user: &ManagedUser) -> SampleUser {
     let phone = if user.mobile.is_empty() { &user.phone } else { &user.mobile };
     SampleUser {
         name: format!("{} {}", user.givenname, user.surname).trim().to_owned(),
@@ -160,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_of_passwd_are_told_from_tables() {
+    fn distinguishes_passwd_from_csv() {
         for (text, expected) in [
             ("# people\nalice:x:1001:1:Alice,Room 1,,,:/home/alice:/bin/sh\n", true),
             ("alice,1001,Adams,Alice,a:b:c:d:e:f:g\n", false),

@@ -6,30 +6,30 @@ use tessera_api_http::say;
 
 use crate::admin::resolvers::diagnosis::view::ResolverProblem;
 use crate::admin::resolvers::test_result::{Placement, SampleUser, failure, table};
-use crate::admin::resolvers::view::people;
+use crate::admin::resolvers::view::user_count;
 use crate::components::field;
-use crate::components::form::{choice, hidden, tick};
+use crate::components::form::{checkbox, dropdown, hidden};
 
 /// Maximum number of usernames listed per group.
-const SHOWN: usize = 12;
+const MAX_LISTED: usize = 12;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Changes {
     pub(crate) new: Vec<String>,
     pub(crate) changed: Vec<String>,
-    pub(crate) gone: Vec<String>,
-    pub(crate) same: u64,
+    pub(crate) removed: Vec<String>,
+    pub(crate) unchanged: u64,
 }
 
 #[derive(Clone, Debug)]
 pub(crate) enum ImportPreview {
-    Fits {
+    Valid {
         changes: Changes,
-        first: Vec<SampleUser>,
+        sample: Vec<SampleUser>,
         /// Number of users in the file who have a password.
         passwords: u64,
     },
-    Fails(String),
+    Invalid(String),
 }
 
 #[derive(Clone, Debug)]
@@ -38,7 +38,7 @@ pub(crate) struct Import<'a> {
     pub(crate) is_stored: bool,
     pub(crate) is_plain: bool,
     pub(crate) encoding: &'a str,
-    pub(crate) looked: Option<&'a ImportPreview>,
+    pub(crate) preview: Option<&'a ImportPreview>,
     /// Whether the file must be selected again after a full page load.
     pub(crate) wants_file: bool,
     pub(crate) placement: &'a Placement,
@@ -46,15 +46,9 @@ pub(crate) struct Import<'a> {
 }
 
 impl Import<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         let encodings = [
-            (
-                "",
-                language.say(
-                    "Unicode (default)",
-                    "Unicode (Standard)",
-                ),
-            ),
+            ("", language.say("Unicode (default)", "Unicode (Standard)")),
             ("windows-1252", "Windows (windows-1252)"),
         ];
         let columns = language.say(
@@ -68,40 +62,40 @@ impl Import<'_> {
             form.question.store method="post" enctype="multipart/form-data" action=(self.address) {
                 (hidden("csrf_token", self.csrf))
                 (field("file", language.say("File with all users", "Datei mit allen Benutzern"), columns, None, &file))
-                (tick("passwords_in_plaintext", "true", self.is_plain, language.say("Passwords are in plain text, not hashed", "Passwörter liegen im Klartext vor")))
+                (checkbox("passwords_in_plaintext", "true", self.is_plain, language.say("Passwords are in plain text, not hashed", "Passwörter liegen im Klartext vor")))
                 details open[!self.encoding.is_empty()] {
                     summary { (language.say("Advanced options", "Erweiterte Optionen")) }
-                    (field("encoding", language.say("File encoding", "Kodierung der Datei"), "", None, &choice("encoding", &encodings, self.encoding)))
+                    (field("encoding", language.say("File encoding", "Kodierung der Datei"), "", None, &dropdown("encoding", &encodings, self.encoding)))
                 }
-                (self.end(language))
+                (self.footer(language))
             }
         }
     }
 
     /// Renders the preview and the buttons. The script replaces only this part, which preserves the selected file.
-    fn end(&self, language: Language) -> Markup {
-        let fits = matches!(self.looked, Some(ImportPreview::Fits { .. }));
+    fn footer(&self, language: Language) -> Markup {
+        let fits = matches!(self.preview, Some(ImportPreview::Valid { .. }));
         html! {
             div.end #end tabindex="-1" {
-                @match self.looked {
-                    Some(ImportPreview::Fits { changes, first, passwords }) => {
-                        (changes.show(language, *passwords))
+                @match self.preview {
+                    Some(ImportPreview::Valid { changes, sample: first, passwords }) => {
+                        (changes.render(language, *passwords))
                         @if !first.is_empty() { (table(language, first)) }
                         @if !self.is_stored { (self.placement.fields(language)) }
                         @if self.wants_file {
                             p.problem { (language.say("Select the file again to import it.", "Wählen Sie oben die Datei noch einmal, um sie zu importieren.")) }
                         }
                     }
-                    Some(ImportPreview::Fails(words)) => { (failure(language, &ResolverProblem::Other, words)) }
+                    Some(ImportPreview::Invalid(words)) => { (failure(language, &ResolverProblem::Other, words)) }
                     None => {}
                 }
                 div.buttons {
                     @if fits { button.button.main name="action" value="import" { (language.say("Import", "Importieren")) } }
                     button.button.main[!fits] name="action" value="look" data-end="end" {
-                        (if self.looked.is_some() { language.say("Refresh preview", "Neue Vorschau") } else { language.say("Preview", "Vorschau") })
+                        (if self.preview.is_some() { language.say("Refresh preview", "Neue Vorschau") } else { language.say("Preview", "Vorschau") })
                     }
                 }
-                @if self.looked.is_none() {
+                @if self.preview.is_none() {
                     p.soft.small { (language.say("Shows which users would be added, changed or removed. Nothing is imported yet.", "Zeigt, welche Benutzer hinzukommen, geändert oder entfernt werden. Es wird noch nichts importiert.")) }
                 }
             }
@@ -110,22 +104,22 @@ impl Import<'_> {
 }
 
 impl Changes {
-    fn show(&self, language: Language, passwords: u64) -> Markup {
-        let count = |logins: &[String]| people(language, u64::try_from(logins.len()).unwrap_or(u64::MAX));
-        let same = people(language, self.same);
+    fn render(&self, language: Language, passwords: u64) -> Markup {
+        let count = |logins: &[String]| user_count(language, u64::try_from(logins.len()).unwrap_or(u64::MAX));
+        let same = user_count(language, self.unchanged);
         html! {
             dl.facts.changes {
                 (group(language, &say!(language, "{0} added", "{0} neu", count(&self.new)), &self.new))
                 (group(language, &say!(language, "{0} changed", "{0} geändert", count(&self.changed)), &self.changed))
-                @if !self.gone.is_empty() {
-                    dt.going { (say!(language, "{0} removed", "{0} entfernt", count(&self.gone))) }
+                @if !self.removed.is_empty() {
+                    dt.going { (say!(language, "{0} removed", "{0} entfernt", count(&self.removed))) }
                     dd {
-                        (names(language, &self.gone))
+                        (names(language, &self.removed))
                         span.help { (language.say("These users are not in the file. Their tokens are kept, but they can no longer log in.", "Diese Benutzer fehlen in der Datei. Ihre Token bleiben erhalten, eine Anmeldung ist aber nicht mehr möglich.")) }
                     }
                 }
-                @if self.same > 0 { dt { (same) } dd { (language.say("unchanged", "unverändert")) } }
-                dt { (people(language, passwords)) } dd { (language.say("with a password in this file", "mit Passwort in dieser Datei")) }
+                @if self.unchanged > 0 { dt { (same) } dd { (language.say("unchanged", "unverändert")) } }
+                dt { (user_count(language, passwords)) } dd { (language.say("with a password in this file", "mit Passwort in dieser Datei")) }
             }
         }
     }
@@ -136,8 +130,8 @@ fn group(language: Language, title: &str, logins: &[String]) -> Markup {
 }
 
 fn names(language: Language, logins: &[String]) -> String {
-    let shown = logins.iter().take(SHOWN).map(String::as_str).collect::<Vec<_>>().join(", ");
-    match logins.len().saturating_sub(SHOWN) {
+    let shown = logins.iter().take(MAX_LISTED).map(String::as_str).collect::<Vec<_>>().join(", ");
+    match logins.len().saturating_sub(MAX_LISTED) {
         0 => shown,
         more => say!(language, "{shown} and {more} more", "{shown} und {more} weitere"),
     }

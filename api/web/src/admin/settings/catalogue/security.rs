@@ -1,13 +1,13 @@
 //! The settings that protect logins.
 
-use super::{Group, SOME, SettingType, known};
+use super::{Group, POSITIVE, SettingType, setting};
 
 pub(crate) const SECURITY: Group = Group {
     id: "security",
     names: ["Security", "Sicherheit"],
-    about: ["", ""],
+    description: ["", ""],
     settings: &[
-        known(
+        setting(
             "security.userservice_factor",
             SettingType::Switch,
             "False",
@@ -20,7 +20,7 @@ pub(crate) const SECURITY: Group = Group {
                 "Aus: Das Passwort allein kann dort ein Token ersetzen.",
             ],
         ),
-        known(
+        setting(
             "security.passkey_origins",
             SettingType::Switch,
             "False",
@@ -30,7 +30,7 @@ pub(crate) const SECURITY: Group = Group {
                 "Aus: Jede Subdomain ihrer Domain kann sie benutzen.",
             ],
         ),
-        known(
+        setting(
             "security.admin_token_pin",
             SettingType::Switch,
             "False",
@@ -40,23 +40,23 @@ pub(crate) const SECURITY: Group = Group {
                 "Aus: Eine Richtlinie otppin für alle Realms gilt auch für sie.",
             ],
         ),
-        known(
+        setting(
             "security.max_push_prompts",
-            SOME,
+            POSITIVE,
             "10",
             ["Maximum unconfirmed push prompts", "Limit für unbestätigte Push-Anfragen"],
             ["Per user, within 15 minutes.", "Je Benutzer in 15 Minuten."],
         ),
-        known(
+        setting(
             "security.max_messages",
-            SOME,
+            POSITIVE,
             "10",
             ["Maximum unanswered SMS, emails and calls", "Limit für unbeantwortete SMS, E-Mails und Anrufe"],
             ["Per user, within an hour.", "Je Benutzer in einer Stunde."],
         ),
-        known(
+        setting(
             "security.max_open_challenges",
-            SOME,
+            POSITIVE,
             "10",
             ["Maximum open challenges", "Limit für offene Challenges"],
             [
@@ -64,7 +64,7 @@ pub(crate) const SECURITY: Group = Group {
                 "Je Benutzer. Ist das Limit erreicht, ersetzt eine neue Challenge eine ältere.",
             ],
         ),
-        known(
+        setting(
             "security.pairing_time",
             SettingType::Duration,
             "1h",

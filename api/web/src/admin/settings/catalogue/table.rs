@@ -1,23 +1,23 @@
 //! All known settings with their labels, in display order.
 
 use super::security::SECURITY;
-use super::unused::KEPT;
-use super::{COUNT, Group, HASHES, SOME, SettingType, known};
+use super::unused::LINOTP_COMPAT;
+use super::{COUNT, Group, HASHES, POSITIVE, SettingType, setting};
 
 pub(crate) const GROUPS: [Group; 14] = [
     Group {
         id: "logins",
         names: ["Authentication", "Anmeldung"],
-        about: ["", ""],
+        description: ["", ""],
         settings: &[
-            known(
+            setting(
                 "PrependPin",
                 SettingType::Switch,
                 "True",
                 ["PIN before code", "PIN vor dem Code"],
                 ["Off: the PIN is entered after the code.", "Aus: Die PIN wird nach dem Code eingegeben."],
             ),
-            known(
+            setting(
                 "splitAtSign",
                 SettingType::Switch,
                 "True",
@@ -27,7 +27,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                     "alice@office ist dann alice im Realm office. Andere gehören zum Standard-Realm.",
                 ],
             ),
-            known(
+            setting(
                 "AutoResync",
                 SettingType::Switch,
                 "False",
@@ -38,14 +38,14 @@ pub(crate) const GROUPS: [Group; 14] = [
                      den Benutzer an.",
                 ],
             ),
-            known(
+            setting(
                 "AutoResyncTimeout",
-                SOME,
+                POSITIVE,
                 "300",
                 ["Automatic resync timeout (seconds)", "Timeout für das Synchronisieren (Sekunden)"],
                 ["Maximum time between the two codes.", "Höchstabstand zwischen den beiden Codes."],
             ),
-            known(
+            setting(
                 "token.last_access",
                 SettingType::Choice(&[
                     ("False", ["no", "nein"]),
@@ -54,12 +54,9 @@ pub(crate) const GROUPS: [Group; 14] = [
                 ]),
                 "False",
                 ["Record each token’s last login", "Letzte Anmeldung je Token speichern"],
-                [
-                    "Adds a column to the token list.",
-                    "Die Liste der Token hat dann eine Spalte dafür.",
-                ],
+                ["Adds a column to the token list.", "Die Liste der Token hat dann eine Spalte dafür."],
             ),
-            known(
+            setting(
                 "PassOnUserNoToken",
                 SettingType::Switch,
                 "False",
@@ -70,7 +67,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                      Richtlinie.",
                 ],
             ),
-            known(
+            setting(
                 "PassOnUserNotFound",
                 SettingType::Switch,
                 "False",
@@ -80,7 +77,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                     "Für Benutzernamen, die in keinem Resolver stehen, wird jede Eingabe akzeptiert.",
                 ],
             ),
-            known(
+            setting(
                 "allowSamlAttributes",
                 SettingType::Switch,
                 "False",
@@ -95,30 +92,33 @@ pub(crate) const GROUPS: [Group; 14] = [
     Group {
         id: "selfservice",
         names: ["Self-service", "Self-Service"],
-        about: ["Policies control what users can do in the portal.", "Richtlinien regeln, was Benutzer im Portal tun dürfen."],
+        description: [
+            "Policies control what users can do in the portal.",
+            "Richtlinien regeln, was Benutzer im Portal tun dürfen.",
+        ],
         settings: &[
-            known(
+            setting(
                 "selfservice.url",
                 SettingType::Text,
                 "",
                 ["Base URL for links", "Basis-URL für Links"],
                 ["For example https://otp.example.com", "Zum Beispiel https://otp.example.com"],
             ),
-            known(
+            setting(
                 "selfservice.language",
                 SettingType::Choice(&[("en", ["English", "Englisch"]), ("de", ["German", "Deutsch"])]),
                 "en",
                 ["Email language", "Sprache der E-Mails"],
                 ["", ""],
             ),
-            known(
+            setting(
                 "selfservice.auth_expiry",
                 SettingType::Duration,
                 "1h",
                 ["Session lifetime", "Sitzungsdauer"],
                 ["", ""],
             ),
-            known(
+            setting(
                 "selfservice.realmbox",
                 SettingType::Switch,
                 "False",
@@ -131,16 +131,16 @@ pub(crate) const GROUPS: [Group; 14] = [
     Group {
         id: "new",
         names: ["New tokens", "Neue Token"],
-        about: ["Existing tokens are not affected.", "Vorhandene Token bleiben unverändert."],
+        description: ["Existing tokens are not affected.", "Vorhandene Token bleiben unverändert."],
         settings: &[
-            known(
+            setting(
                 "DefaultOtpLen",
                 SettingType::Choice(&[("6", ["6", "6"]), ("8", ["8", "8"]), ("10", ["10", "10"])]),
                 "6",
                 ["Code length", "Code-Länge"],
                 ["Some apps support only 6 digits.", "Manche Apps unterstützen nur 6 Ziffern."],
             ),
-            known(
+            setting(
                 "site_name",
                 SettingType::Text,
                 "LinOTP",
@@ -150,7 +150,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                     "Erscheint in der App über dem Konto. Eine Richtlinie kann ihn überschreiben.",
                 ],
             ),
-            known(
+            setting(
                 "totp.timeStep",
                 SettingType::Choice(&[
                     ("30", ["30 seconds", "30 Sekunden"]),
@@ -158,26 +158,23 @@ pub(crate) const GROUPS: [Group; 14] = [
                 ]),
                 "30",
                 ["TOTP time step", "TOTP-Zeitschritt"],
-                [
-                    "Most apps support only 30 seconds.",
-                    "Die meisten Apps unterstützen nur 30 Sekunden.",
-                ],
+                ["Most apps support only 30 seconds.", "Die meisten Apps unterstützen nur 30 Sekunden."],
             ),
-            known(
+            setting(
                 "totp.hashlib",
                 HASHES,
                 "sha1",
                 ["TOTP hash algorithm", "Hash-Algorithmus für TOTP"],
                 ["Used unless the token specifies one.", "Sofern beim Token keiner angegeben ist."],
             ),
-            known(
+            setting(
                 "hotp.hashlib",
                 HASHES,
                 "sha1",
                 ["HOTP hash algorithm", "Hash-Algorithmus für HOTP"],
                 ["Used unless the token specifies one.", "Sofern beim Token keiner angegeben ist."],
             ),
-            known(
+            setting(
                 "totp.timeShift",
                 SettingType::Number(-86_400, 86_400),
                 "0",
@@ -192,16 +189,19 @@ pub(crate) const GROUPS: [Group; 14] = [
     Group {
         id: "locks",
         names: ["Lockout and resync", "Sperren und Fenster"],
-        about: ["", ""],
+        description: ["", ""],
         settings: &[
-            known(
+            setting(
                 "DefaultMaxFailCount",
-                SOME,
+                POSITIVE,
                 "10",
                 ["Maximum failed attempts", "Maximale Fehlversuche"],
-                ["Applies to new tokens. A token is locked when it reaches its limit.", "Gilt für neue Token. Beim Erreichen des Limits wird das Token gesperrt."],
+                [
+                    "Applies to new tokens. A token is locked when it reaches its limit.",
+                    "Gilt für neue Token. Beim Erreichen des Limits wird das Token gesperrt.",
+                ],
             ),
-            known(
+            setting(
                 "DefaultLockEnds",
                 SettingType::Duration,
                 "0",
@@ -211,14 +211,14 @@ pub(crate) const GROUPS: [Group; 14] = [
                     "Weitere Sperren dauern länger. Bei 0 muss manuell entsperrt werden.",
                 ],
             ),
-            known(
+            setting(
                 "DefaultResetFailCount",
                 SettingType::Switch,
                 "False",
                 ["Reset failed attempts on resync", "Fehlversuche beim Synchronisieren zurücksetzen"],
                 ["Applies to counter-based tokens.", "Gilt für zählerbasierte Token."],
             ),
-            known(
+            setting(
                 "DefaultCountWindow",
                 COUNT,
                 "10",
@@ -228,63 +228,81 @@ pub(crate) const GROUPS: [Group; 14] = [
                     "So viele unbenutzte Codes darf eine Anmeldung überspringen. Gilt für neue Token.",
                 ],
             ),
-            known(
+            setting(
                 "DefaultSyncWindow",
                 COUNT,
                 "1000",
                 ["Resync window", "Sync-Fenster"],
-                ["How many codes a resync searches. Applies to new tokens.", "So viele Codes werden beim Synchronisieren durchsucht. Gilt für neue Token."],
+                [
+                    "How many codes a resync searches. Applies to new tokens.",
+                    "So viele Codes werden beim Synchronisieren durchsucht. Gilt für neue Token.",
+                ],
             ),
         ],
     },
     Group {
         id: "messages",
         names: ["Messages and challenges", "Nachrichten und Challenges"],
-        about: ["", ""],
+        description: ["", ""],
         settings: &[
-            known(
+            setting(
                 "DefaultChallengeValidityTime",
-                SOME,
+                POSITIVE,
                 "120",
                 ["Challenge lifetime (seconds)", "Gültigkeit einer Challenge (Sekunden)"],
-                ["How long a user has to complete the second step.", "So lange hat ein Benutzer Zeit für den zweiten Schritt."],
+                [
+                    "How long a user has to complete the second step.",
+                    "So lange hat ein Benutzer Zeit für den zweiten Schritt.",
+                ],
             ),
-            known(
+            setting(
                 "EmailChallengeValidityTime",
-                SOME,
+                POSITIVE,
                 "",
                 ["Email challenge lifetime (seconds)", "Gültigkeit bei E-Mail (Sekunden)"],
-                ["Leave empty to use the general challenge lifetime.", "Leer lassen, um die allgemeine Gültigkeit zu verwenden."],
+                [
+                    "Leave empty to use the general challenge lifetime.",
+                    "Leer lassen, um die allgemeine Gültigkeit zu verwenden.",
+                ],
             ),
-            known(
+            setting(
                 "SmsChallengeValidityTime",
-                SOME,
+                POSITIVE,
                 "",
                 ["SMS challenge lifetime (seconds)", "Gültigkeit bei SMS (Sekunden)"],
-                ["Leave empty to use the general challenge lifetime.", "Leer lassen, um die allgemeine Gültigkeit zu verwenden."],
+                [
+                    "Leave empty to use the general challenge lifetime.",
+                    "Leer lassen, um die allgemeine Gültigkeit zu verwenden.",
+                ],
             ),
-            known(
+            setting(
                 "Ocra2ChallengeValidityTime",
-                SOME,
+                POSITIVE,
                 "",
                 ["OCRA2 challenge lifetime (seconds)", "Gültigkeit bei OCRA2 (Sekunden)"],
-                ["Leave empty to use the general challenge lifetime.", "Leer lassen, um die allgemeine Gültigkeit zu verwenden."],
+                [
+                    "Leave empty to use the general challenge lifetime.",
+                    "Leer lassen, um die allgemeine Gültigkeit zu verwenden.",
+                ],
             ),
-            known(
+            setting(
                 "Ocra2MaxChallengeRequests",
                 COUNT,
                 "3",
                 ["Failed attempts per OCRA2 challenge", "Fehlversuche je OCRA2-Challenge"],
-                ["Beyond this limit, a new challenge is required.", "Bei mehr Fehlversuchen ist eine neue Challenge nötig."],
+                [
+                    "Beyond this limit, a new challenge is required.",
+                    "Bei mehr Fehlversuchen ist eine neue Challenge nötig.",
+                ],
             ),
-            known(
+            setting(
                 "SMSProviderTimeout",
-                SOME,
+                POSITIVE,
                 "300",
                 ["SMS code lifetime (seconds)", "Gültigkeit eines SMS-Codes (Sekunden)"],
                 ["", ""],
             ),
-            known(
+            setting(
                 "SMSBlockingTimeout",
                 COUNT,
                 "60",
@@ -294,82 +312,91 @@ pub(crate) const GROUPS: [Group; 14] = [
                     "Wer es früher erneut versucht, erfährt, dass bereits ein Code gesendet wurde.",
                 ],
             ),
-            known(
+            setting(
                 "EmailBlockingTimeout",
                 COUNT,
                 "120",
                 ["Email resend delay (seconds)", "Sekunden bis zur nächsten E-Mail"],
                 ["", ""],
             ),
-            known(
+            setting(
                 "VoiceBlockingTimeout",
                 COUNT,
                 "60",
                 ["Voice call retry delay (seconds)", "Sekunden bis zum nächsten Anruf"],
                 ["", ""],
             ),
-            known(
+            setting(
                 "TransactionIdLength",
                 SettingType::Number(12, 17),
                 "17",
                 ["Transaction ID length", "Länge der Transaktions-ID"],
-                ["Reduce only for legacy clients that cannot handle 17 digits.", "Nur für ältere Clients verringern, die keine 17 Ziffern verarbeiten."],
+                [
+                    "Reduce only for legacy clients that cannot handle 17 digits.",
+                    "Nur für ältere Clients verringern, die keine 17 Ziffern verarbeiten.",
+                ],
             ),
         ],
     },
     Group {
         id: "trail",
         names: ["Audit log", "Audit-Log"],
-        about: ["", ""],
+        description: ["", ""],
         settings: &[
-            known(
+            setting(
                 "audit.retention_days",
                 COUNT,
                 "0",
                 ["Retention (days)", "Aufbewahrung (Tage)"],
                 ["Use 0 to keep events indefinitely.", "0 bedeutet unbegrenzt."],
             ),
-            known(
+            setting(
                 "audit.retention_rows",
                 COUNT,
                 "0",
                 ["Maximum number of events", "Maximale Anzahl der Ereignisse"],
-                ["Use 0 for no limit. Ten million events take about 3 GB.", "0 bedeutet unbegrenzt. Zehn Millionen Ereignisse belegen etwa 3 GB."],
+                [
+                    "Use 0 for no limit. Ten million events take about 3 GB.",
+                    "0 bedeutet unbegrenzt. Zehn Millionen Ereignisse belegen etwa 3 GB.",
+                ],
             ),
         ],
     },
     Group {
         id: "clients",
         names: ["Client IP addresses", "Client-Adressen"],
-        about: [
+        description: [
             "Policies and the audit log use the client’s IP address. If Tessera is behind a proxy, the proxy must \
              forward it.",
             "Richtlinien und Audit-Log verwenden die IP-Adresse des Clients. Ein vorgeschalteter Proxy muss sie \
              weitergeben.",
         ],
         settings: &[
-            known(
+            setting(
                 "client.FORWARDED_PROXY",
                 SettingType::Networks,
                 "",
                 ["Trusted proxies", "Zugelassene Proxys"],
-                ["Comma-separated IP addresses and networks.", "IP-Adressen und Netze, durch Kommas getrennt."],
+                [
+                    "Comma-separated IP addresses and networks.",
+                    "IP-Adressen und Netze, durch Kommas getrennt.",
+                ],
             ),
-            known(
+            setting(
                 "client.X_FORWARDED_FOR",
                 SettingType::Switch,
                 "False",
                 ["Use the X-Forwarded-For header", "Header X-Forwarded-For auswerten"],
                 ["", ""],
             ),
-            known(
+            setting(
                 "client.FORWARDED",
                 SettingType::Switch,
                 "False",
                 ["Use the Forwarded header", "Header Forwarded auswerten"],
                 ["The newer header (RFC 7239).", "Der neuere Header (RFC 7239)."],
             ),
-            known(
+            setting(
                 "mayOverwriteClient",
                 SettingType::Text,
                 "",
@@ -386,11 +413,11 @@ pub(crate) const GROUPS: [Group; 14] = [
     Group {
         id: "time",
         names: ["Time and language", "Zeit und Sprache"],
-        about: [
+        description: [
             "Each administrator selects a language at the bottom of the navigation.",
             "Die Sprache wählen Sie unten in der Navigation.",
         ],
-        settings: &[known(
+        settings: &[setting(
             "policy_time_zone",
             SettingType::Zone,
             "UTC",
@@ -405,9 +432,9 @@ pub(crate) const GROUPS: [Group; 14] = [
     Group {
         id: "stores",
         names: ["Resolvers", "Resolver"],
-        about: ["", ""],
+        description: ["", ""],
         settings: &[
-            known(
+            setting(
                 "user_lookup_cache.enabled",
                 SettingType::Switch,
                 "False",
@@ -417,7 +444,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                     "Beschleunigt Token-Listen. Anmeldungen fragen immer den Resolver ab.",
                 ],
             ),
-            known(
+            setting(
                 "user_lookup_cache.expiration",
                 SettingType::Duration,
                 "36h",
@@ -429,9 +456,9 @@ pub(crate) const GROUPS: [Group; 14] = [
     Group {
         id: "servers",
         names: ["External validation servers", "Externe Prüfserver"],
-        about: ["", ""],
+        description: ["", ""],
         settings: &[
-            known(
+            setting(
                 "yubico.id",
                 SettingType::Text,
                 "",
@@ -441,43 +468,43 @@ pub(crate) const GROUPS: [Group; 14] = [
                     "Nötig, um YubiKeys über YubiCloud zu prüfen. Erhältlich unter upgrade.yubico.com/getapikey.",
                 ],
             ),
-            known(
+            setting(
                 "yubico.secret",
                 SettingType::Secret,
                 "",
                 ["YubiCloud secret key", "Geheimer Schlüssel bei YubiCloud"],
                 ["Issued with the client ID.", "Wird mit der Client-ID ausgestellt."],
             ),
-            known(
+            setting(
                 "yubico.url",
                 SettingType::Text,
                 "",
                 ["YubiCloud URLs", "YubiCloud-URLs"],
-                ["Comma-separated. Leave empty to use api.yubico.com.", "Durch Kommas getrennt. Leer lassen für api.yubico.com."],
+                [
+                    "Comma-separated. Leave empty to use api.yubico.com.",
+                    "Durch Kommas getrennt. Leer lassen für api.yubico.com.",
+                ],
             ),
-            known(
+            setting(
                 "remote.verify_ssl_certificate",
                 SettingType::Switch,
                 "True",
                 ["Verify remote server certificates", "Zertifikate von Remote-Servern prüfen"],
                 ["These servers receive PINs and codes.", "Diese Server erhalten PINs und Codes."],
             ),
-            known(
+            setting(
                 "RADIUS_NAS_IDENTIFIER",
                 SettingType::Text,
                 "LinOTP",
                 ["RADIUS NAS identifier", "NAS-Identifier für RADIUS"],
                 ["", ""],
             ),
-            known(
+            setting(
                 "RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR",
                 SettingType::Choice(&[
                     (
                         "auto",
-                        [
-                            "from servers that have signed before",
-                            "von Servern, die schon signiert haben",
-                        ],
+                        ["from servers that have signed before", "von Servern, die schon signiert haben"],
                     ),
                     ("yes", ["from all servers", "von allen Servern"]),
                 ]),
@@ -490,16 +517,16 @@ pub(crate) const GROUPS: [Group; 14] = [
     Group {
         id: "programs",
         names: ["Policies and API", "Richtlinien und API"],
-        about: ["", ""],
+        description: ["", ""],
         settings: &[
-            known(
+            setting(
                 "policy_action_validation",
                 SettingType::Switch,
                 "False",
                 ["Reject policies with unknown actions", "Richtlinien mit unbekannten Aktionen ablehnen"],
                 ["Helps to catch typos.", "Damit ein Tippfehler auffällt."],
             ),
-            known(
+            setting(
                 "linotpGetotp.active",
                 SettingType::Switch,
                 "False",
@@ -509,14 +536,17 @@ pub(crate) const GROUPS: [Group; 14] = [
                     "Für gedruckte Listen. Administratoren brauchen dazu auch eine Richtlinie.",
                 ],
             ),
-            known(
+            setting(
                 "pagesize",
-                SOME,
+                POSITIVE,
                 "50",
                 ["API page size", "Seitengröße der API"],
-                ["Tokens per page, unless the request specifies a size.", "Token pro Seite, sofern die Anfrage nichts anderes angibt."],
+                [
+                    "Tokens per page, unless the request specifies a size.",
+                    "Token pro Seite, sofern die Anfrage nichts anderes angibt.",
+                ],
             ),
-            known(
+            setting(
                 "errors",
                 SettingType::Text,
                 "",
@@ -526,7 +556,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                     "Fehlernummern für Anfragen mit httperror, durch Kommas getrennt. Leer lassen für alle.",
                 ],
             ),
-            known(
+            setting(
                 "license.public_key",
                 SettingType::Lines,
                 "",
@@ -541,9 +571,12 @@ pub(crate) const GROUPS: [Group; 14] = [
     Group {
         id: "cluster",
         names: ["Cluster", "Cluster"],
-        about: ["Automatic promotion and removal of nodes.", "Knoten automatisch hochstufen und entfernen."],
+        description: [
+            "Automatic promotion and removal of nodes.",
+            "Knoten automatisch hochstufen und entfernen.",
+        ],
         settings: &[
-            known(
+            setting(
                 "autopilot.leader_zone",
                 SettingType::Text,
                 "",
@@ -553,26 +586,26 @@ pub(crate) const GROUPS: [Group; 14] = [
                     "Ein fehlerfreier Knoten mit dieser node.zone wird Leader. Leer: keine Vorgabe.",
                 ],
             ),
-            known(
+            setting(
                 "autopilot.promote_after",
                 SettingType::Duration,
                 "2",
                 ["Promote new nodes to voters after", "Stimmrecht für neue Knoten nach"],
-                [
-                    "How long a node must stay in sync first.",
-                    "So lange muss ein Knoten zuvor synchron sein.",
-                ],
+                ["How long a node must stay in sync first.", "So lange muss ein Knoten zuvor synchron sein."],
             ),
-            known(
+            setting(
                 "autopilot.remove_dead_after",
                 SettingType::Duration,
                 "0",
                 ["Remove dead nodes after", "Ausgefallene Knoten entfernen nach"],
-                ["Removal is permanent. Use 0 to disable it.", "Das Entfernen ist endgültig. 0 bedeutet nie."],
+                [
+                    "Removal is permanent. Use 0 to disable it.",
+                    "Das Entfernen ist endgültig. 0 bedeutet nie.",
+                ],
             ),
-            known(
+            setting(
                 "autopilot.voters_min",
-                SOME,
+                POSITIVE,
                 "3",
                 ["Minimum voters after removal", "Mindestzahl verbleibender Knoten"],
                 ["", ""],
@@ -582,12 +615,12 @@ pub(crate) const GROUPS: [Group; 14] = [
     Group {
         id: "linotp",
         names: ["LinOTP compatibility", "Aus LinOTP übernommen"],
-        about: [
+        description: [
             "Most of these settings have no effect in Tessera. LinOTP’s web interface displays them and uses some \
              as defaults for new tokens.",
             "Die meisten dieser Einstellungen haben in Tessera keine Wirkung. Die Oberfläche von LinOTP zeigt sie \
              an und schlägt manche für neue Token vor.",
         ],
-        settings: &KEPT,
+        settings: &LINOTP_COMPAT,
     },
 ];

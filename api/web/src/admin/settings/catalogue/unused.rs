@@ -1,113 +1,119 @@
 //! Settings kept for compatibility with the LinOTP web interface.
 
-use super::{COUNT, PIN_CHECK, SOME, SettingSpec, SettingType, known};
+use super::{COUNT, PIN_CHECK, POSITIVE, SettingSpec, SettingType, setting};
 
-pub(crate) const KEPT: [SettingSpec; 21] = [
-    known(
+pub(crate) const LINOTP_COMPAT: [SettingSpec; 21] = [
+    setting(
         "FailCounterIncOnFalsePin",
         SettingType::Switch,
         "True",
         ["Count wrong PINs as failed attempts", "Falsche PINs als Fehlversuch zählen"],
         ["Tessera always counts them.", "Tessera zählt sie immer."],
     ),
-    known(
+    setting(
         "DefaultBlockingTimeout",
         COUNT,
         "0",
         ["Seconds between messages", "Sekunden zwischen Nachrichten"],
         ["", ""],
     ),
-    known(
+    setting(
         "totp.timeWindow",
         COUNT,
         "180",
         ["TOTP time window (seconds)", "TOTP-Zeitfenster (Sekunden)"],
         ["", ""],
     ),
-    known(
+    setting(
         "remote.server",
         SettingType::Text,
         "",
         ["Remote LinOTP server", "Remote-Server (LinOTP)"],
         ["", ""],
     ),
-    known("remote.realm", SettingType::Text, "", ["Remote realm", "Remote-Realm"], ["", ""]),
-    known("remote.resConf", SettingType::Text, "", ["Remote resolver", "Remote-Resolver"], ["", ""]),
-    known(
+    setting("remote.realm", SettingType::Text, "", ["Remote realm", "Remote-Realm"], ["", ""]),
+    setting("remote.resConf", SettingType::Text, "", ["Remote resolver", "Remote-Resolver"], ["", ""]),
+    setting(
         "remote.local_checkpin",
         PIN_CHECK,
         "0",
         ["PIN check for remote tokens", "PIN-Prüfung für Remote-Token"],
         ["", ""],
     ),
-    known("radius.server", SettingType::Text, "", ["RADIUS server", "RADIUS-Server"], ["", ""]),
-    known("radius.secret", SettingType::Secret, "", ["RADIUS shared secret", "Shared Secret für RADIUS"], ["", ""]),
-    known(
+    setting("radius.server", SettingType::Text, "", ["RADIUS server", "RADIUS-Server"], ["", ""]),
+    setting(
+        "radius.secret",
+        SettingType::Secret,
+        "",
+        ["RADIUS shared secret", "Shared Secret für RADIUS"],
+        ["", ""],
+    ),
+    setting(
         "radius.local_checkpin",
         PIN_CHECK,
         "0",
         ["PIN check for RADIUS tokens", "PIN-Prüfung für RADIUS-Token"],
         ["", ""],
     ),
-    known(
-        "yubico.timeout",
-        SettingType::Text,
-        "",
-        ["YubiCloud timeouts", "YubiCloud-Timeouts"],
-        ["", ""],
-    ),
-    known(
+    setting("yubico.timeout", SettingType::Text, "", ["YubiCloud timeouts", "YubiCloud-Timeouts"], ["", ""]),
+    setting(
         "Ocra2ChallengeTimeout",
         SettingType::Text,
         "",
         ["OCRA2 challenge timeout", "Timeout für OCRA2-Challenges"],
         ["", ""],
     ),
-    known(
+    setting(
         "QRChallengeValidityTime",
-        SOME,
+        POSITIVE,
         "150",
         ["QR challenge lifetime (seconds)", "QR-Token: Sekunden für die Antwort"],
         ["", ""],
     ),
-    known("QRMaxChallenges", SOME, "4", ["Maximum open QR challenges", "QR-Token: offene Challenges"], ["", ""]),
-    known("QRTokenOtpLen", SOME, "8", ["QR token code length", "QR-Token: Ziffern"], ["", ""]),
-    known(
+    setting(
+        "QRMaxChallenges",
+        POSITIVE,
+        "4",
+        ["Maximum open QR challenges", "QR-Token: offene Challenges"],
+        ["", ""],
+    ),
+    setting("QRTokenOtpLen", POSITIVE, "8", ["QR token code length", "QR-Token: Ziffern"], ["", ""]),
+    setting(
         "PushChallengeValidityTime",
-        SOME,
+        POSITIVE,
         "150",
         ["Push challenge lifetime (seconds)", "Push-Token: Sekunden für die Antwort"],
         ["", ""],
     ),
-    known(
+    setting(
         "PushMaxChallenges",
-        SOME,
+        POSITIVE,
         "4",
         ["Maximum open push challenges", "Push-Token: offene Challenges"],
         ["", ""],
     ),
-    known(
+    setting(
         "FIDO2ChallengeValidityTime",
-        SOME,
+        POSITIVE,
         "120",
         ["Passkey challenge lifetime (seconds)", "Passkeys: Sekunden für die Antwort"],
         ["", ""],
     ),
-    known(
+    setting(
         "resolver_lookup_cache.enabled",
         SettingType::Switch,
         "False",
         ["Cache resolver lookups", "Resolver-Cache"],
         ["", ""],
     ),
-    known(
+    setting(
         "resolver_lookup_cache.expiration",
         SettingType::Duration,
         "36h",
         ["Resolver cache lifetime", "Gültigkeit des Resolver-Caches"],
         ["", ""],
     ),
-    known(
+    setting(
         "certificates.use_system_certificates",
         SettingType::Switch,
         "False",

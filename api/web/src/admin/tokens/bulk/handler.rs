@@ -5,14 +5,14 @@ use std::sync::Arc;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::page::own_page;
+use tessera_api_http::page::local_redirect;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decision::Refusal;
 use tessera_node::RunError;
 use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
 
-use super::view::{Deletion, NUMBER_FROM};
+use super::view::{CONFIRM_COUNT_THRESHOLD, Deletion};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::tokens::actions;
@@ -20,31 +20,31 @@ use crate::admin::tokens::handler::Search;
 use crate::layout::Section;
 
 /// Number of concurrent changes. The cluster batches them into one log entry.
-const TOGETHER: usize = 32;
+const CONCURRENCY: usize = 32;
 /// Maximum number of tokens per bulk action. CLI wildcards have no such limit.
 const TOKENS_MAX: u64 = 10_000;
-const LOOK: u64 = 1000;
+const PAGE_SIZE: u64 = 1000;
 
-pub(crate) async fn answer(call: Call, action: &str) -> Result<Reply, Failure> {
-    let back = call.params.text("back").and_then(own_page).unwrap_or("/manage/tokens").to_owned();
+pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
+    let back = call.params.text("back").and_then(local_redirect).unwrap_or("/manage/tokens").to_owned();
     let all = call.params.is_set("all");
-    let serials = if all { found(&call).await? } else { call.params.list("serial") };
+    let serials = if all { matching_serials(&call).await? } else { call.params.list("serial") };
     if serials.is_empty() {
         return Ok(see_other(&back));
     }
     let typed = call.params.text("number").unwrap_or_default().trim().replace(['.', ','], "");
-    let is_sure = serials.len() < NUMBER_FROM || typed == serials.len().to_string();
-    if action == "ask-remove" || (action == "remove" && !is_sure) {
+    let is_confirmed = serials.len() < CONFIRM_COUNT_THRESHOLD || typed == serials.len().to_string();
+    if action == "ask-remove" || (action == "remove" && !is_confirmed) {
         let ctx = AdminContext::open(&call, Section::Tokens).await?;
         let question = Deletion {
             serials: &serials,
             search: all.then(|| ["q", "show"].map(|name| call.params.text(name).unwrap_or_default())),
-            is_wrong: action == "remove",
-            back: &back,
+            count_mismatch: action == "remove",
+            return_url: &back,
             csrf: &ctx.csrf,
         };
         let title = ctx.language.say("Delete tokens", "Token löschen");
-        return Ok(ctx.page(title, &question.show(ctx.language), None));
+        return Ok(ctx.page(title, &question.render(ctx.language), None));
     }
     let count = serials.len();
     let (call, action) = (Arc::new(call), Arc::<str>::from(action));
@@ -53,21 +53,21 @@ pub(crate) async fn answer(call: Call, action: &str) -> Result<Reply, Failure> {
     let running = async move {
         let each = |serial: String| {
             let (call, action) = (Arc::clone(&call), Arc::clone(&action));
-            async move { actions::to_one(&call, &action, &serial).await }
+            async move { actions::apply(&call, &action, &serial).await }
         };
-        stream::iter(serials).map(each).buffer_unordered(TOGETHER).try_collect::<()>().await
+        stream::iter(serials).map(each).buffer_unordered(CONCURRENCY).try_collect::<()>().await
     };
     tokio::spawn(running.instrument(request_span()))
         .await
         .map_err(|_| Failure::Run(RunError::Unavailable))??;
-    Ok(Flash { what: &what, about: "", count }.back_to(&back))
+    Ok(Flash { action: &what, subject: "", count }.redirect_to(&back))
 }
 
-async fn found(call: &Call) -> Result<Vec<String>, Failure> {
+async fn matching_serials(call: &Call) -> Result<Vec<String>, Failure> {
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let mut serials = Vec::new();
     for page in 1.. {
-        let found = Search::run(call, &ctx, (page, LOOK)).await?.page;
+        let found = Search::run(call, &ctx, (page, PAGE_SIZE)).await?.page;
         if found.tokens > TOKENS_MAX {
             let problem = format!("more than {TOKENS_MAX} tokens match; narrow the search");
             return Err(Refusal::Other(problem).into());

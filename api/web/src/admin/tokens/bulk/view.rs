@@ -7,21 +7,21 @@ use tessera_api_http::say;
 use crate::components::{Form, field, hidden};
 
 /// Deleting this many tokens or more requires typing the count, to prevent accidents.
-pub(crate) const NUMBER_FROM: usize = 10;
-const NAMED: usize = 15;
+pub(crate) const CONFIRM_COUNT_THRESHOLD: usize = 10;
+const MAX_LISTED: usize = 15;
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Deletion<'a> {
     pub(crate) serials: &'a [String],
     /// The query and filter, if all search results are selected.
     pub(crate) search: Option<[&'a str; 2]>,
-    pub(crate) is_wrong: bool,
-    pub(crate) back: &'a str,
+    pub(crate) count_mismatch: bool,
+    pub(crate) return_url: &'a str,
     pub(crate) csrf: &'a str,
 }
 
 impl Deletion<'_> {
-    pub(crate) fn show(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Markup {
         let count = self.serials.len();
         let number = language.number(u64::try_from(count).unwrap_or(u64::MAX));
         let problem = language.say("The number does not match.", "Die Anzahl stimmt nicht.");
@@ -33,27 +33,27 @@ impl Deletion<'_> {
                     "Damit kann sich niemand mehr anmelden. Das lässt sich nicht rückgängig machen."))
             }
             p.soft.code {
-                (self.serials.iter().take(NAMED).map(String::as_str).collect::<Vec<_>>().join(", "))
-                @if count > NAMED { " …" }
+                (self.serials.iter().take(MAX_LISTED).map(String::as_str).collect::<Vec<_>>().join(", "))
+                @if count > MAX_LISTED { " …" }
             }
-            (hidden("back", self.back))
+            (hidden("back", self.return_url))
             @match self.search {
                 Some([text, filter]) => { (hidden("all", "true")) (hidden("q", text)) (hidden("show", filter)) }
                 None => { @for serial in self.serials { (hidden("serial", serial)) } }
             }
-            @if count >= NUMBER_FROM {
+            @if count >= CONFIRM_COUNT_THRESHOLD {
                 (field("number", &say!(language, "Type {count} to confirm", "Geben Sie zur Bestätigung {count} ein"), "",
-                    self.is_wrong.then_some(problem), &input))
+                    self.count_mismatch.then_some(problem), &input))
             }
             div.buttons {
                 button.button.stop name="action" value="remove" { (language.say("Delete", "Löschen")) }
-                a.button href=(self.back) { (language.say("Cancel", "Abbrechen")) }
+                a.button href=(self.return_url) { (language.say("Cancel", "Abbrechen")) }
             }
         };
         html! {
             div.work.person {
                 h1 { (say!(language, "Delete {number} tokens?", "{number} Token löschen?")) }
-                (Form { action: "/manage/tokens", csrf: self.csrf }.around("card door enrol", &content))
+                (Form { action: "/manage/tokens", csrf: self.csrf }.wrap("card door enrol", &content))
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use tessera_core::decide::selfservice::change::{Change, ChangeToken};
 
-use super::world::{NAMESAKE_PIN, REALMS, World};
+use super::world::{OTHER_HANS_PIN, REALMS, World};
 use crate::policies::guards::*;
 use crate::policies::site::{answer, request};
 use crate::tokens::OTPS;
@@ -11,7 +11,7 @@ use crate::tokens::OTPS;
 pub(super) struct Thief {
     /// Transactions, each with the entry point and the request that opened it.
     transactions: Vec<(String, EntryPoint, Check)>,
-    sessions: Vec<(Presented, &'static str)>,
+    sessions: Vec<(SessionCredential, &'static str)>,
     seeds: Vec<String>,
     /// The HOTP counter of the thief's own account, which is also named hans.
     counter: usize,
@@ -21,10 +21,10 @@ impl Thief {
     pub(super) fn act(&mut self, world: &mut World) {
         match world.below(12) {
             0..3 => self.begin(world),
-            3..7 if !self.transactions.is_empty() => self.go_on(world),
+            3..7 if !self.transactions.is_empty() => self.continue_login(world),
             7 | 8 if !self.sessions.is_empty() => self.use_session(world),
-            9 => self.administer(world),
-            10 => self.be_namesake(world),
+            9 => self.admin_sign_in(world),
+            10 => self.use_same_name_account(world),
             _ => self.sign_in(world),
         }
     }
@@ -44,14 +44,14 @@ impl Thief {
         } else {
             world.pick(&[world.secret, PASSWORD]).to_owned()
         };
-        let mut check = world.calling(request(&format!("hans@{realm}"), &pass));
+        let mut check = world.with_random_source(request(&format!("hans@{realm}"), &pass));
         check.user.res_conf =
             world.pick(&[None, None, None, Some("res1"), Some("mirror")]).map(str::to_owned);
         let entry = world.pick(&LOGINS);
         self.send(world, entry, &check);
     }
 
-    fn go_on(&mut self, world: &mut World) {
+    fn continue_login(&mut self, world: &mut World) {
         let recent = self.transactions.len().saturating_sub(4);
         let (id, mut entry, first) = world.pick(&self.transactions[recent..]);
         let mut check = Check {
@@ -62,7 +62,7 @@ impl Thief {
         if world.below(3) == 0 {
             entry = world.pick(&LOGINS);
             check.user = UserParams::login(world.pick(&["hans", "hans@office", "hans@wifi", "hans@lab"]));
-            check = world.calling(check);
+            check = world.with_random_source(check);
         }
         self.send(world, entry, &check);
         if self.seeds.is_empty() {
@@ -73,20 +73,20 @@ impl Thief {
 
     fn send(&mut self, world: &mut World, entry: EntryPoint, check: &Check) {
         let (user, pass) = (&check.user, check.pass.as_ref().unwrap().expose());
-        world.tell(format!("thief sends {pass:?} as {user:?} to {entry:?} for {:?}", check.transaction_id));
+        world.log(format!("thief sends {pass:?} as {user:?} to {entry:?} for {:?}", check.transaction_id));
         let (rows, verdict) = (world.site.state.audit.len(), world.site.log_in_at(entry, check.clone()));
         let realm = world.site.state.audit[rows].realm.to_string();
-        let is_handed_out = world.handed_out.contains(&realm.as_str());
+        let auto_enrolls = world.auto_enrolling.contains(&realm.as_str());
         if verdict.accepted {
-            world.require(is_handed_out || world.waived.contains(&realm.as_str()), "the thief logs in");
+            world.require(auto_enrolls || world.waived.contains(&realm.as_str()), "the thief logs in");
             world.reached.insert("the thief logs in to a named realm".to_owned());
         }
         for asked in verdict.challenges() {
             world.require(
-                is_handed_out || world.tokens.contains(&asked.serial.as_str()),
+                auto_enrolls || world.tokens.contains(&asked.serial.as_str()),
                 "the thief gets a token",
             );
-            if let Some(seed) = asked.seed() {
+            if let Some(seed) = asked.enrollment_url() {
                 self.seeds.push(seed.to_owned());
                 world.reached.insert("the thief gets a seed in a named realm".to_owned());
             }
@@ -95,15 +95,17 @@ impl Thief {
     }
 
     fn sign_in(&mut self, world: &mut World) {
-        let (door, realm) = (world.pick(&[Door::Portal, Door::Userservice]), world.pick(&REALMS));
+        let (kind, realm) =
+            (world.pick(&[SessionKind::Portal, SessionKind::Userservice]), world.pick(&REALMS));
         let otp = if world.below(2) == 0 { self.guess(world) } else { String::new() };
         let at_once = world.below(4) == 0;
-        world.tell(format!("thief signs in to {realm} at {door:?} with {otp:?}, at once: {at_once}"));
-        let Some((session, stage)) = world.site.enter(door, &format!("hans@{realm}"), &otp, at_once) else {
+        world.log(format!("thief signs in to {realm} at {kind:?} with {otp:?}, at once: {at_once}"));
+        let Some((session, stage)) = world.site.start_sign_in(kind, &format!("hans@{realm}"), &otp, at_once)
+        else {
             return;
         };
-        let may_enter = !world.has_mfa_login || world.handed_out.contains(&realm);
-        world.require(stage == Stage::Password || may_enter, "the thief has a session");
+        let may_enter = !world.has_mfa_login || world.auto_enrolling.contains(&realm);
+        world.require(stage == SessionStage::Password || may_enter, "the thief has a session");
         self.sessions.push((session, realm));
     }
 
@@ -111,43 +113,47 @@ impl Thief {
         let (guess, serial) = (self.guess(world), world.pick(&world.tokens.clone()));
         let id = self.transactions.last().map(|(id, ..)| id.clone());
         let (session, realm) = self.sessions.last_mut().unwrap();
-        let mut gains = false;
-        for step in [Move::Collect, Move::Answer(guess.as_str().into()), Move::Ask] {
-            world.tell(format!("thief tries {step:?} in {realm} with {serial} and {id:?}"));
-            let named = Some(serial).filter(|_| matches!(step, Move::Ask) || world.below(2) == 0);
+        let mut succeeded = false;
+        for step in [VerifyStep::Collect, VerifyStep::Answer(guess.as_str().into()), VerifyStep::Challenge] {
+            world.log(format!("thief tries {step:?} in {realm} with {serial} and {id:?}"));
+            let named = Some(serial).filter(|_| matches!(step, VerifyStep::Challenge) || world.below(2) == 0);
             let proven = world.site.step(session, step, named, id.as_deref());
-            gains |= proven.accepted;
-            if let Some(asked) = proven.asked.and_then(|asked| asked.challenge) {
+            succeeded |= proven.accepted;
+            if let Some(asked) = proven.prompt.and_then(|asked| asked.challenge) {
                 let login = request(&format!("hans@{realm}"), "");
                 self.transactions.push((asked.transaction_id().to_string(), EntryPoint::Validate, login));
             }
         }
-        gains |= world.site.begin(session, "totp", None).is_ok();
-        world.require(!gains || world.handed_out.contains(realm), "the thief has a second factor or a seed");
+        succeeded |= world.site.begin(session, "totp", None).is_ok();
+        world.require(
+            !succeeded || world.auto_enrolling.contains(realm),
+            "the thief has a second factor or a seed",
+        );
         let delete = ChangeToken { serial: Some(serial.to_owned()), change: Change::Delete };
-        let has_deleted = world.site.errand(session, delete).is_ok();
+        let has_deleted = world.site.run_action(session, delete).is_ok();
         world.require(!has_deleted, "the thief deletes a token");
     }
 
-    fn administer(&self, world: &mut World) {
+    fn admin_sign_in(&self, world: &mut World) {
         let otp = self.guess(world);
-        world.tell(format!("thief signs in as an administrator with {otp:?}"));
+        world.log(format!("thief signs in as an administrator with {otp:?}"));
         // The request is rejected if the thief has used up the quota of push prompts.
-        let step = world.site.try_administer("res1", &otp);
+        let step = world.site.try_admin_sign_in("res1", &otp);
         world.require(
-            !matches!(step, Ok(SecondStep::Right | SecondStep::NotNeeded)),
+            !matches!(step, Ok(SecondFactorResult::Accepted | SecondFactorResult::NotNeeded)),
             "the thief is an administrator",
         );
     }
 
     /// Opens a challenge as the other hans, then answers it through a client that expects the default realm's hans.
-    fn be_namesake(&mut self, world: &mut World) {
+    fn use_same_name_account(&mut self, world: &mut World) {
         let (entry, Some(code)) = (world.pick(&LOGINS), OTPS.get(self.counter)) else { return };
-        let opened = world.site.from("203.0.113.66").log_in_at(entry, request("hans@partners", NAMESAKE_PIN));
+        let opened =
+            world.site.from("203.0.113.66").log_in_at(entry, request("hans@partners", OTHER_HANS_PIN));
         if !opened.challenges().iter().any(|asked| asked.serial.as_str() == "N1") {
             return;
         }
-        let foreign = world.calling(answer("hans", code, &transaction(&opened)));
+        let foreign = world.with_random_source(answer("hans", code, &transaction(&opened)));
         self.send(world, entry, &foreign);
         if world
             .site

@@ -9,7 +9,7 @@ use crate::tokens::{SEED, init};
 
 /// The realms in which hans exists. The first is the default realm.
 pub(super) const REALMS: [&str; 3] = ["office", "wifi", "lab"];
-pub(super) const NAMESAKE_PIN: &str = "other-pin";
+pub(super) const OTHER_HANS_PIN: &str = "other-pin";
 
 pub(super) struct World {
     pub(super) site: Site,
@@ -22,15 +22,15 @@ pub(super) struct World {
     pub(super) has_mfa_login: bool,
     /// Other realms in which a policy explicitly waives the token, or auto-enrolls one.
     pub(super) waived: Vec<&'static str>,
-    pub(super) handed_out: Vec<&'static str>,
+    pub(super) auto_enrolling: Vec<&'static str>,
     /// The kinds of success that have occurred.
     pub(super) reached: BTreeSet<String>,
     /// The events so far, for failure messages.
-    story: Vec<String>,
+    history: Vec<String>,
 }
 
 impl World {
-    pub(super) fn draw(seed: u32) -> Self {
+    pub(super) fn generate(seed: u32) -> Self {
         let mut entropy = [0; 32];
         entropy[..4].copy_from_slice(&seed.to_be_bytes());
         let mut world = Self {
@@ -41,18 +41,18 @@ impl World {
             secret: PIN,
             has_mfa_login: false,
             waived: Vec::new(),
-            handed_out: Vec::new(),
+            auto_enrolling: Vec::new(),
             reached: BTreeSet::new(),
-            story: vec![format!("world {seed}")],
+            history: vec![format!("world {seed}")],
         };
-        world.draw_realms();
-        world.draw_tokens();
-        world.draw_policies();
+        world.generate_realms();
+        world.generate_tokens();
+        world.generate_policies();
         world
     }
 
     /// Generates the realms. `res1` and `mirror` have hans under the same id; `res2` has a different user named hans.
-    fn draw_realms(&mut self) {
+    fn generate_realms(&mut self) {
         self.site.state.delete(Key::Token("H1".into()));
         self.site.mirror_hans();
         self.site.state.add_user("res2", "hans", "another-hans");
@@ -60,16 +60,16 @@ impl World {
             let resolvers =
                 self.pick::<&[&str]>(&[&["res1"], &["mirror"], &["res1", "mirror"], &["mirror", "res1"]]);
             self.site.state.add_realm(realm, resolvers);
-            self.tell(format!("realm {realm}: {resolvers:?}"));
+            self.log(format!("realm {realm}: {resolvers:?}"));
         }
         let resolvers = self.pick::<&[&str]>(&[&["res1"], &["res1", "mirror"], &["res2", "res1"]]);
         self.site.state.add_realm(ADMINS, resolvers);
         self.site.state.add_realm("partners", &["res2"]);
         self.site.state.set("DefaultRealm", REALMS[0]);
-        self.tell(format!("administrators: {resolvers:?}"));
+        self.log(format!("administrators: {resolvers:?}"));
     }
 
-    fn draw_tokens(&mut self) {
+    fn generate_tokens(&mut self) {
         self.home = self.pick(&["office", "office", "wifi"]);
         self.tokens = self
             .pick::<&[&str]>(&[&["H1"], &["P1"], &["S1"], &["P1", "S1"], &["H1", "P1"], &["H1", "P1", "S1"]])
@@ -83,12 +83,12 @@ impl World {
             // A lock would end the interesting part of a run.
             self.site.state.change_token(serial, |token| token.fail_count_max = 1000);
         }
-        self.site.init(&init("N1", SEED, NAMESAKE_PIN, "hans@partners")).unwrap();
+        self.site.init(&init("N1", SEED, OTHER_HANS_PIN, "hans@partners")).unwrap();
         self.site.wait(1);
-        self.tell(format!("tokens {:?} in {}", self.tokens, self.home));
+        self.log(format!("tokens {:?} in {}", self.tokens, self.home));
     }
 
-    fn draw_policies(&mut self) {
+    fn generate_policies(&mut self) {
         self.policy("mfa_login", "authentication", ADMINS);
         for (action, scope) in [
             ("passthru", "authentication"),
@@ -101,7 +101,7 @@ impl World {
             };
             self.policy(action, scope, realm);
             if realm != "*" && realm != self.home {
-                if scope == "enrollment" { &mut self.handed_out } else { &mut self.waived }.push(realm);
+                if scope == "enrollment" { &mut self.auto_enrolling } else { &mut self.waived }.push(realm);
             }
         }
         let portal = self.pick(&["mfa_login, mfa_passOnNoToken, ", "mfa_login, ", ""]);
@@ -119,23 +119,23 @@ impl World {
         }
         if self.below(4) == 0 {
             self.site.state.set("PassOnUserNoToken", "True");
-            self.tell("PassOnUserNoToken".to_owned());
+            self.log("PassOnUserNoToken".to_owned());
         }
     }
 
     fn policy(&mut self, action: &str, scope: &str, realm: &str) {
-        self.site.policy(p(action).named(&format!("p{}", self.story.len())).scope(scope).realm(realm));
-        self.tell(format!("policy {action} for {realm}"));
+        self.site.policy(p(action).named(&format!("p{}", self.history.len())).scope(scope).realm(realm));
+        self.log(format!("policy {action} for {realm}"));
     }
 
     pub(super) fn change_outage(&mut self) {
         let down = self.pick(&[None, None, None, Some("res1"), Some("mirror"), Some("res2")]);
         self.site.state.unavailable = down.map(TestState::spec).into_iter().collect();
-        self.tell(format!("unavailable: {down:?}"));
+        self.log(format!("unavailable: {down:?}"));
     }
 
     /// Picks a random address and station for a check. The owner and the thief may share them.
-    pub(super) fn calling(&mut self, check: Check) -> Check {
+    pub(super) fn with_random_source(&mut self, check: Check) -> Check {
         let client = self.pick(&["192.0.2.1", "192.0.2.1", "192.0.2.1", "198.51.100.7"]);
         self.site.from(client);
         at_station(check, self.pick(&["", "", "", "laptop"]))
@@ -149,12 +149,17 @@ impl World {
         choices[usize::try_from(self.below(choices.len().try_into().unwrap())).unwrap()].clone()
     }
 
-    pub(super) fn tell(&mut self, event: String) {
-        self.story.push(event);
+    pub(super) fn log(&mut self, event: String) {
+        self.history.push(event);
     }
 
     #[track_caller]
     pub(super) fn require(&self, holds: bool, violation: &str) {
-        assert!(holds, "{violation}, after:\n{}\n{:?}", self.story.join("\n"), self.site.state.last_audit());
+        assert!(
+            holds,
+            "{violation}, after:\n{}\n{:?}",
+            self.history.join("\n"),
+            self.site.state.last_audit()
+        );
     }
 }

@@ -1,0 +1,117 @@
+//! Runs each test case on the leader and on a follower, using one three-node cluster per controller.
+//!
+//! A case is an `async fn(&Server)` that sees a freshly bootstrapped cluster. Its changes are undone afterwards, so it
+//! can reuse serials and names on the next node:
+//!
+//! ```ignore
+//! #[tokio::test(flavor = "multi_thread")]
+//! async fn every_call_at_leader_and_follower() {
+//!     let cluster = TestCluster::start().await;
+//!     cluster.on_both_roles(lifecycle::tokens_are_removed).await;
+//! }
+//! ```
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::time::{Duration, Instant};
+
+use tessera_api::ApiSettings;
+use tessera_core::record::{Key, Record};
+use tessera_core::state::StateRead as _;
+use tessera_core::txn::Txn;
+use tessera_node::NodeConfig;
+
+use crate::ports::free_ports;
+use crate::server::{ClusterSecrets, Server, TEST_TIMEOUT};
+
+/// A cluster of three nodes in this process.
+pub(crate) struct TestCluster {
+    pub(crate) servers: Vec<Server>,
+    /// The records right after bootstrap.
+    initial: BTreeMap<Key, Record>,
+}
+
+impl TestCluster {
+    /// Starts a cluster and waits until all nodes can serve.
+    pub(crate) async fn start() -> Self {
+        let secrets = ClusterSecrets::new();
+        let ports = [(); 3].map(|()| free_ports(1));
+        let mut servers = Vec::new();
+        for id in 1..=ports.len() {
+            let dir = secrets.node_dir(u64::try_from(id).unwrap());
+            let config = config(&dir, id, ports);
+            servers.push(Server::spawn(dir, config, ApiSettings::default()).await);
+        }
+        for server in &servers {
+            server.ready().await;
+        }
+        let first = records(&servers[0]).await;
+        Self { servers, initial: first }
+    }
+
+    pub(crate) async fn leader(&self) -> &Server {
+        &self.servers[self.leader_index().await]
+    }
+
+    pub(crate) async fn follower(&self) -> &Server {
+        &self.servers[(self.leader_index().await + 1) % self.servers.len()]
+    }
+
+    async fn leader_index(&self) -> usize {
+        let begin = Instant::now();
+        loop {
+            let status = self.servers[0].node.store().status();
+            if let Some(leader) = status.leader {
+                return usize::try_from(leader).unwrap() - 1;
+            }
+            assert!(begin.elapsed() < TEST_TIMEOUT, "no leader was elected");
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    }
+
+    /// Runs a case on the leader and again on a follower.
+    #[expect(clippy::print_stderr, reason = "shows which node a failed test ran on")]
+    pub(crate) async fn on_both_roles(&self, case: impl AsyncFn(&Server)) {
+        for (role, server) in [("leader", self.leader().await), ("follower", self.follower().await)] {
+            eprintln!("{} on the {role}", std::any::type_name_of_val(&case));
+            case(server).await;
+            self.restore().await;
+        }
+    }
+
+    /// Resets all records to their initial state. The audit log is kept.
+    pub(crate) async fn restore(&self) {
+        let server = self.leader().await;
+        let now = records(server).await;
+        let new = now.keys().filter(|key| !self.initial.contains_key(key)).map(|key| (key.clone(), None));
+        let changed = self.initial.iter().filter(|(key, record)| now.get(key) != Some(record));
+        let changed = changed.map(|(key, record)| (key.clone(), Some(record.clone())));
+        let writes = new.chain(changed).collect();
+        let store = server.node.store();
+        store.commit(Txn { now: store.now(), writes, ..Txn::default() }).await.unwrap();
+    }
+}
+
+async fn records(server: &Server) -> BTreeMap<Key, Record> {
+    let state = server.node.store().barrier().await.unwrap();
+    let mut records = BTreeMap::new();
+    state.scan(&Key::Token("".into()), &mut |key, slot| {
+        records.insert(key.clone(), slot.record.clone());
+        ControlFlow::Continue(())
+    });
+    records
+}
+
+fn config(dir: &tempfile::TempDir, id: usize, ports: [u16; 3]) -> NodeConfig {
+    let port = ports[id - 1];
+    let mut text = ClusterSecrets::config(u64::try_from(id).unwrap(), port, port);
+    for (member, port) in (1..).zip(ports) {
+        text += &format!(
+            "[[members]]\nid = {member}\ncluster = \"127.0.0.1:{port}\"\nhttp = \"http://127.0.0.1:{member}\"\n"
+        );
+    }
+    // Keeps a busy machine from holding an election in the middle of a case.
+    let slow_timing = [("TESSERA_CLUSTER_TIMING", "wan")];
+    let slow_timing = slow_timing.map(|(name, value)| (name.to_owned(), value.to_owned()));
+    NodeConfig::parse(&text, dir.path(), slow_timing).unwrap_or_else(|problems| panic!("{problems:?}"))
+}

@@ -1,0 +1,88 @@
+//! Tracks injected faults so that they can be undone.
+
+use std::collections::BTreeSet;
+
+use anyhow::{Context as _, Result, ensure};
+
+use crate::cluster::Cluster;
+use crate::operator::{self, JoinMethod};
+
+#[derive(Debug, Default)]
+pub struct ActiveFaults {
+    switches: BTreeSet<(u64, String)>,
+    full_disks: BTreeSet<u64>,
+    /// The node that is joining, if any.
+    joining: Option<u64>,
+}
+
+impl ActiveFaults {
+    /// Kills the given nodes, skipping any that are not running.
+    pub(super) async fn kill(&self, cluster: &mut Cluster, ids: &[u64]) -> Result<()> {
+        let running = cluster.running();
+        let victims: Vec<u64> = ids.iter().copied().filter(|id| running.contains(id)).collect();
+        if victims.is_empty() { Ok(()) } else { cluster.kill(&victims).await }
+    }
+
+    /// Freezes a node if it is running.
+    pub(super) fn freeze(&self, cluster: &mut Cluster, id: u64) -> Result<()> {
+        if cluster.responsive().contains(&id) { cluster.freeze(id) } else { Ok(()) }
+    }
+
+    /// Enables a fault switch until the next `heal`.
+    pub(super) fn set_switch(&mut self, cluster: &mut Cluster, id: u64, line: &str) -> Result<()> {
+        let name = line.split(' ').next().unwrap_or_default().to_owned();
+        self.switches.insert((id, name));
+        cluster.set_fault(id, line)
+    }
+
+    pub(super) fn fill_disk(&mut self, cluster: &mut Cluster, id: u64, real: bool) -> Result<()> {
+        self.full_disks.insert(id);
+        cluster.fill_disk(id, real)
+    }
+
+    /// Invites and starts a node; the next fault may disturb its admission, catching up or promotion.
+    pub(super) async fn start_joining_node(&mut self, cluster: &mut Cluster) -> Result<()> {
+        let status = cluster.cluster_client().await?.client().cluster_status().await?;
+        let peer = status.nodes.first().context("the cluster has no nodes")?.raft_addr.clone();
+        let token = operator::join_token(cluster, &cluster.ids(), &["token"]).await?;
+        let method = JoinMethod::Configuration { peer: &peer, token: &token.token };
+        operator::provision(cluster, token.node, &method).await?;
+        self.joining = Some(token.node);
+        cluster.launch(token.node)
+    }
+
+    /// Heals everything, and waits until all nodes are ready. A node that joined is removed again.
+    pub async fn heal(self, cluster: &mut Cluster) -> Result<()> {
+        cluster.network().heal();
+        for (id, name) in self.switches {
+            cluster.clear_fault(id, &name)?;
+        }
+        for id in self.full_disks {
+            cluster.free_disk(id)?;
+            // A node that kept running may have missed non-critical writes, so restart it as an operator would.
+            if cluster.running().contains(&id) {
+                cluster.kill(&[id]).await?;
+            }
+        }
+        let awake = cluster.responsive();
+        let running = cluster.running();
+        for id in cluster.ids() {
+            if !running.contains(&id) {
+                cluster.launch(id)?;
+            } else if !awake.contains(&id) {
+                cluster.thaw(id)?;
+            }
+        }
+        cluster.record_quorum();
+        cluster.wait_ready(&cluster.ids()).await?;
+        let Some(new_node) = self.joining else { return Ok(()) };
+        let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != new_node).collect();
+        cluster.history().mark_down(new_node);
+        operator::run_ok(cluster, &others, &["cluster", "remove", &new_node.to_string()]).await?;
+        let status = cluster.wait_for_exit(new_node).await?;
+        ensure!(status.success(), "the removed node {new_node} ended with {status}");
+        cluster.remove_node(new_node);
+        cluster.record_quorum();
+        Ok(())
+    }
+}

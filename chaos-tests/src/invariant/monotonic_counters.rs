@@ -1,0 +1,82 @@
+//! OTP counters never decrease, and fail counters decrease only after a successful login.
+//!
+//! If one read of a token finished before another started, the second must not show a lower counter (RFC 4226 section
+//! 7.2), whichever nodes served them. The fail counter may drop only if a login may have succeeded in between.
+
+use std::collections::BTreeMap;
+
+use crate::history::{Attempt, Record, TokenRead};
+
+/// Reports reads that show a lower counter than an earlier read.
+pub fn violations(record: &Record) -> Vec<String> {
+    let mut attempts: BTreeMap<&str, Vec<&Attempt>> = BTreeMap::new();
+    for attempt in record.attempts.iter().filter(|attempt| attempt.may_have_been_accepted()) {
+        attempts.entry(&attempt.serial).or_default().push(attempt);
+    }
+    let mut readings: BTreeMap<&str, Vec<&TokenRead>> = BTreeMap::new();
+    for reading in &record.reads {
+        readings.entry(&reading.serial).or_default().push(reading);
+    }
+    let mut found = Vec::new();
+    for (serial, mut of_token) in readings {
+        of_token.sort_by_key(|reading| reading.ended);
+        let successes = attempts.get(serial).map(Vec::as_slice).unwrap_or_default();
+        for (position, later) in of_token.iter().enumerate() {
+            let mut before = of_token.iter().take(position);
+            let went_back =
+                before.rfind(|earlier| earlier.ended < later.started && decreased(earlier, later, successes));
+            found.extend(went_back.map(|earlier| format!("counter decreased from {earlier:?} to {later:?}")));
+        }
+    }
+    found
+}
+
+fn decreased(earlier: &TokenRead, later: &TokenRead, successes: &[&Attempt]) -> bool {
+    // An attempt of unknown outcome may take effect long after the client gave up.
+    let may_have_reset = |attempt: &&Attempt| {
+        attempt.started <= later.ended && (attempt.outcome.is_unknown() || attempt.ended >= earlier.started)
+    };
+    later.counters.next_counter < earlier.counters.next_counter
+        || (later.counters.fail_count < earlier.counters.fail_count && !successes.iter().any(may_have_reset))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::history::Outcome::{Accepted, Rejected, Unavailable};
+    use crate::history::SentOtp::{Valid, Wrong};
+    use crate::invariant::histories::{attempt, record};
+    use crate::test_client::TokenCounters;
+
+    #[track_caller]
+    fn expect(attempts: &[Attempt], samples: &[(u64, u64, i64, i64)], violations: usize) {
+        let reading = |(from, to, next_counter, fail_count): &(u64, u64, i64, i64)| TokenRead {
+            serial: "T".into(),
+            started: Duration::from_millis(*from),
+            ended: Duration::from_millis(*to),
+            counters: TokenCounters { next_counter: *next_counter, fail_count: *fail_count },
+        };
+        let record = Record { reads: samples.iter().map(reading).collect(), ..record(attempts) };
+        let found = super::violations(&record);
+        assert_eq!(found.len(), violations, "{found:?}");
+    }
+
+    #[test]
+    fn detects_decreasing_counter() {
+        expect(&[], &[(0, 1, 3, 0), (2, 3, 4, 0), (4, 5, 4, 0)], 0);
+        expect(&[], &[(0, 1, 4, 0), (2, 3, 5, 0), (4, 5, 4, 0)], 1);
+        expect(&[], &[(0, 4, 4, 0), (2, 3, 3, 0)], 0);
+    }
+
+    #[test]
+    fn fail_counter_decreases_only_after_success() {
+        let samples = [(0, 1, 3, 2), (20, 21, 3, 0)];
+        expect(&[], &samples, 1);
+        expect(&[attempt(5, 9, 1, Wrong, Rejected)], &samples, 1);
+        expect(&[attempt(5, 9, 1, Valid(3), Accepted)], &samples, 0);
+        expect(&[attempt(5, 9, 1, Valid(3), Unavailable)], &samples, 0);
+        expect(&[attempt(30, 39, 1, Valid(3), Accepted)], &samples, 1);
+    }
+}

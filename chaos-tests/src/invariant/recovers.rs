@@ -1,0 +1,108 @@
+//! The cluster recovers once a quorum is connected.
+//!
+//! If a quorum has been up and connected for [`TIMEOUT`], a login sent in that period must have been accepted or
+//! rejected. Clients send continuously during faults, so a gap means that the cluster is unavailable. Each run reports
+//! the actual recovery times ([`recoveries`]).
+
+use std::time::Duration;
+
+use crate::history::Record;
+use crate::wait::TIMEOUT;
+
+/// Reports every period in which the cluster should have answered but did not.
+pub fn violations(record: &Record) -> Vec<String> {
+    let silent = |(from, answer, until): &(Duration, Option<Duration>, Duration)| {
+        let first = answer.unwrap_or(*until);
+        first.saturating_sub(*from) > TIMEOUT
+    };
+    spans(record)
+        .iter()
+        .filter(|span| silent(span))
+        .map(|(from, answer, until)| {
+            format!(
+                "a majority was connected from {} to {} ms, but the first answer came {}",
+                from.as_millis(),
+                until.as_millis(),
+                answer.map_or("not at all".to_owned(), |at| format!("at {} ms", at.as_millis()))
+            )
+        })
+        .collect()
+}
+
+/// Returns the time to the first response after each recovery of quorum, excluding startup.
+pub fn recoveries(record: &Record) -> Vec<Duration> {
+    let spans = spans(record);
+    spans.iter().skip(1).filter_map(|(from, answer, _)| Some((*answer)?.saturating_sub(*from))).collect()
+}
+
+/// Returns the periods with a quorum as (start, first response to a request sent in the period, end).
+fn spans(record: &Record) -> Vec<(Duration, Option<Duration>, Duration)> {
+    let mut answers: Vec<(Duration, Duration)> = record
+        .attempts
+        .iter()
+        .filter(|attempt| attempt.outcome.is_definite())
+        .map(|attempt| (attempt.started, attempt.ended))
+        .collect();
+    answers.sort_unstable();
+    let Some(((first, _), (last, _))) = answers.first().zip(answers.last()) else { return Vec::new() };
+    let ends = record.quorum_changes.iter().skip(1).map(|next| next.from).chain([*last]);
+    record
+        .quorum_changes
+        .iter()
+        .zip(ends)
+        .filter(|(majority, until)| majority.exists && *until > *first)
+        .map(|(majority, until)| {
+            // Time before the first request does not count.
+            let from = majority.from.max(*first);
+            let within = answers.iter().filter(|(sent, _)| (from..until).contains(sent));
+            (from, within.map(|(_, answered)| *answered).min(), until)
+        })
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::Outcome::{Accepted, Rejected, Unavailable};
+    use crate::history::QuorumChange;
+    use crate::history::SentOtp::Valid;
+    use crate::invariant::histories::{attempt, record};
+
+    const SECOND: u64 = 1000;
+
+    /// There is a majority from 0 s, none from 10 s, and one again from 20 s.
+    #[track_caller]
+    fn expect(attempts: &[crate::history::Attempt], violations: usize, recoveries: &[u64]) {
+        let majority = |(seconds, exists)| QuorumChange { from: Duration::from_secs(seconds), exists };
+        let majorities = [(0, true), (10, false), (20, true)].map(majority).to_vec();
+        let record = Record { quorum_changes: majorities, ..record(attempts) };
+        let found = super::violations(&record);
+        assert_eq!(found.len(), violations, "{found:?}");
+        let expected: Vec<Duration> = recoveries.iter().map(|ms| Duration::from_millis(*ms)).collect();
+        assert_eq!(super::recoveries(&record), expected);
+    }
+
+    #[test]
+    fn allows_prompt_recovery() {
+        let answered = [
+            attempt(SECOND, 1100, 1, Valid(0), Accepted),
+            attempt(12 * SECOND, 17 * SECOND, 1, Valid(1), Unavailable),
+            attempt(19 * SECOND, 21 * SECOND, 2, Valid(1), Rejected),
+            attempt(21 * SECOND, 22 * SECOND, 2, Valid(2), Accepted),
+            attempt(60 * SECOND, 61 * SECOND, 2, Valid(3), Accepted),
+        ];
+        expect(&answered, 0, &[2000]);
+    }
+
+    #[test]
+    fn detects_slow_recovery() {
+        let silent = [
+            attempt(SECOND, 1100, 1, Valid(0), Accepted),
+            attempt(20 * SECOND, 25 * SECOND, 1, Valid(1), Unavailable),
+            attempt(27 * SECOND, 150 * SECOND, 2, Valid(2), Accepted),
+            attempt(200 * SECOND, 201 * SECOND, 2, Valid(3), Accepted),
+        ];
+        expect(&silent, 1, &[130_000]);
+        expect(&[silent[0].clone(), silent[1].clone(), silent[3].clone()], 1, &[]);
+    }
+}

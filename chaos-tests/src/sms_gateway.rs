@@ -1,0 +1,102 @@
+//! An SMS gateway that never answers the first attempt to send a message, so that a node can be killed while it
+//! delivers one.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::task::JoinHandle;
+
+use crate::history::History;
+
+/// Larger requests are rejected.
+const REQUEST_MAX: usize = 64 * 1024;
+
+/// A message received by the gateway.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ReceivedMessage {
+    /// Time since the start of the history.
+    pub at: Duration,
+    pub text: String,
+}
+
+type Inbox = Arc<Mutex<BTreeMap<String, Vec<ReceivedMessage>>>>;
+
+/// The running gateway; it stops when dropped.
+#[derive(Debug)]
+pub struct SmsGateway {
+    address: SocketAddr,
+    inbox: Inbox,
+    task: JoinHandle<()>,
+}
+
+impl Drop for SmsGateway {
+    fn drop(&mut self) {
+        self.task.abort();
+    }
+}
+
+impl SmsGateway {
+    pub async fn start(history: Arc<History>) -> Result<Self> {
+        let listener = TcpListener::bind("127.0.0.1:0").await.context("failed to bind the SMS gateway")?;
+        let address = listener.local_addr()?;
+        let arrivals = Inbox::default();
+        let received = Arc::clone(&arrivals);
+        let task = tokio::spawn(async move {
+            while let Ok((stream, _)) = listener.accept().await {
+                // Errors are expected, because nodes are killed mid-request.
+                tokio::spawn(handle_connection(stream, Arc::clone(&received), Arc::clone(&history)));
+            }
+        });
+        Ok(Self { address, inbox: arrivals, task })
+    }
+
+    pub fn url(&self) -> String {
+        format!("http://{}/", self.address)
+    }
+
+    /// Returns the messages sent to a phone number, oldest first.
+    pub fn messages_to(&self, phone: &str) -> Vec<ReceivedMessage> {
+        let arrivals = self.inbox.lock().unwrap_or_else(PoisonError::into_inner);
+        arrivals.get(phone).cloned().unwrap_or_default()
+    }
+}
+
+/// Records and acknowledges a message. The first message to each number hangs until the sender disconnects.
+async fn handle_connection(mut stream: TcpStream, arrivals: Inbox, history: Arc<History>) -> Result<()> {
+    let (phone, text) = read(&mut stream).await?;
+    let count = {
+        let mut arrivals = arrivals.lock().unwrap_or_else(PoisonError::into_inner);
+        let received = arrivals.entry(phone).or_default();
+        received.push(ReceivedMessage { at: history.now(), text });
+        received.len()
+    };
+    if count > 1 {
+        stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\nconnection: close\r\n\r\n").await?;
+    }
+    stream.read_to_end(&mut Vec::new()).await?;
+    Ok(())
+}
+
+/// Reads a request with the body `phone=<digits>&sms=<digits>`.
+async fn read(stream: &mut TcpStream) -> Result<(String, String)> {
+    let mut request = Vec::new();
+    loop {
+        let length = stream.read_buf(&mut request).await?;
+        anyhow::ensure!(length > 0 && request.len() <= REQUEST_MAX, "no request");
+        let text = String::from_utf8_lossy(&request);
+        let Some((head, body)) = text.split_once("\r\n\r\n") else { continue };
+        let content_length = head.lines().find_map(|line| {
+            line.to_ascii_lowercase().strip_prefix("content-length:")?.trim().parse::<usize>().ok()
+        });
+        if body.len() < content_length.unwrap_or(0) {
+            continue;
+        }
+        let (phone, text) = body.split_once("&sms=").context("no message in the request")?;
+        return Ok((phone.trim_start_matches("phone=").to_owned(), text.to_owned()));
+    }
+}

@@ -1,0 +1,195 @@
+//! A client that records its requests in the history.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use tessera_client::{
+    CheckRequest, Client, ClientError, InitRequest, Secret, ShowRequest, TokenRow, Verdict,
+};
+
+use crate::history::{Attempt, Enrollment, History, Outcome, SentOtp, TokenRead};
+use crate::oracle::{Token, TokenKind};
+use crate::wait;
+
+const RETRY_DELAY: Duration = Duration::from_millis(50);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct TokenCounters {
+    /// `LinOtp.Count`: the next acceptable counter.
+    pub next_counter: i64,
+    /// `LinOtp.FailCount`.
+    pub fail_count: i64,
+}
+
+impl From<&TokenRow> for TokenCounters {
+    fn from(row: &TokenRow) -> Self {
+        Self { next_counter: row.next_counter, fail_count: row.fail_count }
+    }
+}
+
+/// A list of tokens by serial.
+pub type Listing = BTreeMap<String, TokenCounters>;
+
+/// A client for one node, or for several, in which case it picks a node per request.
+#[derive(Debug, Clone)]
+pub struct TestClient {
+    /// The node; `None` for all.
+    pub node: Option<u64>,
+    client: Client,
+    history: Arc<History>,
+}
+
+impl TestClient {
+    /// Creates a client without connecting.
+    pub fn new(node: Option<u64>, urls: &[String], history: Arc<History>) -> Result<Self> {
+        let client = Client::builder()
+            .urls(urls.iter().cloned())
+            .timeout(wait::TIMEOUT)
+            .connect_timeout(wait::TIMEOUT)
+            .build()?;
+        Ok(Self { node, client, history })
+    }
+
+    /// Returns the underlying client, for requests that should not be recorded.
+    pub fn client(&self) -> &Client {
+        &self.client
+    }
+
+    /// Enrolls a token without a PIN. True if the server confirmed it.
+    pub async fn enroll(&self, token: &Token) -> bool {
+        let request = InitRequest {
+            token_type: match token.kind {
+                TokenKind::Hotp => "hmac".to_owned(),
+                TokenKind::Totp => "totp".to_owned(),
+            },
+            serial: Some(token.serial.clone()),
+            otpkey: Some(Secret::new(token.seed_hex())),
+            otplen: Some(crate::oracle::DIGITS),
+            ..InitRequest::default()
+        };
+        let acknowledged = self.client.init_token(&request).await.is_ok();
+        self.history.add_enrollment(Enrollment { serial: token.serial.clone(), acknowledged });
+        acknowledged
+    }
+
+    /// Sends the OTP of a counter.
+    pub async fn login(&self, token: &Token, counter: u64) -> Outcome {
+        self.check(token, SentOtp::Valid(counter), token.otp(counter)).await
+    }
+
+    /// Sends the OTP of a counter, and repeats it under the same `Idempotency-Key` until it is answered.
+    pub async fn login_with_retries(&self, token: &Token, counter: u64) -> Outcome {
+        let started = self.history.now();
+        let request = CheckRequest {
+            idempotency_key: Some(format!("{}-{counter}", token.serial)),
+            ..CheckRequest::serial(token.serial.clone(), token.otp(counter))
+        };
+        let outcome = loop {
+            let outcome = outcome(self.client.check_s(&request).await);
+            let answered = matches!(outcome, Outcome::Accepted | Outcome::Rejected | Outcome::Unexpected(_));
+            if answered || self.history.now().saturating_sub(started) > wait::TIMEOUT {
+                break outcome;
+            }
+            wait::pause(RETRY_DELAY).await;
+        };
+        let (serial, kind, node) = (token.serial.clone(), token.kind, self.node);
+        let (sent, ended) = (SentOtp::Valid(counter), self.history.now());
+        self.history.add_attempt(Attempt {
+            serial,
+            kind,
+            sent,
+            node,
+            started,
+            ended,
+            outcome: outcome.clone(),
+        });
+        outcome
+    }
+
+    /// Sends digits that are not an OTP.
+    pub async fn wrong_login(&self, token: &Token, digits: &str) -> Outcome {
+        self.check(token, SentOtp::Wrong, digits.to_owned()).await
+    }
+
+    async fn check(&self, token: &Token, sent: SentOtp, digits: String) -> Outcome {
+        let started = self.history.now();
+        let answer = self.client.check_s(&CheckRequest::serial(token.serial.clone(), digits)).await;
+        let outcome = outcome(answer);
+        let ended = self.history.now();
+        let (serial, kind, node) = (token.serial.clone(), token.kind, self.node);
+        self.history.add_attempt(Attempt {
+            serial,
+            kind,
+            sent,
+            node,
+            started,
+            ended,
+            outcome: outcome.clone(),
+        });
+        outcome
+    }
+
+    /// Tries to complete a push login, confirmed or not. `login` is `<serial>/<transaction ID>`. The history records
+    /// each login as a separate token with a single OTP.
+    pub async fn finish_push_login(&self, login: &str, sent: SentOtp) -> Outcome {
+        let started = self.history.now();
+        let (serial, transaction) = login.split_once('/').unwrap_or_default();
+        let transaction_id = Some(transaction.to_owned());
+        let request = CheckRequest { transaction_id, ..CheckRequest::serial(serial, "") };
+        let outcome = match self.client.check_s(&request).await {
+            // The login is still waiting for confirmation.
+            Ok(Verdict::Challenge(_)) => Outcome::Rejected,
+            answer => outcome(answer),
+        };
+        let (serial, kind, node) = (login.to_owned(), TokenKind::Hotp, self.node);
+        let ended = self.history.now();
+        self.history.add_attempt(Attempt {
+            serial,
+            kind,
+            sent,
+            node,
+            started,
+            ended,
+            outcome: outcome.clone(),
+        });
+        outcome
+    }
+
+    /// Reads a token's counters. Returns true if the token was found.
+    pub async fn read_token(&self, token: &Token) -> bool {
+        let started = self.history.now();
+        let request = ShowRequest { serial: Some(token.serial.clone()), ..ShowRequest::default() };
+        let Ok(page) = self.client.show_tokens(&request).await else { return false };
+        let ended = self.history.now();
+        let Some(row) = page.rows.first() else { return false };
+        let (serial, shown) = (token.serial.clone(), TokenCounters::from(row));
+        self.history.add_read(TokenRead { serial, started, ended, counters: shown });
+        true
+    }
+
+    /// Returns all tokens, as this node lists them.
+    pub async fn tokens(&self) -> Result<Listing> {
+        let page = self
+            .client
+            .show_tokens(&ShowRequest::default())
+            .await
+            .with_context(|| format!("failed to list tokens on node {:?}", self.node))?;
+        Ok(page.rows.iter().map(|row| (row.serial.clone(), TokenCounters::from(row))).collect())
+    }
+}
+
+fn outcome(answer: Result<Verdict, ClientError>) -> Outcome {
+    match answer {
+        Ok(Verdict::Accepted { .. }) => Outcome::Accepted,
+        Ok(Verdict::Rejected { .. }) => Outcome::Rejected,
+        Err(ClientError::Status { code: 503 }) => Outcome::Unavailable,
+        Err(ClientError::Connect { .. }) => Outcome::NotSent,
+        Err(error @ (ClientError::Broken { .. } | ClientError::Timeout { .. })) => {
+            Outcome::Unanswered(error.to_string())
+        }
+        Ok(other) => Outcome::Unexpected(format!("{other:?}")),
+        Err(error) => Outcome::Unexpected(error.to_string()),
+    }
+}

@@ -1,0 +1,91 @@
+//! Searches for single users, on a shared connection.
+
+use std::time::{Duration, Instant};
+
+use tokio::time::timeout;
+
+use super::error::DirectoryError;
+use super::search::{self, FoundEntries, Query};
+use super::server::{Blame, Connection};
+use super::{LdapResolver, PAGE_MAX};
+use crate::resolver::hedge::hedged;
+
+/// Delay before a search on a recently used connection is repeated on a new one. Must leave enough time for the retry,
+/// which may reach a healthier server.
+const HEDGE_DELAY: Duration = Duration::from_millis(1800);
+/// The delay for a connection that may be stale.
+const STALE_HEDGE_DELAY: Duration = Duration::from_millis(1200);
+/// A timeout counts against the server only if it had this much time, or the configured timeout if that is shorter.
+const BLAME_THRESHOLD: Duration = Duration::from_millis(900);
+
+impl LdapResolver {
+    /// Returns the first matching entry, or every match if `all` is set.
+    ///
+    /// A broken connection is replaced once. If a response is slow, a new connection is tried in parallel. A search
+    /// with `all` (for a user's groups) follows another search and gets only the remaining time, so its timeout does
+    /// not count against the server.
+    pub(super) async fn lookup(
+        &self,
+        query: &Query<'_>,
+        deadline: Instant,
+        all: bool,
+    ) -> Result<FoundEntries, DirectoryError> {
+        let shared = self.servers.service_connection(deadline).await?;
+        let sent_at = Instant::now();
+        let max_wait = match (all, shared.may_be_stale()) {
+            (true, _) => Duration::MAX,
+            (false, true) => STALE_HEDGE_DELAY,
+            (false, false) => HEDGE_DELAY,
+        };
+        // The outer error triggers a retry; the inner result is final.
+        let attempt =
+            async |reconnect: bool| -> Result<Result<FoundEntries, DirectoryError>, DirectoryError> {
+                let mut connection = shared.clone();
+                if reconnect {
+                    let left = deadline.saturating_duration_since(Instant::now());
+                    if left.is_zero() {
+                        return Err(DirectoryError::timeout());
+                    }
+                    let another = timeout(left, self.replace_connection(&shared, sent_at, deadline)).await;
+                    connection = another.unwrap_or_else(|_| Err(DirectoryError::timeout()))?;
+                }
+                let started = Instant::now();
+                let time = query.timeout.min(deadline.saturating_duration_since(started));
+                let query = Query { timeout: time, ..query.clone() };
+                let answer = if all {
+                    search::all(&mut connection.ldap, &query, PAGE_MAX).await
+                } else {
+                    search::first(&mut connection.ldap, &query).await
+                };
+                if let Err(lost @ DirectoryError::ConnectionLost { timed_out: silent, .. }) = answer {
+                    let is_fair =
+                        silent && !all && time >= BLAME_THRESHOLD.min(self.config().response_timeout);
+                    let blame = match (is_fair, reconnect) {
+                        (false, _) => Blame::Neither,
+                        (true, false) => Blame::Connection,
+                        (true, true) => Blame::Server,
+                    };
+                    self.servers.discard(&connection, blame, started).await;
+                    // Retrying a search for all entries would time out again.
+                    return if silent && all { Ok(Err(lost)) } else { Err(lost) };
+                }
+                self.servers.record_response(&connection);
+                Ok(answer)
+            };
+        match hedged(vec![(max_wait, attempt(false)), (Duration::MAX, attempt(true))]).await {
+            Ok(answer) => answer,
+            Err(mut problems) => Err(problems.pop().unwrap_or_else(DirectoryError::timeout)),
+        }
+    }
+
+    /// Replaces a slow connection. A broken one has already been discarded.
+    async fn replace_connection(
+        &self,
+        saved: &Connection,
+        sent_at: Instant,
+        deadline: Instant,
+    ) -> Result<Connection, DirectoryError> {
+        self.servers.discard(saved, Blame::Connection, sent_at).await;
+        self.servers.service_connection(deadline).await
+    }
+}

@@ -1,0 +1,199 @@
+//! Cache of open resolvers.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use tessera_core::facts::ResolverRef;
+use tessera_core::record::ResolverV1;
+use tessera_core::user::ResolverSpec;
+use tokio::sync::OwnedMutexGuard;
+use tokio::task::{JoinError, JoinHandle, spawn_blocking};
+
+use crate::resolver::{PasswdResolver, ResolverError, UserIdResolver};
+
+/// Limit on open resolvers. When it is reached, all are closed and reopened on demand.
+const OPEN_MAX: usize = 1024;
+/// Limit on simultaneously open definitions of one resolver.
+const DEFINITIONS_MAX: usize = 4;
+/// How long an old definition stays open after its last use. A long listing keeps the definition it started with,
+/// while logins use the new one.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The open resolvers of a node. A resolver is reopened when its definition changes.
+#[derive(Default)]
+pub(crate) struct ResolverCache {
+    open: Mutex<BTreeMap<ResolverSpec, Vec<CachedResolver>>>,
+    open_locks: Mutex<BTreeMap<ResolverSpec, Arc<tokio::sync::Mutex<PendingLoad>>>>,
+}
+
+type LoadResult = Result<PasswdResolver, ResolverError>;
+
+/// A user file that is being loaded, if any. Loading a large file can outlast a request, so the next request resumes
+/// waiting for the same load.
+#[derive(Default)]
+pub(crate) struct PendingLoad(Option<(Arc<ResolverV1>, JoinHandle<LoadResult>)>);
+
+impl PendingLoad {
+    /// Loads on a blocking thread, or joins the load in progress for this definition.
+    pub(crate) async fn finish(
+        &mut self,
+        definition: &Arc<ResolverV1>,
+        read: impl FnOnce() -> LoadResult + Send + 'static,
+    ) -> Result<LoadResult, JoinError> {
+        self.0.take_if(|(started, _)| started != definition);
+        let (_, in_flight) = self.0.get_or_insert_with(|| (Arc::clone(definition), spawn_blocking(read)));
+        let ended = in_flight.await;
+        self.0 = None;
+        ended
+    }
+}
+
+/// A resolver and the definition it was opened with.
+struct CachedResolver {
+    definition: Arc<ResolverV1>,
+    attributes: Arc<[Box<str>]>,
+    resolver: Arc<dyn UserIdResolver>,
+    last_used: Instant,
+}
+
+impl fmt::Debug for ResolverCache {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("OpenResolvers")
+    }
+}
+
+impl CachedResolver {
+    fn matches(&self, requested: &ResolverRef) -> bool {
+        (Arc::ptr_eq(&self.definition, &requested.definition) || self.definition == requested.definition)
+            && self.attributes == requested.attributes
+    }
+
+    fn is_used(&self, now: Instant) -> bool {
+        now.saturating_duration_since(self.last_used) < IDLE_TIMEOUT
+    }
+}
+
+impl ResolverCache {
+    /// Returns the open resolver with exactly this definition.
+    pub(crate) fn get(&self, requested: &ResolverRef, now: Instant) -> Option<Arc<dyn UserIdResolver>> {
+        let mut all = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let definitions = all.get_mut(&requested.spec)?;
+        definitions.retain(|open| open.matches(requested) || open.is_used(now));
+        let cached = definitions.iter_mut().find(|open| open.matches(requested))?;
+        cached.last_used = now;
+        Some(Arc::clone(&cached.resolver))
+    }
+
+    /// Takes the lock for opening a resolver, so that concurrent requests do not each load all users into memory.
+    pub(crate) async fn lock_for_open(&self, requested: &ResolverRef) -> OwnedMutexGuard<PendingLoad> {
+        let lock = {
+            let mut locks = self.open_locks.lock().unwrap_or_else(PoisonError::into_inner);
+            if locks.len() >= OPEN_MAX {
+                locks.clear();
+            }
+            Arc::clone(locks.entry(requested.spec.clone()).or_default())
+        };
+        lock.lock_owned().await
+    }
+
+    pub(crate) fn put(&self, requested: &ResolverRef, resolver: Arc<dyn UserIdResolver>, now: Instant) {
+        let mut all = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        if all.len() >= OPEN_MAX {
+            all.clear();
+        }
+        let definitions = all.entry(requested.spec.clone()).or_default();
+        definitions.retain(|open| !open.matches(requested) && open.is_used(now));
+        if definitions.len() >= DEFINITIONS_MAX {
+            definitions.remove(0);
+        }
+        definitions.push(CachedResolver {
+            definition: Arc::clone(&requested.definition),
+            attributes: Arc::clone(&requested.attributes),
+            resolver,
+            last_used: now,
+        });
+    }
+
+    /// Returns the name and file fingerprint of each file-based resolver.
+    pub(crate) fn fingerprints(&self) -> Vec<(String, u64)> {
+        let all = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let current = |(spec, open): (&ResolverSpec, &Vec<CachedResolver>)| {
+            let open = open.iter().max_by_key(|open| open.last_used)?;
+            Some((spec.resolver().to_string(), open.resolver.fingerprint()?))
+        };
+        all.iter().filter_map(current).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+    use tessera_core::record::{Parameter, ResolverKind};
+
+    use super::*;
+
+    fn definition(users: &str) -> (ResolverRef, Arc<dyn UserIdResolver>) {
+        let parameters = [("content".into(), Parameter::Plain(users.into()))].into();
+        let definition = ResolverV1 { kind: ResolverKind::Passwd, parameters, readonly: false };
+        let requested = ResolverRef {
+            spec: "a.b".into(),
+            definition: Arc::new(definition),
+            max_age: None,
+            attributes: Arc::default(),
+        };
+        (requested, Arc::new(PasswdResolver::from_text("staff", &users.into()).unwrap()))
+    }
+
+    #[tokio::test]
+    async fn abandoned_load_is_reused_for_the_same_definition() {
+        let (requested, _) = definition("alice:x:1:1:Alice:/:/");
+        let (changed, _) = definition("bob:x:2:2:Bob:/:/");
+        let read = |users: &str| PasswdResolver::from_text("staff", &users.into());
+        for (next, has_alice) in [(&requested, true), (&changed, false)] {
+            let open = ResolverCache::default();
+            let (release, held) = std::sync::mpsc::channel::<()>();
+            let slow = move || {
+                held.recv().unwrap();
+                read("alice:x:1:1:Alice:/:/")
+            };
+            assert!(
+                open.lock_for_open(&requested)
+                    .await
+                    .finish(&requested.definition, slow)
+                    .now_or_never()
+                    .is_none()
+            );
+            release.send(()).unwrap();
+            let found = open
+                .lock_for_open(next)
+                .await
+                .finish(&next.definition, move || read("bob:x:2:2:Bob:/:/"))
+                .await;
+            assert_eq!(
+                found.unwrap().unwrap().find_by_login("alice").await.unwrap().len(),
+                usize::from(has_alice)
+            );
+        }
+    }
+
+    #[test]
+    fn old_and_new_definitions_stay_open_side_by_side() {
+        let open = ResolverCache::default();
+        let started = Instant::now();
+        let (old, old_resolver) = definition("alice:x:1:1:Alice:/:/");
+        let (new, new_resolver) = definition("bob:x:2:2:Bob:/:/");
+        open.put(&old, old_resolver, started);
+        open.put(&new, new_resolver, started);
+        let is_open = |requested, now| open.get(requested, now).is_some();
+        assert!(is_open(&old, started) && is_open(&new, started));
+
+        // The old definition is closed once the listing has finished.
+        let later = started + IDLE_TIMEOUT;
+        assert!(is_open(&new, later) && !is_open(&old, later));
+        let (newest, resolver) = definition("carol:x:3:3:Carol:/:/");
+        open.put(&newest, resolver, later);
+        assert_eq!([&old, &new, &newest].map(|requested| is_open(requested, later)), [false, true, true]);
+    }
+}

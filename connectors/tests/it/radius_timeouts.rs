@@ -1,0 +1,135 @@
+//! RADIUS servers that respond late or never. These are mocks, because `FreeRADIUS` cannot be made to do that.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::{join, join3};
+use md5::{Digest as _, Md5};
+use tessera_connectors::Connectors;
+use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
+use tokio::net::UdpSocket;
+use tokio::sync::Notify;
+use tokio::time::{Instant, timeout};
+
+use super::clock::Clock;
+use super::support::{HANG_GUARD, keyring};
+
+const SECRET: &str = "geheim";
+/// RFC 2865 section 4.
+const ACCESS_ACCEPT: u8 = 2;
+const ACCESS_REJECT: u8 = 3;
+/// Total timeout across all servers.
+const TIMEOUT: Duration = Duration::from_millis(3600);
+
+async fn unresponsive_server() -> (Arc<UdpSocket>, RemoteServer) {
+    let socket = UdpSocket::bind("127.0.0.1:0").await.unwrap();
+    let port = socket.local_addr().unwrap().port();
+    (Arc::new(socket), server(port, SECRET))
+}
+
+fn server(port: u16, secret: &str) -> RemoteServer {
+    let (host, nas_identifier) = ("127.0.0.1".to_owned(), "otp".to_owned());
+    RemoteServer::Radius {
+        host,
+        port,
+        secret: secret.into(),
+        nas_identifier,
+        require_message_authenticator: false,
+    }
+}
+
+fn login(servers: &[&RemoteServer]) -> Question {
+    let login = ForwardedLogin {
+        user: "eva".to_owned(),
+        pass: "1".into(),
+        transaction: None,
+        parameters: Vec::new(),
+    };
+    Question::ForwardLogin { servers: servers.iter().copied().cloned().collect(), login }
+}
+
+/// Answers one request (RFC 2865 section 3), waiting for `go` if given, and then notifies `done`.
+async fn answer(socket: &UdpSocket, code: u8, go: Option<&Notify>, done: &Notify) {
+    let mut request = [0; 4096];
+    let (_, client) = socket.recv_from(&mut request).await.unwrap();
+    if let Some(go) = go {
+        go.notified().await;
+    }
+    let header = [code, request[1], 0, 20];
+    let signed = [&header, &request[4..20], SECRET.as_bytes()].concat();
+    let signed = Md5::new().chain_update(signed).finalize();
+    socket.send_to(&[&header, &signed[..]].concat(), client).await.unwrap();
+    done.notify_one();
+}
+
+/// Waits for requests to time out. Detecting an unresponsive server takes 1.2 s of real time; the rest is skipped.
+async fn wait_out<T>(clock: &Clock, requests: impl Future<Output = T>) -> T {
+    let mut requests = Box::pin(requests);
+    assert!(
+        clock.run(timeout(Duration::from_millis(1250), &mut requests)).await.is_err(),
+        "the request finished too early"
+    );
+    clock.skip(requests).await
+}
+
+/// The servers share a backend, in which the first server has consumed the OTP.
+#[tokio::test]
+async fn late_accept_overrides_early_reject() {
+    let clock = Clock::stop();
+    let ((first, one), (second, two)) = (unresponsive_server().await, unresponsive_server().await);
+    let (has_answered, done) = (Notify::new(), Notify::new());
+    let (connectors, keys) = (Connectors::new(PathBuf::new()), keyring());
+    let question = login(&[&one, &two]);
+    let (decided, (), ()) = clock
+        .skip(join3(
+            connectors.answer(&question, &keys),
+            answer(&first, ACCESS_ACCEPT, Some(&has_answered), &done),
+            answer(&second, ACCESS_REJECT, None, &has_answered),
+        ))
+        .await;
+    assert_eq!(decided, Answer::Remote(RemoteReply::Accepted));
+}
+
+/// Most clients wait three seconds for a node, which is less than a node waits for a server.
+#[tokio::test]
+async fn server_is_marked_down_even_if_clients_disconnect() {
+    let (_socket, server) = unresponsive_server().await;
+    let (connectors, keys, question) = (Connectors::new(PathBuf::new()), keyring(), login(&[&server]));
+    let deadline = Instant::now() + HANG_GUARD;
+    while connectors.status().blocked_servers == 0 {
+        assert!(Instant::now() < deadline, "the server was never marked as down");
+        let _ = timeout(Duration::from_millis(100), connectors.answer(&question, &keys)).await;
+    }
+}
+
+/// A login waits only briefly for a server that is down, yet the first one after its return succeeds.
+#[tokio::test]
+async fn down_server_is_still_tried() {
+    let clock = Clock::stop();
+    let (socket, right) = unresponsive_server().await;
+    let (connectors, keys) = (Connectors::new(PathBuf::new()), keyring());
+    let RemoteServer::Radius { port, .. } = right else { panic!() };
+    // The server ignores requests with a wrong secret. That must not affect requests with the right one.
+    let (wrong, right) = (login(&[&server(port, "another")]), login(&[&right]));
+    for _ in 0..3 {
+        let answer = wait_out(&clock, connectors.answer(&wrong, &keys)).await;
+        assert_eq!(answer, Answer::Unavailable("no server can be reached".to_owned()));
+    }
+    assert_eq!(connectors.status().blocked_servers, 1);
+    let waited = async |question| {
+        // The test's clock, not the system's.
+        let started = Instant::now();
+        assert!(matches!(connectors.answer(question, &keys).await, Answer::Unavailable(_)));
+        started.elapsed()
+    };
+    let (briefly, fully) = wait_out(&clock, join(waited(&wrong), waited(&right))).await;
+    assert!(briefly < TIMEOUT && fully >= TIMEOUT, "{briefly:?} {fully:?}");
+
+    let mut request = [0; 4096];
+    while socket.try_recv(&mut request).is_ok() {}
+    let done = Notify::new();
+    let (decided, ()) =
+        tokio::join!(connectors.answer(&right, &keys), answer(&socket, ACCESS_ACCEPT, None, &done));
+    assert_eq!(decided, Answer::Remote(RemoteReply::Accepted));
+}

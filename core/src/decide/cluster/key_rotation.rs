@@ -1,0 +1,237 @@
+//! Online rotation of the cluster key.
+//!
+//! The current key is the one that encrypts the replicated key check. [`SwitchKey`] re-encrypts the check with the new
+//! key. From that revision on, [`crate::decide::decide`] ensures that earlier decisions that write an encrypted secret
+//! conflict. [`Reseal`] then re-encrypts all other secrets in batches, each an ordinary transaction that conflicts with
+//! concurrent changes to its records. Progress is visible in the records, so any node can resume after a crash.
+//!
+//! PIN hashes cannot be recomputed without the PIN. Their key is derived one-way from the cluster key, so on rotation
+//! the old PIN key is stored as an encrypted cluster secret. The old cluster key is then no longer needed.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use super::bootstrap::KEY_CHECK;
+use crate::context::{Context, Request};
+use crate::decision::{Refusal, Stop};
+use crate::record::{ClusterSecretV1, Key, Record};
+use crate::secret::{KeyId, Keyring, Purpose, SealError};
+use crate::state::StateRead;
+use crate::txn::Revision;
+
+/// Prefix of the names of stored PIN keys; the number of the cluster key follows.
+const PIN_KEY: &str = "pin-key-";
+
+/// Returns the record key of the key check.
+pub(crate) fn key_check() -> Key {
+    Key::ClusterSecret(KEY_CHECK.into())
+}
+
+/// `cluster/keys/rotate`: switches to a new key for encrypting secrets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SwitchKey {
+    /// The caller must check that all nodes have this key.
+    pub to: KeyId,
+}
+
+impl Request for SwitchKey {
+    /// The previous key, which equals `to` if nothing changed.
+    type Reply = KeyId;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<KeyId, Stop> {
+        let Some(Record::ClusterSecret(check)) = cx.view.get(&key_check()) else {
+            return Err(Refusal::Other("the cluster is still bootstrapping".to_owned()).into());
+        };
+        let from = check.secret.key;
+        cx.audit.action_detail = format!("key {} -> {}", from.0, self.to.0).into();
+        if cx.facts.keyring.check_value(self.to).is_none() {
+            return Err(Refusal::Other(format!("this node does not hold key {}", self.to.0)).into());
+        }
+        if from != self.to {
+            let text = cx.facts.keyring.open(Purpose::Cluster, KEY_CHECK, &check.secret)?;
+            self.store(cx, KEY_CHECK, &text)?;
+            let name = format!("{PIN_KEY}{}", from.0);
+            let stored = cx.view.get(&Key::ClusterSecret(name.as_str().into())).is_some();
+            if let Some(bytes) = cx.facts.keyring.pin_key(from).filter(|_| !stored) {
+                self.store(cx, &name, bytes)?;
+            }
+        }
+        cx.audit.success = true;
+        Ok(from)
+    }
+}
+
+impl SwitchKey {
+    fn store(self, cx: &mut Context<'_>, name: &str, secret: &[u8]) -> Result<(), SealError> {
+        let nonce = cx.random.bytes();
+        let secret = cx.facts.keyring.seal_under(self.to, Purpose::Cluster, name, secret, nonce)?;
+        let record = Record::ClusterSecret(Arc::new(ClusterSecretV1 { secret }));
+        cx.view.put(Key::ClusterSecret(name.into()), record);
+        Ok(())
+    }
+}
+
+/// Re-encrypts the secrets in the given records with the current key. The keys are only candidates and are rechecked.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Reseal {
+    pub keys: Vec<Key>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ResealCounts {
+    /// Number of secrets re-encrypted.
+    pub done: u64,
+    /// Number of secrets left unchanged because this node cannot decrypt them.
+    pub unreadable: u64,
+}
+
+impl Request for Reseal {
+    type Reply = ResealCounts;
+    const AUDITED: bool = false;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<ResealCounts, Stop> {
+        let Some(Record::ClusterSecret(check)) = cx.view.get(&key_check()) else {
+            return Ok(ResealCounts::default());
+        };
+        let current = check.secret.key;
+        let mut resealed = ResealCounts::default();
+        for key in &self.keys {
+            let Some(record) = cx.view.get(key) else { continue };
+            let (keyring, random) = (cx.facts.keyring, &mut cx.random);
+            let fresh = record.reseal(key, &mut |purpose, identity, sealed| {
+                if sealed.key == current {
+                    return Ok(None);
+                }
+                let Ok(secret) = keyring.open(purpose, identity, sealed) else {
+                    resealed.unreadable += 1;
+                    return Ok(None);
+                };
+                resealed.done += 1;
+                keyring.seal_under(current, purpose, identity, &secret, random.bytes()).map(Some)
+            })?;
+            if let Some(fresh) = fresh {
+                cx.view.put(key.clone(), fresh);
+            }
+        }
+        Ok(resealed)
+    }
+}
+
+/// Returns the current key and the revision of the key check, or `None` before bootstrap.
+#[must_use]
+pub fn current_key(state: &dyn StateRead) -> Option<(KeyId, Revision)> {
+    let slot = state.record(&key_check())?;
+    let Record::ClusterSecret(check) = slot.record else { return None };
+    Some((check.secret.key, slot.revision))
+}
+
+/// Returns only the revision from [`current_key`], or 0 before bootstrap.
+#[must_use]
+pub fn key_revision(state: &dyn StateRead) -> Revision {
+    state.record_revision(&key_check())
+}
+
+/// Syncs a keyring with the state by activating the current key and loading the stored PIN keys.
+///
+/// Fails if the keyring lacks the current key or a PIN key cannot be decrypted.
+pub fn sync_keyring(state: &dyn StateRead, keyring: &mut Keyring) -> Result<(), SealError> {
+    let Some((current, _)) = current_key(state) else { return Ok(()) };
+    // Activate the key even if it is missing, so that nothing gets encrypted with another one.
+    keyring.activate(current);
+    if keyring.check_value(current).is_none() {
+        return Err(SealError::UnknownKey(current));
+    }
+    for (id, secret) in stored_pin_keys(state) {
+        let name = format!("{PIN_KEY}{}", id.0);
+        let bytes = keyring.open(Purpose::Cluster, &name, &secret.secret)?;
+        let bytes: &[u8; 32] =
+            bytes.as_slice().try_into().map_err(|_| SealError::Corrupt(secret.secret.key))?;
+        keyring.add_pin_key(id, bytes);
+    }
+    Ok(())
+}
+
+fn stored_pin_keys(state: &dyn StateRead) -> Vec<(KeyId, Arc<ClusterSecretV1>)> {
+    let mut found = Vec::new();
+    state.scan(&Key::ClusterSecret(PIN_KEY.into()), &mut |key, slot| {
+        let Key::ClusterSecret(name) = key else { return ControlFlow::Break(()) };
+        let Some(number) = name.strip_prefix(PIN_KEY) else { return ControlFlow::Break(()) };
+        if let (Ok(id), Record::ClusterSecret(secret)) = (number.parse(), &slot.record) {
+            found.push((KeyId(id), secret.clone()));
+        }
+        ControlFlow::Continue(())
+    });
+    found
+}
+
+/// Returns, in order, up to `limit` keys after `after` whose records have a secret not encrypted with `current`. This
+/// is a full scan if there are none.
+#[must_use]
+pub fn stale_records(state: &dyn StateRead, after: Option<&Key>, current: KeyId, limit: usize) -> Vec<Key> {
+    let mut found = Vec::new();
+    // The smallest of all keys.
+    let first = Key::Token("".into());
+    state.scan(after.unwrap_or(&first), &mut |key, slot| {
+        if found.len() >= limit {
+            return ControlFlow::Break(());
+        }
+        let visited = slot.record.reseal(key, &mut |_, _, sealed| {
+            if sealed.key == current { Ok(None) } else { Err(()) }
+        });
+        if visited.is_err() && after != Some(key) {
+            found.push(key.clone());
+        }
+        ControlFlow::Continue(())
+    });
+    found
+}
+
+/// Counts how many secrets depend on each key.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ClusterKeyUsage {
+    /// Number of sealed secrets by key.
+    pub sealed: BTreeMap<KeyId, u64>,
+    /// Number of PIN hashes by key.
+    pub pins: BTreeMap<KeyId, u64>,
+    /// Keys whose PIN key is in the state: their PIN hashes do not need the key itself.
+    pub pin_keys: Vec<KeyId>,
+}
+
+impl ClusterKeyUsage {
+    /// Computes key usage with a full scan.
+    #[must_use]
+    pub fn of(state: &dyn StateRead) -> Self {
+        let mut found = Self {
+            pin_keys: stored_pin_keys(state).into_iter().map(|(id, _)| id).collect(),
+            ..Self::default()
+        };
+        let mut count = |key: &Key, record: &Record| {
+            // This replaces nothing, and cannot fail.
+            let _ = record.reseal(key, &mut |_, _, sealed| {
+                *found.sealed.entry(sealed.key).or_default() += 1;
+                Ok::<_, std::convert::Infallible>(None)
+            });
+            if let Some(hash) = record.pin_hash() {
+                *found.pins.entry(hash.key).or_default() += 1;
+            }
+        };
+        state.scan(&Key::Token("".into()), &mut |key, slot| {
+            count(key, &slot.record);
+            ControlFlow::Continue(())
+        });
+        found
+    }
+
+    /// Returns the keys that the state still depends on.
+    pub fn needed(&self) -> impl Iterator<Item = KeyId> {
+        let hashed = self.pins.keys().filter(|id| !self.pin_keys.contains(id));
+        let mut needed: Vec<KeyId> = self.sealed.keys().chain(hashed).copied().collect();
+        needed.sort_unstable();
+        needed.dedup();
+        needed.into_iter()
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,81 @@
+//! Updates the target of a forward token after a login.
+
+use super::{CheckResult, CheckedToken, Context};
+use crate::decide::directory::user::KnownUser;
+use crate::decide::pin::policy_realms;
+use crate::decide::policies::{PolicyTarget, is_set};
+use crate::decide::usage::lock;
+use crate::decision::Stop;
+use crate::policy::catalogue::authentication::NO_FAILCOUNTER_FORWARDING;
+use crate::record::{Key, Record};
+use crate::token::apply_resync_update;
+use std::sync::Arc;
+
+pub(crate) enum TargetUpdate {
+    /// The OTP was correct. The fail counter is reset only if the login succeeded.
+    Accepted { login_succeeded: bool },
+    /// The OTP was wrong, and the failure counts against the forward token.
+    Failed,
+    /// Only the auto-resync state changes.
+    ResyncOnly,
+}
+
+/// Updates the candidate's target, if it has one.
+pub(crate) fn update_target(
+    cx: &mut Context<'_>,
+    user: Option<&KnownUser>,
+    candidate: &CheckedToken,
+    change: &TargetUpdate,
+) -> Result<(), Stop> {
+    let Some(target) = &candidate.target else { return Ok(()) };
+    let keep_fail_counter = skips_fail_counter(cx, user, candidate)?;
+    let rules = target.token.token_type.rules();
+    let before = cx.view.usage(&target.serial);
+    let mut usage = before.clone();
+    match (change, &candidate.result) {
+        (TargetUpdate::Accepted { login_succeeded: alone }, CheckResult::Valid { proof, .. }) => {
+            let usage = Arc::make_mut(&mut usage);
+            rules.advance(usage, proof.clone());
+            if *alone {
+                if !keep_fail_counter {
+                    lock::clear(usage);
+                }
+                if let Some(changed) = rules.on_success(&target.token) {
+                    cx.view.put_token(&target.serial, changed);
+                }
+            }
+        }
+        (TargetUpdate::Failed, _) => {
+            if !keep_fail_counter {
+                // The user logging in is the owner of the forward token.
+                lock::record_failure(cx, None, (&target.serial, &target.token), &mut usage)?;
+            }
+            let usage = Arc::make_mut(&mut usage);
+            apply_resync_update(usage, target.resync);
+        }
+        (TargetUpdate::ResyncOnly | TargetUpdate::Accepted { .. }, _) => {
+            apply_resync_update(Arc::make_mut(&mut usage), target.resync)
+        }
+    }
+    if usage != before {
+        cx.view.put(Key::Usage(target.serial.clone()), Record::Usage(usage));
+    }
+    Ok(())
+}
+
+/// Returns true if a policy for the user, or for one of the forward token's realms, disables fail counter forwarding.
+fn skips_fail_counter(
+    cx: &mut Context<'_>,
+    user: Option<&KnownUser>,
+    candidate: &CheckedToken,
+) -> Result<bool, Stop> {
+    if let Some(user) = user {
+        return is_set(cx, &NO_FAILCOUNTER_FORWARDING, PolicyTarget::user(user));
+    }
+    for realm in policy_realms(cx, std::slice::from_ref(&candidate.serial)) {
+        if is_set(cx, &NO_FAILCOUNTER_FORWARDING, PolicyTarget::realm(&realm))? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}

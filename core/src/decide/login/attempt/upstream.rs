@@ -1,0 +1,36 @@
+//! Decides when to query upstream OTP servers.
+
+use super::{CheckResult, Context, TokenChecker};
+use crate::decision::Stop;
+
+impl TokenChecker<'_> {
+    /// Checks the tokens that an upstream server verifies, unless a local token has already matched. That login must
+    /// not wait for an unrelated server that may be down.
+    ///
+    /// The first match wins, local or upstream, so it does not matter which other servers have responded by then.
+    pub(super) fn check_upstream_tokens(&mut self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        if self.has_valid() {
+            return Ok(());
+        }
+        self.may_query_upstream = true;
+        let mut open = Vec::new();
+        for candidate in std::mem::take(&mut self.candidates) {
+            if !matches!(candidate.result, CheckResult::Deferred) || self.has_valid() {
+                self.candidates.push(candidate);
+                continue;
+            }
+            match self.check_token(cx, &candidate.serial) {
+                Err(Stop::Ask(question)) => {
+                    open.push(question);
+                    self.candidates.push(candidate);
+                }
+                result => result?,
+            }
+        }
+        if self.has_valid() { Ok(()) } else { cx.ask_all(open) }
+    }
+
+    fn has_valid(&self) -> bool {
+        self.candidates.iter().any(|candidate| matches!(candidate.result, CheckResult::Valid { .. }))
+    }
+}

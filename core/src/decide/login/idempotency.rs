@@ -1,0 +1,317 @@
+//! `Idempotency-Key`: lets a client safely retry a check whose outcome it does not know.
+//!
+//! If a node dies between commit and reply, another node would reject the retried OTP as a replay. The transaction that
+//! advances the counter therefore also stores the reply. It is returned only to the same client address, for an
+//! identical request including the password, and only for [`REPLY_TTL_SECONDS`].
+
+use std::sync::Arc;
+
+use data_encoding::HEXLOWER;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+
+use super::authorize::LoginDetail;
+use super::offline::OfflineData;
+use super::validate::{Check, Verdict};
+use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::decide::authentication::Station;
+use crate::decide::challenge::{ChallengeReply, ChallengedToken};
+use crate::decide::directory::user::UserParams;
+use crate::decision::{Effect, Refusal, Stop};
+use crate::record::{ChallengeAttributeV1, ChallengedV1, Key, Record, ReplyV1, TokenType};
+use crate::secret::SecretText;
+use crate::token::challenge::Attribute;
+use crate::user::{Serial, TransactionId};
+
+/// How long a reply is stored. Just long enough to cover retries, because anyone who captured the request could also
+/// fetch the reply.
+pub const REPLY_TTL_SECONDS: u32 = 60;
+
+/// Returns an unambiguous encoding of everything the reply depends on, including secrets.
+pub(super) fn fingerprint(check: &Check, kind: &str) -> SecretText {
+    encode_parts(
+        &check.user,
+        [
+            Some(kind),
+            check.serial.as_deref(),
+            check.token_type.as_deref(),
+            check.transaction_id.as_deref(),
+            check.pass.as_ref().map(SecretText::expose),
+            check.auth_info.then_some("auth_info"),
+        ],
+        &check.options,
+    )
+}
+
+/// Prefixes each part with its length, so that different inputs never encode to the same string.
+fn encode_parts(
+    user: &UserParams,
+    parts: [Option<&str>; 6],
+    options: &std::collections::BTreeMap<String, String>,
+) -> SecretText {
+    let user = [Some(user.user.as_str()), user.realm.as_deref(), user.res_conf.as_deref()];
+    let options = options.iter().flat_map(|(name, value)| [Some(name.as_str()), Some(value.as_str())]);
+    let mut text = String::new();
+    for part in user.into_iter().chain(parts).chain(options) {
+        match part {
+            Some(part) => {
+                text.push_str(&part.len().to_string());
+                text.push(':');
+                text.push_str(part);
+            }
+            None => text.push('-'),
+        }
+    }
+    SecretText::new(text)
+}
+
+/// Runs a check, or returns the stored reply if this is a retry. `kind` distinguishes endpoints that take the same
+/// parameters.
+pub(super) fn with_idempotency(
+    cx: &mut Context<'_>,
+    check: &Check,
+    kind: &str,
+    decide: impl FnOnce(&mut Context<'_>) -> Result<Verdict, Stop>,
+) -> Result<Verdict, Stop> {
+    let Some(key) = &check.idempotency_key else { return decide(cx) };
+    // Two stations behind one RADIUS client are separate logins, even if their keys collide. Nodes below this format
+    // level ignore the station.
+    let station = check.source.station.as_ref().filter(|_| format_level(cx) >= GUARDS_LEVEL);
+    let key = reply_key(&cx.facts.caller.client, key, station);
+    let request = fingerprint(check, kind);
+    if let Some(Record::Reply(stored)) = cx.view.get(&key)
+        && stored.expires_at > cx.facts.now
+    {
+        if !cx.facts.keyring.verify_pin(&stored.request, request.expose())? {
+            return Err(Refusal::KeyReused(REPLY_TTL_SECONDS).into());
+        }
+        cx.audit.success = stored.accepted;
+        cx.note("repeated request, answered as before");
+        return Ok(drop_undelivered(cx, from_record(&stored)));
+    }
+    let verdict = decide(cx)?;
+    let salt = cx.random.bytes();
+    let request = cx.facts.keyring.hash_pin(request.expose(), salt)?;
+    let expires_at = cx.facts.now.plus_seconds(u64::from(REPLY_TTL_SECONDS));
+    if let Some(reply) = to_record(&verdict, request, expires_at) {
+        cx.view.put(key, Record::Reply(Arc::new(reply)));
+    }
+    Ok(verdict)
+}
+
+/// Removes challenges whose message could not be delivered. Waits for messages still in flight, as the first attempt
+/// did.
+fn drop_undelivered(cx: &mut Context<'_>, mut verdict: Verdict) -> Verdict {
+    let ids: Vec<TransactionId> =
+        verdict.challenges().iter().map(|token| token.transaction_id.clone()).collect();
+    for id in ids {
+        if cx.view.get(&Key::Message(id.clone())).is_some() {
+            cx.effects.push(Effect::Await(id));
+        } else if cx.view.get(&Key::Challenge(id.clone())).is_none() {
+            verdict = verdict.without_challenge(&id);
+        }
+    }
+    verdict
+}
+
+/// Returns the storage key for a reply. It is per client, so clients cannot read or block each other's replies.
+fn reply_key(client: &str, key: &str, station: Option<&Station>) -> Key {
+    let mut hash = Sha256::new();
+    hash.update(client.as_bytes());
+    hash.update([0]);
+    hash.update(key.as_bytes());
+    if let Some(station) = station {
+        hash.update([0]);
+        hash.update(station.as_str());
+    }
+    Key::Reply(HEXLOWER.encode(hash.finalize().split_at(16).0).into())
+}
+
+fn to_record(
+    verdict: &Verdict,
+    request: crate::secret::PinHash,
+    expires_at: crate::time::UnixMillis,
+) -> Option<ReplyV1> {
+    let root = match &verdict.challenge {
+        Some(ChallengeReply::Several { transaction_id, .. }) => Some(transaction_id.clone()),
+        Some(ChallengeReply::One(_)) | None => None,
+    };
+    let challenges: Option<Vec<ChallengedV1>> = verdict
+        .challenges()
+        .iter()
+        .map(|token| {
+            Some(ChallengedV1 {
+                transaction_id: token.transaction_id.clone(),
+                message: token.message.as_str().into(),
+                serial: token.serial.clone(),
+                token_type: TokenType::find(token.token_type)?,
+                description: token.description.as_str().into(),
+                attributes: token.attributes.iter().map(encode_attribute).collect::<Option<_>>()?,
+            })
+        })
+        .collect();
+    let auth_info = verdict.auth_info.as_ref();
+    Some(ReplyV1 {
+        request,
+        expires_at,
+        accepted: verdict.accepted,
+        auth_info: auth_info
+            .map(|all| all.iter().map(|(name, length)| (name.as_str().into(), *length)).collect()),
+        root,
+        challenges: challenges?,
+        detail: ReplyExtras::of(verdict).into_text(),
+    })
+}
+
+/// The parts of a reply other than the result and the challenges.
+#[derive(Default, Serialize, Deserialize)]
+struct ReplyExtras {
+    detail: Option<LoginDetail>,
+    warning: Option<String>,
+    offline: Option<(Serial, String, serde_json::Value)>,
+    attributes: Vec<(String, String)>,
+}
+
+impl ReplyExtras {
+    fn of(verdict: &Verdict) -> Self {
+        let Verdict { detail, warning, offline, attributes, .. } = verdict.clone();
+        let offline =
+            offline.map(|OfflineData { serial, token_type, info }| (serial, token_type.to_owned(), info));
+        Self { detail, warning, offline, attributes }
+    }
+
+    /// Serializes to JSON. If only `detail` is set, it is written unwrapped so that first-release nodes can read it.
+    fn into_text(self) -> Option<Box<str>> {
+        let is_alone = self.warning.is_none() && self.offline.is_none() && self.attributes.is_empty();
+        let text = if is_alone { serde_json::to_string(&self.detail?) } else { serde_json::to_string(&self) };
+        text.ok().map(Box::from)
+    }
+
+    fn read(text: &str) -> Self {
+        serde_json::from_str(text)
+            .unwrap_or_else(|_| Self { detail: serde_json::from_str(text).ok(), ..Self::default() })
+    }
+}
+
+/// Returns `None` for a seed. Replies that contain one are not stored, so a retry gets a new seed.
+fn encode_attribute((name, attribute): &(String, Attribute)) -> Option<(Box<str>, ChallengeAttributeV1)> {
+    let attribute = match attribute {
+        Attribute::Text(text) => ChallengeAttributeV1::Text(text.as_str().into()),
+        Attribute::Code(text) => ChallengeAttributeV1::Code(text.as_str().into()),
+        Attribute::Json(text) => ChallengeAttributeV1::Json(text.as_str().into()),
+        Attribute::Seed(_) => return None,
+    };
+    Some((name.as_str().into(), attribute))
+}
+
+fn decode_attribute((name, attribute): &(Box<str>, ChallengeAttributeV1)) -> (String, Attribute) {
+    let attribute = match attribute {
+        ChallengeAttributeV1::Text(text) => Attribute::Text(text.to_string()),
+        ChallengeAttributeV1::Code(text) => Attribute::Code(text.to_string()),
+        ChallengeAttributeV1::Json(text) => Attribute::Json(text.to_string()),
+    };
+    (name.to_string(), attribute)
+}
+
+fn from_record(stored: &ReplyV1) -> Verdict {
+    let mut challenges = stored.challenges.iter().map(|token| ChallengedToken {
+        transaction_id: token.transaction_id.clone(),
+        message: token.message.to_string(),
+        serial: token.serial.clone(),
+        token_type: token.token_type.stored_name(),
+        description: token.description.to_string(),
+        attributes: token.attributes.iter().map(decode_attribute).collect(),
+    });
+    let challenge = match &stored.root {
+        Some(root) => {
+            Some(ChallengeReply::Several { transaction_id: root.clone(), challenges: challenges.collect() })
+        }
+        None => challenges.next().map(ChallengeReply::One),
+    };
+    let ReplyExtras { detail, warning, offline, attributes } =
+        stored.detail.as_deref().map(ReplyExtras::read).unwrap_or_default();
+    let auth_info = stored.auth_info.as_ref();
+    Verdict {
+        accepted: stored.accepted,
+        declined: false,
+        warning,
+        attributes,
+        offline: offline.and_then(|(serial, name, info)| {
+            Some(OfflineData { serial, token_type: TokenType::find(&name)?.stored_name(), info })
+        }),
+        wait: None,
+        auth_info: auth_info
+            .map(|all| all.iter().map(|(name, length)| (name.to_string(), *length)).collect()),
+        challenge,
+        detail,
+        token: None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::authorize::LoginDetail;
+    use super::*;
+    use crate::user::{Serial, TransactionId};
+
+    fn check(user: &str, pass: Option<&str>, serial: Option<&str>) -> Check {
+        Check {
+            user: UserParams { user: user.to_owned(), ..UserParams::default() },
+            pass: pass.map(SecretText::from),
+            serial: serial.map(str::to_owned),
+            ..Check::default()
+        }
+    }
+
+    #[test]
+    fn different_requests_have_different_fingerprints() {
+        let mut texts: Vec<String> = [
+            check("alice", Some("1"), None),
+            check("alice1", Some(""), None),
+            check("alice", None, Some("1")),
+            check("alice", None, None),
+            check("alice", Some(""), None),
+            check("", Some("alice"), Some("1")),
+            Check { auth_info: true, ..check("alice", Some("1"), None) },
+            Check { transaction_id: Some("1".to_owned()), ..check("alice", None, None) },
+        ]
+        .iter()
+        .map(|check| fingerprint(check, "check").expose().to_owned())
+        .collect();
+        for kind in ["check", "check_s"] {
+            texts.push(fingerprint(&check("", Some("1"), None), kind).expose().to_owned());
+        }
+        let count = texts.len();
+        texts.sort();
+        texts.dedup();
+        assert_eq!(texts.len(), count);
+    }
+
+    #[test]
+    fn challenges_round_trip() {
+        let token = |id: &str| ChallengedToken {
+            transaction_id: TransactionId::from(id),
+            message: "Please enter your otp value: ".to_owned(),
+            serial: Serial::from("HA"),
+            token_type: "HMAC",
+            description: "blue".to_owned(),
+            attributes: vec![
+                ("request".to_owned(), Attribute::Text("10 EUR".to_owned())),
+                ("ocraurl".to_owned(), Attribute::Code("lseqr://req".to_owned())),
+                ("signrequest".to_owned(), Attribute::Json("{}".to_owned())),
+            ],
+        };
+        let several = ChallengeReply::Several {
+            transaction_id: TransactionId::from("12"),
+            challenges: vec![token("12.01"), token("12.02")],
+        };
+        let auth_info = Some(vec![("pin_length".to_owned(), 4), ("otp_length".to_owned(), 6)]);
+        for challenge in [None, Some(ChallengeReply::One(token("12"))), Some(several)] {
+            let detail = Some(LoginDetail::Failure("wrong otp value".to_owned()));
+            let verdict = Verdict { auth_info: auth_info.clone(), challenge, detail, ..Verdict::default() };
+            let hash = crate::secret::PinHash { key: crate::secret::KeyId(1), salt: [0; 16], mac: [0; 32] };
+            let kept = to_record(&verdict, hash, crate::time::UnixMillis(1)).unwrap();
+            assert_eq!(from_record(&kept), verdict);
+        }
+    }
+}

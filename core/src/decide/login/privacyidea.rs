@@ -1,0 +1,190 @@
+//! Requests from privacyIDEA's plugins: checks that may return offline data, challenges without a PIN, and push
+//! polling.
+
+pub mod offline_refill;
+
+use std::collections::BTreeMap;
+
+use self::offline_refill::OfflineCredentials;
+use super::attempt::append_audit_detail;
+use super::authorize::{LoginUser, add_detail, may_log_in};
+use super::factor::{effective_token, is_usable_by};
+use super::passkey::CheckPasskey;
+use super::validate::{Check, Verdict};
+use crate::audit::CHALLENGE_CREATED;
+use crate::audit::reason::FailureReason;
+use crate::context::{Context, Request};
+use crate::decide::authentication::{AuthContext, LoginSource};
+use crate::decide::challenge::{self, TokenToChallenge, origin};
+use crate::decide::directory::user::{KnownUser, non_empty};
+use crate::decide::policies::resolve_owner;
+use crate::decide::rights::require_user;
+use crate::decide::rights::selection::audit_serials;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::admin::TRIGGER_CHALLENGE;
+use crate::record::EntryPoint;
+use crate::secret::SecretText;
+use crate::token::LoginModes;
+use crate::user::{RealmName, Serial, TransactionId};
+
+#[derive(Clone, Debug)]
+pub enum Credential {
+    /// A user or serial, with a password, OTP or signature.
+    Named(Check),
+    /// A passkey without a user name.
+    Passkey(CheckPasskey),
+}
+
+/// A login through a plugin.
+#[derive(Clone, Debug)]
+pub struct PluginCheck {
+    pub credential: Credential,
+    /// Whether the plugin supports offline logins.
+    pub supports_offline: bool,
+}
+
+/// The reply to [`PluginCheck`].
+#[derive(Clone, Debug, Default)]
+pub struct PluginVerdict {
+    pub verdict: Verdict,
+    /// The login name, realm and serial, if a token was accepted.
+    pub accepted: Option<(String, RealmName, Serial)>,
+    pub offline: Option<OfflineCredentials>,
+}
+
+impl Request for PluginCheck {
+    type Reply = PluginVerdict;
+
+    fn on_delivery_failure(reply: PluginVerdict, challenge: &TransactionId) -> PluginVerdict {
+        PluginVerdict { verdict: reply.verdict.without_challenge(challenge), ..reply }
+    }
+
+    fn queue_key(&self) -> Option<String> {
+        match &self.credential {
+            Credential::Named(check) => check.queue_key(),
+            Credential::Passkey(check) => check.queue_key(),
+        }
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<PluginVerdict, Stop> {
+        let (verdict, serial, user, submitted) = match &self.credential {
+            Credential::Named(check) => {
+                // `PassOnUserNoToken` would accept a request with neither user nor serial.
+                if check.user.user.is_empty() && non_empty(check.serial.as_deref()).is_none() {
+                    return Err(Refusal::NoSelection.into());
+                }
+                check.audit_source(cx);
+                let at_plugin = Check { source: plugin_source(&check.source), ..check.clone() };
+                let (verdict, login_user) = at_plugin.restrict_to_push(cx).check_and_authorize(cx)?;
+                let serial = verdict.token.as_ref().map(|used| used.serial.clone());
+                let verdict = add_detail(cx, &login_user, verdict)?;
+                (check.with_push_wait(cx, verdict)?, serial, login_user.known().cloned(), check.pass.as_ref())
+            }
+            Credential::Passkey(check) => {
+                // Plugins read only the login name from the reply, so a user of the same name in another realm must be
+                // rejected.
+                let mut check = check.clone();
+                if check.user.user.is_empty() && check.user.realm().is_none() {
+                    check.user.realm =
+                        cx.view.configuration().settings.default_realm().map(|realm| realm.to_string());
+                }
+                let found = check.log_in(cx, EntryPoint::Plugin)?;
+                (found.verdict, found.user.map(|user| user.serial), None, None)
+            }
+        };
+        let mut reply = PluginVerdict { verdict, ..PluginVerdict::default() };
+        let Some(serial) = serial.filter(|_| reply.verdict.accepted) else { return Ok(reply) };
+        let Some(token) = cx.view.token(&serial) else { return Ok(reply) };
+        let Some(user) = user.map_or_else(|| resolve_owner(cx, &token), |user| Ok(Some(user)))? else {
+            return Ok(reply);
+        };
+        if self.supports_offline {
+            reply.offline = offline_refill::initial_credentials(
+                cx,
+                &user,
+                (&serial, &token),
+                submitted.map_or("", SecretText::expose),
+            )?;
+        }
+        Ok(PluginVerdict { accepted: Some((user.login, user.realm, serial)), ..reply })
+    }
+}
+
+/// `validate/triggerchallenge`: challenges the tokens of a user whose password the caller has already verified.
+/// Requires a permission, because the response needs no PIN.
+#[derive(Clone, Debug)]
+pub struct TriggerChallenge(pub Check);
+
+impl Request for TriggerChallenge {
+    type Reply = Verdict;
+
+    fn on_delivery_failure(reply: Verdict, challenge: &TransactionId) -> Verdict {
+        reply.without_challenge(challenge)
+    }
+
+    fn queue_key(&self) -> Option<String> {
+        self.0.queue_key()
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
+        let named = &self.0.user;
+        let login_user = LoginUser::find(cx, named)?;
+        require_user(cx, &TRIGGER_CHALLENGE, named, &login_user.resolution)?;
+        let user = login_user.known().ok_or_else(|| match named.user.as_str() {
+            "" => Refusal::MissingParameter("user"),
+            login => Refusal::UnknownUser(login.to_owned()),
+        })?;
+        if !may_log_in(cx, &login_user)? {
+            return Ok(Verdict::default());
+        }
+        let serials = self.0.tokens(cx, Some(user))?;
+        let tokens: Vec<TokenToChallenge> =
+            serials.into_iter().filter_map(|serial| to_challenge(cx, user, serial)).collect();
+        if tokens.is_empty() {
+            cx.note_failure(FailureReason::NoMatchingToken);
+            return Ok(Verdict::default());
+        }
+        let source = plugin_source(&self.0.source);
+        let auth = AuthContext::new(cx, &source, Some(user));
+        let issued = challenge::create(cx, &tokens, auth, &BTreeMap::new())?;
+        audit_serials(cx, &tokens.into_iter().map(|token| token.serial).collect::<Vec<_>>());
+        append_audit_detail(cx, CHALLENGE_CREATED);
+        Ok(Verdict { challenge: Some(issued), ..Verdict::default() })
+    }
+}
+
+fn plugin_source(source: &LoginSource) -> LoginSource {
+    LoginSource { entry: EntryPoint::Plugin, ..source.clone() }
+}
+
+fn to_challenge(cx: &mut Context<'_>, user: &KnownUser, serial: Serial) -> Option<TokenToChallenge> {
+    let token = cx.view.token(&serial)?;
+    let profile = effective_token(cx, &token).token_type.rules().profile();
+    let can_be_challenged =
+        profile.is_challenged_by_pin && !matches!(profile.modes, LoginModes::Authenticate);
+    (can_be_challenged && is_usable_by(cx, user, &serial)).then_some(TokenToChallenge {
+        serial,
+        token,
+        prepared: None,
+    })
+}
+
+/// `validate/polltransaction`: reports whether a push was answered. Only a subsequent check with the transaction id
+/// authenticates the user.
+#[derive(Clone, Debug)]
+pub struct PollTransaction(pub String);
+
+impl Request for PollTransaction {
+    /// Whether the push was approved. `None` if it is pending or the transaction does not exist.
+    type Reply = Option<bool>;
+    /// Plugins poll twice a second.
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Option<bool>, Stop> {
+        let auth = AuthContext::direct(cx, EntryPoint::Plugin, None);
+        let challenges = challenge::of_transaction(cx, &self.0);
+        let own = challenges.iter().filter(|stored| origin::may_poll(cx, &stored.id, auth));
+        Ok(own.filter_map(|stored| stored.record.confirmed).max())
+    }
+}

@@ -1,0 +1,206 @@
+//! Issues and refills the credentials that clients use to verify logins offline.
+//!
+//! Issued codes are consumed on the server, so that no code is valid both offline and online.
+
+use data_encoding::HEXLOWER;
+use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
+
+use crate::audit::reason::FailureReason;
+use crate::context::{Context, Request};
+use crate::decide::directory::account;
+use crate::decide::directory::user::{KnownUser, UserParams, queue_key};
+use crate::decide::login::factor::is_usable_by;
+use crate::decide::login::offline::is_allowed;
+use crate::decide::login::validate::UsedToken;
+use crate::decide::pin::Split;
+use crate::decide::policies::{PolicyTarget, resolve_owner};
+use crate::decision::{Refusal, Stop};
+use crate::policy::value::OtpPinMode;
+use crate::record::{InfoValue, Pin, TokenType, TokenV1, UsageV1};
+use crate::secret::{SecretText, constant_time_eq};
+use crate::token::{Attempt, UpcomingOtps};
+use crate::token_info;
+use crate::user::Serial;
+use crate::user_input::strip_whitespace;
+
+/// Number of codes that an offline client holds.
+const OFFLINE_CODE_COUNT: u32 = 100;
+/// The key under which a token's usage record stores its [`refill_hash`].
+const REFILL_HASH_KEY: &str = "offline_refill";
+
+#[derive(Clone, Debug, Default)]
+pub struct OfflineCredentials {
+    /// Authorizes the next refill.
+    pub refill_token: SecretText,
+    /// Pairs of counter and expected input. The caller hashes them, because that is too slow to do in a decision.
+    pub codes: Vec<(u64, SecretText)>,
+    /// The public part of a passkey, as in [`crate::decide::login::offline::OfflineData`].
+    pub key: Option<Value>,
+}
+
+/// Returns the initial offline credentials for a login, if a policy allows offline use.
+pub(super) fn initial_credentials(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    (serial, token): (&Serial, &TokenV1),
+    submitted: &str,
+) -> Result<Option<OfflineCredentials>, Stop> {
+    if !is_allowed(cx, PolicyTarget::user(user), token)? {
+        return Ok(None);
+    }
+    let usage = cx.view.usage(serial);
+    if token.token_type == TokenType::Fido2 {
+        return Ok(Some(OfflineCredentials {
+            key: token.token_type.rules().offline_data(token, &usage),
+            ..passkey_credentials(token)
+        }));
+    }
+    // A login served from `auth_cache` has already received its codes.
+    if token.token_type != TokenType::Hmac || position(cx, (serial, token), submitted, 1)?.is_none() {
+        return Ok(None);
+    }
+    issue_codes(cx, (serial, token), submitted, OFFLINE_CODE_COUNT).map(Some)
+}
+
+/// `validate/offlinerefill`: replaces the codes that were used, or confirms that a passkey is still valid.
+#[derive(Clone, Debug)]
+pub struct Refill {
+    pub serial: Serial,
+    /// The refill token from the previous reply.
+    pub refill_token: SecretText,
+    /// The last PIN and code that the client accepted.
+    pub pass: SecretText,
+}
+
+impl Request for Refill {
+    /// `None` if the client may no longer use the token, which makes it discard a passkey. Transient failures are
+    /// returned as errors instead.
+    type Reply = Option<OfflineCredentials>;
+
+    fn queue_key(&self) -> Option<String> {
+        Some(queue_key(&UserParams::default(), Some(self.serial.as_str())))
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Option<OfflineCredentials>, Stop> {
+        let serial = &self.serial;
+        let Some(token) =
+            cx.view.token(serial).filter(|token| self.matches_refill_token(token, &cx.view.usage(serial)))
+        else {
+            cx.note_failure(FailureReason::RefillTokenUnknown);
+            return Ok(None);
+        };
+        UsedToken::record(cx, serial, token.token_type);
+        let unknown = || Refusal::Other("the owner of the token cannot be found".to_owned());
+        let owner = match resolve_owner(cx, &token)? {
+            Some(owner) => owner,
+            None if cx.resolver_unavailable => return Err(unknown().into()),
+            None => return Ok(None),
+        };
+        (cx.audit.user, cx.audit.realm) = (owner.login.as_str().into(), owner.realm.as_str().into());
+        if !account::allows(cx, &owner)? {
+            return Ok(None);
+        }
+        if !is_usable_by(cx, &owner, serial) || !is_allowed(cx, PolicyTarget::user(&owner), &token)? {
+            cx.note_failure(FailureReason::OfflineNotAllowed);
+            return Ok(None);
+        }
+        cx.audit.success = true;
+        if token.token_type == TokenType::Fido2 {
+            return Ok(Some(passkey_credentials(&token)));
+        }
+        let used = position(cx, (serial, &token), self.pass.expose(), OFFLINE_CODE_COUNT)?;
+        let used = used.ok_or_else(|| Refusal::Other("wrong otp value".to_owned()))?;
+        issue_codes(cx, (serial, &token), self.pass.expose(), used).map(Some)
+    }
+}
+
+impl Refill {
+    fn matches_refill_token(&self, token: &TokenV1, usage: &UsageV1) -> bool {
+        if token.token_type == TokenType::Fido2 {
+            return passkey_credentials(token).refill_token == self.refill_token;
+        }
+        let expected = refill_hash(token, usage.next_counter, self.refill_token.expose());
+        token_info::text(&usage.info, REFILL_HASH_KEY)
+            .is_some_and(|stored| constant_time_eq(stored.as_bytes(), expected.as_bytes()))
+    }
+}
+
+/// Returns a passkey's refill token. It only confirms that the passkey is valid, so all clients can share it.
+fn passkey_credentials(token: &TokenV1) -> OfflineCredentials {
+    let mark = refill_hash(token, 0, token.credential_id().unwrap_or_default());
+    OfflineCredentials { refill_token: SecretText::new(mark), ..OfflineCredentials::default() }
+}
+
+/// Hashes a refill token so that a new owner, a new PIN or an online login invalidates it.
+fn refill_hash(token: &TokenV1, counter: u64, refill_token: &str) -> String {
+    let pin: &[u8] = match &token.pin {
+        Pin::Unset => &[],
+        Pin::Hashed(hash) => &hash.salt,
+        Pin::Reversible(sealed) => &sealed.nonce,
+    };
+    let bound = json!([token.owner, pin, counter]).to_string();
+    HEXLOWER.encode(&Sha256::new().chain_update(bound).chain_update(refill_token).finalize())
+}
+
+fn split<'t>(cx: &mut Context<'_>, token: &TokenV1, submitted: &'t str) -> Split<'t> {
+    token.token_type.rules().split(
+        token,
+        OtpPinMode::IgnorePin,
+        cx.view.configuration().settings.prepends_pin(),
+        submitted,
+    )
+}
+
+/// Returns the 1-based position of the submitted code among the last `window` consumed codes.
+fn position(
+    cx: &mut Context<'_>,
+    (serial, token): (&Serial, &TokenV1),
+    submitted: &str,
+    window: u32,
+) -> Result<Option<u32>, Stop> {
+    let otp = strip_whitespace(split(cx, token, submitted).otp);
+    let from = cx.view.usage(serial).next_counter.saturating_sub(window.into());
+    Ok((1..)
+        .zip(codes(cx, (serial, token), from, window)?)
+        .find(|(_, (_, code))| *code == otp)
+        .map(|(at, _)| at))
+}
+
+fn issue_codes(
+    cx: &mut Context<'_>,
+    (serial, token): (&Serial, &TokenV1),
+    submitted: &str,
+    count: u32,
+) -> Result<OfflineCredentials, Stop> {
+    let mut usage = UsageV1::clone(&cx.view.usage(serial));
+    let Split { pin, pin_first, .. } = split(cx, token, submitted);
+    let mut codes = codes(cx, (serial, token), usage.next_counter, count)?;
+    for (_, code) in &mut codes {
+        *code = SecretText::new(if pin_first { [pin, code.expose()] } else { [code.expose(), pin] }.concat());
+    }
+    let refill_token = SecretText::new(HEXLOWER.encode(&cx.random.bytes::<32>()));
+    usage.next_counter = usage.next_counter.saturating_add(count.into());
+    usage.info.insert(
+        REFILL_HASH_KEY.into(),
+        InfoValue::Text(refill_hash(token, usage.next_counter, refill_token.expose()).into()),
+    );
+    cx.view.put_usage(serial, usage);
+    cx.note(&format!("{count} codes issued for offline use"));
+    Ok(OfflineCredentials { refill_token, codes, key: None })
+}
+
+fn codes(
+    cx: &mut Context<'_>,
+    (serial, token): (&Serial, &TokenV1),
+    from: u64,
+    count: u32,
+) -> Result<Vec<(u64, SecretText)>, Stop> {
+    let (configuration, usage) =
+        (cx.view.configuration(), UsageV1 { next_counter: from, ..UsageV1::default() });
+    let attempt = Attempt::standalone((serial, token, &usage), "", &cx.facts, &configuration.settings);
+    let Ok(UpcomingOtps::Counters(codes)) = token.token_type.rules().upcoming_otps(&attempt, count) else {
+        return Err(Refusal::Other(format!("failed to compute the codes of token {serial}")).into());
+    };
+    Ok(codes)
+}

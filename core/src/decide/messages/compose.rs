@@ -1,0 +1,251 @@
+//! Policy lookups for OTP messages: providers, recipient, text, and whether the next OTP is sent automatically.
+//!
+//! The token types decide what to send and when.
+
+use std::collections::BTreeMap;
+
+use crate::audit::reason::FailureReason;
+use crate::context::Context;
+use crate::decide::directory::user::KnownUser;
+use crate::decide::policies::{PolicyTarget, is_on, is_set, resolve_owner, value};
+use crate::decision::{Refusal, Stop};
+use crate::message::text::{CallText, MailText, OTP, SmsText};
+use crate::policy::catalogue::Action;
+use crate::policy::catalogue::access::AUTOENROLLMENT as NOTIFY_AUTOENROLLMENT;
+use crate::policy::catalogue::authentication::{
+    AUTOSMS, DYNAMIC_EMAIL_ADDRESS, EMAIL_PROVIDER, EMAILSUBJECT, EMAILTEXT, ENFORCE_SMSTEXT, PUSH_PROVIDER,
+    SMS_DYNAMIC_MOBILE_NUMBER, SMS_PROVIDER, SMSTEXT, TRIGGER_SMS, VOICE_DYNAMIC_MOBILE_NUMBER,
+    VOICE_LANGUAGE, VOICE_MESSAGE, VOICE_PROVIDER,
+};
+use crate::policy::items::RawValue;
+use crate::policy::value::words;
+use crate::policy::{Policy, PolicySet, Scope};
+use crate::record::Channel;
+use crate::record::TokenV1;
+use crate::user::{PolicyName, ProviderName, RealmName};
+
+/// The recipient of a message, for policy matching.
+#[derive(Clone, Debug)]
+pub struct Recipient {
+    user: Option<KnownUser>,
+    /// The realm to use if there is no user.
+    realm: Option<RealmName>,
+}
+
+impl Recipient {
+    /// Returns the user who is logging in, or else the token's owner. An unassigned token uses its first realm or the
+    /// default realm, and user conditions are ignored.
+    pub fn of(cx: &mut Context<'_>, user: Option<&KnownUser>, token: &TokenV1) -> Result<Self, Stop> {
+        let user = match user {
+            Some(user) => Some(user.clone()),
+            None => resolve_owner(cx, token)?,
+        };
+        let default_realm = cx.view.configuration().settings.default_realm();
+        Ok(Self { user, realm: token.realms.first().cloned().or(default_realm) })
+    }
+
+    pub(super) fn user(user: &KnownUser) -> Self {
+        Self { user: Some(user.clone()), realm: None }
+    }
+
+    fn policy_subject(&self) -> PolicyTarget<'_> {
+        match &self.user {
+            Some(user) => PolicyTarget::user(user),
+            None => PolicyTarget { user: None, realm: self.realm.as_ref() },
+        }
+    }
+
+    /// Returns a user attribute unless it is missing or blank.
+    pub(super) fn attribute(&self, name: &str) -> Option<&str> {
+        let text = self.user.as_ref()?.entry.attributes.get(name)?.trim();
+        (!text.is_empty()).then_some(text)
+    }
+}
+
+const fn provider_action(channel: Channel) -> &'static Action<Box<str>> {
+    match channel {
+        Channel::Sms => &SMS_PROVIDER,
+        Channel::Email => &EMAIL_PROVIDER,
+        Channel::Voice => &VOICE_PROVIDER,
+        Channel::Push => &PUSH_PROVIDER,
+    }
+}
+
+/// Parses a provider action: a list of names for SMS, otherwise a single name.
+fn provider_names(channel: Channel, text: &str) -> Vec<&str> {
+    match channel {
+        Channel::Sms => words(text).collect(),
+        Channel::Email | Channel::Voice | Channel::Push => vec![text.trim()],
+    }
+}
+
+/// Returns the providers to try, in order. Only SMS can have several. Unknown names are skipped, never replaced by the
+/// default provider.
+///
+/// # Errors
+/// Fails if there is no usable provider.
+pub fn providers(
+    cx: &mut Context<'_>,
+    channel: Channel,
+    recipient: &Recipient,
+) -> Result<Vec<ProviderName>, Stop> {
+    let configured = cx.view.configuration().providers_of(channel);
+    let action = provider_action(channel);
+    let Some(requested) =
+        value(cx, action, recipient.policy_subject())?.filter(|text| !text.trim().is_empty())
+    else {
+        let default = configured.default_provider().cloned();
+        let missing = || Refusal::Other(format!("there is no {} provider", channel.name()));
+        return Ok(vec![default.ok_or_else(missing)?]);
+    };
+    let mut known: Vec<ProviderName> = Vec::new();
+    for name in provider_names(channel, &requested).into_iter().map(ProviderName::from) {
+        if !configured.names.contains(&name) {
+            cx.note(&format!(
+                "policy action {}: there is no {} provider '{name}'",
+                action.name,
+                channel.name()
+            ));
+        } else if !known.contains(&name) {
+            known.push(name);
+        }
+    }
+    if known.is_empty() {
+        let text = format!("none of the {} providers named by a policy exists", channel.name());
+        return Err(Refusal::Other(text).into());
+    }
+    Ok(known)
+}
+
+/// Returns the destination number or address: the resolver's if a policy selects it and it is set, otherwise the
+/// token's. Fails if there is neither.
+pub fn address(
+    cx: &mut Context<'_>,
+    channel: Channel,
+    recipient: &Recipient,
+    token_address: &str,
+) -> Result<String, Stop> {
+    let (action, attribute): (&Action<bool>, _) = match channel {
+        Channel::Sms => (&SMS_DYNAMIC_MOBILE_NUMBER, "mobile"),
+        Channel::Voice => (&VOICE_DYNAMIC_MOBILE_NUMBER, "mobile"),
+        Channel::Email => (&DYNAMIC_EMAIL_ADDRESS, "email"),
+        Channel::Push => return Ok(token_address.to_owned()),
+    };
+    let user_address = match recipient.attribute(attribute) {
+        Some(text) if is_on(cx, action, recipient.policy_subject())? => Some(text),
+        Some(_) | None => None,
+    };
+    let found = user_address.unwrap_or(token_address).trim();
+    if found.is_empty() {
+        return Err(Refusal::Other(format!("the token has no {attribute}")).into());
+    }
+    Ok(found.to_owned())
+}
+
+/// Returns the SMS text. In order of precedence: the `data` or `message` parameter (unless a policy forbids it), the
+/// policy text, the `challenge` parameter.
+pub fn sms_text(
+    cx: &mut Context<'_>,
+    recipient: &Recipient,
+    options: &BTreeMap<String, String>,
+) -> Result<SmsText, Stop> {
+    let sent = options.get("data").or_else(|| options.get("message"));
+    if let Some(sent) = sent
+        && !is_on(cx, &ENFORCE_SMSTEXT, recipient.policy_subject())?
+    {
+        return Ok(SmsText::new(sent));
+    }
+    let policy_text = value(cx, &SMSTEXT, recipient.policy_subject())?.filter(|text| &**text != OTP);
+    let challenge = options.get("challenge").map(String::as_str);
+    Ok(SmsText::new(policy_text.as_deref().or(challenge).unwrap_or_default()))
+}
+
+/// Returns the email text from the owner's policies, or the default text for an unassigned token.
+pub fn mail_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<MailText, Stop> {
+    let Some(user) = &recipient.user else { return Ok(MailText::default()) };
+    Ok(MailText {
+        subject: value(cx, &EMAILSUBJECT, recipient.policy_subject())?,
+        body: value(cx, &EMAILTEXT, recipient.policy_subject())?,
+        attributes: user.entry.attributes.clone(),
+    })
+}
+
+/// Returns the text for a voice call.
+pub fn call_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<CallText, Stop> {
+    let mut given = |action: &Action<Box<str>>| -> Result<Option<Box<str>>, Stop> {
+        Ok(value(cx, action, recipient.policy_subject())?.filter(|text| !text.trim().is_empty()))
+    };
+    let message = given(&VOICE_MESSAGE)?.unwrap_or_else(|| "{otp}".into());
+    Ok(CallText { message, language: given(&VOICE_LANGUAGE)? })
+}
+
+/// Returns the provider for auto-enrollment notifications: the first `email::<provider>` in the policy. Fails if that
+/// provider does not exist.
+pub fn notifier(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<ProviderName>, Stop> {
+    let Some(written) = value(cx, &NOTIFY_AUTOENROLLMENT, PolicyTarget::user(user))? else { return Ok(None) };
+    let Some(name) = words(&written).find_map(|word| word.strip_prefix("email::")) else { return Ok(None) };
+    let name = ProviderName::from(name);
+    if !cx.view.configuration().providers_of(Channel::Email).names.contains(&name) {
+        return Err(Refusal::Other(format!("there is no email provider '{name}' for notifications")).into());
+    }
+    Ok(Some(name))
+}
+
+/// Returns true if a login with an SMS token triggers the next SMS. Uses the user's realm rather than the token's, or
+/// the default realm if there is no user.
+pub fn sends_next_sms(cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<bool, Stop> {
+    let default_realm = cx.view.configuration().settings.default_realm();
+    is_set(
+        cx,
+        &AUTOSMS,
+        user.map_or(PolicyTarget { user: None, realm: default_realm.as_ref() }, PolicyTarget::user),
+    )
+}
+
+/// Returns true if a policy for the owner, in any of the token's realms, allows triggering an SMS by serial without the
+/// PIN.
+pub fn may_trigger_sms(cx: &mut Context<'_>, token: &TokenV1) -> Result<bool, Stop> {
+    let owner = resolve_owner(cx, token)?;
+    let default_realm = cx.view.configuration().settings.default_realm();
+    let realms = if token.realms.is_empty() { default_realm.as_slice() } else { &token.realms };
+    for realm in realms {
+        let user = owner.as_ref().and_then(|owner| PolicyTarget::user(owner).user);
+        if is_set(cx, &TRIGGER_SMS, PolicyTarget { user, realm: Some(realm) })? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Returns the providers that a policy refers to, in the order they are tried.
+#[must_use]
+pub fn providers_in_policy(policy: &Policy, channel: Channel) -> Vec<&str> {
+    let Ok(items) = policy.items() else { return Vec::new() };
+    match policy.scope {
+        Some(Scope::Authentication) => match items.get(provider_action(channel).name) {
+            Some(RawValue::Text(text)) => provider_names(channel, text),
+            Some(RawValue::On | RawValue::Off) | None => Vec::new(),
+        },
+        Some(Scope::Notification) if channel == Channel::Email => {
+            let written = items.iter().map(|(_, written)| written);
+            written
+                .filter_map(|written| match written {
+                    RawValue::Text(text) => text.strip_prefix("email::"),
+                    RawValue::On | RawValue::Off => None,
+                })
+                .collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// Returns the active policies that refer to a provider, and so prevent its deletion.
+#[must_use]
+pub fn policies_using_provider(policies: &PolicySet, channel: Channel, provider: &str) -> Vec<PolicyName> {
+    let active = policies.iter().filter(|policy| policy.fields.active);
+    let naming = active.filter(|policy| providers_in_policy(policy, channel).contains(&provider));
+    naming.map(|policy| policy.name.clone()).collect()
+}
+
+/// The failure reason when no provider accepted an OTP message.
+pub(crate) const NOT_SENT: &str = FailureReason::MessageNotSent.sentence();

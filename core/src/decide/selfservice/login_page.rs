@@ -1,0 +1,88 @@
+//! The self-service settings that are available before sign-in.
+
+use std::str;
+
+use crate::context::{Context, Request};
+use crate::decide::login::passkey::{BeginPasskey, PasskeyChallenge};
+use crate::decide::policies::{PolicyTarget, value};
+use crate::decide::selfservice::rights::allows;
+use crate::decision::Stop;
+use crate::policy::catalogue::enrollment::{AUTOASSIGNMENT, AUTOENROLLMENT};
+use crate::policy::catalogue::selfservice::{
+    FOOTER_TEXT, HELPDESK_TEXT, IMPRINT_URL, MFA_3_FIELDS, MFA_LOGIN, PRIVACY_NOTICE_URL,
+};
+use crate::resolver_name::ADMIN_REALM;
+use crate::user::RealmName;
+
+/// `userservice/pre_context`.
+#[derive(Clone, Copy, Debug)]
+pub struct GetLoginPageInfo;
+
+/// Settings that depend on the client's address but not on the user.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct LoginPageInfo {
+    /// `site_name`, if it is set.
+    pub site: Option<String>,
+    pub default_realm: Option<RealmName>,
+    /// The realms to choose from; `None` unless `selfservice.realmbox` is on.
+    pub realms: Option<Vec<RealmName>>,
+    /// `mfa_login`.
+    pub requires_mfa: bool,
+    /// `mfa_3_fields`.
+    pub has_code_field: bool,
+    /// Whether a login may assign a token.
+    pub auto_assigns: bool,
+    /// Whether a login may enroll a token.
+    pub auto_enrolls: bool,
+    /// `footer_text`.
+    pub footer: Option<Box<str>>,
+    /// `imprint_url`.
+    pub imprint: Option<Box<str>>,
+    /// `privacy_notice_url`.
+    pub privacy: Option<Box<str>>,
+    /// `helpdesk_text`.
+    pub helpdesk: Option<Box<str>>,
+    /// A challenge for usernameless sign-in, if passkeys are configured.
+    pub passkey: Option<PasskeyChallenge>,
+}
+
+impl Request for GetLoginPageInfo {
+    type Reply = LoginPageInfo;
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<LoginPageInfo, Stop> {
+        let passkey = match BeginPasskey::default().decide(cx) {
+            Err(Stop::Refuse(_)) => None,
+            result => Some(result?),
+        };
+        Ok(LoginPageInfo { passkey, ..LoginPageInfo::of(cx)? })
+    }
+}
+
+impl LoginPageInfo {
+    pub(super) fn of(cx: &mut Context<'_>) -> Result<Self, Stop> {
+        let (configuration, any_user) = (cx.view.configuration(), PolicyTarget::default());
+        let settings = &configuration.settings;
+        let realms = configuration.realms.keys().filter(|name| name.as_str() != ADMIN_REALM);
+        Ok(Self {
+            site: settings
+                .text("site_name")
+                .map(str::trim)
+                .filter(|name| !name.is_empty())
+                .map(str::to_owned),
+            default_realm: settings.default_realm(),
+            realms: settings.flag("selfservice.realmbox", false).then(|| realms.cloned().collect()),
+            requires_mfa: allows(cx, any_user, MFA_LOGIN.name)?,
+            has_code_field: allows(cx, any_user, MFA_3_FIELDS.name)?,
+            // LinOTP reads these two from the `selfservice` scope, although they take effect in `enrollment`.
+            auto_assigns: allows(cx, any_user, AUTOASSIGNMENT.name)?,
+            auto_enrolls: allows(cx, any_user, AUTOENROLLMENT.name)?,
+            footer: value(cx, &FOOTER_TEXT, any_user)?,
+            imprint: value(cx, &IMPRINT_URL, any_user)?,
+            privacy: value(cx, &PRIVACY_NOTICE_URL, any_user)?,
+            helpdesk: value(cx, &HELPDESK_TEXT, any_user)?,
+            passkey: None,
+        })
+    }
+}

@@ -1,0 +1,101 @@
+//! A user's effective policy settings: for each action, the value from the most specific matching policy.
+
+use std::collections::BTreeMap;
+
+use crate::context::{Context, Request};
+use crate::decide::directory::user::{UserParams, identify};
+use crate::decide::policies::{PolicyTarget, subject};
+use crate::decision::Stop;
+use crate::policy::Scope;
+use crate::policy::catalogue::access::SystemRight;
+use crate::policy::items::RawValue;
+use crate::policy::query::{Lookup, Precedence};
+use crate::user::PolicyName;
+
+/// Returns the rules that currently apply to a user.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct GetEffectiveRules {
+    pub user: UserParams,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EffectiveRule {
+    pub scope: Scope,
+    pub action: String,
+    /// The value as written, or `true` for a flag.
+    pub value: String,
+    pub policy: PolicyName,
+}
+
+/// The scopes that apply to users.
+const SCOPES: [Scope; 4] =
+    [Scope::Authentication, Scope::Authorization, Scope::Enrollment, Scope::Selfservice];
+
+impl Request for GetEffectiveRules {
+    /// Sorted by scope and action. Empty for an unknown user.
+    type Reply = Vec<EffectiveRule>;
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<EffectiveRule>, Stop> {
+        let Some(user) = identify(cx, &self.user)?.known()? else { return Ok(Vec::new()) };
+        let configuration = cx.view.configuration();
+        let subject = subject(cx, PolicyTarget::user(&user))?;
+        let mut rules = Vec::new();
+        for scope in SCOPES {
+            let all =
+                Lookup { scope, action: None, set_only: false, selection: Precedence::Lazy, complete: false };
+            let mut action_names: BTreeMap<Box<str>, ()> = BTreeMap::new();
+            for found in configuration.policies.select(&all, &subject, cx)? {
+                if let Ok(items) = found.policy.items() {
+                    action_names.extend(items.iter().map(|(key, _)| (key.into(), ())));
+                }
+            }
+            for action in action_names.into_keys() {
+                let most_specific =
+                    configuration.policies.select(&Lookup::strict(scope, &action), &subject, cx)?;
+                let Some(found) = most_specific.first() else { continue };
+                let value = match found.policy.items().ok().and_then(|items| items.get(&action)) {
+                    Some(RawValue::Text(text)) => text.to_string(),
+                    Some(RawValue::On) => "true".to_owned(),
+                    Some(RawValue::Off) | None => continue,
+                };
+                rules.push(EffectiveRule {
+                    scope,
+                    action: action.to_string(),
+                    value,
+                    policy: found.policy.name.clone(),
+                });
+            }
+        }
+        Ok(rules)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::decide::sample::{add_policy, add_policy_for};
+    use crate::test_state::TestState;
+
+    #[test]
+    fn most_specific_policy_wins() {
+        let mut state = TestState::with_users();
+        add_policy(&mut state, "all", "authentication", "otppin=1, passthru", "*");
+        add_policy(&mut state, "corp", "enrollment", "maxtoken=3", "corp");
+        add_policy_for(&mut state, "alice", "authentication", "otppin=2, !passthru", "alice");
+        let mut rules = |login: &str| {
+            let found = state.run(&GetEffectiveRules { user: UserParams::login(login) }).unwrap();
+            let text = |rule: &EffectiveRule| {
+                format!("{} {}={} {}", rule.scope, rule.action, rule.value, rule.policy)
+            };
+            found.iter().map(text).collect::<Vec<_>>()
+        };
+        assert_eq!(rules("alice"), ["authentication otppin=2 alice", "enrollment maxtoken=3 corp"]);
+        let bob =
+            ["authentication otppin=1 all", "authentication passthru=true all", "enrollment maxtoken=3 corp"];
+        assert_eq!(rules("bob"), bob);
+        assert_eq!(rules("nobody"), Vec::<String>::new());
+    }
+}

@@ -1,0 +1,435 @@
+//! Previews a policy before it is saved: its validation errors, its effect on a given user, the number of users it
+//! affects, and who could still edit policies.
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use super::explain::{PolicyExplanation, explain_action};
+use super::validation::{PolicyFieldError, validate_policy};
+use super::writers::{PolicyWriters, writers};
+use super::{SetPolicy, seal};
+use crate::audit::AuditRowV1;
+use crate::context::{Context, Request};
+use crate::decide::directory::user::{UserParams, UserResolution, identify};
+use crate::decide::policies::local_time;
+use crate::decision::Stop;
+use crate::policy::catalogue::access::{READ, SystemRight, WRITE};
+use crate::policy::catalogue::authentication as login;
+use crate::policy::condition::user::UserCoverage;
+use crate::policy::items::{RawValue, parse_items};
+use crate::policy::query::Lookup;
+use crate::policy::{Identity, Policy, Scope, Subject};
+use crate::record::PolicyV1;
+use crate::resolver_name::{ADMIN_REALM, name_of};
+use crate::user::PolicyName;
+
+/// Evaluates a policy as if it were stored, without saving it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PreviewPolicy {
+    /// The draft. It replaces any stored policy with the same name.
+    pub policy: SetPolicy,
+    /// Whether the name must be unused.
+    pub is_new: bool,
+    /// A user, or an administrator in administrator scopes. If empty, only the policy itself is checked.
+    pub user: String,
+    /// The user's client address.
+    pub client: Option<IpAddr>,
+}
+
+#[derive(Clone, Debug)]
+pub struct PolicyPreview {
+    /// The policy as it would be stored, with secrets encrypted.
+    pub policy: Arc<Policy>,
+    /// Validation errors. If there are any, the remaining fields are empty.
+    pub problems: Vec<PolicyFieldError>,
+    /// The result of the user lookup.
+    pub user: UserResolution,
+    /// The effect of each action, in policy order.
+    pub effects: Vec<ActionEffect>,
+    /// `None` for administrator scopes.
+    pub impact: Option<PolicyImpact>,
+    /// The administrators who could edit policies afterwards, if this policy affects that.
+    pub writers: Option<PolicyWriters>,
+}
+
+/// How a policy changes one action for the user.
+#[derive(Clone, Debug)]
+pub struct ActionEffect {
+    pub action: Box<str>,
+    /// The current value, or `None` if no policy sets the action.
+    pub before: Option<RawValue>,
+    /// The value with the draft applied.
+    pub after: Option<RawValue>,
+    /// All policies that set the action, and whether they apply.
+    pub explanations: Vec<PolicyExplanation>,
+}
+
+/// An estimate of how many users a policy affects, made without querying resolvers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PolicyImpact {
+    /// Number of token owners in the policy's realms, capped if the policy lists individual logins.
+    pub owners: usize,
+    /// Whether the policy applies to all of them, at any time and from any address.
+    pub applies_to_all: bool,
+    /// Whether the policy also affects users without a token, who are not counted.
+    pub affects_tokenless_users: bool,
+}
+
+impl Request for PreviewPolicy {
+    type Reply = PolicyPreview;
+    /// Previews run while a form is being edited, so only user lookups are audited.
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<PolicyPreview, Stop> {
+        let name = PolicyName::from(self.policy.name.as_deref().unwrap_or_default());
+        let configuration = cx.view.configuration();
+        let stored = configuration.policies.get(&name).cloned();
+        let (record, problems) = validate_policy(&configuration, &name, self.policy.record(), self.is_new);
+        let policy = Policy::compile(name.clone(), Arc::new(record));
+        let sealed = seal(cx, &policy.record.action).unwrap_or_else(|_| policy.record.action.to_string());
+        let record = PolicyV1 { action: sealed.into(), ..PolicyV1::clone(&policy.record) };
+        let policy = Arc::new(Policy::compile(name.clone(), Arc::new(record)));
+        let mut preview = PolicyPreview {
+            policy: policy.clone(),
+            problems,
+            user: UserResolution::NoUser,
+            effects: Vec::new(),
+            impact: None,
+            writers: None,
+        };
+        if !preview.problems.is_empty() {
+            return Ok(preview);
+        }
+        preview.impact =
+            policy.scope.filter(|scope| is_user_scope(*scope)).map(|_| estimate_impact(cx, &policy));
+        let hypothetical = configuration.with_policy_changes(&[(name, Some(policy.clone()))].into());
+        let is_system = |policy: &Arc<Policy>| policy.scope == Some(Scope::System);
+        let affects_writers = is_system(&policy) || stored.as_ref().is_some_and(is_system);
+        let person = PreviewUser::find(cx, self, &policy)?;
+        let actions = actions(&policy);
+        let before = person.values(cx, &policy, &actions)?;
+        cx.view.override_configuration(Arc::new(hypothetical));
+        let after = person.values(cx, &policy, &actions)?;
+        for ((action, before), after) in actions.into_iter().zip(before).zip(after) {
+            let explained = person.explain(cx, &policy, &action)?;
+            preview.effects.push(ActionEffect { action, before, after, explanations: explained });
+        }
+        if affects_writers {
+            preview.writers = Some(writers(cx)?);
+        }
+        preview.user = person.identified;
+        Ok(preview)
+    }
+}
+
+const fn is_user_scope(scope: Scope) -> bool {
+    matches!(scope, Scope::Authentication | Scope::Authorization | Scope::Enrollment | Scope::Selfservice)
+}
+
+/// Returns the distinct action names of a policy.
+fn actions(policy: &Policy) -> Vec<Box<str>> {
+    let mut names = Vec::new();
+    for (key, _) in parse_items(&policy.fields.action).unwrap_or_default() {
+        if !names.contains(&key) {
+            names.push(key);
+        }
+    }
+    names
+}
+
+/// The user that a policy is previewed for.
+struct PreviewUser {
+    identified: UserResolution,
+    /// The login as entered, without the realm suffix.
+    login: String,
+    realm: Option<String>,
+    client: Option<IpAddr>,
+}
+
+impl PreviewUser {
+    /// Looks up the user and audits the lookup.
+    fn find(cx: &mut Context<'_>, request: &PreviewPolicy, policy: &Policy) -> Result<Self, Stop> {
+        let typed = request.user.trim();
+        let is_admin_scope = policy.scope.is_some_and(Scope::applies_to_administrators);
+        let realm = is_admin_scope.then(|| ADMIN_REALM.to_owned());
+        let params = UserParams { user: typed.to_owned(), realm, res_conf: None };
+        let identified = if typed.is_empty() { UserResolution::NoUser } else { identify(cx, &params)? };
+        let (login, realm) = match &identified {
+            UserResolution::NoUser => (String::new(), None),
+            UserResolution::Known(user) => (user.login.clone(), Some(user.realm.to_string())),
+            UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => {
+                (user.login.clone(), user.realm.as_ref().map(ToString::to_string))
+            }
+        };
+        if identified != UserResolution::NoUser {
+            cx.note(&format!("previewed policy {}", policy.name));
+            let row = AuditRowV1 { success: true, ..cx.audit.clone() };
+            cx.rows = vec![row];
+        }
+        Ok(Self { identified, login, realm, client: request.client })
+    }
+
+    fn identity(&self) -> Option<Identity<'_>> {
+        match &self.identified {
+            UserResolution::NoUser => None,
+            UserResolution::Known(user) => Some(Identity {
+                login: &user.login,
+                lowercase_login: user.lowercase_login.as_deref(),
+                realm: Some(user.realm.as_str()),
+                resolver: Some(name_of(&user.owner.resolver)),
+                entry: Some(&user.entry),
+            }),
+            UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => {
+                Some(Identity { login: &self.login, realm: self.realm.as_deref(), ..Identity::default() })
+            }
+        }
+    }
+
+    /// Builds the subject for this user. Administrator scopes use the policy's realm if it lists exactly one.
+    fn subject<'a>(&'a self, cx: &mut Context<'_>, policy: &'a Policy, scope: Scope) -> Subject<'a> {
+        let realm = if scope.applies_to_administrators() {
+            Some(&*policy.fields.realm).filter(|realm| *realm != "*" && !realm.contains([',', '!', '-']))
+        } else {
+            self.realm.as_deref()
+        };
+        Subject { user: self.identity(), realm, client: self.client, time: Some(local_time(cx)) }
+    }
+
+    /// Returns the user's value for each action, or an empty list if no user was given.
+    fn values(
+        &self,
+        cx: &mut Context<'_>,
+        policy: &Policy,
+        actions: &[Box<str>],
+    ) -> Result<Vec<Option<RawValue>>, Stop> {
+        let Some(scope) = policy.scope.filter(|_| self.identified != UserResolution::NoUser) else {
+            return Ok(Vec::new());
+        };
+        let subject = self.subject(cx, policy, scope);
+        actions.iter().map(|action| value(cx, scope, action, &subject)).collect()
+    }
+
+    fn explain(
+        &self,
+        cx: &mut Context<'_>,
+        policy: &Policy,
+        action: &str,
+    ) -> Result<Vec<PolicyExplanation>, Stop> {
+        let Some(scope) = policy.scope else { return Ok(Vec::new()) };
+        let subject = self.subject(cx, policy, scope);
+        explain_action(cx, scope, action, &subject)
+    }
+}
+
+/// Returns the effective value of an action. If a policy cannot be parsed, returns `None`; the explanation has the
+/// error.
+fn value(
+    cx: &mut Context<'_>,
+    scope: Scope,
+    action: &str,
+    subject: &Subject<'_>,
+) -> Result<Option<RawValue>, Stop> {
+    let configuration = cx.view.configuration();
+    let policies = &configuration.policies;
+    let is_permission_scope = scope.applies_to_administrators() || scope == Scope::Selfservice;
+    let is_restricted =
+        if scope == Scope::Cluster { policies.limits_administrators() } else { policies.has_active(scope) };
+    if scope.applies_to_administrators() && !is_restricted {
+        return Ok(Some(RawValue::On));
+    }
+    let mut is_granted = |scope, name| policies.is_set(scope, name, subject, cx);
+    if scope == Scope::Cluster
+        && is_granted(Scope::System, READ.name)?
+        && is_granted(Scope::System, WRITE.name)?
+    {
+        return Ok(Some(RawValue::On));
+    }
+    let lookup = Lookup { set_only: is_permission_scope, ..Lookup::strict(scope, action) };
+    let found = match policies.select(&lookup, subject, cx) {
+        Ok(found) => found,
+        Err(Stop::Refuse(_)) => return Ok(None),
+        Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => return Err(stop),
+    };
+    Ok(found.iter().find_map(|found| {
+        let written = found.policy.items().ok()?.get(action).cloned();
+        written.or_else(|| is_permission_scope.then_some(RawValue::On))
+    }))
+}
+
+/// Counts the token owners in a policy's realms.
+fn estimate_impact(cx: &mut Context<'_>, policy: &Policy) -> PolicyImpact {
+    let configuration = cx.view.configuration();
+    let realms: Vec<_> = configuration
+        .realms
+        .iter()
+        .filter(|(name, _)| {
+            name.as_str() != ADMIN_REALM && policy.realm().specificity(name.as_str()).is_some()
+        })
+        .collect();
+    let resolvers: BTreeSet<&str> =
+        realms.iter().flat_map(|(_, realm)| &realm.resolvers).map(|spec| spec.as_str()).collect();
+    let mut owners = BTreeSet::new();
+    cx.view.unrecorded().tokens("", &mut |_, _, token, _| {
+        if let Some(owner) = token.owner {
+            // A token without a realm is valid in all of its owner's realms.
+            let in_realms = if token.realms.is_empty() {
+                resolvers.iter().any(|known| owner.resolver == **known)
+            } else {
+                realms.iter().any(|(known, _)| token.realms.iter().any(|realm| *realm == *known.as_str()))
+            };
+            if in_realms {
+                owners.insert(owner);
+            }
+        }
+        ControlFlow::Continue(())
+    });
+    let extent = policy.user().map_or(UserCoverage::Unknown, |users| users.coverage());
+    let always = |text: &str| text.split(['*', ' ', ';']).all(str::is_empty);
+    let is_unconditional = always(&policy.fields.client) && always(&policy.fields.time);
+    PolicyImpact {
+        owners: match extent {
+            // The same login may exist in every resolver.
+            UserCoverage::Logins(logins) => owners.len().min(logins.saturating_mul(resolvers.len())),
+            UserCoverage::AllUsers | UserCoverage::Unknown => owners.len(),
+        },
+        applies_to_all: extent == UserCoverage::AllUsers && is_unconditional,
+        affects_tokenless_users: affects_tokenless_users(policy),
+    }
+}
+
+/// Returns true if a policy also affects users without a token.
+fn affects_tokenless_users(policy: &Policy) -> bool {
+    let without_token = [
+        login::PASSTHRU.name,
+        login::PASS_ON_NO_TOKEN.name,
+        login::FORWARD_SERVER.name,
+        login::FORWARD_ON_NO_TOKEN.name,
+    ];
+    let has = |name: &str| policy.items().is_ok_and(|items| items.get(name).is_some());
+    policy.scope != Some(Scope::Authentication) || without_token.into_iter().any(has)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::decide::sample::{add_admins, add_policy, add_policy_for, add_token, exists, root};
+    use crate::decision::Refusal;
+    use crate::policy::query::Applicability;
+    use crate::record::Key;
+    use crate::test_state::TestState;
+
+    /// H1 and H2 belong to alice, H3 to bob, G1 to carol of the realm `lab`.
+    fn state() -> TestState {
+        let mut state = TestState::with_users();
+        add_admins(&mut state);
+        state.caller.administrator = Some(root());
+        for (serial, owner, realms) in [
+            ("H1", ("staff", "u1"), &["corp"][..]),
+            ("H2", ("staff", "u1"), &["corp"]),
+            ("H3", ("staff", "u2"), &[]),
+            ("G1", ("guests", "u3"), &["lab"]),
+        ] {
+            add_token(&mut state, serial, Some(owner), realms);
+        }
+        add_token(&mut state, "X1", None, &["corp"]);
+        state
+    }
+
+    fn draft(scope: &str, action: &str, user: &str, realm: &str) -> SetPolicy {
+        let some = |text: &str| Some(text.to_owned());
+        SetPolicy {
+            name: some("p"),
+            scope: some(scope),
+            action: some(action),
+            user: some(user),
+            realm: some(realm),
+            ..SetPolicy::default()
+        }
+    }
+
+    fn run_preview(state: &mut TestState, policy: SetPolicy, user: &str) -> PolicyPreview {
+        state.run(&PreviewPolicy { policy, user: user.to_owned(), ..PreviewPolicy::default() }).unwrap()
+    }
+
+    #[test]
+    fn preview_shows_values_before_and_after() {
+        let mut state = state();
+        add_policy(&mut state, "old", "authentication", "otppin=0", "*");
+        let rows = state.audit.len();
+        let preview =
+            run_preview(&mut state, draft("authentication", "otppin=1, autosms", "*", "corp"), "alice");
+        let text = |text: &str| Some(RawValue::Text(text.into()));
+        let values: Vec<_> = preview
+            .effects
+            .iter()
+            .map(|effect| (&*effect.action, effect.before.clone(), effect.after.clone()))
+            .collect();
+        assert_eq!(values, [("otppin", text("0"), text("1")), ("autosms", None, Some(RawValue::On))]);
+        let verdicts: Vec<_> = preview.effects[0]
+            .explanations
+            .iter()
+            .map(|found| (found.policy.name.as_str(), &found.applicability))
+            .collect();
+        assert_eq!(verdicts[1], ("p", &Applicability::Applies));
+        assert!(matches!(verdicts[0], ("old", Applicability::Overridden(_))));
+        assert!(!exists(&state, &Key::Policy(PolicyName::from("p"))), "nothing is written");
+        assert_eq!(state.audit.len(), rows + 1, "the user lookup is audited");
+        let elsewhere =
+            run_preview(&mut state, draft("authentication", "otppin=1", "*", "corp"), "carol@lab");
+        assert_eq!((&elsewhere.effects[0].before, &elsewhere.effects[0].after), (&text("0"), &text("0")));
+        let unknown = run_preview(&mut state, draft("authentication", "otppin=1", "*", "corp"), "nobody");
+        assert!(matches!(unknown.user, UserResolution::Unknown(_)));
+    }
+
+    #[test]
+    fn without_a_user_nothing_is_audited() {
+        let mut state = state();
+        let rows = state.audit.len();
+        let preview = run_preview(&mut state, draft("authentication", "otppin=1", "*", "corp"), "");
+        assert!(preview.effects.is_empty() && preview.problems.is_empty());
+        assert_eq!(state.audit.len(), rows);
+    }
+
+    #[test]
+    fn impact_counts_token_owners() {
+        let mut state = state();
+        for (scope, action, user, realm, expected) in [
+            ("authentication", "otppin=1", "*", "*", (3, true, false)),
+            ("authentication", "otppin=1", "*", "corp", (2, true, false)),
+            ("authentication", "otppin=1", "alice", "corp", (1, false, false)),
+            ("authentication", "otppin=1", "a*", "corp", (2, false, false)),
+            ("authentication", "otppin=1", "*", "nowhere, lab", (1, true, false)),
+            ("authentication", "passthru", "*", "lab", (1, true, true)),
+            ("enrollment", "maxtoken=2", "*", "lab", (1, true, true)),
+        ] {
+            // Store the policy first, because an unknown realm is an error only in a new policy.
+            add_policy(&mut state, "p", scope, action, realm);
+            let reach = run_preview(&mut state, draft(scope, action, user, realm), "").impact.unwrap();
+            let found = (reach.owners, reach.applies_to_all, reach.affects_tokenless_users);
+            assert_eq!(found, expected, "{action} {user} {realm}");
+        }
+        assert!(run_preview(&mut state, draft("admin", "show", "*", "corp"), "").impact.is_none());
+    }
+
+    #[test]
+    fn previews_administrator_permissions() {
+        let mut state = state();
+        let preview = run_preview(&mut state, draft("admin", "enable", "eve", "corp"), "root");
+        assert_eq!((&preview.effects[0].before, &preview.effects[0].after), (&Some(RawValue::On), &None));
+        let preview = run_preview(&mut state, draft("system", "read, write", "root", "*"), "root");
+        assert!(preview.effects.iter().all(|effect| effect.after == Some(RawValue::On)));
+        assert_eq!(preview.writers.unwrap().local, ["root".into()]);
+    }
+
+    #[test]
+    fn preview_requires_write_permission() {
+        let mut state = state();
+        add_policy_for(&mut state, "r", "system", "read", "root");
+        let refused = state.run(&PreviewPolicy::default());
+        assert!(matches!(refused, Err(Refusal::NotAllowed(_))));
+    }
+}

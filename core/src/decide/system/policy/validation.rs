@@ -1,0 +1,166 @@
+//! Collects all validation errors in a policy, by field. `setPolicy` reports only the first.
+
+use super::{NAME_BYTES_MAX, is_valid_name};
+use crate::configuration::Configuration;
+use crate::policy::condition::time;
+use crate::policy::validate::{check_action, normalize_active};
+use crate::policy::{ColumnError, Policy, Scope};
+use crate::record::PolicyV1;
+use crate::user::{PolicyName, RealmName};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PolicyField {
+    Name,
+    Active,
+    Scope,
+    /// The actions as a whole.
+    Actions,
+    /// One action.
+    Action(Box<str>),
+    Realm,
+    User,
+    Client,
+    Time,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PolicyFieldError {
+    pub field: PolicyField,
+    pub reason: String,
+}
+
+/// Normalizes a policy as far as possible and returns it with its validation errors.
+///
+/// An unknown realm is an error only if the realm field was changed, since the realm may have been deleted later.
+pub(super) fn validate_policy(
+    configuration: &Configuration,
+    name: &PolicyName,
+    mut record: PolicyV1,
+    is_new: bool,
+) -> (PolicyV1, Vec<PolicyFieldError>) {
+    let stored = configuration.policies.get(name);
+    let mut problems = Vec::new();
+    let mut report =
+        |text: PolicyField, reason: String| problems.push(PolicyFieldError { field: text, reason });
+    if !is_valid_name(name.as_str()) || name.as_str().is_empty() {
+        report(PolicyField::Name, format!("must be 1 to {NAME_BYTES_MAX} letters, digits or '_'"));
+    } else if is_new && stored.is_some() {
+        report(PolicyField::Name, "a policy with this name already exists".to_owned());
+    }
+    match normalize_active(&record.active) {
+        Ok(active) => record.active = active.into(),
+        Err(error) => report(PolicyField::Active, error.to_string()),
+    }
+    match time::normalize(&record.time) {
+        Ok(time) => record.time = time.into(),
+        Err(error) => report(PolicyField::Time, error.to_string()),
+    }
+    let policy = Policy::compile(name.clone(), record.clone().into());
+    for fault in policy.errors() {
+        match fault {
+            ColumnError::Action(error) => report(PolicyField::Actions, error.to_string()),
+            ColumnError::User(error) => report(PolicyField::User, error.to_string()),
+            ColumnError::Client(error) => report(PolicyField::Client, error.to_string()),
+            // The time field was validated above.
+            ColumnError::Time(_) => {}
+        }
+    }
+    if policy.scope.is_some() && policy.fields.user.is_empty() {
+        report(PolicyField::User, "specify a user: in this scope an empty field matches no users".to_owned());
+    }
+    validate_actions(&policy, configuration.settings.validates_policy_actions(), &mut report);
+    if stored.is_none_or(|stored| stored.fields.realm != policy.fields.realm) {
+        validate_realms(&policy, configuration, &mut report);
+    }
+    (record, problems)
+}
+
+fn validate_actions(policy: &Policy, strict: bool, report: &mut impl FnMut(PolicyField, String)) {
+    let Some(scope) = policy.scope else {
+        report(PolicyField::Scope, format!("there is no scope '{}'", policy.fields.scope));
+        return;
+    };
+    let Ok(items) = policy.items() else { return };
+    if items.is_empty() {
+        report(PolicyField::Actions, "specify at least one action".to_owned());
+    }
+    if matches!(scope, Scope::Ocra | Scope::Ocra2) {
+        return;
+    }
+    for (key, written) in items.iter() {
+        if let Err(error) = check_action(scope, key, written, strict) {
+            report(PolicyField::Action(key.into()), error.to_string());
+        }
+    }
+}
+
+fn validate_realms(
+    policy: &Policy,
+    configuration: &Configuration,
+    report: &mut impl FnMut(PolicyField, String),
+) {
+    let is_ignored = policy.scope.is_some_and(|scope| scope.ignored_conditions().realm);
+    if policy.fields.realm.trim().is_empty() {
+        report(PolicyField::Realm, "specify a realm, or * for all realms".to_owned());
+    }
+    for entry in policy.realm().raw_entries().filter(|entry| !is_ignored && *entry != "*") {
+        let name = entry.trim_start_matches(['-', '!']);
+        if name != crate::policy::NO_REALM && !configuration.realms.contains_key(&RealmName::from(name)) {
+            report(PolicyField::Realm, format!("there is no realm '{name}'"));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::test_state::TestState;
+
+    fn invalid_fields(name: &str, record: PolicyV1) -> Vec<PolicyField> {
+        let mut state = TestState::with_users();
+        state.set("policy_action_validation", "True");
+        let configuration = Configuration::load(&state);
+        let (_, problems) = validate_policy(&configuration, &PolicyName::from(name), record, true);
+        problems.into_iter().map(|problem| problem.field).collect()
+    }
+
+    #[test]
+    fn errors_are_reported_by_field() {
+        let valid = PolicyV1 {
+            scope: "authentication".into(),
+            action: "otppin=1, autosms".into(),
+            realm: "Corp, -corp, *".into(),
+            ..PolicyV1::default()
+        };
+        assert_eq!(invalid_fields("p_1", valid.clone()), []);
+        let fields_of = |record: PolicyV1| invalid_fields("p", record);
+        assert_eq!(invalid_fields("a.b", valid.clone()), [PolicyField::Name]);
+        assert_eq!(fields_of(PolicyV1 { scope: "nosuch".into(), ..valid.clone() }), [PolicyField::Scope]);
+        assert_eq!(
+            fields_of(PolicyV1 { scope: "system".into(), ..valid.clone() }).first(),
+            Some(&PolicyField::User)
+        );
+        assert_eq!(fields_of(PolicyV1 { action: "".into(), ..valid.clone() }), [PolicyField::Actions]);
+        assert_eq!(fields_of(PolicyV1 { realm: "".into(), ..valid.clone() }), [PolicyField::Realm]);
+        let several = PolicyV1 {
+            active: "perhaps".into(),
+            action: "otppin=7, nosuch, autosms".into(),
+            realm: "copr".into(),
+            user: "(".into(),
+            client: "10.1".into(),
+            time: "* 25 * * * *".into(),
+            ..valid
+        };
+        let action = |key: &str| PolicyField::Action(key.into());
+        let expected = [
+            PolicyField::Active,
+            PolicyField::Time,
+            PolicyField::User,
+            PolicyField::Client,
+            action("nosuch"),
+            action("otppin"),
+            PolicyField::Realm,
+        ];
+        assert_eq!(fields_of(several), expected);
+    }
+}

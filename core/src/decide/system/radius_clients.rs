@@ -1,0 +1,230 @@
+//! Management and testing of RADIUS clients.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use ipnet::IpNet;
+
+use crate::context::{Context, RADIUS_CLIENTS_LEVEL, Request, format_level};
+use crate::decide::login::radius::{RadiusLogin, find_radius_client};
+use crate::decide::login::validate::Verdict;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::access::SystemRight;
+use crate::radius_client::RadiusClientEntry;
+use crate::random_text;
+use crate::record::{Key, RadiusClientV1, RadiusCredential, Record};
+use crate::secret::{Purpose, SecretText};
+use crate::user::{RadiusClientName, RealmName, TransactionId};
+
+/// Limited because each packet is matched against every network of every client.
+const CLIENTS_MAX: usize = 1000;
+const NETWORKS_MAX: usize = 32;
+const NAME_MAX: usize = 64;
+const HOST_NAME_MAX: usize = 253;
+/// One captured packet allows offline guessing of the secret. RFC 2865 section 3 recommends 16 bytes.
+const SECRET_BYTES: std::ops::RangeInclusive<usize> = 16..=128;
+/// Length of a generated secret. Some devices accept at most 31 characters.
+const GENERATED_SECRET_LENGTH: u32 = 28;
+
+/// Adds or updates a RADIUS client. Fields that are `None` are left unchanged.
+#[derive(Clone, Debug, Default)]
+pub struct SetRadiusClient {
+    pub name: String,
+    /// If `Some(true)`, the client must not exist yet. If `Some(false)`, it must exist.
+    pub is_new: Option<bool>,
+    /// Addresses and networks, separated by commas or spaces.
+    pub addresses: Option<String>,
+    /// The shared secret. Generated if the client has neither a secret nor a certificate.
+    pub secret: Option<SecretText>,
+    /// The host name in the client's certificate. Empty for a UDP client.
+    pub certificate: Option<String>,
+    /// The realm of its users; empty for none.
+    pub realm: Option<String>,
+    /// Whether its requests may lack a Message-Authenticator.
+    pub allows_unsigned: Option<bool>,
+}
+
+fn invalid(name: &str, problem: impl Into<String>) -> Refusal {
+    Refusal::InvalidParameter { name: name.to_owned(), problem: problem.into() }
+}
+
+fn is_valid_name(text: &str, length_max: usize) -> bool {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
+    (1..=length_max).contains(&text.len()) && text.bytes().all(is_plain)
+}
+
+impl Request for SetRadiusClient {
+    /// The generated secret, if any. It cannot be retrieved later.
+    type Reply = Option<SecretText>;
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let name = RadiusClientName::from(self.name.trim());
+        let existing = self.existing(cx, &name)?;
+        let networks = match (&self.addresses, &existing) {
+            (None, Some(existing)) => existing.networks.clone(),
+            (text, _) => parse_networks(text.as_deref().unwrap_or_default())?,
+        };
+        let configuration = cx.view.configuration();
+        let realm = match self.realm.as_deref().map(RealmName::normalized) {
+            None => existing.as_ref().and_then(|existing| existing.realm.clone()),
+            Some(realm) if realm.as_str().is_empty() => None,
+            Some(realm) if configuration.realms.contains_key(&realm) => Some(realm),
+            Some(realm) => return Err(invalid("realm", format!("there is no realm {realm}")).into()),
+        };
+        let (credential, generated) = self.credential(cx, &name, existing.as_deref())?;
+        let allows_unsigned =
+            self.allows_unsigned.unwrap_or(existing.is_some_and(|existing| existing.allows_unsigned));
+        let new = RadiusClientEntry::new(
+            name,
+            Arc::new(RadiusClientV1 { networks, credential, realm, allows_unsigned }),
+        );
+        let is_duplicate = |other: &&RadiusClientEntry| {
+            other.name != new.name
+                && other.certificate() == new.certificate()
+                && other.networks.iter().any(|network| new.networks.contains(network))
+        };
+        if let Some(duplicate) = configuration.radius_clients.iter().find(is_duplicate) {
+            return Err(
+                invalid("address", format!("already used by RADIUS client {}", duplicate.name)).into()
+            );
+        }
+        cx.audit.success = true;
+        let exception = if allows_unsigned { ", without Message-Authenticator" } else { "" };
+        cx.note(&format!("{} at {}{exception}", new.name, new.addresses().join(" ")));
+        cx.view.put(Key::Gateway(new.name), Record::Gateway(new.record));
+        Ok(generated)
+    }
+}
+
+impl SetRadiusClient {
+    /// Checks that the name may be written and returns the existing client, if any.
+    fn existing(
+        &self,
+        cx: &mut Context<'_>,
+        name: &RadiusClientName,
+    ) -> Result<Option<Arc<RadiusClientV1>>, Refusal> {
+        if format_level(cx) < RADIUS_CLIENTS_LEVEL {
+            return Err(Refusal::Other(
+                "RADIUS clients can be added once all nodes run this version".to_owned(),
+            ));
+        }
+        if !is_valid_name(name.as_str(), NAME_MAX) {
+            return Err(invalid("name", format!("must be 1 to {NAME_MAX} letters, digits, '-', '_' or '.'")));
+        }
+        let configuration = cx.view.configuration();
+        match (find_radius_client(&configuration, name.as_str()), self.is_new) {
+            (Ok(_), Some(true)) => Err(invalid("name", format!("RADIUS client {name} already exists"))),
+            (Ok(existing), _) => Ok(Some(existing.record.clone())),
+            (Err(unknown), Some(false)) => Err(unknown),
+            (Err(_), _) if configuration.radius_clients.len() < CLIENTS_MAX => Ok(None),
+            (Err(_), _) => Err(Refusal::Other(format!(
+                "at most {CLIENTS_MAX} RADIUS clients are allowed; one client can cover a whole network"
+            ))),
+        }
+    }
+
+    /// Returns the credential to store, and the secret if it was generated.
+    fn credential(
+        &self,
+        cx: &mut Context<'_>,
+        name: &RadiusClientName,
+        existing: Option<&RadiusClientV1>,
+    ) -> Result<(RadiusCredential, Option<SecretText>), Stop> {
+        let existing = existing.map(|existing| &existing.credential);
+        let secret = match (&self.secret, self.certificate.as_deref().map(str::trim), existing) {
+            (None, None, Some(kept)) | (None, Some(""), Some(kept @ RadiusCredential::Secret(_))) => {
+                return Ok((kept.clone(), None));
+            }
+            (None, None | Some(""), _) => {
+                random_text::generate(&mut cx.random, GENERATED_SECRET_LENGTH, &random_text::alphabet(""))
+            }
+            (Some(given), None | Some(""), _) => given.clone(),
+            (Some(_), Some(_), _) => {
+                return Err(invalid("secret", "not allowed together with a certificate").into());
+            }
+            (None, Some(host), _) if is_valid_name(host, HOST_NAME_MAX) => {
+                return Ok((RadiusCredential::Certificate(host.to_lowercase().into()), None));
+            }
+            (None, Some(_), _) => return Err(invalid("certificate", "must be a host name").into()),
+        };
+        let bytes = secret.expose().as_bytes();
+        if !SECRET_BYTES.contains(&bytes.len()) {
+            let (min, max) = SECRET_BYTES.into_inner();
+            return Err(invalid("secret", format!("must be {min} to {max} characters long")).into());
+        }
+        let sealed = cx.facts.keyring.seal(Purpose::Gateway, name.as_str(), bytes, cx.random.bytes())?;
+        Ok((RadiusCredential::Secret(sealed), self.secret.is_none().then_some(secret)))
+    }
+}
+
+fn parse_networks(text: &str) -> Result<Vec<Box<str>>, Refusal> {
+    let words: Vec<&str> = text.split([',', ';']).flat_map(str::split_whitespace).collect();
+    if !(1..=NETWORKS_MAX).contains(&words.len()) {
+        return Err(invalid("address", format!("expected 1 to {NETWORKS_MAX} addresses or networks")));
+    }
+    let read = |word: &str| {
+        let single = word.parse::<IpAddr>().map(|address| IpNet::from(address.to_canonical()));
+        match single.or_else(|_| word.parse::<IpNet>()) {
+            Ok(network) => Ok(network.trunc().to_string().into()),
+            Err(_) => Err(invalid(
+                "address",
+                format!("'{word}' is neither an IP address nor a network such as 192.0.2.0/24"),
+            )),
+        }
+    };
+    words.into_iter().map(read).collect()
+}
+
+/// Lists the RADIUS clients by name.
+#[derive(Clone, Copy, Debug)]
+pub struct ListRadiusClients;
+
+impl Request for ListRadiusClients {
+    type Reply = Vec<RadiusClientEntry>;
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        cx.audit.success = true;
+        Ok(cx.view.configuration().radius_clients.clone())
+    }
+}
+
+/// Removes the RADIUS client with this name.
+#[derive(Clone, Debug)]
+pub struct RemoveRadiusClient(pub String);
+
+impl Request for RemoveRadiusClient {
+    type Reply = ();
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        let name = find_radius_client(&cx.view.configuration(), &self.0)?.name.clone();
+        cx.audit.success = true;
+        cx.note(name.as_str());
+        cx.view.delete(Key::Gateway(name));
+        Ok(())
+    }
+}
+
+/// Lets an administrator perform a real login as if it came from a RADIUS client's first address.
+#[derive(Clone, Debug)]
+pub struct TestRadiusClient(pub RadiusLogin);
+
+impl Request for TestRadiusClient {
+    /// The login result and the reason recorded in the audit log.
+    type Reply = (Verdict, String);
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn on_delivery_failure((verdict, reason): Self::Reply, challenge: &TransactionId) -> Self::Reply {
+        (verdict.without_challenge(challenge), reason)
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let configuration = cx.view.configuration();
+        let first = find_radius_client(&configuration, &self.0.radius_client)?.networks.first();
+        cx.simulated_client = first.map(|network| network.addr().to_string());
+        let verdict = Verdict { wait: None, ..self.0.decide(cx)? };
+        Ok((verdict, cx.audit.action_detail.to_string()))
+    }
+}

@@ -1,0 +1,161 @@
+//! Enforces token limits during an import, counting tokens that are not yet in the state.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::context::Context;
+use crate::decide::policies::value;
+use crate::decide::tokens::enrollment_policies::{
+    EnrollmentScope, active_tokens, check_owner_counts, realm_full_error,
+};
+use crate::decision::Stop;
+use crate::policy::Scope;
+use crate::policy::catalogue::enrollment::TOKENCOUNT;
+use crate::record::{IndexKey, Key, TokenType};
+use crate::user::{Owner, RealmName, Serial};
+
+/// The tokens added by part of an import.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AddedTokens {
+    /// Number of active tokens added per realm.
+    active: BTreeMap<RealmName, usize>,
+    /// Tokens added per owner. Tracked only if a policy could limit them.
+    owned: BTreeMap<Owner, BTreeMap<Serial, TokenType>>,
+}
+
+impl AddedTokens {
+    /// Merges in the tokens of another batch.
+    pub fn extend(&mut self, other: Self) {
+        for (realm, count) in other.active {
+            *self.active.entry(realm).or_default() += count;
+        }
+        for (owner, tokens) in other.owned {
+            self.owned.entry(owner).or_default().extend(tokens);
+        }
+    }
+
+    /// Returns the number of active tokens added to a realm.
+    #[must_use]
+    pub fn active_in(&self, realm: &RealmName) -> usize {
+        self.active.get(realm).copied().unwrap_or_default()
+    }
+}
+
+/// A token that a row would add.
+pub(super) struct IncomingToken<'t> {
+    pub(super) serial: &'t Serial,
+    pub(super) token_type: TokenType,
+    pub(super) policy_scope: &'t EnrollmentScope,
+    pub(super) owner: Option<&'t Owner>,
+    /// The realm to which it adds an active token.
+    pub(super) active_in: Option<&'t RealmName>,
+}
+
+/// The tokens of an owner, including those added by the batch.
+#[derive(Default)]
+struct OwnerTokens {
+    serials: BTreeSet<Serial>,
+    of_type: BTreeMap<TokenType, usize>,
+}
+
+impl OwnerTokens {
+    fn add(&mut self, serial: Serial, token_type: TokenType) {
+        if self.serials.insert(serial) {
+            *self.of_type.entry(token_type).or_default() += 1;
+        }
+    }
+}
+
+/// Tracks limits for one batch. Each realm's and owner's existing tokens are counted only once.
+pub(super) struct Limits<'a> {
+    before: &'a AddedTokens,
+    added: AddedTokens,
+    existing: BTreeMap<RealmName, usize>,
+    owned: BTreeMap<Owner, OwnerTokens>,
+    /// Whether any enrollment policy is active.
+    has_policies: bool,
+}
+
+impl<'a> Limits<'a> {
+    /// Creates a tracker that also counts the unstored tokens in `before`.
+    pub(super) fn new(cx: &mut Context<'_>, before: &'a AddedTokens) -> Self {
+        let has_policies = cx.view.configuration().policies.has_active(Scope::Enrollment);
+        let (existing, owned) = (BTreeMap::new(), BTreeMap::new());
+        Self { before, added: AddedTokens::default(), existing, owned, has_policies }
+    }
+
+    /// Counts a token. Fails if that exceeds a realm or owner limit.
+    pub(super) fn add(&mut self, cx: &mut Context<'_>, incoming: &IncomingToken<'_>) -> Result<(), Stop> {
+        if !self.has_policies {
+            return Ok(());
+        }
+        if let Some(realm) = incoming.active_in {
+            self.check_realm(cx, incoming.policy_scope, realm)?;
+        }
+        if let Some(owner) = incoming.owner {
+            self.check_owner(cx, incoming, owner)?;
+            let tokens = self.added.owned.entry(owner.clone()).or_default();
+            tokens.insert(incoming.serial.clone(), incoming.token_type);
+            let owned = self.owned.entry(owner.clone()).or_default();
+            owned.add(incoming.serial.clone(), incoming.token_type);
+        }
+        if let Some(realm) = incoming.active_in {
+            *self.added.active.entry(realm.clone()).or_default() += 1;
+        }
+        Ok(())
+    }
+
+    fn check_realm(
+        &mut self,
+        cx: &mut Context<'_>,
+        policy_scope: &EnrollmentScope,
+        realm: &RealmName,
+    ) -> Result<(), Stop> {
+        let Some(max) = value(cx, &TOKENCOUNT, policy_scope.subject(realm))? else { return Ok(()) };
+        let existing = match self.existing.get(realm) {
+            Some(existing) => *existing,
+            None => {
+                let existing = active_tokens(cx, realm, &BTreeSet::new()) + self.before.active_in(realm);
+                self.existing.insert(realm.clone(), existing);
+                existing
+            }
+        };
+        let count = existing + self.added.active_in(realm) + 1;
+        let is_full = i64::try_from(count).unwrap_or(i64::MAX) > max;
+        if is_full { Err(realm_full_error(realm, max).into()) } else { Ok(()) }
+    }
+
+    fn check_owner(
+        &mut self,
+        cx: &mut Context<'_>,
+        incoming: &IncomingToken<'_>,
+        owner: &Owner,
+    ) -> Result<(), Stop> {
+        if !self.owned.contains_key(owner) {
+            let mut owned = OwnerTokens::default();
+            for key in cx.view.index(&IndexKey::TokensOfOwner(owner.clone())) {
+                let Key::Token(serial) = key else { continue };
+                if let Some(token) = cx.view.token(&serial) {
+                    owned.add(serial, token.token_type);
+                }
+            }
+            for (serial, token_type) in self.before.owned.get(owner).into_iter().flatten() {
+                owned.add(serial.clone(), *token_type);
+            }
+            self.owned.insert(owner.clone(), owned);
+        }
+        let Some(owned) = self.owned.get(owner) else { return Ok(()) };
+        let extra = usize::from(!owned.serials.contains(incoming.serial));
+        let of_type = owned.of_type.get(&incoming.token_type).copied().unwrap_or_default();
+        check_owner_counts(
+            cx,
+            incoming.policy_scope,
+            owned.serials.len() + extra,
+            [(incoming.token_type, of_type + extra)],
+        )
+    }
+
+    /// Returns the tokens added by this batch.
+    pub(super) fn into_added(self) -> AddedTokens {
+        self.added
+    }
+}

@@ -1,0 +1,159 @@
+//! Enrollment verification: a token stays disabled until its first valid OTP is entered.
+//!
+//! Until then the owner is treated as not having the token, so a seed that never reached the phone cannot lock them
+//! out.
+
+use std::sync::Arc;
+
+use super::lifecycle::check_enable_limits;
+use crate::audit::reason::FailureReason;
+use crate::context::{Context, Request};
+use crate::decide::rights::selection::audit_tokens;
+use crate::decide::rights::{denied, granted_realms};
+use crate::decide::stored::tokens::change_token;
+use crate::decision::{Refusal, Stop, required};
+use crate::policy::catalogue::admin;
+use crate::record::{InfoValue, TokenInfo, TokenV1};
+use crate::secret::SecretText;
+use crate::token::{Attempt, Verification};
+use crate::user::Serial;
+
+/// Token info key that marks an unverified token.
+const UNVERIFIED_KEY: &str = "first_code";
+
+/// Returns true if the token is disabled pending its first valid OTP.
+#[must_use]
+pub fn is_unverified(info: &TokenInfo) -> bool {
+    info.contains_key(UNVERIFIED_KEY)
+}
+
+/// Disables a new token until its first valid OTP is entered.
+pub(crate) fn require_verification(token: &mut TokenV1) {
+    token.active = false;
+    token.info.insert(UNVERIFIED_KEY.into(), InfoValue::Text("awaited".into()));
+}
+
+/// Activates a token after verification, or when an administrator enables it.
+pub(crate) fn activate(token: &mut TokenV1) {
+    token.active = true;
+    token.info.remove(UNVERIFIED_KEY);
+}
+
+/// Cancels verification. The token stays disabled until an administrator enables it.
+pub(crate) fn cancel_verification(token: &mut TokenV1) {
+    token.info.remove(UNVERIFIED_KEY);
+}
+
+/// `admin/verify`: checks the first OTP of a new token and returns whether it is valid.
+#[derive(Clone, Debug, Default)]
+pub struct VerifyEnrollment {
+    pub serial: Option<String>,
+    /// The code that the device shows, without PIN.
+    pub otp: SecretText,
+}
+
+impl Request for VerifyEnrollment {
+    type Reply = bool;
+
+    fn queue_key(&self) -> Option<String> {
+        self.serial.as_ref().map(|serial| format!("token {serial}"))
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
+        let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
+        let Some(token) = cx.view.token(&serial) else {
+            cx.audit.serial = serial.as_str().into();
+            return Err(Refusal::UnknownSerial(serial.to_string()).into());
+        };
+        // Permission to enroll this token type includes permission to verify it.
+        let action = admin::init(token.token_type.name());
+        if !granted_realms(cx, &[&action])?.has_token(&token) {
+            return Err(denied(&action, &format!("token {serial}")));
+        }
+        audit_tokens(cx, std::slice::from_ref(&serial))?;
+        if !is_unverified(&token.info) {
+            return Err(Refusal::Other(format!("token {serial} is not awaiting verification")).into());
+        }
+        let configuration = cx.view.configuration();
+        let (rules, mut usage) = (token.token_type.rules(), cx.view.usage(&serial));
+        let otp = rules.normalize_otp(self.otp.expose().trim());
+        let attempt =
+            Attempt::standalone((&serial, &token, &usage), otp.expose(), &cx.facts, &configuration.settings);
+        let proof = match rules.verify(&attempt) {
+            Ok(Verification::Accepted(proof)) => proof,
+            Ok(_) => {
+                cx.audit.action_detail = FailureReason::WrongOtp.sentence().into();
+                return Ok(false);
+            }
+            Err(error) => return Err(Refusal::Other(format!("token {serial}: {error}")).into()),
+        };
+        check_enable_limits(cx, std::slice::from_ref(&serial))?;
+        rules.advance(Arc::make_mut(&mut usage), proof);
+        cx.view.put_usage(&serial, Arc::unwrap_or_clone(usage));
+        change_token(cx, &serial, activate);
+        cx.audit.success = true;
+        Ok(true)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::decide::directory::user::UserParams;
+    use crate::decide::login::validate::Check;
+    use crate::decide::rights::selection::Selection;
+    use crate::decide::sample::add_policy;
+    use crate::decide::tokens::lifecycle::SetActive;
+    use crate::test_state::TestState;
+    use crate::token::init::{Init, SeedSource};
+
+    /// The key of RFC 4226 in hexadecimal, and its first three codes.
+    const SEED: &str = "3132333435363738393031323334353637383930";
+    const CODES: [&str; 3] = ["755224", "287082", "359152"];
+
+    fn enroll(state: &mut TestState, verify: Option<bool>) -> bool {
+        let request = Init {
+            serial: Some("A1".to_owned()),
+            seed: SeedSource { given: Some(SEED.into()), generate: false },
+            otplen: Some(6),
+            user: UserParams::login("alice"),
+            verify,
+            ..Init::default()
+        };
+        state.run(&request).unwrap();
+        is_unverified(&state.token("A1").info)
+    }
+
+    fn log_in(state: &mut TestState, code: &str) -> bool {
+        let check = Check { user: UserParams::login("alice"), pass: Some(code.into()), ..Check::default() };
+        state.run(&check).unwrap().accepted
+    }
+
+    fn submit_code(state: &mut TestState, code: &str) -> Result<bool, Refusal> {
+        state.run(&VerifyEnrollment { serial: Some("A1".to_owned()), otp: code.into() })
+    }
+
+    #[test]
+    fn token_is_activated_by_its_first_valid_otp() {
+        let mut state = TestState::with_users();
+        add_policy(&mut state, "p", "authentication", "passOnNoToken", "corp");
+        assert!(enroll(&mut state, Some(true)));
+        assert!(log_in(&mut state, "anything"), "until then alice has no token");
+        assert_eq!(submit_code(&mut state, "000000"), Ok(false));
+        assert_eq!(submit_code(&mut state, CODES[0]), Ok(true));
+        assert!(!log_in(&mut state, "anything") && !log_in(&mut state, CODES[0]), "the code is spent");
+        assert!(log_in(&mut state, CODES[1]));
+        assert!(submit_code(&mut state, CODES[2]).is_err(), "the token is already verified");
+    }
+
+    #[test]
+    fn policy_enforces_verification() {
+        let mut state = TestState::with_users();
+        assert!(!enroll(&mut state, None));
+        add_policy(&mut state, "p", "enrollment", "verify_enrollment", "corp");
+        assert!(enroll(&mut state, None) && enroll(&mut state, Some(false)));
+        let all = SetActive { selection: Selection::serial("A1"), active: true };
+        state.run(&all).unwrap();
+        assert!(log_in(&mut state, CODES[0]), "an administrator can vouch for the device");
+    }
+}

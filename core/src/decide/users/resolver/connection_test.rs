@@ -1,0 +1,58 @@
+//! `admin/testresolver`: tests the connection to a resolver.
+
+use super::required;
+use crate::context::{Context, Request};
+use crate::decision::{Refusal, Stop};
+use crate::facts::{Question, ResolverTest};
+use crate::policy::catalogue::access::SystemRight;
+use crate::record::{IndexKey, ResolverKind};
+use crate::resolver_name::is_local_admins;
+use crate::user::ResolverName;
+
+/// Tests a stored resolver.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TestResolver {
+    /// `name`.
+    pub name: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TestResolverReply {
+    /// The type of the resolver, which determines the form of the reply.
+    pub kind: ResolverKind,
+    /// The test result, or the resolver's error.
+    pub outcome: Result<ResolverTest, String>,
+}
+
+impl Request for TestResolver {
+    type Reply = TestResolverReply;
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const SLOW: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<TestResolverReply, Stop> {
+        let name = required(self.name.as_deref(), "name")?;
+        cx.audit.info = name.into();
+        let configuration = cx.view.configuration();
+        let Some(definition) = configuration.resolvers.get(&ResolverName::from(name)) else {
+            return Err(Refusal::Other(format!("there is no resolver {name}")).into());
+        };
+        let spec = crate::resolver_name::spec(definition.kind, name);
+        let kind = definition.kind;
+        if is_local_admins(&spec) {
+            let admins = cx.view.index(&IndexKey::Admins).len();
+            cx.audit.success = true;
+            let rows = ResolverTest::Rows(admins.try_into().unwrap_or(u64::MAX));
+            return Ok(TestResolverReply { kind, outcome: Ok(rows) });
+        }
+        let Some(resolver) = configuration.sources.get(&spec).cloned() else {
+            return Err(Refusal::Other(format!("there is no resolver {name}")).into());
+        };
+        let tested = cx.ask(Question::TestResolver { resolver })?.tested()?;
+        let outcome = tested.cloned().map_err(str::to_owned);
+        cx.audit.success = outcome.is_ok();
+        if let Err(problem) = &outcome {
+            cx.note(problem);
+        }
+        Ok(TestResolverReply { kind, outcome })
+    }
+}

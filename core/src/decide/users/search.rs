@@ -1,0 +1,122 @@
+//! Free-text user search across all realms that the administrator can access.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::context::{Context, Request};
+use crate::decide::directory::search_users;
+use crate::decide::rights::{denied, granted_realms};
+use crate::decision::Stop;
+use crate::facts::SearchTerm;
+use crate::policy::catalogue::admin;
+use crate::resolver_name::{ADMIN_REALM, name_of};
+use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
+
+/// The pseudo-field that matches any searchable field.
+const ANY_FIELD: &str = "searchTerm";
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FindUsers {
+    /// Words that must each occur in the login, name or address.
+    pub text: String,
+    /// Only in this realm; in all if it is `None`.
+    pub realm: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UserSearchHit {
+    /// The user's realm, or the first one if there are several.
+    pub realm: RealmName,
+    pub owner: Owner,
+    pub entry: Arc<UserEntry>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct UserSearchResult {
+    /// The matching users, ordered by realm.
+    pub users: Vec<UserSearchHit>,
+    /// Names of the resolvers that were unavailable.
+    pub unavailable: Vec<String>,
+}
+
+impl Request for FindUsers {
+    type Reply = UserSearchResult;
+    const SLOW: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<UserSearchResult, Stop> {
+        let granted = granted_realms(cx, &[admin::USERLIST.name])?;
+        if granted.is_empty() {
+            return Err(denied(admin::USERLIST.name, "any realm"));
+        }
+        cx.note(&format!("search: {}", self.text));
+        let configuration = cx.view.configuration();
+        let requested = self.realm.as_deref().map(RealmName::normalized);
+        // Query each resolver once, even if it is in several realms.
+        let mut resolver_realms: BTreeMap<&ResolverSpec, &RealmName> = BTreeMap::new();
+        for (name, realm) in &configuration.realms {
+            let is_selected =
+                requested.as_ref().map_or(name.as_str() != ADMIN_REALM, |requested| requested == name);
+            if is_selected && granted.has_realm(name) {
+                for spec in &realm.resolvers {
+                    resolver_realms.entry(spec).or_insert(name);
+                }
+            }
+        }
+        let words = self.text.split_whitespace();
+        let terms: Vec<SearchTerm> = words
+            .map(|word| SearchTerm {
+                field: ANY_FIELD.to_owned(),
+                pattern: format!("*{}*", word.replace('*', "")),
+            })
+            .collect();
+        let mut result = UserSearchResult::default();
+        for (spec, realm) in resolver_realms {
+            let Some(entries) = search_users(cx, spec, &terms)? else {
+                result.unavailable.push(name_of(spec).to_owned());
+                continue;
+            };
+            result.users.extend(entries.into_iter().map(|entry| UserSearchHit {
+                realm: realm.clone(),
+                owner: Owner { resolver: spec.clone(), user_id: entry.user_id.clone() },
+                entry,
+            }));
+        }
+        result.users.sort_by(|a, b| a.realm.cmp(&b.realm));
+        cx.audit.success = true;
+        Ok(result)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::decide::sample::{add_admins, add_policy, root};
+    use crate::test_state::TestState;
+
+    fn search(state: &mut TestState, text: &str, realm: Option<&str>) -> (Vec<String>, Vec<String>) {
+        let request = FindUsers { text: text.to_owned(), realm: realm.map(str::to_owned) };
+        let result = state.run(&request).unwrap();
+        let name = |person: &UserSearchHit| format!("{}@{}", person.entry.login, person.realm);
+        (result.users.iter().map(name).collect(), result.unavailable)
+    }
+
+    #[test]
+    fn searches_only_permitted_realms() {
+        let mut state = TestState::with_users();
+        add_admins(&mut state);
+        state.caller.administrator = Some(root());
+        assert_eq!(search(&mut state, "", None).0, ["alice@corp", "bob@corp", "carol@lab"]);
+        assert_eq!(search(&mut state, "", Some("LAB")).0, ["carol@lab"]);
+        assert_eq!(search(&mut state, "", Some("nowhere")).0, Vec::<String>::new());
+        add_policy(&mut state, "p", "admin", "userlist", "lab");
+        assert_eq!(search(&mut state, "", None).0, ["carol@lab"]);
+        assert_eq!(search(&mut state, "", Some("corp")).0, Vec::<String>::new());
+    }
+
+    #[test]
+    fn reports_unavailable_resolvers() {
+        let mut state = TestState::with_users();
+        state.unavailable.insert(TestState::spec("staff"));
+        assert_eq!(search(&mut state, "", None), (vec!["carol@lab".to_owned()], vec!["staff".to_owned()]));
+    }
+}

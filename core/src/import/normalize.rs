@@ -1,0 +1,177 @@
+//! Normalization of column names and values, whose notation varies between vendors.
+
+use std::sync::LazyLock;
+
+use data_encoding::{BASE32_NOPAD, Encoding, HEXLOWER};
+use zeroize::Zeroizing;
+
+use super::table::{column_name, is_spreadsheet_error, without_apostrophe};
+use crate::secret::SecretText;
+
+/// Accepted headers for the serial column.
+pub(super) const SERIAL: [&str; 7] =
+    ["serial", "serialnumber", "serialno", "serialnr", "tokenserial", "tokenserialnumber", "seriennummer"];
+
+/// Accepted headers for the user column.
+pub(super) const OWNER: [&str; 12] = [
+    "upn",
+    "userprincipalname",
+    "user",
+    "username",
+    "login",
+    "loginname",
+    "owner",
+    "assignedto",
+    "samaccountname",
+    "benutzer",
+    "benutzername",
+    "besitzer",
+];
+
+/// Accepted headers for the PIN column.
+pub(super) const PIN: [&str; 3] = ["pin", "otppin", "tokenpin"];
+
+/// Unpadded base32 that ignores trailing bits, because some vendors generate seeds as random characters.
+static BASE32: LazyLock<Encoding> = LazyLock::new(|| {
+    let mut form = BASE32_NOPAD.specification();
+    form.check_trailing_bits = false;
+    form.encoding().unwrap_or(BASE32_NOPAD)
+});
+
+/// Normalizes a hash name such as `SHA-256`, `HmacSHA256` or `sha2-256`.
+pub(super) fn hash(name: &str) -> Option<&'static str> {
+    let name = column_name(name);
+    match name.strip_prefix("hmac").unwrap_or(&name) {
+        "sha" | "sha1" => Some("sha1"),
+        "sha256" | "sha2256" => Some("sha256"),
+        "sha512" | "sha2512" => Some("sha512"),
+        _ => None,
+    }
+}
+
+/// Converts a grouped, `0x`-prefixed or base32 seed to plain hex. Other input is returned unchanged, and enrollment
+/// rejects it later. Fails if a spreadsheet has rounded the seed.
+pub(super) fn seed(text: &str, is_base32: bool) -> Result<SecretText, &'static str> {
+    if is_rounded(text) {
+        return Err("a spreadsheet has rounded the seed as a number: format the column as text");
+    }
+    let is_separator = |c: char| c.is_whitespace() || matches!(c, '-' | ':' | '\u{200b}');
+    let compact: Zeroizing<String> = Zeroizing::new(text.chars().filter(|c| !is_separator(*c)).collect());
+    let compact = without_apostrophe(&compact);
+    let digits = compact.strip_prefix("0x").or_else(|| compact.strip_prefix("0X")).unwrap_or(compact);
+    if !is_base32 && digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
+        return Ok(SecretText::from(digits));
+    }
+    let letters = Zeroizing::new(compact.trim_end_matches('=').to_ascii_uppercase());
+    match BASE32.decode(letters.as_bytes()) {
+        Ok(key) if !key.is_empty() => Ok(SecretText::new(HEXLOWER.encode(&Zeroizing::new(key)))),
+        _ if is_base32 => Err("the key is not valid base32"),
+        _ => Ok(SecretText::from(text)),
+    }
+}
+
+/// Returns true for a number in a spreadsheet's scientific notation, such as `3.13233E+39`.
+pub(crate) fn is_rounded(text: &str) -> bool {
+    let Some((number, exponent)) = text.trim().split_once(['E', 'e']) else { return false };
+    number.split_once(['.', ',']).is_some_and(|(whole, part)| is_number(whole) && is_number(part))
+        && exponent.strip_prefix('+').is_some_and(is_number)
+}
+
+/// Thousands separators. The period is excluded because `12.345.678` is a valid ID in some countries.
+const THOUSANDS: [char; 5] = [',', '\'', '\u{2019}', '\u{a0}', '\u{202f}'];
+
+/// Returns true for an integer with spreadsheet formatting, such as `1,001` or `1001.0`.
+pub(crate) fn is_formatted(text: &str) -> bool {
+    let is_grouped = |separator: char| {
+        let mut groups = text.split(separator);
+        let begins = groups.next().is_some_and(|first| first.len() <= 3 && is_number(first));
+        begins && groups.clone().count() > 0 && groups.all(|group| group.len() == 3 && is_number(group))
+    };
+    whole_number(text) != text || THOUSANDS.into_iter().any(is_grouped)
+}
+
+/// Strips the zero decimals that spreadsheets and scripts add, as in `6.0`.
+pub(super) fn whole_number(text: &str) -> &str {
+    let ends = [".0", ",0", ".00", ",00"];
+    ends.iter().find_map(|end| text.strip_suffix(end).filter(|whole| is_number(whole))).unwrap_or(text)
+}
+
+fn is_number(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// Returns the PIN in a cell, or an error if a spreadsheet has mangled it.
+pub(super) fn pin(cell: &str) -> Result<&str, &'static str> {
+    if is_spreadsheet_error(cell) || is_rounded(cell) || is_formatted(cell) {
+        return Err("a spreadsheet has changed the PIN: format the column as text");
+    }
+    Ok(without_apostrophe(cell))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn normalizes_hash_names() {
+        for (names, expected) in [
+            ("sha1 SHA-1 HMAC-SHA1 hmacsha1 SHA", Some("sha1")),
+            ("SHA256 SHA-256 HMAC-SHA-256 HmacSHA256 sha2-256", Some("sha256")),
+            ("sha512 SHA_512 HMACSHA512", Some("sha512")),
+            ("md5 sha3 256 -", None),
+        ] {
+            for name in names.split(' ') {
+                assert_eq!(hash(name), expected, "{name}");
+            }
+        }
+        assert_eq!(hash("SHA 256"), Some("sha256"));
+    }
+
+    /// Uses the key from RFC 4226 appendix D, encoded with GNU `base32`.
+    #[test]
+    fn normalizes_seed_notations() {
+        let hex = "3132333435363738393031323334353637383930";
+        let grouped = "3132 3334-3536 3738\u{a0}3930 3132 3334 3536 3738 3930";
+        let base32 = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ";
+        let written = |text: &str| seed(text, false).unwrap().expose().to_owned();
+        for text in [hex, grouped, base32, &base32.to_lowercase(), "GEZD GNBV GY3T QOJQ GEZD GNBV GY3T QOJQ"]
+        {
+            assert_eq!(written(text), hex, "{text}");
+        }
+        assert_eq!(written(&format!("0x{hex}")), hex);
+        assert_eq!(written("not a seed!"), "not a seed!");
+        assert_eq!(written("313"), "313");
+        assert_eq!(seed("ABCDEF23", true).unwrap().expose(), "004432175b");
+        // Microsoft Entra's example: 26 characters encode 16 bytes plus two bits.
+        assert_eq!(seed("2234567abcdef2234567abcdef", true).unwrap().expose().len(), 32);
+        assert!(
+            seed("3132333435363738393031323334353637383930", true).is_err(),
+            "0, 1, 8 and 9 are not in the base32 alphabet"
+        );
+        assert!(seed("3.13233E+39", false).is_err() && seed("3,13233E+39", false).is_err());
+        assert!(seed("31E39", false).is_ok());
+    }
+
+    #[test]
+    fn detects_spreadsheet_number_formatting() {
+        for number in ["1,001", "1001.0", "1001,00", "1'001'001", "12\u{a0}345"] {
+            assert!(is_formatted(number), "{number}");
+        }
+        for name in [
+            "1001",
+            "10.001",
+            "10.000",
+            "1.234.567",
+            "A,001",
+            "1.5",
+            "",
+            "1001.",
+            "anna.0",
+            "0042",
+            "100",
+            "1001 001",
+        ] {
+            assert!(!is_formatted(name), "{name}");
+        }
+    }
+}

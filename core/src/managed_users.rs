@@ -1,0 +1,544 @@
+//! Users imported from a file and stored in the cluster.
+//!
+//! All users of a resolver are kept in one encrypted parameter of its definition. As a result, imports are atomic,
+//! renaming or deleting the resolver includes its users, and nothing is readable without the cluster key.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::csv;
+use crate::import::normalize::is_rounded;
+use crate::import::table;
+
+/// The resolver parameter that holds the users.
+pub const USERS: &str = "Users";
+
+/// Maximum serialized size, enough for about 15,000 users. Transactions are limited to 4 MB.
+pub const STORED_BYTES_MAX: usize = 3 * 1024 * 1024;
+
+/// There are more users than a managed resolver can hold.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "the users need {0} bytes, but a managed resolver holds at most {STORED_BYTES_MAX}: use a database instead"
+)]
+pub struct TooManyUsers(pub usize);
+
+/// Maximum number of rows in a file, excluding empty rows and passwd comments.
+const ROWS_MAX: usize = 200_000;
+/// Maximum total number of fields, excluding trailing empty ones.
+const FIELDS_MAX: usize = 20 * ROWS_MAX;
+
+/// Serializes users for storage, before encryption.
+pub fn serialize_users(users: &[ManagedUser]) -> Result<Vec<u8>, TooManyUsers> {
+    let text = serde_json::to_vec(users).unwrap_or_default();
+    if text.len() > STORED_BYTES_MAX { Err(TooManyUsers(text.len())) } else { Ok(text) }
+}
+
+/// An imported user. `Debug` output omits the password.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ManagedUser {
+    pub userid: String,
+    pub username: String,
+    pub surname: String,
+    pub givenname: String,
+    pub email: String,
+    pub phone: String,
+    pub mobile: String,
+    /// The hash of the password; empty if there is none.
+    pub password: String,
+}
+
+impl std::fmt::Debug for ManagedUser {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("ManagedUser")
+            .field("userid", &self.userid)
+            .field("username", &self.username)
+            .finish_non_exhaustive()
+    }
+}
+
+impl ManagedUser {
+    /// Returns the field with the given name.
+    fn field(&mut self, name: &str) -> Option<&mut String> {
+        Some(match name {
+            "userid" => &mut self.userid,
+            "username" => &mut self.username,
+            "surname" => &mut self.surname,
+            "givenname" => &mut self.givenname,
+            "email" => &mut self.email,
+            "phone" => &mut self.phone,
+            "mobile" => &mut self.mobile,
+            "password" => &mut self.password,
+            _ => return None,
+        })
+    }
+
+    /// Returns all fields except the password.
+    #[must_use]
+    pub fn attributes(&self) -> BTreeMap<String, String> {
+        [
+            ("userid", &self.userid),
+            ("username", &self.username),
+            ("surname", &self.surname),
+            ("givenname", &self.givenname),
+            ("email", &self.email),
+            ("phone", &self.phone),
+            ("mobile", &self.mobile),
+        ]
+        .map(|(name, text)| (name.to_owned(), text.clone()))
+        .into()
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum UserFileFormat {
+    /// One user per line, with delimited fields.
+    Csv {
+        /// Detected automatically if `None`.
+        delimiter: Option<char>,
+        /// Encloses a field that contains the delimiter; doubled inside it.
+        quote: char,
+        /// Whether the first line names the columns.
+        skip_header: bool,
+        /// The 0-based column of each field. If `None`, the header row or the default order is used.
+        columns: Option<BTreeMap<String, usize>>,
+    },
+    /// The `/etc/passwd` format.
+    Passwd,
+}
+
+/// The default columns of a CSV file.
+const COLUMNS: [&str; 8] =
+    ["username", "userid", "surname", "givenname", "email", "phone", "mobile", "password"];
+
+/// Alternative column names, normalized to lowercase letters and digits.
+const COLUMN_ALIASES: [(&str, &[&str]); 8] = [
+    ("username", &["login", "loginname", "user", "samaccountname", "benutzername", "benutzer"]),
+    ("userid", &["id", "uid", "employeeid", "employeenumber", "personalnummer"]),
+    ("surname", &["lastname", "familyname", "sn", "nachname"]),
+    ("givenname", &["firstname", "vorname"]),
+    ("email", &["mail", "emailaddress", "emailadresse"]),
+    ("phone", &["telephone", "telephonenumber", "phonenumber", "telefon"]),
+    ("mobile", &["mobilephone", "mobilenumber", "cellphone", "handy", "mobil", "mobiltelefon"]),
+    ("password", &["passwd", "passwort", "kennwort", "hash", "passwordhash"]),
+];
+
+/// The column of each field, counted from 0.
+type Columns = BTreeMap<String, usize>;
+
+/// Maximum number of title rows before the header.
+const TITLES_MAX: usize = 5;
+
+impl Default for UserFileFormat {
+    fn default() -> Self {
+        Self::Csv { delimiter: None, quote: '"', skip_header: false, columns: None }
+    }
+}
+
+/// Why a file cannot be imported.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum FileError {
+    /// Parsing stopped early, because each row takes about a kilobyte of memory.
+    #[error(
+        "the file has more than {ROWS_MAX} rows or {FIELDS_MAX} fields, far more than a managed resolver holds: \
+         use a database instead"
+    )]
+    TooLong,
+    #[error(
+        "unknown field '{0}'; expected username, userid, surname, givenname, email, phone, mobile or password"
+    )]
+    UnknownField(String),
+    /// Two lines have the same id or login.
+    #[error("line {line}: duplicate {what}")]
+    Duplicate {
+        /// The second line.
+        line: usize,
+        /// `userid` or `username`. The value is omitted because it could be a password if the columns are mixed up.
+        what: &'static str,
+    },
+    /// The rest of the file would be parsed as one field.
+    #[error("line {0}: unclosed quote")]
+    OpenQuote(usize),
+    /// Skipping the row instead would delete that user.
+    #[error("line {line}: missing {what}")]
+    Incomplete {
+        line: usize,
+        /// `userid` or `username`.
+        what: &'static str,
+    },
+    /// The header lacks a required column.
+    #[error("line {line}: no column is named {what}; specify the column mapping")]
+    NoColumn {
+        line: usize,
+        /// `userid` or `username`.
+        what: &'static str,
+    },
+    #[error("line {line}: there is a control character in the {what}")]
+    Control {
+        line: usize,
+        /// `userid` or `username`.
+        what: &'static str,
+    },
+    /// The missing digits are lost.
+    #[error("line {line}: a spreadsheet has rounded the {what}: format the column as text")]
+    Rounded { line: usize, what: &'static str },
+    /// The file has content but no users.
+    #[error("the file contains no users")]
+    Empty,
+}
+
+/// Reads a file.
+///
+/// An empty file means no users. Users missing from the file are removed, so a line that cannot be read is an error; in
+/// a passwd file, lines without an id or a login are skipped.
+pub fn parse(text: &str, form: &UserFileFormat) -> Result<Vec<ManagedUser>, FileError> {
+    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let mut users = Vec::new();
+    let (mut ids, mut logins) = (BTreeSet::new(), BTreeSet::new());
+    let rows = match form {
+        UserFileFormat::Passwd => passwd_rows(text)?,
+        UserFileFormat::Csv { delimiter, quote, skip_header, columns } => {
+            let rows = csv_rows(text, delimiter.unwrap_or_else(|| table::delimiter(text)), *quote)?;
+            csv_users(rows, *skip_header, columns.as_ref())?
+        }
+    };
+    for (line, user) in rows {
+        for (seen, what, text) in
+            [(&mut ids, "userid", &user.userid), (&mut logins, "username", &user.username)]
+        {
+            if !seen.insert(text.clone()) {
+                return Err(FileError::Duplicate { line, what });
+            }
+        }
+        users.push(user);
+    }
+    if users.is_empty() && !text.trim().is_empty() { Err(FileError::Empty) } else { Ok(users) }
+}
+
+/// Converts rows to users, keeping their line numbers.
+fn csv_users(
+    mut rows: Vec<(usize, Vec<String>)>,
+    skip_header: bool,
+    given: Option<&BTreeMap<String, usize>>,
+) -> Result<Vec<(usize, ManagedUser)>, FileError> {
+    rows.retain(|(_, row)| !is_separator(row));
+    let named = if given.is_none() { header(&rows)? } else { None };
+    let (columns, before) = match (given, named) {
+        (Some(given), _) => (given.clone(), usize::from(skip_header)),
+        (None, Some((index, columns))) => (columns, index + 1),
+        (None, None) => (default_columns(), usize::from(skip_header)),
+    };
+    let mut known = ManagedUser::default();
+    if let Some(field) = columns.keys().find(|field| known.field(field).is_none()) {
+        return Err(FileError::UnknownField(field.clone()));
+    }
+    let mut users = Vec::with_capacity(rows.len());
+    for (line, row) in rows.into_iter().skip(before) {
+        let is_comment = row.first().is_some_and(|first| first.trim_start().starts_with('#'));
+        match from_row(line, &row, &columns) {
+            Err(FileError::Incomplete { .. }) if is_comment => {}
+            user => users.push((line, user?)),
+        }
+    }
+    Ok(users)
+}
+
+fn default_columns() -> Columns {
+    COLUMNS.iter().enumerate().map(|(column, field)| ((*field).to_owned(), column)).collect()
+}
+
+/// Detects a `sep=;` line, which may already have been split at that delimiter.
+fn is_separator(row: &[String]) -> bool {
+    matches!(row, [only] if table::separator(only.trim()).is_some() || only.trim().eq_ignore_ascii_case("sep="))
+}
+
+/// Finds the header row and maps each field to its column. Single-cell title rows may precede the header.
+fn header(rows: &[(usize, Vec<String>)]) -> Result<Option<(usize, Columns)>, FileError> {
+    for (index, (line, row)) in rows.iter().enumerate().take(TITLES_MAX) {
+        let (mut columns, mut known) = (Columns::new(), 0);
+        for (column, field) in row.iter().enumerate() {
+            let name = table::column_name(field);
+            let matches_name =
+                |(field, others): &&(&str, &[&str])| *field == name || others.contains(&name.as_str());
+            if let Some((field, _)) = COLUMN_ALIASES.iter().find(matches_name) {
+                columns.entry((*field).to_owned()).or_insert(column);
+                known += 1;
+            }
+        }
+        let filled = row.iter().filter(|field| !field.trim().is_empty()).count();
+        let missing = ["username", "userid"].into_iter().find(|field| !columns.contains_key(*field));
+        match missing {
+            // If the known columns are in default order, the other headers do not matter.
+            None if columns.iter().all(|(field, column)| COLUMNS.get(*column) == Some(&field.as_str())) => {
+                return Ok(Some((index, default_columns())));
+            }
+            None => return Ok(Some((index, columns))),
+            // A row with this many known column names is a header, not a user.
+            Some(what) if columns.len() > 2 || (filled > 1 && known == filled) => {
+                return Err(FileError::NoColumn { line: *line, what });
+            }
+            Some(_) if filled > 1 => return Ok(None),
+            Some(_) => {}
+        }
+    }
+    Ok(None)
+}
+
+fn from_row(
+    line: usize,
+    row: &[String],
+    columns: &BTreeMap<String, usize>,
+) -> Result<ManagedUser, FileError> {
+    let mut user = ManagedUser::default();
+    for (field, column) in columns {
+        if let (Some(slot), Some(text)) = (user.field(field), row.get(*column)) {
+            text.trim().clone_into(slot);
+        }
+    }
+    for (what, text) in [("username", &user.username), ("userid", &user.userid)] {
+        if text.is_empty() {
+            return Err(FileError::Incomplete { line, what });
+        }
+        if text.chars().any(char::is_control) {
+            return Err(FileError::Control { line, what });
+        }
+    }
+    for (what, text) in [("userid", &user.userid), ("phone", &user.phone), ("mobile", &user.mobile)] {
+        if is_rounded(text) {
+            return Err(FileError::Rounded { line, what });
+        }
+    }
+    Ok(user)
+}
+
+/// Accumulates CSV rows without storing empty rows or trailing empty fields. Spreadsheets can emit millions of them.
+#[derive(Default)]
+struct Rows {
+    full: Vec<(usize, Vec<String>)>,
+    last: Vec<String>,
+    /// Number of empty fields seen since the end of `last`.
+    blanks: usize,
+    fields: usize,
+}
+
+impl Rows {
+    fn end_field(&mut self, field: String) -> Result<(), FileError> {
+        if field.trim().is_empty() {
+            self.blanks += 1;
+            return Ok(());
+        }
+        let blanks = std::mem::take(&mut self.blanks);
+        self.fields += blanks + 1;
+        if self.fields > FIELDS_MAX || self.full.len() >= ROWS_MAX {
+            return Err(FileError::TooLong);
+        }
+        self.last.extend(std::iter::repeat_n(String::new(), blanks).chain([field]));
+        Ok(())
+    }
+
+    fn end_row(&mut self, line: usize) {
+        self.blanks = 0;
+        if !self.last.is_empty() {
+            self.full.push((line, std::mem::take(&mut self.last)));
+        }
+    }
+}
+
+/// Splits a CSV file (RFC 4180) into rows with their starting line numbers. Accepts LF, CRLF and CR.
+fn csv_rows(text: &str, delimiter: char, quote: char) -> Result<Vec<(usize, Vec<String>)>, FileError> {
+    let mut rows = Rows::default();
+    let (mut rest, mut line, mut begin) = (text, 1_usize, 1_usize);
+    loop {
+        let field = csv::field(rest, delimiter, quote).ok_or(FileError::OpenQuote(line))?;
+        line += field.value.matches(['\r', '\n']).count() - field.value.matches("\r\n").count();
+        rows.end_field(field.value.into_owned())?;
+        if let Some(next) = field.rest.strip_prefix(delimiter) {
+            rest = next;
+            continue;
+        }
+        rows.end_row(begin);
+        let Some(next) = field.rest.strip_prefix("\r\n").or_else(|| field.rest.get(1..)) else {
+            return Ok(rows.full);
+        };
+        line += 1;
+        (rest, begin) = (next, line);
+    }
+}
+
+/// The GECOS field has LinOTP's order: full name, room, mobile, phone, e-mail.
+fn passwd_rows(text: &str) -> Result<Vec<(usize, ManagedUser)>, FileError> {
+    let lines = text.lines().flat_map(|line| line.split('\r')).enumerate();
+    let lines = lines.filter(|(_, line)| !line.trim_start().starts_with('#'));
+    let rows: Vec<_> = lines
+        .map(|(index, line)| {
+            let mut fields = line.trim().split(':');
+            let mut next = || fields.next().unwrap_or_default().to_owned();
+            let (username, password, userid, _gid, gecos) = (next(), next(), next(), next(), next());
+            let mut parts = gecos.split(',');
+            let name = parts.next().unwrap_or_default();
+            let (givenname, surname) = name.split_once(' ').unwrap_or((name, ""));
+            let mut parts = parts.skip(1).map(str::to_owned);
+            let mut next = || parts.next().unwrap_or_default();
+            let (mobile, phone, email) = (next(), next(), next());
+            let (givenname, surname) = (givenname.to_owned(), surname.to_owned());
+            let user = ManagedUser { userid, username, surname, givenname, email, phone, mobile, password };
+            (index + 1, user)
+        })
+        .filter(|(_, user)| !user.userid.is_empty() && !user.username.is_empty())
+        .take(ROWS_MAX + 1)
+        .collect();
+    if rows.len() > ROWS_MAX { Err(FileError::TooLong) } else { Ok(rows) }
+}
+
+/// The changes made by an import, as maps from ID to login. Following LinOTP's naming, `updated` means unchanged.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct UserDiff {
+    pub created: BTreeMap<String, String>,
+    /// Unchanged users.
+    pub updated: BTreeMap<String, String>,
+    pub modified: BTreeMap<String, String>,
+    /// Users missing from the file.
+    pub deleted: BTreeMap<String, String>,
+}
+
+impl UserDiff {
+    /// Compares the users of a file with the existing ones.
+    #[must_use]
+    pub fn between(stored: &[ManagedUser], imported: &[ManagedUser]) -> Self {
+        let mut left: BTreeMap<&str, &ManagedUser> =
+            stored.iter().map(|user| (user.userid.as_str(), user)).collect();
+        let mut differences = Self::default();
+        for user in imported {
+            let group = match left.remove(user.userid.as_str()) {
+                None => &mut differences.created,
+                Some(known) if known == user => &mut differences.updated,
+                Some(_) => &mut differences.modified,
+            };
+            group.insert(user.userid.clone(), user.username.clone());
+        }
+        differences.deleted =
+            left.into_values().map(|user| (user.userid.clone(), user.username.clone())).collect();
+        differences
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rejects_oversized_files() {
+        let (csv, rows) = (UserFileFormat::default(), ROWS_MAX + 1);
+        for (text, form) in [
+            ("a:x:1:1:::\n".repeat(rows), &UserFileFormat::Passwd),
+            ("-::-\n".repeat(rows), &UserFileFormat::Passwd),
+            ("a,1\n".repeat(rows), &csv),
+            ("#\n".repeat(rows), &csv),
+            ("-\n".repeat(rows), &csv),
+            (format!("alice,1{}x", ",".repeat(FIELDS_MAX)), &csv),
+        ] {
+            assert_eq!(parse(&text, form), Err(FileError::TooLong), "{:?}", &text[..12]);
+        }
+    }
+
+    #[test]
+    fn empty_rows_and_columns_do_not_count() {
+        let saved = format!("alice,1{0}\r\n", ",".repeat(30))
+            + &format!("{}\r\n", ",".repeat(31)).repeat(ROWS_MAX + 1);
+        assert_eq!(parse(&saved, &UserFileFormat::default()).unwrap().len(), 1);
+        let commented = format!("{}alice:x:1:1:::", "#\n\n".repeat(ROWS_MAX + 1));
+        assert_eq!(parse(&commented, &UserFileFormat::Passwd).unwrap().len(), 1);
+    }
+
+    fn user(fields: [&str; 8]) -> ManagedUser {
+        let [username, userid, surname, givenname, email, phone, mobile, password] =
+            fields.map(str::to_owned);
+        ManagedUser { userid, username, surname, givenname, email, phone, mobile, password }
+    }
+
+    /// The quoting rules are those of RFC 4180, section 2.
+    #[test]
+    fn csv_files_are_read_with_quotes_blank_lines_and_missing_columns() {
+        let text = "\u{feff}alice,1,Adams,Alice,a@x,1,2,$6$x\r\n\"bob\",2,\"Brown, \"\"Bobby\"\"\",Bob\n\n\
+                    carol,4,\"two\nlines\"\n";
+        let users = parse(text, &UserFileFormat::default()).unwrap();
+        let expected = [
+            user(["alice", "1", "Adams", "Alice", "a@x", "1", "2", "$6$x"]),
+            user(["bob", "2", "Brown, \"Bobby\"", "Bob", "", "", "", ""]),
+            user(["carol", "4", "two\nlines", "", "", "", "", ""]),
+        ];
+        assert_eq!(users, expected);
+        let columns = BTreeMap::from([("userid".to_owned(), 0), ("username".to_owned(), 2)]);
+        let form = UserFileFormat::Csv {
+            delimiter: Some(';'),
+            quote: '\'',
+            skip_header: true,
+            columns: Some(columns),
+        };
+        assert_eq!(
+            parse("id;x;login\n7;;'a;b'", &form).unwrap(),
+            [user(["a;b", "7", "", "", "", "", "", ""])]
+        );
+    }
+
+    /// Covers spreadsheet exports, CR line endings and HR column names.
+    #[test]
+    fn parses_all_csv_dialects() {
+        let expected = [
+            user(["alice", "1", "Adams", "Alice", "", "", "", ""]),
+            user(["bob", "2", "", "", "", "", "", ""]),
+        ];
+        for text in [
+            "alice,1,Adams,Alice\nbob,2\n",
+            "alice;1;Adams;Alice\r\nbob;2;;\r\n",
+            "sep=;\r\nalice;1;Adams;Alice\r\nbob;2\r\n",
+            "alice\t1\tAdams\tAlice\rbob\t2\r",
+            "username,userid,surname,givenname\nalice,1,Adams,Alice\nbob,2\n",
+            "username,userid,surname,called\nalice,1,Adams,Alice\n# left,\nbob,2\n",
+            "Staff of November;;;\n;;;\nVorname;Nachname;Personal-Nummer;Benutzer\nAlice;Adams;1;alice\n;;2;bob\n",
+        ] {
+            assert_eq!(parse(text, &UserFileFormat::default()).unwrap(), expected, "{text:?}");
+            let skipping =
+                UserFileFormat::Csv { delimiter: None, quote: '"', skip_header: true, columns: None };
+            if text.contains("ser") {
+                assert_eq!(parse(text, &skipping).unwrap(), expected, "{text:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn passwd_files_are_read_with_their_gecos_field() {
+        let text = "# comment\nalice:HASH:1001:100:Alice van Dyk,Room 1,+49 1,+49 2,a@x:/home/a:/bin/sh\nbob:x:7:7::\n";
+        let expected = [
+            user(["alice", "1001", "van Dyk", "Alice", "a@x", "+49 2", "+49 1", "HASH"]),
+            user(["bob", "7", "", "", "", "", "", "x"]),
+        ];
+        assert_eq!(parse(text, &UserFileFormat::Passwd).unwrap(), expected);
+    }
+
+    #[test]
+    fn files_with_the_same_user_twice_or_without_users_are_refused() {
+        let duplicate = |line, what| FileError::Duplicate { line, what };
+        for (text, problem) in [
+            ("a,1\nb,2\na,3", duplicate(3, "username")),
+            ("a,1\nb,1", duplicate(2, "userid")),
+            ("a,1\nb\n", FileError::Incomplete { line: 2, what: "userid" }),
+            ("a,1\n,2,Adams", FileError::Incomplete { line: 2, what: "username" }),
+            ("a,1,\"Adams,Alice\nb,2", FileError::OpenQuote(1)),
+            ("a,1\n\u{1b}[32mb,2", FileError::Control { line: 2, what: "username" }),
+            ("a,1.001E+03", FileError::Rounded { line: 1, what: "userid" }),
+            ("login,surname,email\na,Adams,a@x", FileError::NoColumn { line: 1, what: "userid" }),
+            ("username,password\na,geheim", FileError::NoColumn { line: 1, what: "userid" }),
+        ] {
+            assert_eq!(parse(text, &UserFileFormat::default()), Err(problem), "{text}");
+        }
+        for empty in ["", "\u{feff}\r\n"] {
+            assert_eq!(parse(empty, &UserFileFormat::default()), Ok(Vec::new()), "{empty:?}");
+        }
+        let columns = BTreeMap::from([("login".to_owned(), 0)]);
+        let form =
+            UserFileFormat::Csv { delimiter: None, quote: '"', skip_header: false, columns: Some(columns) };
+        assert_eq!(parse("a,1", &form), Err(FileError::UnknownField("login".to_owned())));
+    }
+}

@@ -1,0 +1,301 @@
+//! Validation and normalization of time conditions.
+//!
+//! The input syntax is richer than the stored form: `22-6` spans midnight, 7 means Sunday, and `0-30/5` is a stepped
+//! range. These are expanded before storing (`22-23,0-6`), so that nodes of all versions interpret them identically.
+//! Windows that can never match are rejected, because the policy would silently have no effect.
+
+use super::super::entries;
+use super::{Entry, Field, InvalidTime, number};
+use crate::time::{DateTime, YEAR_MAX};
+use crate::zone::WallTime;
+
+/// A field's name and valid range.
+struct Unit {
+    name: &'static str,
+    least: u64,
+    most: u64,
+    /// Describes the valid range in error messages.
+    rule: &'static str,
+}
+
+const WEEKDAY: usize = 4;
+const YEAR: usize = 5;
+/// The alternative number for Sunday.
+const SUNDAY: u64 = 7;
+
+const UNITS: [Unit; 6] = [
+    Unit { name: "minute", least: 0, most: 59, rule: "must be 0 to 59" },
+    Unit { name: "hour", least: 0, most: 23, rule: "must be 0 to 23, and 22-6 spans midnight" },
+    Unit { name: "day of the month", least: 1, most: 31, rule: "must be 1 to 31" },
+    Unit { name: "month", least: 1, most: 12, rule: "must be 1 to 12" },
+    Unit {
+        name: "day of the week",
+        least: 0,
+        most: 6,
+        rule: "must be 0 (Sunday) to 6, and 7 is Sunday as well",
+    },
+    Unit { name: "year", least: 1970, most: YEAR_MAX, rule: "must have four digits, such as 2026" },
+];
+
+/// Within any span of this many years, every date falls on every day of the week.
+const YEARS_TO_CHECK: usize = 40;
+
+/// Validates a time column and converts it to the stored form. Input that needs no expansion is returned unchanged.
+pub fn normalize(text: &str) -> Result<String, InvalidTime> {
+    let mut changed = false;
+    let mut windows = Vec::new();
+    for entry in entries(text, ';') {
+        let stored = expand_window(entry)?;
+        changed |= stored.is_some();
+        windows.push(stored.unwrap_or_else(|| entry.to_owned()));
+    }
+    Ok(if changed { windows.join("; ") } else { text.to_owned() })
+}
+
+/// Returns a warning if part of a column stored by an older version can never match.
+#[must_use]
+pub fn never_matches_warning(stored: &str) -> Option<String> {
+    match normalize(stored) {
+        Ok(text) if text == stored => None,
+        Ok(text) => {
+            Some(format!("part of it never matches; save the policy again to convert it to '{text}'"))
+        }
+        Err(problem) => Some(format!("part of it never matches: {problem}")),
+    }
+}
+
+/// Returns `None` if the window needs no change.
+fn expand_window(entry: &str) -> Result<Option<String>, InvalidTime> {
+    let Entry::Window { .. } = Entry::parse(entry)? else { return Ok(None) };
+    let (sign, fields) = match entry.strip_prefix(['-', '!']) {
+        Some(rest) => ("-", rest),
+        None => ("", entry),
+    };
+    let texts: Vec<&str> = fields.split_whitespace().collect();
+    let mut stored = Vec::new();
+    for (position, (unit, text)) in UNITS.iter().zip(&texts).enumerate() {
+        stored.push(expand_field(position, unit, text)?);
+    }
+    let is_changed = stored.iter().zip(&texts).any(|(stored, text)| stored != text);
+    let stored = format!("{sign}{}", stored.join(" "));
+    if !is_satisfiable(&stored)? {
+        return Err(InvalidTime::Never(entry.into()));
+    }
+    Ok(is_changed.then_some(stored))
+}
+
+fn expand_field(position: usize, unit: &Unit, text: &str) -> Result<String, InvalidTime> {
+    if text == "*" {
+        return Ok(text.to_owned());
+    }
+    if text.starts_with("*/") {
+        let step = Field::parse(text).ok_or_else(|| InvalidTime::Field(text.into()))?;
+        let some = (unit.least..=unit.most).any(|value| step.matches(value));
+        return if some { Ok(text.to_owned()) } else { Err(unit.out_of_range(&text)) };
+    }
+    let items = text.split(',').map(|item| match item.split_once('/') {
+        Some((range, step)) => stepped(position, unit, range, step),
+        None => match item.split_once('-') {
+            Some((from, to)) => range(position, unit, item, value(from)?, value(to)?),
+            None => Ok(unit.validate(position, value(item)?)?.to_string()),
+        },
+    });
+    Ok(items.collect::<Result<Vec<_>, _>>()?.join(","))
+}
+
+fn value(text: &str) -> Result<u64, InvalidTime> {
+    number(text).ok_or_else(|| InvalidTime::Field(text.into()))
+}
+
+impl Unit {
+    fn out_of_range(&self, value: &impl ToString) -> InvalidTime {
+        InvalidTime::Value { unit: self.name, value: value.to_string().into(), rule: self.rule }
+    }
+
+    /// Checks a value's range and maps weekday 7 to 0.
+    fn validate(&self, position: usize, value: u64) -> Result<u64, InvalidTime> {
+        match value {
+            SUNDAY if position == WEEKDAY => Ok(0),
+            _ if (self.least..=self.most).contains(&value) => Ok(value),
+            _ => Err(self.out_of_range(&value)),
+        }
+    }
+}
+
+/// Expands a range. A reversed range wraps around the end of the day, week, month or year.
+fn range(position: usize, unit: &Unit, text: &str, from: u64, to: u64) -> Result<String, InvalidTime> {
+    let Unit { least, most, .. } = *unit;
+    if position == WEEKDAY && (from, to) == (least, SUNDAY) {
+        return Ok(span(least, most));
+    }
+    // `0-24` is commonly used for all hours and has always worked.
+    let is_one_too_long = from.saturating_add(1) >= least && to <= most + 1 && from <= most && to >= least;
+    if from <= to && is_one_too_long && position != WEEKDAY && position != YEAR {
+        return Ok(text.to_owned());
+    }
+    let (first, last) = (unit.validate(position, from)?, unit.validate(position, to)?);
+    if first <= last {
+        return Ok(if (first, last) == (from, to) { text.to_owned() } else { span(first, last) });
+    }
+    if position == YEAR {
+        return Err(InvalidTime::Years(text.into()));
+    }
+    Ok(format!("{},{}", span(first, most), span(least, last)))
+}
+
+fn span(first: u64, last: u64) -> String {
+    if first == last { first.to_string() } else { format!("{first}-{last}") }
+}
+
+/// `a-b/n`: every n-th value from a to b.
+fn stepped(position: usize, unit: &Unit, range: &str, step: &str) -> Result<String, InvalidTime> {
+    let wrong = || InvalidTime::Field(format!("{range}/{step}").into());
+    let (from, to) = range.split_once('-').ok_or_else(wrong)?;
+    let step = number(step).and_then(|step| usize::try_from(step).ok()).filter(|step| *step > 0);
+    let (step, first, last) = (
+        step.ok_or_else(wrong)?,
+        unit.validate(position, value(from)?)?,
+        unit.validate(position, value(to)?)?,
+    );
+    // A stepped year range could expand to thousands of values.
+    if position == YEAR {
+        return Err(wrong());
+    }
+    let values: Vec<u64> = if first <= last {
+        (first..=last).step_by(step).collect()
+    } else {
+        (first..=unit.most).chain(unit.least..=last).step_by(step).collect()
+    };
+    Ok(values.iter().map(u64::to_string).collect::<Vec<_>>().join(","))
+}
+
+/// Returns true if any date satisfies the window.
+fn is_satisfiable(window: &str) -> Result<bool, InvalidTime> {
+    let Entry::Window { fields: [_, _, day, month, weekday, year], .. } = Entry::parse(window)? else {
+        return Ok(true);
+    };
+    if [&day, &month, &weekday].into_iter().all(|field| *field == Field::Any) {
+        return Ok(true);
+    }
+    let Some(Unit { least, most, .. }) = UNITS.get(YEAR) else { return Ok(true) };
+    let years = (*least..=*most).filter(|candidate| year.matches(*candidate)).take(YEARS_TO_CHECK);
+    let mut dates = years.flat_map(|year| (1..=12).map(move |month| (year, month)));
+    Ok(dates.any(|(year, number)| {
+        month.matches(number)
+            && (1..=31).any(|date| {
+                let noon = DateTime { year, month: number, day: date, hour: 12, minute: 0, second: 0 };
+                let moment = noon.instant().map(WallTime::of);
+                day.matches(date) && moment.is_some_and(|moment| weekday.matches(moment.weekday))
+            })
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::TimeCondition;
+    use super::*;
+
+    #[test]
+    fn expands_shorthand() {
+        for (text, stored) in [
+            ("* 22-6 * * * *", "* 22-23,0-6 * * * *"),
+            ("* 22-0 * * * *", "* 22-23,0 * * * *"),
+            ("* * * * 7 *", "* * * * 0 *"),
+            ("* * * * 1-7 *", "* * * * 1-6,0 *"),
+            ("* * * * 0-7 *", "* * * * 0-6 *"),
+            ("* * * * 7-2 *", "* * * * 0-2 *"),
+            ("* * * * 5-1 *", "* * * * 5-6,0-1 *"),
+            ("* * * * 6,7 *", "* * * * 6,0 *"),
+            ("* * 25-5 12-1 * *", "* * 25-31,1-5 12,1 * *"),
+            ("0-30/15 * * * * *", "0,15,30 * * * * *"),
+            ("* 20-4/4 * * * *", "* 20,0,4 * * * *"),
+            ("* * * * * *; ! * 22-6 * * * *", "* * * * * *; -* 22-23,0-6 * * * *"),
+        ] {
+            assert_eq!(normalize(text).as_deref(), Ok(stored), "{text}");
+            assert_eq!(
+                normalize(stored).as_deref(),
+                Ok(stored),
+                "{text}: normalization should be idempotent"
+            );
+        }
+    }
+
+    #[test]
+    fn leaves_normalized_input_unchanged() {
+        for text in [
+            "",
+            "*",
+            "* * * * * *;",
+            "*   *    * * * *; -* 18-23 * * * *; !*  0-6  * * * *",
+            "* 8-17 * * 1-5 *",
+            "! * 0-24 * * * *; *",
+            "*/15 8,10 1-31 */3 0 2016-2030",
+            "* * 29 2 * *",
+            "* * 13 * 5 *",
+            "0-60 * 0-31 * * *",
+        ] {
+            assert_eq!(normalize(text).as_deref(), Ok(text));
+            assert_eq!(never_matches_warning(text), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn rejects_impossible_windows_with_reason() {
+        for (text, reason) in [
+            ("* 25 * * * *", "invalid hour 25: must be 0 to 23"),
+            ("* 24 * * * *", "invalid hour 24"),
+            ("* 8-71 * * * *", "invalid hour 71"),
+            ("75 * * * * *", "invalid minute 75: must be 0 to 59"),
+            ("* * 0 * * *", "invalid day of the month 0: must be 1 to 31"),
+            ("* * 32 * * *", "invalid day of the month 32"),
+            ("* * * 13 * *", "invalid month 13: must be 1 to 12"),
+            ("* * * * 8 *", "invalid day of the week 8"),
+            ("* * * * * 26", "invalid year 26: must have four digits"),
+            ("* * * * * 2030-2026", "the year range 2030-2026 ends before it begins"),
+            ("* * */32 * * *", "invalid day of the month */32"),
+            ("* * 30 2 * *", "'* * 30 2 * *' never matches"),
+            ("* * 29 2 * 2026", "never matches"),
+            // It was a Wednesday.
+            ("* * 14 12 1 2016", "never matches"),
+            ("* * * * * *; -* 25 * * * *", "invalid hour 25"),
+            ("* 8-17,25 * * * *", "invalid hour 25"),
+            ("* * * * * 2000-3000/2", "'2000-3000/2' must be"),
+            ("0-30/0 * * * * *", "'0-30/0' must be"),
+            ("* mon * * * *", "'mon' must be"),
+        ] {
+            let error = normalize(text).unwrap_err().to_string();
+            assert!(error.contains(reason), "{text}: {error}");
+        }
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn normalization_is_idempotent(
+            fields in proptest::collection::vec(r"\*|\*/[0-9]{1,2}|[0-9]{1,2}(-[0-9]{1,2})?(/[0-9])?(,[0-9]{1,2}(-[0-9])?)?", 5)
+        ) {
+            let text = format!("-{} *; *", fields.join(" "));
+            if let Ok(stored) = normalize(&text) {
+                proptest::prop_assert!(TimeCondition::parse(&stored).is_ok(), "{text}: {stored}");
+                proptest::prop_assert_eq!(normalize(&stored), Ok(stored), "{}", text);
+            }
+        }
+    }
+
+    /// Columns stored by older versions keep their meaning but produce a warning.
+    #[test]
+    fn legacy_windows_still_never_match() {
+        let midnight = WallTime { minute: 0, hour: 0, day: 18, month: 12, weekday: 0, year: 2026 };
+        for (stored, warning) in [
+            ("* 22-6 * * * *", "convert it to '* 22-23,0-6 * * * *'"),
+            ("* * * * 7 *", "convert it to '* * * * 0 *'"),
+            ("* 25 * * * *", "invalid hour 25"),
+            ("0-30/5 * * * * *", "convert it to '0,5,10,15,20,25,30 * * * * *'"),
+        ] {
+            assert!(!TimeCondition::parse(stored).unwrap().matches(midnight), "{stored}");
+            assert!(never_matches_warning(stored).unwrap().contains(warning), "{stored}");
+            if let Ok(text) = normalize(stored) {
+                assert!(TimeCondition::parse(&text).unwrap().matches(midnight), "{text}");
+            }
+        }
+    }
+}

@@ -1,0 +1,395 @@
+//! Policies as a text file, for export and import.
+//!
+//! Unknown keys are errors. If a misspelled `realm` or `active` were ignored, the policy would apply to all users.
+
+use std::collections::BTreeMap;
+
+use super::set::Policy;
+use super::validate::normalize_active;
+use crate::record::PolicyV1;
+
+/// The keys of a section, in the order in which they are written.
+const KEYS: [&str; 8] = ["action", "scope", "realm", "user", "time", "client", "active", "name"];
+
+/// Why a file cannot be imported. Lines count from 1.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ImportError {
+    #[error("the file contains no policy")]
+    Empty,
+    /// The line is not a section, an assignment or a comment.
+    #[error("line {0}: expected [name], key = value, or a comment")]
+    Line(usize),
+    /// An assignment before the first section.
+    #[error("line {0}: expected a [name] section before this line")]
+    NoSection(usize),
+    /// A duplicate section or key.
+    #[error("line {line}: '{name}' appears twice")]
+    Duplicate { line: usize, name: String },
+    #[error("line {line}: unknown key '{key}', expected one of {known}", known = KEYS.join(", "))]
+    Unknown { line: usize, key: String },
+    /// `active` is not a boolean.
+    #[error("line {line}: {problem}")]
+    Active { line: usize, problem: String },
+    /// A value is enclosed in typographic quotes.
+    #[error("line {0}: use straight quotation marks, \" or '")]
+    CurlyQuotes(usize),
+    /// A quote that is not closed, or text after a closed one.
+    #[error("line {0}: the quotation marks do not match")]
+    Quotes(usize),
+    /// A value that looks like a comment.
+    #[error("line {0}: a value that begins with # must be quoted")]
+    Comment(usize),
+    /// A section without a required key.
+    #[error("policy {policy} has no {key}")]
+    Missing { policy: String, key: &'static str },
+}
+
+/// Writes policies as a file.
+#[must_use]
+pub fn export<'a, P: IntoIterator<Item = &'a Policy>>(policies: P) -> String {
+    let mut file = String::new();
+    for policy in policies {
+        let fields = &policy.fields;
+        let active = if fields.active { "True" } else { "False" };
+        let name = policy.name.as_str();
+        file.push_str(&format!("[{name}]\n"));
+        let values = [
+            &*fields.action,
+            &fields.scope,
+            &fields.realm,
+            &fields.user,
+            &fields.time,
+            &fields.client,
+            active,
+            name,
+        ];
+        for (key, value) in KEYS.iter().zip(values) {
+            file.push_str(&format!("{key} = {}\n", quoted(value)));
+        }
+    }
+    file
+}
+
+/// Quotes a value if necessary.
+fn quoted(value: &str) -> String {
+    let needs = value.is_empty()
+        || value.trim() != value
+        || value.starts_with(['"', '\''])
+        || value.contains([',', '#', '\n', '\r']);
+    let lines = value.contains(['\n', '\r']);
+    match (needs, value.contains('"'), value.contains('\'')) {
+        (false, ..) => value.to_owned(),
+        (true, false, _) if !lines => format!("\"{value}\""),
+        (true, true, false) if !lines => format!("'{value}'"),
+        _ if value.contains("'''") || value.ends_with('\'') => format!("\"\"\"{value}\"\"\""),
+        _ => format!("'''{value}'''"),
+    }
+}
+
+/// Parses a policy file, preserving the order of the policies.
+pub fn import(file: &str) -> Result<Vec<(String, PolicyV1)>, ImportError> {
+    // A file without any LF uses classic Mac line endings.
+    let line_end = if file.contains('\n') { '\n' } else { '\r' };
+    let mut reader = Reader { rest: file.trim_start_matches('\u{feff}'), line: 0, line_end };
+    let mut sections: Vec<(String, BTreeMap<&str, String>)> = Vec::new();
+    while let Some(line) = reader.next_line() {
+        let text = line.trim();
+        if text.is_empty() || text.starts_with(['#', ';']) {
+            continue;
+        }
+        if let Some(name) = section(text) {
+            let name = name.trim().to_owned();
+            if sections.iter().any(|(earlier, _)| *earlier == name) {
+                return Err(ImportError::Duplicate { line: reader.line, name });
+            }
+            sections.push((name, BTreeMap::new()));
+            continue;
+        }
+        let Some((key, value)) = text.split_once('=') else { return Err(ImportError::Line(reader.line)) };
+        let key = key.trim();
+        let line = reader.line;
+        let value = reader.value(value.trim())?;
+        let Some((_, keys)) = sections.last_mut() else { return Err(ImportError::NoSection(line)) };
+        let known = KEYS.iter().find(|known| known.eq_ignore_ascii_case(key));
+        let key = *known.ok_or_else(|| ImportError::Unknown { line, key: key.to_owned() })?;
+        let value = match key {
+            "active" => normalize_active(&value)
+                .map_err(|error| ImportError::Active { line, problem: error.to_string() })?
+                .to_owned(),
+            _ => value,
+        };
+        if keys.insert(key, value).is_some() {
+            return Err(ImportError::Duplicate { line, name: key.to_owned() });
+        }
+    }
+    if sections.is_empty() {
+        return Err(ImportError::Empty);
+    }
+    sections.into_iter().map(|(name, keys)| record(&name, &keys).map(|record| (name, record))).collect()
+}
+
+fn section(text: &str) -> Option<&str> {
+    let (name, rest) = text.strip_prefix('[')?.split_once(']')?;
+    let rest = rest.trim();
+    (rest.is_empty() || rest.starts_with('#')).then_some(name)
+}
+
+fn record(policy: &str, keys: &BTreeMap<&str, String>) -> Result<PolicyV1, ImportError> {
+    let required = |key: &'static str| {
+        let missing = || ImportError::Missing { policy: policy.to_owned(), key };
+        keys.get(key).map(|value| value.as_str().into()).ok_or_else(missing)
+    };
+    let or = |key: &str, fallback: &str| -> Box<str> {
+        keys.get(key).map(String::as_str).filter(|value| !value.trim().is_empty()).unwrap_or(fallback).into()
+    };
+    Ok(PolicyV1 {
+        action: required("action")?,
+        scope: required("scope")?,
+        active: or("active", "True"),
+        realm: or("realm", "*"),
+        user: or("user", "*"),
+        time: or("time", "*"),
+        client: or("client", "*"),
+    })
+}
+
+struct Reader<'a> {
+    rest: &'a str,
+    line: usize,
+    line_end: char,
+}
+
+impl<'a> Reader<'a> {
+    fn next_line(&mut self) -> Option<&'a str> {
+        if self.rest.is_empty() {
+            return None;
+        }
+        let (line, rest) = self.rest.split_once(self.line_end).unwrap_or((self.rest, ""));
+        self.rest = rest;
+        self.line += 1;
+        Some(line.strip_suffix('\r').unwrap_or(line))
+    }
+
+    /// Parses a value. Triple-quoted values may span several lines.
+    fn value(&mut self, text: &'a str) -> Result<String, ImportError> {
+        for quotes in ["'''", "\"\"\""] {
+            if let Some(rest) = text.strip_prefix(quotes) {
+                return self.multiline(rest, quotes);
+            }
+        }
+        if text.starts_with('#') {
+            return Err(ImportError::Comment(self.line));
+        }
+        let is_curly = |c: char| matches!(c, '\u{2018}'..='\u{201f}' | '\u{ab}' | '\u{bb}');
+        if text.starts_with(is_curly) && text.ends_with(is_curly) {
+            return Err(ImportError::CurlyQuotes(self.line));
+        }
+        if text.starts_with(['"', '\'']) { self.quoted(text) } else { Ok(without_comment(text).to_owned()) }
+    }
+
+    fn multiline(&mut self, first: &'a str, quotes: &str) -> Result<String, ImportError> {
+        let opened = self.line;
+        let mut value = String::new();
+        let mut line = first;
+        loop {
+            if let Some((end, after)) = line.rsplit_once(quotes) {
+                value.push_str(end);
+                return self.expect_line_end(after, value);
+            }
+            value.push_str(line);
+            value.push('\n');
+            line = self.next_line().ok_or(ImportError::Quotes(opened))?;
+        }
+    }
+
+    /// Parses one or more comma-separated quoted values and joins them.
+    fn quoted(&self, text: &str) -> Result<String, ImportError> {
+        let mut values: Vec<&str> = Vec::new();
+        let mut rest = text;
+        loop {
+            let (value, after) = self.element(rest)?;
+            values.push(value);
+            match after.trim_start().strip_prefix(',') {
+                Some(next) => rest = next.trim_start(),
+                None => return self.expect_line_end(after, values.join(", ")),
+            }
+        }
+    }
+
+    fn element<'t>(&self, text: &'t str) -> Result<(&'t str, &'t str), ImportError> {
+        for quote in ['"', '\''] {
+            if let Some(rest) = text.strip_prefix(quote) {
+                return rest.split_once(quote).ok_or(ImportError::Quotes(self.line));
+            }
+        }
+        let end = text.find(',').unwrap_or(text.len());
+        let (value, after) = text.split_at_checked(end).unwrap_or((text, ""));
+        Ok((without_comment(value).trim(), after))
+    }
+
+    fn expect_line_end(&self, after: &str, value: String) -> Result<String, ImportError> {
+        let after = after.trim();
+        if after.is_empty() || after.starts_with('#') {
+            Ok(value)
+        } else {
+            Err(ImportError::Quotes(self.line))
+        }
+    }
+}
+
+/// Strips a trailing comment from an unquoted value.
+fn without_comment(text: &str) -> &str {
+    let end = text.match_indices('#').map(|(at, _)| at).find(|at| {
+        text.get(..*at).is_some_and(|before| before.is_empty() || before.ends_with(char::is_whitespace))
+    });
+    end.and_then(|end| text.get(..end)).unwrap_or(text).trim()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::text_file::decode_text;
+    use crate::user::PolicyName;
+    use std::sync::Arc;
+
+    const EXAMPLE: &str = r#"
+[otppin_vpn]
+name = otppin_vpn
+realm = "r1,r2"
+active = True
+client = "10.0.0.0/8, -10.1.1.1"
+user = *
+time = * * * * * *;
+action = 'smstext="Hello, <otp>", otppin=1'
+scope = authentication
+"#;
+
+    fn one(file: &str) -> PolicyV1 {
+        let policies = import(file).unwrap_or_else(|error| panic!("{file}: {error}"));
+        assert_eq!(policies.len(), 1);
+        policies.into_iter().next().unwrap().1
+    }
+
+    #[test]
+    fn a_policy_with_all_columns_is_read() {
+        let policy = one(EXAMPLE);
+        assert_eq!(&*policy.realm, "r1,r2");
+        assert_eq!(&*policy.client, "10.0.0.0/8, -10.1.1.1");
+        assert_eq!(&*policy.action, "smstext=\"Hello, <otp>\", otppin=1");
+        assert_eq!((&*policy.scope, &*policy.user, &*policy.active), ("authentication", "*", "True"));
+        assert_eq!(&*policy.time, "* * * * * *;");
+    }
+
+    fn compiled(name: &str, record: PolicyV1) -> Policy {
+        Policy::compile(PolicyName::from(name), Arc::new(record))
+    }
+
+    #[test]
+    fn export_round_trips() {
+        for action in [
+            "otppin=1",
+            "otppin=1, autosms",
+            "smstext=\"a, b\"",
+            "smstext='a, b'",
+            "smstext=\"it's\", emailtext='say \"x\"'",
+            "smstext=\"a # b\"",
+            " autosms ",
+            "'autosms'=1",
+            "smstext=\"two\nlines\"",
+            "smstext='two\nlines'",
+            "a=\"x\", b='y'",
+        ] {
+            let record = PolicyV1 {
+                action: action.into(),
+                scope: "authentication".into(),
+                realm: "r1, r2".into(),
+                user: "#mobile".into(),
+                client: "10.0.0.0/8".into(),
+                time: "* 8-17 * * * *; -* 12 * * * *".into(),
+                active: "False".into(),
+            };
+            let before = compiled("p", record);
+            let file = export([&before]);
+            assert_eq!(compiled("p", one(&file)).fields, before.fields, "{file}");
+        }
+        assert_eq!(export([]), "");
+    }
+
+    #[test]
+    fn missing_values_get_defaults() {
+        let file = "# policies\n[a]\r\naction = max_count_dpw=3 # three\nscope = gettoken\nclient = None\n\
+                    realm = \"\"\nuser = \"local:\", koelbel\n";
+        let policy = one(file);
+        assert_eq!(&*policy.action, "max_count_dpw=3");
+        assert_eq!((&*policy.client, &*policy.realm, &*policy.user), ("None", "*", "local:, koelbel"));
+        assert_eq!((&*policy.active, &*policy.time), ("True", "*"));
+        assert_eq!(&*one("[a]\naction = otppin=1, autosms\nscope=x\nrealm = r1, r2").realm, "r1, r2");
+    }
+
+    /// Ignoring `Realm` or `Active` would make the policy apply to all users.
+    #[test]
+    fn keys_and_booleans_are_case_insensitive() {
+        for active in ["False", "false", "no", "OFF", "0"] {
+            let file =
+                format!("[a]\nAction = otppin=1\nSCOPE = x\nRealm = office\nUser = eve\nActive = {active}\n");
+            let policy = one(&file);
+            assert_eq!(
+                (&*policy.realm, &*policy.user, &*policy.active),
+                ("office", "eve", "False"),
+                "{active}"
+            );
+        }
+        let error = import("[a]\naction = x\nscope = x\nactive = nein").unwrap_err().to_string();
+        assert_eq!(error, "line 4: active: 'nein' is not a boolean; use True or False");
+        let error = import("[a]\nrealms = x").unwrap_err().to_string();
+        let known = "action, scope, realm, user, time, client, active, name";
+        assert_eq!(error, format!("line 2: unknown key 'realms', expected one of {known}"));
+    }
+
+    #[test]
+    fn encodings_and_line_ends_do_not_matter() {
+        let plain = "[a]\naction = smstext=grüße\nscope = authentication\nrealm = \"r1, r2\"\nactive = no\n";
+        let expected = import(plain).unwrap();
+        let utf16 = |text: &str, bytes: fn(u16) -> [u8; 2]| -> Vec<u8> {
+            text.encode_utf16().flat_map(bytes).collect()
+        };
+        let marked = format!("\u{feff}{plain}");
+        for (file, what) in [
+            (plain.as_bytes().to_vec(), "plain"),
+            (marked.clone().into_bytes(), "with a BOM"),
+            (utf16(&marked, u16::to_le_bytes), "UTF-16, little endian"),
+            (utf16(&marked, u16::to_be_bytes), "UTF-16, big endian"),
+            (utf16(plain, u16::to_le_bytes), "UTF-16 without a BOM"),
+            (utf16(plain, u16::to_be_bytes), "UTF-16 without a BOM, big endian"),
+            (plain.replace('\n', "\r\n").into_bytes(), "Windows"),
+            (plain.replace('\n', "\r").into_bytes(), "Macintosh"),
+            (plain.replace('\n', " \u{a0}\n\n").replace(" = ", "\t=\u{a0} ").into_bytes(), "whitespace"),
+            (format!("; policies\n# of today\n{plain}").into_bytes(), "comments"),
+        ] {
+            assert_eq!(import(&decode_text(file, "").unwrap()).as_ref(), Ok(&expected), "{what}");
+        }
+    }
+
+    #[test]
+    fn errors_report_line_numbers() {
+        for (file, error) in [
+            ("", ImportError::Empty),
+            ("# nothing\n", ImportError::Empty),
+            ("action = a", ImportError::NoSection(1)),
+            ("[a]\nscope = x", ImportError::Missing { policy: "a".into(), key: "action" }),
+            ("[a]\naction = x", ImportError::Missing { policy: "a".into(), key: "scope" }),
+            ("[a]\nnonsense", ImportError::Line(2)),
+            ("[a]\naction = \"x", ImportError::Quotes(2)),
+            ("[a]\naction = \"x\" y", ImportError::Quotes(2)),
+            ("[a]\naction = '''x\n", ImportError::Quotes(2)),
+            ("[a]\nuser = #mobile", ImportError::Comment(2)),
+            ("[a]\n[a]", ImportError::Duplicate { line: 2, name: "a".into() }),
+            ("[a]\nuser = x\nUser = y", ImportError::Duplicate { line: 3, name: "user".into() }),
+            ("[a]\nrelam = x", ImportError::Unknown { line: 2, key: "relam".into() }),
+            ("[a]\n\nrealm: x = y", ImportError::Unknown { line: 3, key: "realm: x".into() }),
+            ("[a]\nrealm = “office”", ImportError::CurlyQuotes(2)),
+        ] {
+            assert_eq!(import(file), Err(error), "{file}");
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! Validation of setting values.
+
+use std::net::IpAddr;
+
+use super::{
+    LOCK_ENDS, RETENTION_DAYS, RETENTION_ROWS, parse_auto, parse_duration, parse_retention, parse_switch,
+    stored_key,
+};
+use crate::zone::Zone;
+
+/// Validates a value for `key`; most keys accept any string. The error describes the expected format.
+pub fn check(key: &str, value: &str) -> Result<(), &'static str> {
+    let (good, rule) = match stored_key(key) {
+        "user_lookup_cache.expiration"
+        | "resolver_lookup_cache.expiration"
+        | "autopilot.promote_after"
+        | "autopilot.remove_dead_after"
+        | LOCK_ENDS => {
+            (parse_duration(value).is_some(), "a duration such as '1d 3h', 'P1DT3H' or a number of seconds")
+        }
+        "client.FORWARDED_PROXY" => (
+            value.trim().is_empty() || value.split(',').all(|item| is_network(item.trim())),
+            "a comma separated list of addresses and networks",
+        ),
+        "autopilot.voters_min" => {
+            (value.trim().parse().is_ok_and(|number: u32| number > 0), "a number of nodes, at least 1")
+        }
+        RETENTION_DAYS | RETENTION_ROWS => {
+            (parse_retention(value).is_some(), "a whole number, or 0 to keep everything")
+        }
+        "token.last_access" => {
+            (parse_switch(value).is_some() || is_date_format(value), "a boolean or a strftime format")
+        }
+        "RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR" => (parse_auto(value).is_some(), "auto or yes"),
+        "selfservice.url" => (
+            value.trim().is_empty()
+                || ["https://", "http://"].iter().any(|scheme| value.trim().starts_with(scheme)),
+            "a URL such as https://otp.example.com",
+        ),
+        "selfservice.language" => (matches!(value.trim(), "" | "en" | "de"), "en or de"),
+        "policy_time_zone" => (
+            Zone::parse(value).is_some(),
+            "a time zone such as UTC, UTC+1 or, in POSIX notation, CET-1CEST,M3.5.0,M10.5.0/3,",
+        ),
+        _ => return Ok(()),
+    };
+    if good { Ok(()) } else { Err(rule) }
+}
+
+/// Returns true for a strftime format with at least one directive and no unknown ones.
+pub(super) fn is_date_format(text: &str) -> bool {
+    let mut pieces = text.split('%');
+    pieces.next();
+    let mut directives = 0;
+    while let Some(piece) = pieces.next() {
+        match piece.chars().next() {
+            Some(letter) if "aAwdbBmyYHIMSpfzZjUWcxXGuV".contains(letter) => directives += 1,
+            // `%%` leaves an empty piece, followed by plain text.
+            None => {
+                pieces.next();
+            }
+            Some(_) => return false,
+        }
+    }
+    directives > 0
+}
+
+fn is_network(item: &str) -> bool {
+    let (address, prefix) =
+        item.split_once('/').map_or((item, None), |(address, prefix)| (address, Some(prefix)));
+    address.parse::<IpAddr>().is_ok_and(|address| {
+        let longest = if address.is_ipv4() { 32 } else { 128 };
+        prefix.is_none_or(|prefix| prefix.parse::<u8>().is_ok_and(|bits| bits <= longest))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn validates_typed_keys() {
+        let table = [
+            ("user_lookup_cache.expiration", "1d 3h", true),
+            ("linotp.user_lookup_cache.expiration", "never", false),
+            ("resolver_lookup_cache.expiration", "", false),
+            ("client.FORWARDED_PROXY", "10.0.0.0/8, 192.0.2.7, ::1/128", true),
+            ("client.FORWARDED_PROXY", "", true),
+            // Host names are rejected to avoid DNS lookups during requests.
+            ("client.FORWARDED_PROXY", "proxy.example", false),
+            ("client.FORWARDED_PROXY", "10.0.0.0/33", false),
+            ("client.FORWARDED_PROXY", "999.1.1.1", false),
+            ("token.last_access", "True", true),
+            ("token.last_access", "%Y-%m-%d", true),
+            ("token.last_access", "100%% %d", true),
+            ("token.last_access", "%Q", false),
+            ("token.last_access", "sometimes", false),
+            ("policy_time_zone", "CET-1CEST,M3.5.0,M10.5.0/3", true),
+            ("policy_time_zone", "Europe/Berlin", false),
+            ("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", "Yes", true),
+            ("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", "auto", true),
+            ("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", "no", false),
+            ("DefaultOtpLen", "anything", true),
+        ];
+        for (key, value, good) in table {
+            assert_eq!(check(key, value).is_ok(), good, "{key}={value}");
+        }
+    }
+}

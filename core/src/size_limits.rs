@@ -1,0 +1,253 @@
+//! Size limits for stored strings. Every decision is checked before commit, because nodes keep all records in memory.
+//!
+//! Individual requests may impose lower limits. An oversized value stored by an earlier version may stay or shrink, so
+//! that its record remains editable.
+
+use crate::decision::Refusal;
+use crate::record::{
+    InfoValue, Key, Parameter, Pin, RadiusCredential, Record, ResolverV1, SettingValue, TokenInfo, TokenV1,
+};
+use crate::secret::Sealed;
+use crate::view::View;
+
+/// A phone number with its punctuation, in bytes like all limits here.
+const PHONE_MAX: usize = 64;
+/// An e-mail address (RFC 5321 section 4.5.3.1.3).
+const EMAIL_MAX: usize = 254;
+/// A name or a keyword.
+const NAME_MAX: usize = 255;
+/// A description, PIN, URL or remote token parameter.
+const LINE_MAX: usize = 2048;
+/// Any other value of a token. The longest are keys and passkeys with a certificate.
+const VALUE_MAX: usize = 16 * 1024;
+/// A setting, a list, or a token's entire info map.
+const TEXT_MAX: usize = 64 * 1024;
+/// A string that was limited to [`TEXT_MAX`] before it was encoded or its secrets were encrypted.
+const ENCODED_MAX: usize = 4 * TEXT_MAX;
+/// The overhead of encryption.
+const TAG_BYTES: usize = 16;
+
+/// Receives a field's name, length and limit.
+type FieldVisitor<'a> = &'a mut dyn FnMut(&str, usize, usize);
+
+/// Rejects the pending writes if any field exceeds its limit.
+pub(crate) fn check_writes(view: &View<'_>) -> Result<(), Refusal> {
+    view.written().try_for_each(|(key, record)| {
+        check(&|visit| visit_record(key, record, visit), &|visit| {
+            if let Some(stored) = view.unrecorded().record(key) {
+                visit_record(key, &stored.record, visit);
+            }
+        })
+    })
+}
+
+/// Checks a single token, for bulk requests that continue after a failure.
+pub(crate) fn check_token(token: &TokenV1, stored: Option<&TokenV1>) -> Result<(), Refusal> {
+    check(&|visit| visit_token(token, visit), &|visit| {
+        if let Some(stored) = stored {
+            visit_token(stored, visit);
+        }
+    })
+}
+
+fn check(new: &dyn Fn(FieldVisitor<'_>), stored: &dyn Fn(FieldVisitor<'_>)) -> Result<(), Refusal> {
+    let mut result = Ok(());
+    new(&mut |name, length, limit| {
+        if length <= limit || result.is_err() {
+            return;
+        }
+        let mut was_as_long = false;
+        stored(&mut |stored_name, stored_length, _| {
+            was_as_long |= stored_name == name && stored_length >= length;
+        });
+        if !was_as_long {
+            let problem = format!("the value is {length} bytes long, but the limit is {limit}");
+            result = Err(Refusal::InvalidParameter { name: name.chars().take(NAME_MAX).collect(), problem });
+        }
+    });
+    result
+}
+
+fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
+    if let Key::Realm(name) = key {
+        visit("realm", name.as_str().len(), NAME_MAX);
+    } else if let Key::Resolver(name) = key {
+        visit("name", name.as_str().len(), NAME_MAX);
+    }
+    match record {
+        Record::Token(token) => visit_token(token, visit),
+        Record::Usage(usage) => visit_info(&usage.info, visit),
+        Record::Challenge(challenge) => {
+            visit("message", challenge.message.len(), TEXT_MAX);
+            visit("data", challenge.data.len(), ENCODED_MAX);
+        }
+        Record::Realm(realm) => {
+            visit("resolvers", realm.resolvers.iter().map(|spec| spec.as_str().len()).sum(), TEXT_MAX);
+        }
+        Record::Resolver(resolver) => visit_resolver(resolver, visit),
+        Record::Setting(setting) => {
+            let name = if let Key::Setting(name) = key { name.as_str() } else { "value" };
+            match &setting.value {
+                SettingValue::Plain(text) => visit(name, text.len(), TEXT_MAX),
+                SettingValue::Secret(sealed) => visit(name, length(sealed), TEXT_MAX),
+            }
+            visit("type", setting.kind.len(), NAME_MAX);
+            visit("description", setting.description.len(), LINE_MAX);
+        }
+        Record::Policy(policy) => {
+            visit("active", policy.active.len(), NAME_MAX);
+            visit("scope", policy.scope.len(), NAME_MAX);
+            visit("action", policy.action.len(), ENCODED_MAX);
+            visit("realm", policy.realm.len(), TEXT_MAX);
+            visit("user", policy.user.len(), TEXT_MAX);
+            visit("client", policy.client.len(), TEXT_MAX);
+            visit("time", policy.time.len(), TEXT_MAX);
+        }
+        Record::Provider(provider) => {
+            visit("class", provider.class.len(), NAME_MAX);
+            visit("timeout", provider.timeout.len(), NAME_MAX);
+            visit("config", length(&provider.config), ENCODED_MAX);
+            visit("managed", provider.managed.as_ref().map_or(0, length), LINE_MAX);
+        }
+        Record::Message(message) => visit("message", length(&message.content), ENCODED_MAX),
+        Record::ApiKey(key) => visit("scopes", key.scopes.iter().map(|scope| scope.len()).sum(), LINE_MAX),
+        Record::Gateway(gateway) => {
+            if let RadiusCredential::Secret(secret) = &gateway.credential {
+                visit("secret", length(secret), LINE_MAX);
+            }
+        }
+        Record::ChallengeOrigin(origin) => {
+            visit("calling_station_id", origin.station.as_deref().map_or(0, str::len), LINE_MAX);
+        }
+        // These contain only numbers, hashes and strings that are limited at their source.
+        Record::Admin(_)
+        | Record::Revocation(_)
+        | Record::ClusterSecret(_)
+        | Record::Reply(_)
+        | Record::HistoryAnchor(_)
+        | Record::FormatLevel(_)
+        | Record::Nodes(_)
+        | Record::ReportFloors(_)
+        | Record::Upgrades(_)
+        | Record::Session(_)
+        | Record::CachedLogin(_)
+        | Record::Quota(_)
+        | Record::SignedOut(_) => {}
+    }
+}
+
+fn visit_resolver(resolver: &ResolverV1, visit: FieldVisitor<'_>) {
+    // A managed resolver stores its users in a parameter, which has its own limit.
+    let limit = if resolver.readonly { usize::MAX } else { ENCODED_MAX };
+    for (name, value) in &resolver.parameters {
+        visit("parameter name", name.len(), NAME_MAX);
+        match value {
+            Parameter::Plain(text) => visit(name, text.len(), limit),
+            Parameter::Secret(sealed) => visit(name, length(sealed), limit),
+        }
+    }
+}
+
+fn visit_token(token: &TokenV1, visit: FieldVisitor<'_>) {
+    visit("description", token.description.len(), LINE_MAX);
+    visit("otpkey", token.seed.as_ref().map_or(0, length), VALUE_MAX);
+    visit("userpin", token.user_pin.as_ref().map_or(0, length), LINE_MAX);
+    if let Pin::Reversible(pin) = &token.pin {
+        visit("pin", length(pin), LINE_MAX);
+    }
+    visit_info(&token.info, visit);
+}
+
+fn visit_info(info: &TokenInfo, visit: FieldVisitor<'_>) {
+    let mut total = 0_usize;
+    for (name, value) in info {
+        let length = match value {
+            InfoValue::Text(text) | InfoValue::Json(text) => text.len(),
+            InfoValue::Integer(_) => 0,
+        };
+        let limit = match &**name {
+            "phone" => PHONE_MAX,
+            "email_address" => EMAIL_MAX,
+            _ if name.starts_with("remote.") || name.starts_with("radius.") => LINE_MAX,
+            _ => VALUE_MAX,
+        };
+        visit("token info key", name.len(), NAME_MAX);
+        visit(name, length, limit);
+        // An oversized value of an earlier version must leave room for the others.
+        total = total.saturating_add(name.len().min(NAME_MAX) + length.min(limit));
+    }
+    visit("token information", total, TEXT_MAX);
+}
+
+/// Returns the plaintext length.
+fn length(sealed: &Sealed) -> usize {
+    sealed.ciphertext.len().saturating_sub(TAG_BYTES)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::context::{Context, Request};
+    use crate::decision::Stop;
+    use crate::test_state::TestState;
+    use crate::token::init::Init;
+    use crate::user::Serial;
+
+    /// Stores a string of the given length in the info of token `S`.
+    struct Store(String, usize);
+
+    impl Request for Store {
+        type Reply = ();
+
+        fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+            let serial = Serial::from("S");
+            let mut token = TokenV1::clone(&cx.view.token(&serial).unwrap());
+            token.info.insert(self.0.as_str().into(), InfoValue::Text("1".repeat(self.1).into()));
+            cx.view.put_token(&serial, token);
+            Ok(())
+        }
+    }
+
+    fn state() -> TestState {
+        let mut state = TestState::with_users();
+        let (token_type, serial) = (Some("spass".to_owned()), Some("S".to_owned()));
+        state.run(&Init { token_type, serial, ..Init::default() }).unwrap();
+        state
+    }
+
+    fn stores(state: &mut TestState, name: &str, length: usize) -> bool {
+        state.run(&Store(name.to_owned(), length)).is_ok()
+    }
+
+    #[test]
+    fn enforces_per_field_limits() {
+        for (name, limit) in [("phone", 64), ("email_address", 254), ("remote.user", 2048), ("other", 16_384)]
+        {
+            let mut state = state();
+            assert!(!stores(&mut state, name, limit + 1), "{name}");
+            assert!(!state.token("S").info.contains_key(name));
+            assert!(stores(&mut state, name, limit), "{name}");
+        }
+        assert!(!stores(&mut state(), &"n".repeat(256), 1));
+    }
+
+    #[test]
+    fn enforces_total_info_limit() {
+        let mut state = state();
+        assert_eq!(
+            ["a", "b", "c", "d"].map(|name| stores(&mut state, name, 16_384)),
+            [true, true, true, false]
+        );
+    }
+
+    #[test]
+    fn oversized_legacy_value_may_stay_or_shrink() {
+        let mut state = state();
+        let phone = InfoValue::Text("1".repeat(1_000_000).into());
+        state.change_token("S", |token| drop(token.info.insert("phone".into(), phone)));
+        assert!(stores(&mut state, "other", 10));
+        assert!(!stores(&mut state, "phone", 1_000_001));
+        assert!(!stores(&mut state, "email_address", 1000));
+        assert!(stores(&mut state, "phone", 1000));
+    }
+}

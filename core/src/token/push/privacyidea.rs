@@ -1,0 +1,355 @@
+//! Support for the privacyIDEA Authenticator, which polls for pending requests and needs no push service.
+
+use std::collections::BTreeMap;
+
+use data_encoding::{BASE32_NOPAD, HEXLOWER};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+
+use super::{APP, PRIVACYIDEA_APP, PushChallengeData, PushResponse, UNPAIRED, with_caller};
+use crate::algo::rsa::{PhoneKey, SigningKey};
+use crate::context::Context;
+use crate::decide::messages::outbox::Trigger;
+use crate::decide::policies::{PolicyTarget, resolve_owner, value};
+use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
+use crate::decision::{Refusal, Stop};
+use crate::facts::Question as Outside;
+use crate::policy::catalogue::authentication::{PUSH_CONFIRMATION, PUSHTOKEN_PAIRING_URL};
+use crate::policy::value::WordList;
+use crate::record::{InfoValue, TokenInfo, TokenType, TokenV1};
+use crate::secret::{Keyring, SecretText, constant_time_eq};
+use crate::time::UnixMillis;
+use crate::token::init::EnrollmentDetail;
+use crate::token::phone::{Callback, KEY_RECEIVED, set_state, set_text, state};
+use crate::token::{Attempt, PhoneStatus, TokenDraft, TokenError};
+use crate::token_info;
+use crate::user::Serial;
+
+/// Tessera's token info keys.
+const PUBLIC_KEY: &str = "phone_public_key";
+const URL: &str = "callback_url";
+/// Keys for the hash of the enrollment credential and its expiry in Unix seconds.
+const CREDENTIAL: &str = "enrollment_credential";
+const CREDENTIAL_UNTIL: &str = "enrollment_until";
+
+/// Minutes for which a phone can be paired.
+const PAIRING_MINUTES: u64 = 10;
+/// Name of the cluster secret with the key that signs requests.
+const SIGNING_KEY: &str = "push-signing-key";
+/// Number of buttons in presence mode.
+const BUTTONS: usize = 3;
+
+/// The prompt that the app displays.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct PushPrompt {
+    pub(super) nonce: String,
+    title: String,
+    question: String,
+    /// The button labels. `right` is the correct one.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    buttons: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) right: Option<String>,
+    /// Whether the user must type a code from the phone. The code is displayed once `is_accepted` is set.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    has_code: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_accepted: bool,
+}
+
+impl PushPrompt {
+    pub(super) const fn shows_code(&self) -> bool {
+        self.has_code
+    }
+
+    /// Returns the two-digit code that ties the phone to the login. The signature provides the actual proof.
+    fn code(&self, keyring: &Keyring) -> Result<String, TokenError> {
+        let [first, second, ..] = keyring.fingerprint(format!("code {}", self.nonce).as_bytes())?;
+        Ok(format!("{:02}", u16::from_be_bytes([first, second]) % 100))
+    }
+
+    pub(super) fn check_code(&self, keyring: &Keyring, submitted: &str) -> Result<PhoneStatus, TokenError> {
+        let typed = submitted.trim();
+        Ok(if typed.is_empty() || !self.is_accepted {
+            PhoneStatus::Pending
+        } else if constant_time_eq(self.code(keyring)?.as_bytes(), typed.as_bytes()) {
+            PhoneStatus::Code
+        } else {
+            PhoneStatus::WrongCode
+        })
+    }
+}
+
+fn hash(credential: &str) -> String {
+    HEXLOWER.encode(&Sha256::digest(credential))
+}
+
+/// Normalizes a URL the way the app does, because signatures cover the normalized form.
+fn normalize_url(url: &str) -> Result<String, Stop> {
+    let refuse = |problem: &str| {
+        let text = format!("policy action {}: {problem}", PUSHTOKEN_PAIRING_URL.name);
+        Stop::from(Refusal::Other(text))
+    };
+    let (scheme, rest) = url.trim().split_once("://").ok_or_else(|| refuse("a URL is expected"))?;
+    let scheme = scheme.to_lowercase();
+    let (host, path) = rest.split_at_checked(rest.find('/').unwrap_or(rest.len())).unwrap_or((rest, ""));
+    let port = match scheme.as_str() {
+        "https" => ":443",
+        "http" => ":80",
+        _ => return Err(refuse("https:// is expected")),
+    };
+    let host = host.to_lowercase();
+    let host = host.strip_suffix(port).unwrap_or(&host);
+    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-._~/:[]".contains(letter);
+    if host.is_empty() || !host.chars().chain(path.chars()).all(is_plain) {
+        return Err(refuse("the URL may contain only ASCII letters, digits, - . _ and ~"));
+    }
+    Ok(format!("{scheme}://{host}{path}"))
+}
+
+/// Starts pairing and adds the pairing URL to the reply. An existing phone keeps working until the new one registers.
+pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), Stop> {
+    let callback = Callback::from_policies(cx, &draft.token, &PUSHTOKEN_PAIRING_URL, None)?;
+    let url = normalize_url(&callback.url.unwrap_or_default())?;
+    // Generate the key now, so that the phone does not have to wait for it.
+    signing_key(cx)?;
+    let credential = HEXLOWER.encode(&cx.random.bytes::<20>());
+    let encoded = |text: &str| utf8_percent_encode(text, NON_ALPHANUMERIC).to_string();
+    let uri = format!(
+        "otpauth://pipush/{}?url={}&ttl={PAIRING_MINUTES}&issuer={}&enrollment_credential={credential}&v=1&serial={}\
+         &sslverify=1&poll_only=True",
+        encoded(&draft.account),
+        encoded(&url),
+        encoded(&draft.issuer),
+        encoded(draft.serial.as_str()),
+    );
+    let until = cx.facts.now.plus_seconds(PAIRING_MINUTES * 60).seconds();
+    let info = &mut draft.token.info;
+    set_text(info, APP, PRIVACYIDEA_APP);
+    set_text(info, URL, &url);
+    set_text(info, CREDENTIAL, &hash(&credential));
+    info.insert(CREDENTIAL_UNTIL.into(), InfoValue::Integer(i64::try_from(until).unwrap_or(i64::MAX)));
+    if state(info).is_empty() {
+        set_state(info, UNPAIRED);
+        draft.token.active = false;
+    }
+    draft.detail = vec![
+        ("pairing_url", EnrollmentDetail::Text(SecretText::new(uri.clone()))),
+        ("lse_qr_url", EnrollmentDetail::Pairing(0, "Pairing URL", uri)),
+    ];
+    Ok(())
+}
+
+pub(super) fn clear_pairing(info: &mut TokenInfo) {
+    for key in [PUBLIC_KEY, CREDENTIAL, CREDENTIAL_UNTIL] {
+        info.remove(key);
+    }
+}
+
+/// Returns the request signing key, generating it on first use. Every phone stores its public key.
+fn signing_key(cx: &mut Context<'_>) -> Result<SigningKey, Stop> {
+    let unusable = || Stop::from(Refusal::Other("the push signing key is corrupt".to_owned()));
+    if let Some(stored) = cluster_secret(cx, SIGNING_KEY)? {
+        return SigningKey::read(&stored).ok_or_else(unusable);
+    }
+    let generated = match cx.ask(Outside::MakeSigningKey)?.signing_key()? {
+        Ok(generated) => generated.clone(),
+        Err(problem) => return Err(Refusal::Other(problem.to_owned()).into()),
+    };
+    let der = data_encoding::BASE64.decode(generated.expose().as_bytes()).map(zeroize::Zeroizing::new);
+    let der = der.map_err(|_| unusable())?;
+    let key = SigningKey::read(&der).ok_or_else(unusable)?;
+    put_cluster_secret(cx, SIGNING_KEY, &der)?;
+    Ok(key)
+}
+
+/// A phone's request to register its public key.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct PhoneEnrollment<'a> {
+    pub(crate) credential: &'a str,
+    pub(crate) public_key: &'a str,
+}
+
+impl PhoneEnrollment<'_> {
+    /// Returns the paired token and the server's public key, or `None` if the credential is wrong or expired.
+    pub(crate) fn pair(
+        &self,
+        cx: &mut Context<'_>,
+        token: &TokenV1,
+    ) -> Result<Option<(TokenV1, String)>, Stop> {
+        let until = token_info::integer(&token.info, CREDENTIAL_UNTIL).ok().flatten();
+        let is_expired = until
+            .and_then(|until| u64::try_from(until).ok())
+            .is_none_or(|until| until < cx.facts.now.seconds());
+        let known = token_info::text(&token.info, CREDENTIAL).unwrap_or_default();
+        if is_expired || !constant_time_eq(hash(self.credential).as_bytes(), known.as_bytes()) {
+            return Ok(None);
+        }
+        if !PhoneKey::new(self.public_key).is_usable() {
+            let problem = "an RSA key of at least 2048 bits is expected, in base64".to_owned();
+            return Err(Refusal::InvalidParameter { name: "pubkey".to_owned(), problem }.into());
+        }
+        let server = signing_key(cx)?.public();
+        let mut token = token.clone();
+        clear_pairing(&mut token.info);
+        set_text(&mut token.info, PUBLIC_KEY, self.public_key);
+        if !token.active {
+            set_state(&mut token.info, KEY_RECEIVED);
+        }
+        Ok(Some((token, server)))
+    }
+}
+
+/// A token paired with the privacyIDEA Authenticator.
+pub(crate) struct Phone<'a> {
+    pub(crate) serial: &'a Serial,
+    pub(crate) token: &'a TokenV1,
+}
+
+impl Phone<'_> {
+    /// Verifies the phone's signature on `text`.
+    pub(crate) fn has_signed(&self, text: &str, signature: &str) -> bool {
+        let is_free =
+            self.token.token_type == TokenType::Push && super::uses_privacyidea_app(&self.token.info);
+        let key = token_info::text(&self.token.info, PUBLIC_KEY).filter(|_| is_free);
+        key.is_some_and(|key| PhoneKey::new(key).verify(text, signature))
+    }
+
+    /// Returns the code that the phone displays after approval, if the challenge uses one.
+    pub(crate) fn code(keyring: &Keyring, data: &PushChallengeData) -> Result<Option<String>, TokenError> {
+        match &data.question {
+            Some(question) if question.has_code => question.code(keyring).map(Some),
+            Some(_) | None => Ok(None),
+        }
+    }
+}
+
+impl PushChallengeData {
+    /// Returns the nonce that identifies the request to the app.
+    pub(crate) fn nonce(&self) -> &str {
+        self.question.as_ref().map_or("", |question| &question.nonce)
+    }
+
+    /// Marks the code as displayed and returns the updated challenge data.
+    pub(crate) fn with_code(mut self) -> String {
+        if let Some(question) = &mut self.question {
+            question.is_accepted = true;
+        }
+        self.to_text()
+    }
+}
+
+/// Returns true if the request's timestamp is within `seconds` of now, which limits replays.
+pub(crate) fn is_fresh_timestamp(now: UnixMillis, timestamp: &str, seconds: u64) -> bool {
+    let read = |text: &str| text.parse::<jiff::Timestamp>().ok();
+    let sent = read(timestamp).or_else(|| read(&format!("{timestamp}Z")));
+    let sent = sent.and_then(|sent| u64::try_from(sent.as_second()).ok());
+    sent.is_some_and(|sent| sent.abs_diff(now.seconds()) <= seconds)
+}
+
+/// Suffixes appended to the prompt.
+const WITH_CODE: &str = ", and enter the code that it shows";
+const WITH_BUTTON: &str = ": press ";
+
+/// Extracts the button to press and whether a code is required from a push challenge's message, for pages that use
+/// their own wording.
+#[must_use]
+pub fn parse_push_prompt(message: &str) -> (&str, bool) {
+    (message.rsplit_once(WITH_BUTTON).map_or("", |(_, button)| button), message.ends_with(WITH_CODE))
+}
+
+/// Builds the message for the client and the prompt for the phone.
+pub(super) fn issue_challenge(
+    cx: &mut Context<'_>,
+    trigger: &Trigger<'_>,
+    text: &str,
+    prompt: String,
+) -> Result<(String, PushPrompt), Stop> {
+    if !trigger.token.info.contains_key(PUBLIC_KEY) {
+        return Err(Refusal::Other("the token is not paired with a phone".to_owned()).into());
+    }
+    let owner = match trigger.auth.user {
+        Some(user) => Some(user.clone()),
+        None => resolve_owner(cx, trigger.token)?,
+    };
+    let subject = owner.as_ref().map_or_else(PolicyTarget::default, PolicyTarget::user);
+    let mode = value(cx, &PUSH_CONFIRMATION, subject)?.and_then(|WordList(words)| words.into_iter().next());
+    let mut question = PushPrompt {
+        nonce: BASE32_NOPAD.encode(&cx.random.bytes::<20>()),
+        title: cx.view.configuration().settings.site_name().to_owned(),
+        question: with_caller(text, trigger),
+        ..PushPrompt::default()
+    };
+    let message = match mode.as_deref() {
+        Some("plain") => prompt,
+        Some("code") => {
+            question.has_code = true;
+            format!("{prompt}{WITH_CODE}")
+        }
+        _ => {
+            while question.buttons.len() < BUTTONS {
+                let letter = char::from(b'A' + u8::try_from(cx.random.below(26)).unwrap_or(0)).to_string();
+                if !question.buttons.contains(&letter) {
+                    question.buttons.push(letter);
+                }
+            }
+            let right = usize::try_from(cx.random.below(3)).unwrap_or(0);
+            question.right = question.buttons.get(right).cloned();
+            format!("{prompt}{WITH_BUTTON}{}", question.right.as_deref().unwrap_or_default())
+        }
+    };
+    Ok((message, question))
+}
+
+/// Verifies the signature on the phone's response.
+pub(super) fn has_signed(attempt: &Attempt<'_>, question: &PushPrompt, response: &PushResponse) -> bool {
+    let (nonce, serial) = (&question.nonce, attempt.serial);
+    let (text, signature) = match (&response.accept, &response.reject) {
+        (Some(signature), None) => match &response.answer {
+            Some(answer) => (format!("{nonce}|{serial}|{answer}"), signature),
+            None => (format!("{nonce}|{serial}"), signature),
+        },
+        (None, Some(signature)) => match &response.reason {
+            Some(reason) => (format!("{nonce}|{serial}|decline|{reason}"), signature),
+            None => (format!("{nonce}|{serial}|decline"), signature),
+        },
+        _ => return false,
+    };
+    Phone { serial, token: attempt.token }.has_signed(&text, signature)
+}
+
+/// Builds the signed entry that the app receives when polling. All values are strings.
+pub(crate) fn poll_entry(
+    cx: &mut Context<'_>,
+    phone: &Phone<'_>,
+    data: &PushChallengeData,
+) -> Result<Option<BTreeMap<&'static str, String>>, Stop> {
+    let Some(question) = data.question.as_ref().filter(|question| !question.is_accepted) else {
+        return Ok(None);
+    };
+    let url = token_info::text(&phone.token.info, URL).unwrap_or_default();
+    let (nonce, serial) = (&question.nonce, phone.serial);
+    let mut signed = format!("{nonce}|{url}|{serial}|{}|{}|1", question.question, question.title);
+    let mut members = BTreeMap::from([
+        ("nonce", nonce.clone()),
+        ("url", url.to_owned()),
+        ("serial", serial.to_string()),
+        ("question", question.question.clone()),
+        ("title", question.title.clone()),
+        ("sslverify", "1".to_owned()),
+        ("capabilities", r#"{"decline_reason": true}"#.to_owned()),
+    ]);
+    if !question.buttons.is_empty() {
+        let buttons = question.buttons.join(",");
+        signed = format!("{signed}|{buttons}");
+        members.extend([("require_presence", buttons), ("version", "2".to_owned())]);
+    }
+    let key = signing_key(cx)?;
+    // In canonical form (RFC 8785).
+    let capabilities = format!(r#"{{"capabilities":{{"decline_reason":true}},"nonce":"{nonce}"}}"#);
+    members.insert("signature", key.sign(&signed).unwrap_or_default());
+    members.insert("capabilities_signature", key.sign(&capabilities).unwrap_or_default());
+    Ok(Some(members))
+}

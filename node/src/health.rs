@@ -1,0 +1,114 @@
+//! Early warnings about a node's disk and clock. Every node announces both to its peers.
+
+use tessera_raft::cluster::{DiskSpace, NodeStatus, Store};
+
+/// A larger offset between a node's clock and cluster time raises a warning.
+const CLOCK_ALARM_MS: u64 = 1000;
+
+/// Returns a member's disk and clock warnings, each prefixed with its node ID.
+#[must_use]
+pub fn warnings(member: &NodeStatus) -> Vec<String> {
+    let mut warnings = NodeHealth::from_announcement(&member.announcement).warnings();
+    warnings.extend(member.stalled.then(|| "a write to its disk has stalled".to_owned()));
+    warnings.into_iter().map(|warning| format!("node {}: {warning}", member.id)).collect()
+}
+
+/// A problem on a node that is still working.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum HealthWarning {
+    /// The disk is almost full. Contains the free bytes.
+    Disk(u64),
+    /// Milliseconds that the clock is behind cluster time; negative if it is ahead.
+    Clock(i64),
+}
+
+/// Like [`warnings`], but structured, for callers that format their own messages.
+#[must_use]
+pub fn health_warnings(member: &NodeStatus) -> Vec<HealthWarning> {
+    let health = NodeHealth::from_announcement(&member.announcement);
+    let (disk, clock) = health.alarms();
+    let disk = health.disk.filter(|_| disk).map(|disk| HealthWarning::Disk(disk.free));
+    disk.into_iter().chain(clock.then_some(HealthWarning::Clock(health.clock_offset_ms))).collect()
+}
+
+/// The state of a node's disk and clock.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct NodeHealth {
+    /// `None` if the operating system does not report it.
+    pub(crate) disk: Option<DiskSpace>,
+    /// The cluster's time minus the node's clock.
+    pub(crate) clock_offset_ms: i64,
+}
+
+impl NodeHealth {
+    pub(crate) fn measure(store: &Store) -> Self {
+        Self { disk: store.disk_space(), clock_offset_ms: store.clock_offset_ms() }
+    }
+
+    /// Formats the announcement to other nodes.
+    pub(crate) fn announcement(&self) -> String {
+        let DiskSpace { free, total } = self.disk.unwrap_or_default();
+        format!("disk={free}/{total} clock={}", self.clock_offset_ms)
+    }
+
+    /// Parses an announcement. Values that an older version does not report count as healthy.
+    pub(crate) fn from_announcement(text: &str) -> Self {
+        let word = |name| text.split_whitespace().find_map(|word: &str| word.strip_prefix(name));
+        let disk = word("disk=").and_then(|disk| {
+            let (free, total) = disk.split_once('/')?;
+            Some(DiskSpace { free: free.parse().ok()?, total: total.parse().ok()? })
+        });
+        let clock_offset_ms = word("clock=").and_then(|clock| clock.parse().ok()).unwrap_or_default();
+        Self { disk, clock_offset_ms }
+    }
+
+    /// Returns whether the disk and the clock, respectively, need a warning.
+    pub(crate) fn alarms(&self) -> (bool, bool) {
+        (self.disk.is_some_and(|disk| disk.is_low()), self.clock_offset_ms.unsigned_abs() > CLOCK_ALARM_MS)
+    }
+
+    /// Returns one message per problem.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let (disk, clock) = self.alarms();
+        let mut warnings = Vec::new();
+        if let Some(disk) = self.disk.filter(|_| disk) {
+            let free = disk.free / (1024 * 1024);
+            warnings.push(format!("the disk is almost full: {free} MiB are free"));
+        }
+        if clock {
+            let seconds = self.clock_offset_ms.unsigned_abs() / 1000;
+            let direction = if self.clock_offset_ms > 0 { "behind" } else { "ahead" };
+            warnings.push(format!("the clock is {seconds} s {direction}"));
+        }
+        warnings
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const HEALTHY: NodeHealth =
+        NodeHealth { disk: Some(DiskSpace { free: 50, total: 100 }), clock_offset_ms: -999 };
+
+    #[test]
+    fn announcement_round_trips() {
+        assert_eq!(NodeHealth::from_announcement(&format!("keys=1:ab {}", HEALTHY.announcement())), HEALTHY);
+        assert_eq!(NodeHealth::from_announcement("keys=1:ab"), NodeHealth::default());
+        assert_eq!(NodeHealth::from_announcement("disk=7 clock=x"), NodeHealth::default());
+    }
+
+    #[test]
+    fn warns_only_about_problems() {
+        assert!(HEALTHY.warnings().is_empty());
+        assert!(NodeHealth::default().warnings().is_empty());
+        let unhealthy = NodeHealth {
+            disk: Some(DiskSpace { free: 7 << 20, total: 100 << 20 }),
+            clock_offset_ms: -86_400_500,
+        };
+        assert_eq!(
+            unhealthy.warnings(),
+            ["the disk is almost full: 7 MiB are free", "the clock is 86400 s ahead"]
+        );
+    }
+}

@@ -1,0 +1,173 @@
+//! Limits the number of concurrent long lists. Each uses a lot of memory, and logins must still be served.
+
+use std::fmt;
+use std::io;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use tessera_core::context::Request;
+use tessera_core::decision::Refusal;
+use tessera_core::facts::{Caller, LongList};
+use tessera_raft::cluster::State;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::timeout;
+
+use crate::node::Node;
+use crate::run::RunError;
+
+/// Limit on concurrent long token lists.
+const TOKENS_MAX: usize = 1;
+/// Limit on concurrent searches that may return all users of a resolver. Two, so that a user search is not blocked by
+/// one slow client.
+const USERS_MAX: usize = 2;
+/// Limit on concurrent long lists of audit or report rows.
+const HISTORY_MAX: usize = 1;
+/// How long a user list may hold its permit while no other is free. Token and audit lists have no such limit, because
+/// the help desk does not depend on them.
+const USERS_TIME_MAX: Duration = Duration::from_secs(300);
+const ACQUIRE_TIMEOUT: Duration = Duration::from_secs(8);
+
+#[derive(Debug)]
+pub(crate) struct ListLimiter {
+    tokens: Arc<Semaphore>,
+    users: Arc<Semaphore>,
+    history: Arc<Semaphore>,
+    acquire_timeout: Duration,
+}
+
+impl Default for ListLimiter {
+    fn default() -> Self {
+        let permits = |count| Arc::new(Semaphore::new(count));
+        Self {
+            tokens: permits(TOKENS_MAX),
+            users: permits(USERS_MAX),
+            history: permits(HISTORY_MAX),
+            acquire_timeout: ACQUIRE_TIMEOUT,
+        }
+    }
+}
+
+/// The permits held by a request. They are released on drop.
+#[derive(Debug, Default)]
+pub struct ListPermits {
+    tokens: Option<OwnedSemaphorePermit>,
+    users: Option<OwnedSemaphorePermit>,
+    history: Option<OwnedSemaphorePermit>,
+    /// When the `users` permit expires.
+    users_until: Option<Instant>,
+}
+
+impl ListPermits {
+    /// Returns true if the `users` permit has expired and no other one is free.
+    fn must_yield(&self) -> bool {
+        let is_last = |permit: &OwnedSemaphorePermit| permit.semaphore().available_permits() == 0;
+        self.users.as_ref().is_some_and(is_last) && self.users_until.is_some_and(|end| Instant::now() > end)
+    }
+
+    /// Holds the permits for the lifetime of the iterator. Yields an error once the list has taken too long.
+    pub fn hold<T>(self, items: impl Iterator<Item = T>) -> impl Iterator<Item = io::Result<T>> {
+        items.map(move |item| {
+            let permits = &self;
+            if permits.must_yield() { Err(io::ErrorKind::TimedOut.into()) } else { Ok(item) }
+        })
+    }
+
+    /// Returns true if any permit is held.
+    pub(crate) const fn is_long(&self) -> bool {
+        self.tokens.is_some() || self.users.is_some() || self.history.is_some()
+    }
+}
+
+impl ListLimiter {
+    /// Waits for a permit, unless the request already holds one for this kind of list.
+    pub(crate) async fn acquire(&self, list: LongList, permits: &mut ListPermits) -> Result<(), RunError> {
+        let (slot, semaphore) = match list {
+            LongList::Tokens => (&mut permits.tokens, &self.tokens),
+            LongList::Users => (&mut permits.users, &self.users),
+            LongList::History => (&mut permits.history, &self.history),
+        };
+        if slot.is_none() {
+            let Ok(Ok(permit)) = timeout(self.acquire_timeout, Arc::clone(semaphore).acquire_owned()).await
+            else {
+                tracing::warn!(?list, "rejected a long list because another one is still being sent");
+                return Err(RunError::Busy);
+            };
+            *slot = Some(permit);
+            if list == LongList::Users {
+                permits.users_until = Some(Instant::now() + USERS_TIME_MAX);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The pinned state and the permits needed to produce the rest of a list.
+pub struct PinnedList {
+    node: Node,
+    caller: Caller,
+    state: Arc<State>,
+    permits: ListPermits,
+}
+
+impl fmt::Debug for PinnedList {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "PinnedList({:?})", self.permits)
+    }
+}
+
+impl PinnedList {
+    pub(crate) const fn new(node: Node, caller: Caller, state: Arc<State>, permits: ListPermits) -> Self {
+        Self { node, caller, state, permits }
+    }
+
+    /// Releases the `users` permit. Token lists do not keep resolver results, so they no longer need it.
+    #[must_use]
+    pub fn without_users(mut self) -> Self {
+        self.permits.users = None;
+        self
+    }
+
+    /// Releases the pinned state and keeps only the permits.
+    #[must_use]
+    pub fn into_permits(self) -> ListPermits {
+        self.permits
+    }
+
+    /// Answers a read-only request on the pinned state.
+    pub async fn reply<R: Request>(&self, request: &R) -> Result<Result<R::Reply, Refusal>, RunError> {
+        self.node.reply_on(&self.state, request, &self.caller).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn long_list_waits_for_permit_until_timeout() {
+        let mut lists = ListLimiter { acquire_timeout: Duration::from_millis(50), ..ListLimiter::default() };
+        let (mut first, mut second) = (ListPermits::default(), ListPermits::default());
+        lists.acquire(LongList::Tokens, &mut first).await.unwrap();
+        lists.acquire(LongList::Tokens, &mut first).await.unwrap();
+        lists.acquire(LongList::Users, &mut second).await.unwrap();
+        assert!(matches!(lists.acquire(LongList::Tokens, &mut second).await, Err(RunError::Busy)));
+        lists.acquire_timeout = ACQUIRE_TIMEOUT;
+        let (taken, ()) = tokio::join!(lists.acquire(LongList::Tokens, &mut second), async { drop(first) });
+        taken.unwrap();
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn slow_user_list_yields_its_permit() {
+        let lists = ListLimiter::default();
+        let (mut permits, mut second) = (ListPermits::default(), ListPermits::default());
+        lists.acquire(LongList::Users, &mut permits).await.unwrap();
+        permits.users_until = permits.users_until.unwrap().checked_sub(USERS_TIME_MAX);
+        let mut slow = permits.hold([1, 2].into_iter());
+        assert!(slow.next().unwrap().is_ok(), "another permit is still free");
+        lists.acquire(LongList::Users, &mut second).await.unwrap();
+        assert!(slow.next().unwrap().is_err());
+        let mut others = ListPermits::default();
+        lists.acquire(LongList::Tokens, &mut others).await.unwrap();
+        assert_eq!(others.hold([1, 2].into_iter()).map(Result::unwrap).sum::<i32>(), 3);
+    }
+}

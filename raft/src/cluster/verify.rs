@@ -1,0 +1,95 @@
+//! On-demand integrity checks: state comparison across nodes, and verification of the history hash chain.
+
+use std::time::Duration;
+
+use tokio::{task::spawn_blocking, time::Instant};
+
+use crate::history::VerifyResult;
+
+use super::{ChainError, CommitError, ComparedState, HistoryError, HistoryHead, StateCheckpoint, Store};
+
+/// The result of verifying the local history hash chain.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct HistoryCheck {
+    /// The last row removed by retention. Verification starts after it.
+    pub anchor: HistoryHead,
+    /// The latest row according to the replicated state.
+    pub head: HistoryHead,
+    /// The last row that passed verification.
+    pub verified: HistoryHead,
+    /// The error that stopped verification, if any.
+    pub fault: Option<ChainError>,
+}
+
+impl HistoryCheck {
+    /// Returns true if verification reached the latest row or found an error.
+    #[must_use]
+    pub const fn is_complete(&self) -> bool {
+        self.fault.is_some() || self.verified.number >= self.head.number
+    }
+}
+
+impl Store {
+    /// Commits a checkpoint and compares the states of all members at that index. Members that do not respond within
+    /// `limit` have no digest in the result.
+    pub async fn compare_states(&self, limit: Duration) -> Result<Vec<ComparedState>, CommitError> {
+        let comparison = self.inner.divergence.clone();
+        let deadline = Instant::now() + limit;
+        let compared = self.inner.runtime.handle.spawn(async move { comparison.compare_now(deadline).await });
+        compared.await.unwrap_or(Err(CommitError::Stopping))
+    }
+
+    /// Returns this node's retained state digests, oldest first.
+    #[must_use]
+    pub fn checkpoints(&self) -> Vec<StateCheckpoint> {
+        self.inner.divergence.checkpoints.own()
+    }
+
+    /// Returns the highest format level that all members support, if it is above the active level and all members are
+    /// reachable.
+    pub async fn available_format_upgrade(&self) -> Option<u32> {
+        let lowest = self.cluster_status().await.iter().map(|node| node.supported_level).min()?;
+        (lowest > self.status().format_level).then_some(lowest)
+    }
+
+    /// Waits until all locally applied history rows are readable and flushed.
+    pub async fn flush_history(&self) -> Result<(), HistoryError> {
+        let history = self.inner.history.clone();
+        spawn_blocking(move || history.flush()).await.unwrap_or(Err(HistoryError::Closed))
+    }
+
+    /// Waits until all locally applied history rows are readable, without flushing them.
+    pub async fn wait_for_history(&self) -> Result<(), HistoryError> {
+        let history = self.inner.history.clone();
+        spawn_blocking(move || history.drain()).await.unwrap_or(Err(HistoryError::Closed))
+    }
+
+    /// Verifies up to `limit` rows of the local hash chain, starting at `from`. Earlier rows are trusted. The hash of
+    /// the latest row must match the replicated state.
+    pub async fn verify_history(&self, from: u64, limit: usize) -> Result<HistoryCheck, HistoryError> {
+        let (state, history) = (self.view(), self.inner.history.clone());
+        let (anchor, head) = (state.history_anchor(), state.history());
+        drop(state);
+        let verified = spawn_blocking(move || {
+            // Recently applied rows may not have been written yet.
+            history.flush()?;
+            if anchor.number > history.reader().anchor().number {
+                match history.trim(anchor) {
+                    Err(HistoryError::ChainMismatch(row)) => {
+                        let (last, fault) =
+                            (history.reader().anchor(), Some(ChainError::AnchorMismatch(row)));
+                        return Ok(VerifyResult { last, fault });
+                    }
+                    other => other?,
+                }
+            }
+            history.reader().verify(from, head.number, limit)
+        });
+        let verified = verified.await.unwrap_or(Err(HistoryError::Closed))?;
+        let mut fault = verified.fault;
+        if fault.is_none() && verified.last.number == head.number && verified.last.hash != head.hash {
+            fault = Some(ChainError::HeadMismatch(head.number));
+        }
+        Ok(HistoryCheck { anchor, head, verified: verified.last, fault })
+    }
+}

@@ -1,0 +1,141 @@
+//! Linearizable reads. One read index request serves all waiting readers.
+
+use std::{future::Future, sync::Arc, time::Duration};
+
+use openraft::Raft;
+use tokio::{
+    sync::{mpsc, oneshot},
+    time::timeout,
+};
+
+use crate::{
+    critical_task,
+    election::server_metrics,
+    proposer::{Leader, leader_of},
+    transport::forward_client::{Forwarder, LeaderResponse},
+    type_config::TypeConfig,
+};
+
+const QUEUE_CAPACITY: usize = 16 * 1024;
+const ROUND_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// There is no leader, or the leader has no quorum.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct NoReadIndex;
+
+type Waiter = oneshot::Sender<Result<u64, NoReadIndex>>;
+
+/// Batches concurrent read index requests.
+#[derive(Clone, Debug)]
+pub(crate) struct ReadIndexBatcher(mpsc::Sender<Waiter>);
+
+impl ReadIndexBatcher {
+    /// Returns the handle and its worker task. `round` fetches one read index.
+    fn new<F>(round: impl Fn() -> F + Send + 'static) -> (Self, impl Future<Output = ()> + Send)
+    where
+        F: Future<Output = Result<u64, NoReadIndex>> + Send + 'static,
+    {
+        let (sender, mut waiters) = mpsc::channel::<Waiter>(QUEUE_CAPACITY);
+        let task = async move {
+            let mut waiting = Vec::new();
+            while waiters.recv_many(&mut waiting, QUEUE_CAPACITY).await > 0 {
+                // Only readers that were queued before the round started may use its result.
+                let index = timeout(ROUND_TIMEOUT, round()).await.unwrap_or(Err(NoReadIndex));
+                for waiter in waiting.drain(..) {
+                    // The reader may have given up.
+                    let _ = waiter.send(index);
+                }
+            }
+        };
+        (Self(sender), task)
+    }
+
+    /// Spawns the worker task. Must be called on the Raft runtime.
+    fn start<F>(raft: &Raft<TypeConfig>, round: impl Fn(Raft<TypeConfig>) -> F + Send + 'static) -> Self
+    where
+        F: Future<Output = Result<u64, NoReadIndex>> + Send + 'static,
+    {
+        let handle = raft.clone();
+        let (indexes, task) = Self::new(move || round(handle.clone()));
+        critical_task::spawn(raft, task);
+        indexes
+    }
+
+    /// Serves read indexes locally. Requests fail unless this node is the leader.
+    pub(crate) fn local(raft: &Raft<TypeConfig>) -> Self {
+        Self::start(raft, async |raft| {
+            let (index, _) = raft.get_read_log_id().await.map_err(|_| NoReadIndex)?;
+            Ok(index.map_or(0, |id| id.index))
+        })
+    }
+
+    /// Fetches read indexes from the current leader, local or remote.
+    pub(crate) fn via_leader(raft: &Raft<TypeConfig>, local: Self, forwarder: Arc<Forwarder>) -> Self {
+        Self::start(raft, move |raft| {
+            let (local, forwarder) = (local.clone(), forwarder.clone());
+            async move {
+                match leader_of(&server_metrics(&raft)) {
+                    Leader::Local => local.index().await,
+                    Leader::Remote(leader, info) => match forwarder.read_index(leader, &info).await {
+                        LeaderResponse::ReadIndex(index) => Ok(index),
+                        LeaderResponse::Result(_)
+                        | LeaderResponse::Clock(_)
+                        | LeaderResponse::NotLeader
+                        | LeaderResponse::Busy
+                        | LeaderResponse::Unknown => Err(NoReadIndex),
+                    },
+                    Leader::Unknown => Err(NoReadIndex),
+                }
+            }
+        })
+    }
+
+    /// Returns a log index that covers everything committed before this call.
+    pub(crate) async fn index(&self) -> Result<u64, NoReadIndex> {
+        let (sender, index) = oneshot::channel();
+        self.0.send(sender).await.map_err(|_| NoReadIndex)?;
+        index.await.unwrap_or(Err(NoReadIndex))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicU64, Ordering};
+
+    use futures::future::join_all;
+    use tokio::sync::Semaphore;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn queued_readers_share_the_next_round() {
+        let rounds = Arc::new(AtomicU64::new(0));
+        let gate = Arc::new(Semaphore::new(0));
+        let (counted, opened) = (rounds.clone(), gate.clone());
+        let (reads, task) = ReadIndexBatcher::new(move || {
+            let (rounds, gate) = (counted.clone(), opened.clone());
+            async move {
+                let round = rounds.fetch_add(1, Ordering::SeqCst);
+                gate.acquire().await.unwrap().forget();
+                Ok(round)
+            }
+        });
+        tokio::spawn(task);
+        let first = tokio::spawn({
+            let reads = reads.clone();
+            async move { reads.index().await }
+        });
+        while rounds.load(Ordering::SeqCst) == 0 {
+            tokio::task::yield_now().await;
+        }
+        let later: Vec<_> = (0..50).map(|_| reads.index()).collect();
+        gate.add_permits(2);
+        let later = join_all(later).await;
+        assert_eq!(first.await.unwrap(), Ok(0));
+        assert!(
+            later.iter().all(|index| *index == Ok(1)),
+            "readers must not reuse a round that has already started"
+        );
+        assert_eq!(rounds.load(Ordering::SeqCst), 2);
+    }
+}

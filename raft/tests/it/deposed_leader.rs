@@ -1,0 +1,70 @@
+//! A deposed leader with entries that it has not yet replicated to one follower.
+//!
+//! openraft's replication task outlives the leadership and retries once after its backoff, even if the log has changed.
+
+use std::time::Duration;
+
+use crate::support::{
+    TestCluster, assert_committed, assert_stays_true, counter, quick_elections, set, short_log, wait_until,
+};
+
+/// Time until the first one-second backoff has just started.
+const UNTIL_MAX_BACKOFF: Duration = Duration::from_millis(1600);
+/// Longer than the maximum backoff.
+const PAST_MAX_BACKOFF: Duration = Duration::from_millis(1500);
+
+/// Node roles after the leadership transfer.
+struct Roles {
+    former: u64,
+    successor: u64,
+    offline: u64,
+}
+
+/// Kills a follower, commits more entries, and transfers leadership while replication to that follower is backing off.
+async fn transfer_with_lagging_follower(nodes: &mut TestCluster) -> Roles {
+    let (former, away) = (nodes.leader().await, nodes.any_follower().await);
+    assert_committed(nodes.get(former).commit(set("t", 1)).await);
+    nodes.converged_state().await;
+    nodes.kill(away).await;
+    let pause = tokio::time::sleep(UNTIL_MAX_BACKOFF);
+    for value in 2..=10 {
+        assert_committed(nodes.get(former).commit(set("t", value)).await);
+    }
+    pause.await;
+    let successor = nodes.any_follower().await;
+    nodes.transfer_leadership(successor).await;
+    Roles { former, successor, offline: away }
+}
+
+#[tokio::test]
+async fn deposed_leader_survives_purge_of_unreplicated_entries() {
+    let mut nodes = TestCluster::bootstrap(3, |config| config.snapshot = short_log()).await;
+    let roles = transfer_with_lagging_follower(&mut nodes).await;
+    let former = nodes.get(roles.former);
+    former.snapshot().await.unwrap();
+    wait_until("there is a snapshot", || former.status().snapshot_index > 0).await;
+    assert_stays_true("the old leader keeps running", PAST_MAX_BACKOFF, || former.is_running()).await;
+    assert_committed(former.commit(set("t", 11)).await);
+    nodes.start(roles.offline).await;
+    assert_eq!(counter(&*nodes.converged_state().await, "t"), 11);
+}
+
+/// The old leader's log may now contain the new leader's entries, which the follower would append after the wrong
+/// prefix.
+#[tokio::test]
+async fn deposed_leader_sends_nothing_to_follower_in_old_term() {
+    let mut nodes = TestCluster::bootstrap(3, quick_elections).await;
+    let leader = nodes.get(nodes.leader().await);
+    let term = leader.status().term;
+    let roles = transfer_with_lagging_follower(&mut nodes).await;
+    nodes.kill(roles.successor).await;
+    let restarted = nodes.start(roles.offline).await;
+    wait_until("the follower sees a higher term", || {
+        let value = counter(&*restarted.view(), "t");
+        let is_later = restarted.status().term > term;
+        assert!(is_later || value <= 1, "the follower received entries in the old term");
+        is_later
+    })
+    .await;
+    assert_eq!(counter(&*nodes.converged_state().await, "t"), 10);
+}
