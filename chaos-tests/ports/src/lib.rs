@@ -1,0 +1,42 @@
+//! Port reservation for the tests and benchmarks of all crates.
+
+use std::net::{Ipv4Addr, TcpListener, UdpSocket};
+
+/// Below the ephemeral range, so that no outgoing connection takes the port of a stopped server.
+const FIRST: u16 = 10_000;
+const COUNT: u16 = 4000;
+
+/// Reserves consecutive ports, for TCP and UDP on every local address, until this process ends. Returns the first.
+///
+/// The reservation is a UDP socket on a partner port, so it blocks other tests but not the server.
+#[expect(clippy::panic, reason = "only tests and benchmarks call this")]
+pub fn free_ports(count: u16) -> u16 {
+    let reserve = |port| {
+        let reservation = UdpSocket::bind((Ipv4Addr::LOCALHOST, port + COUNT)).ok()?;
+        UdpSocket::bind((Ipv4Addr::UNSPECIFIED, port)).ok()?;
+        TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)).ok().map(|_| reservation)
+    };
+    // The nodes of a test that has just ended may still call their peers, so each process starts at another port.
+    let end = COUNT - count;
+    let start = u16::try_from(std::process::id().wrapping_mul(97) % u32::from(end)).unwrap_or_default();
+    for first in (start..end).chain(0..start).map(|offset| FIRST + offset) {
+        if let Some(reservations) = (first..first + count).map(reserve).collect::<Option<Vec<_>>>() {
+            reservations.leak();
+            return first;
+        }
+    }
+    panic!("failed to find {count} consecutive free ports");
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reserved_ports_can_be_bound_but_are_not_handed_out_twice() {
+        let first = free_ports(3);
+        assert!(!(first..first + 3).contains(&free_ports(1)));
+        TcpListener::bind((Ipv4Addr::LOCALHOST, first + 2)).unwrap();
+        UdpSocket::bind((Ipv4Addr::LOCALHOST, first + 2)).unwrap();
+    }
+}
