@@ -19,6 +19,7 @@ use tokio::time::{Instant, sleep};
 use self::health::HealthTracker;
 pub use self::plan::ChangeRefused;
 use self::plan::{AutopilotSettings, ClusterView, Step};
+pub use self::zones::ZoneWarning;
 use crate::node::Node;
 
 /// Interval of the cheap comparison between actual and desired membership.
@@ -157,7 +158,7 @@ pub struct Members {
     /// How many more voters may fail, or `None` if quorum is already lost.
     pub tolerates: Option<usize>,
     /// Problems with how the voters are spread over zones.
-    pub zone_warnings: Vec<String>,
+    pub zone_warnings: Vec<ZoneWarning>,
 }
 
 impl Members {

@@ -43,7 +43,7 @@ pub mod testing;
 pub mod tls;
 mod upgrade;
 
-pub use autopilot::{ChangeRefused, Members, MembershipState};
+pub use autopilot::{ChangeRefused, Members, MembershipState, ZoneWarning};
 pub use certificates::Certificates;
 pub use config::NodeConfig;
 pub use discovery::Discovery;

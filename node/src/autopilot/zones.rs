@@ -4,10 +4,23 @@ use std::collections::BTreeMap;
 
 use tessera_raft::cluster::NodeStatus;
 
+/// A problem with how the voters are spread over zones.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ZoneWarning {
+    /// The zone has at least half of the voters.
+    #[error(
+        "zone {zone} has {voters} of {total} voters, so losing it loses quorum; spread the voters over three zones"
+    )]
+    CriticalZone { zone: String, voters: usize, total: usize },
+    /// Leadership cannot move to the preferred zone.
+    #[error("autopilot.leader_zone is {zone}, but no voter has that node.zone")]
+    NoVoterInLeaderZone { zone: String },
+}
+
 /// Warns about each zone that the cluster cannot afford to lose, and about a preferred zone that has no voter.
 ///
 /// An unreachable node reports no zone, so a warning may be missing while it is down, but none is false.
-pub(super) fn warnings(nodes: &[NodeStatus], leader_zone: Option<&str>) -> Vec<String> {
+pub(super) fn warnings(nodes: &[NodeStatus], leader_zone: Option<&str>) -> Vec<ZoneWarning> {
     let voters = || nodes.iter().filter(|node| node.voter);
     let total = voters().count();
     let mut counts = BTreeMap::<&str, usize>::new();
@@ -17,15 +30,13 @@ pub(super) fn warnings(nodes: &[NodeStatus], leader_zone: Option<&str>) -> Vec<S
     // Exactly half is too many as well: the other half is no majority.
     let critical = counts.iter().filter(|(_, count)| total > 1 && 2 * **count >= total);
     let mut warnings: Vec<_> = critical
-        .map(|(zone, count)| {
-            format!("zone {zone} has {count} of {total} voters, so losing it loses quorum; spread the voters over three zones")
-        })
+        .map(|(&zone, &voters)| ZoneWarning::CriticalZone { zone: zone.to_owned(), voters, total })
         .collect();
     if let Some(zone) = leader_zone
         && !counts.contains_key(zone)
         && voters().all(|node| node.reachable)
     {
-        warnings.push(format!("autopilot.leader_zone is {zone}, but no voter has that node.zone"));
+        warnings.push(ZoneWarning::NoVoterInLeaderZone { zone: zone.to_owned() });
     }
     warnings
 }
@@ -48,12 +59,12 @@ mod tests {
     #[test]
     fn warns_if_losing_a_zone_loses_quorum() {
         for layout in ["a", "---", "abc", "aabbc", "abcAA", "a??"] {
-            assert_eq!(warnings(&nodes(layout), None), [""; 0], "{layout}");
+            assert_eq!(warnings(&nodes(layout), None), [], "{layout}");
         }
         for (layout, share) in [("aab", "2 of 3"), ("aa?", "2 of 3"), ("aabc", "2 of 4"), ("aaabb", "3 of 5")]
         {
             let [warning] = &warnings(&nodes(layout), None)[..] else { panic!("{layout}") };
-            assert!(warning.starts_with(&format!("zone a has {share} voters")), "{warning}");
+            assert!(warning.to_string().starts_with(&format!("zone a has {share} voters")), "{warning}");
         }
     }
 
