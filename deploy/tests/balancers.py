@@ -51,7 +51,7 @@ class Balancer:
         if command[0] == "nginx":
             command += ["-g", "daemon off; error_log stderr warn;"]
         self.log = (world.directory / f"{file}.log").open("ab")
-        self.log_start = self.log.signal_nodes()
+        self.log_start = self.log.tell()
         command = ["ip", "netns", "exec", "proxy", *command]
         self.process = subprocess.Popen([str(part) for part in command], stdout=self.log, stderr=self.log)
         if wait:

@@ -599,8 +599,9 @@ class Client:
             except Exception as error:  # pylint: disable=broad-except
                 self.failures.append(f"{time.strftime('%H:%M:%S')} {getattr(client, 'at', '?')}: {error!r}")
                 client = None
+            else:
+                self.accepted += 1
             self.counter += 1
-            self.accepted += 1
             self.longest = max(self.longest, time.monotonic() - begin)
 
 
@@ -631,15 +632,15 @@ class Load:
         failures = [failure for client in self.clients for failure in client.failures]
         accepted = sum(client.accepted for client in self.clients)
         longest = max(client.longest for client in self.clients)
-        print(f"{what}: {accepted} logins so far, none refused, longest {longest:.2f} s", flush=True)
         assert not failures, f"{what}: {len(failures)} failed: {failures[:5]}"
+        print(f"{what}: {accepted} logins so far, none refused, longest {longest:.2f} s", flush=True)
 
     def more(self, count):
-        """Waits until every client has logged in this many more times."""
-        goals = [client.accepted + count for client in self.clients]
+        """Waits until every client has attempted this many more logins. `report` checks the results."""
+        goals = [client.counter + count for client in self.clients]
         wait_for(
             "more logins",
-            lambda: all(client.accepted >= goal for client, goal in zip(self.clients, goals, strict=True)),
+            lambda: all(client.counter >= goal for client, goal in zip(self.clients, goals, strict=True)),
         )
 
     def end(self):
