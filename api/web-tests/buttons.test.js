@@ -42,7 +42,7 @@ test("the navigation links to serious findings, and a finding links to its polic
 test("assign, edit, resync, unassign and delete a token", async () => {
   const seed = await fixtures.enroll("hmac", "KEY1", "");
   await openAndPress("/manage/tokens/KEY1", "Assign");
-  await admin.fill("Login", "bob");
+  await admin.fill("Username", "bob");
   await admin.press("Assign$");
   await admin.expectText("KEY1 assigned");
   await openAndPress("/manage/tokens/KEY1", "Edit");
@@ -50,22 +50,22 @@ test("assign, edit, resync, unassign and delete a token", async () => {
   await admin.press("Save");
   await admin.expectText("KEY1 changed");
   assert.equal(await fixtures.logIn("bob", PIN + codeAt(seed, 500)), false);
-  await openAndPress("/manage/tokens/KEY1", "Try a code");
+  await openAndPress("/manage/tokens/KEY1", "Test a code");
   await admin.fill("Code", codeAt(seed, 500));
-  await admin.press("Try$");
-  await admin.expectText("the device is out of step");
+  await admin.press("Test$");
+  await admin.expectText("the token is out of sync");
   await admin.fill("Code", codeAt(seed, 0));
-  await admin.press("Try$");
-  await admin.expectText("KEY1 shows the right code");
-  await openAndPress("/manage/tokens/KEY1", "Codes refused");
+  await admin.press("Test$");
+  await admin.expectText("KEY1 generated a valid code");
+  await openAndPress("/manage/tokens/KEY1", "Resync…");
   await admin.fill("First code", codeAt(seed, 500));
   await admin.fill("Next code", codeAt(seed, 501));
-  await admin.press("Put right");
-  await admin.expectText("KEY1 put right");
+  await admin.press("Resync$");
+  await admin.expectText("KEY1 resynced");
   assert.equal(await fixtures.logIn("bob", PIN + codeAt(seed, 502)), true);
   assert.equal((await fixtures.token("KEY1"))["LinOtp.TokenDesc"], "<b>Bob’s</b> key");
-  await openAndPress("/manage/tokens/KEY1", "Take from owner");
-  await admin.expectText("KEY1 taken from the owner");
+  await openAndPress("/manage/tokens/KEY1", "Unassign$");
+  await admin.expectText("KEY1 unassigned");
   assert.equal((await fixtures.token("KEY1"))["User.username"], "");
   await openAndPress("/manage/tokens/KEY1", "Delete", "Delete$");
   await admin.expectText("KEY1 deleted");
@@ -73,10 +73,10 @@ test("assign, edit, resync, unassign and delete a token", async () => {
 
 test("enroll a device with an existing seed", async () => {
   const seed = seedOf("carla");
-  await openAndPress("/manage/tokens/new?user=carla@office", "More", "App that counts", "For certain devices");
-  await admin.fill("Its key", seed.toString("hex"));
-  await page.getByLabel("Digits of a code").selectOption("8");
-  await admin.press("Show the code");
+  await openAndPress("/manage/tokens/new?user=carla@office", "More", "Counter-based app", "Advanced options");
+  await admin.fill("Seed", seed.toString("hex"));
+  await page.getByLabel("Code length").selectOption("8");
+  await admin.press("Show QR code");
   await admin.fill(/code/i, codeAt(seed, 0, 8));
   await admin.expectText("Carla can log in");
   const [token] = await fixtures.tokensOf("carla");
@@ -86,22 +86,22 @@ test("enroll a device with an existing seed", async () => {
 test("test a resolver, add it to a realm and delete it", async () => {
   const file = join(cluster.dir, "staff");
   writeFileSync(file, "erna:x:1:1:Erna Ernst,,,,erna@example.com:/:/\n");
-  await openAndPress("/manage/stores", "New store", "File in passwd format");
-  await admin.fill("Which file?", join(cluster.dir, "nothing"));
+  await openAndPress("/manage/stores", "New resolver", "File in passwd format");
+  await admin.fill("File path", join(cluster.dir, "nothing"));
   await admin.press("Test");
-  await admin.expectText("There is no such file on this node");
-  await admin.fill("Which file?", file);
+  await admin.expectText("File not found on this node");
+  await admin.fill("File path", file);
   await admin.press("Test");
-  await admin.expectText("It answers: 1 person");
-  await page.getByLabel("Which realm are they in?").selectOption({ label: "A new realm" });
+  await admin.expectText("Connected. 1 user found");
+  await page.getByLabel("Realm", { exact: true }).selectOption({ label: "New realm" });
   await admin.fill("Name of the new realm", "works");
-  await admin.fill("What shall the store be called?", "staff");
+  await admin.fill("Resolver name", "staff");
   await admin.press("Save");
   await admin.expectText("staff");
   const realms = await cluster.call("/system/getRealms");
   assert.deepEqual(realms.works.useridresolver, ["useridresolver.PasswdIdResolver.IdResolver.staff"]);
   await openAndPress("/manage/realms/works", "Make default");
-  await admin.expectText("is the default now");
+  await admin.expectText("is now the default");
   await openAndPress("/manage/stores/staff", "Delete");
   await admin.expectText("staff is still in use");
   await openAndPress("/manage/realms/works", "Delete", "Delete$");
@@ -112,13 +112,13 @@ test("test a resolver, add it to a realm and delete it", async () => {
 });
 
 test("test, save and delete a message provider", async () => {
-  await openAndPress("/manage/messages/sms/new", "File, for tests");
-  await admin.fill("Name", "diary");
+  await openAndPress("/manage/messages/sms/new", "File \\(for testing\\)");
+  await admin.fill(/^Name$/, "diary");
   await admin.fill("File", "sms.txt");
-  await admin.fill("Folder", cluster.dir);
+  await admin.fill("Directory", cluster.dir);
   await admin.fill("Send a test message to", "+49 170 1001");
   await admin.press("Test$");
-  await admin.expectText("It took the message");
+  await admin.expectText("Test message sent");
   assert.match(readFileSync(join(cluster.dir, "sms.txt"), "utf8"), /49 ?170 ?1001/);
   await admin.press("Save");
   await admin.expectText("diary");
@@ -131,7 +131,7 @@ test("change a setting and undo the change", async () => {
   const setting = async () => (await cluster.call("/system/getConfig")).DefaultMaxFailCount;
   const before = await setting();
   await openAndPress("/manage/settings");
-  await admin.fill(/Wrong codes/, "7");
+  await admin.fill("Maximum failed attempts", "7");
   await admin.press("Save");
   await admin.expectText("Undo");
   assert.equal(await setting(), "7");
@@ -142,16 +142,16 @@ test("change a setting and undo the change", async () => {
 
 test("create and remove an administrator and an API key", async () => {
   await openAndPress("/manage/administrators", "New administrator");
-  await admin.fill("Login", "eve");
+  await admin.fill("Username", "eve");
   await admin.fill("New password", "correct horse battery");
   await admin.press("Add");
   await admin.expectText("eve created");
   await openAndPress("/manage/administrators?ask=remove&about=eve", "Remove$");
   await admin.expectText("eve deleted");
   await openAndPress("/manage/keys", "New key");
-  await admin.fill("Name", "backup");
+  await admin.fill(/^Name$/, "backup");
   await page.getByLabel(/backup/i).and(page.getByRole("checkbox")).first().check();
-  await admin.press("Show the key");
+  await admin.press("Create key");
   const key = (await page.locator(".secret, .command").first().innerText()).trim();
   const fetchWithKey = (path) => fetch(cluster.nodes[1].http + path, { headers: { Authorization: `Bearer ${key}` } });
   assert.equal((await fetchWithKey("/cluster/status")).status, 200);
@@ -162,7 +162,7 @@ test("create and remove an administrator and an API key", async () => {
 
 test("add, edit, test and remove a RADIUS client", async () => {
   const seed = await fixtures.enroll("hmac", "VPN1", "alice");
-  await openAndPress("/manage/radius", "New gateway");
+  await openAndPress("/manage/radius", "New RADIUS client");
   await admin.fill(/^Name$/, "vpn");
   await admin.fill("Addresses", "<b>vpn</b>");
   await admin.press("Save");
@@ -171,33 +171,33 @@ test("add, edit, test and remove a RADIUS client", async () => {
   await page.getByLabel("Realm").selectOption(REALM);
   await admin.press("Save");
   assert.match(await page.locator(".secret").innerText(), /^\w{28}$/);
-  await openAndPress("/manage/radius", "Change");
+  await openAndPress("/manage/radius", "Edit");
   await admin.fill("Addresses", "192.0.2.11");
   await admin.press("Save");
   await admin.expectText("vpn changed");
-  await openAndPress("/manage/radius", "Try");
-  await admin.fill("Login", "alice");
+  await openAndPress("/manage/radius", "Test");
+  await admin.fill(/^User-?name$/i, "alice");
   for (const reply of ["Access-Accept", "Access-Reject"]) {
     await admin.fill("PIN and code", PIN + codeAt(seed, 0));
     await admin.press("Log in");
     await admin.expectText(reply);
   }
   await openAndPress("/manage/radius", "Remove", "Remove$");
-  await admin.expectText("No gateways yet");
+  await admin.expectText("No RADIUS clients yet");
 });
 
 test("disable, re-enable and delete a policy", async () => {
-  await openAndPress("/manage/policies", "People type the password of the user store, then the code$");
-  await admin.fill("Name", "pin_office");
+  await openAndPress("/manage/policies", "Users enter their password, then the code$");
+  await admin.fill(/^Name$/, "pin_office");
   await admin.press("Save");
   await admin.expectText("saved");
-  await admin.press("Switch off");
-  await admin.expectText("Switched off");
+  await admin.press("Disable$");
+  await admin.expectText("pin_office disabled");
   const active = async () => (await cluster.call("/system/getPolicy", { name: "pin_office", display_inactive: "1" })).pin_office.active;
   assert.equal(await active(), "False");
   await admin.press("Undo");
   await page.waitForLoadState();
-  await admin.expectText("In force");
+  await admin.expectText("pin_office enabled");
   assert.equal(await active(), "True");
   await openAndPress("/manage/policies/pin_office", "Delete", "Delete$");
   await admin.expectText("pin_office deleted");
@@ -205,21 +205,21 @@ test("disable, re-enable and delete a policy", async () => {
 
 test("compare nodes, transfer leadership and download a backup", async () => {
   await openAndPress("/manage/cluster", "Compare now");
-  await admin.expectText("hold the same data");
+  await admin.expectText("have the same data");
   const leader = await cluster.leader();
   await openAndPress("/manage/cluster");
-  await page.locator("tbody tr").filter({ hasText: "Let it lead" }).first().locator("summary").click();
-  await admin.press("Let it lead");
-  await admin.expectText("leads now");
+  await page.locator("tbody tr").filter({ hasText: "Make leader" }).first().locator("summary").click();
+  await admin.press("Make leader");
+  await admin.expectText("is now the leader");
   assert.notEqual((await cluster.leader()).id, leader.id);
   await openAndPress("/manage/cluster", "Back up now");
-  await admin.fill("Passphrase of the file", "a long passphrase");
-  await admin.fill("Once more", "a long passphrase");
-  const [download] = await Promise.all([page.waitForEvent("download"), admin.press("Download the backup")]);
+  await admin.fill(/^Passphrase$/, "a long passphrase");
+  await admin.fill("Confirm passphrase", "a long passphrase");
+  const [download] = await Promise.all([page.waitForEvent("download"), admin.press("Download backup")]);
   assert.ok(readFileSync(await download.path()).length > 1000);
   await openAndPress("/manage/cluster", "Add a node");
-  await admin.fill("Name or address of the new machine", "otp4.example.com");
-  await admin.press("Show the commands");
+  await admin.fill("Hostname or IP address", "otp4.example.com");
+  await admin.press("Show commands");
   await admin.expectText("otp4.example.com");
   assert.deepEqual(errors, []);
 });

@@ -27,7 +27,7 @@ after(async () => {
 });
 
 async function fillCredentials(admin) {
-  await admin.fill("Login", ADMINISTRATOR.login);
+  await admin.fill("Username", ADMINISTRATOR.login);
   await admin.fill("Password", ADMINISTRATOR.password);
 }
 
@@ -86,9 +86,9 @@ test("a leader failure between clicks causes no error page or duplicate action",
     await fixtures.lock(login);
     await page.goto(`${balancer.address}/manage/tokens/${serial}`);
     await fillCredentials(admin);
-    await pressWithoutLeader("Sign in", "wrong codes in a row");
+    await pressWithoutLeader("Sign in", "failed attempts in a row");
     await pressWithoutLeader("Unlock", `${serial} unlocked`);
-    await admin.press("Lost");
+    await admin.press("Report lost");
     await pressWithoutLeader("Replace", "The lost token is disabled");
     const { rows } = await cluster.request("/audit/search", { serial, action: "admin/%" });
     const actions = rows.map(({ cell }) => cell[ACTION]);
@@ -107,8 +107,8 @@ test("the cluster page reports loss of quorum", async () => {
   const [survivor, ...dead] = cluster.nodes;
   for (const node of dead) await cluster.kill(node);
   await page.goto(`${survivor.http}/manage/cluster`);
-  await admin.expectText("No majority. Nobody can log in here");
+  await admin.expectText("No quorum. Logins on this node fail");
   await Promise.all(dead.map((node) => cluster.restart(node)));
   await page.goto(`${survivor.http}/manage/cluster`);
-  await admin.expectText("All is well");
+  await admin.expectText("Healthy. Tolerates 1 failure");
 });

@@ -11,19 +11,19 @@ import { Fixtures } from "./harness/fixtures.js";
 const MAX_CLICKS = 2;
 /** The features in LinOTP's client overview, each with the labels to press and the text to expect. */
 const FEATURES = {
-  resolvers: [["User stores", "New store"], ["Active Directory", "LDAP directory", "SQL database", "File in passwd format"]],
-  realms: [["User stores", "office"], ["People are looked for in"]],
+  resolvers: [["Resolvers", "New resolver"], ["Active Directory", "LDAP directory", "SQL database", "File in passwd format"]],
+  realms: [["Resolvers", "office"], ["Resolvers, in lookup order"]],
   licence: [["Settings", "Subscription"], ["Subscription file"]],
-  "token files": [["Import"], ["Choose the file", "PSKC", "XML of SafeNet"]],
+  "token files": [["Import"], ["Choose the file", "PSKC", "SafeNet"]],
   "time-based tokens": [["New token"], ["Authenticator app"]],
   "hardware tokens, phones and passkeys": [
-    ["New token"], ["Hardware token", "SMS", "Phone that asks", "Security key", "Recovery codes"],
+    ["New token"], ["Hardware token", "SMS", "Push notification", "Security key", "Recovery codes"],
   ],
   "all other types": [
     ["New token", "More"],
-    ["YubiKey", "App that counts", "mOTP", "PIN only", "Another server", "RADIUS server", "Day password", "Signing app", "Phone call"],
+    ["YubiKey", "Counter-based app", "mOTP", "PIN only", "Remote server", "RADIUS server", "Daily password", "Signing app", "Phone call"],
   ],
-  "enabling, deleting and assigning tokens": [["Bob Brown"], ["Disable", "Delete", "Other owner", "Take from owner"]],
+  "enabling, deleting and assigning tokens": [["Bob Brown"], [/^Disable$/, "Delete", "Reassign", /^Unassign$/]],
   "fail counters": [["Alice Adams"], ["Unlock"]],
   "detailed settings of a token": [["Bob Brown", "Edit"], ["Valid until", "Limits and windows"]],
   "programming hardware": [["Import"], ["tessera token program-yubikeys", "program-etokens"]],

@@ -28,23 +28,23 @@ test("from an empty cluster to the first login", async () => {
   const order = ["serial,key,type,digits", ...seeds.map((seed, number) => `FT${1000 + number},${seed.toString("hex")},hotp,6`)];
 
   await page.goto(cluster.nodes[0].http);
-  await admin.fill("Login", ADMINISTRATOR.login);
+  await admin.fill("Username", ADMINISTRATOR.login);
   await admin.fill("Password", ADMINISTRATOR.password);
   await admin.press("Sign in");
 
-  await admin.press("Connect a user store");
+  await admin.press("Add a resolver");
   await admin.press("LDAP directory");
   await admin.fill("Server", directory.address);
-  await admin.fill("Where in it are the people?", BASE);
-  await admin.fill("Account that looks people up", ACCOUNT.name);
-  await admin.fill("Its password", ACCOUNT.password);
+  await admin.fill("Base DN", BASE);
+  await admin.fill("Bind DN", ACCOUNT.name);
+  await admin.fill("Bind password", ACCOUNT.password);
   await admin.press("Encryption");
-  await page.getByLabel("Encrypt the connection").selectOption({ label: "No: passwords can be read on the way" });
+  await page.getByLabel("Require TLS").selectOption({ label: "No (passwords are sent in plain text)" });
   await admin.press("Test");
-  await admin.expectText("It answers: 3 people");
+  await admin.expectText("Connected. 3 users found");
   await admin.expectText("alice@corp.example");
   await admin.fill("Name of the new realm", "office");
-  await admin.fill("What shall the store be called?", "corp");
+  await admin.fill("Resolver name", "corp");
   await admin.press("Save");
 
   await admin.press("Tokens");
@@ -54,7 +54,7 @@ test("from an empty cluster to the first login", async () => {
   await admin.expectText(`${TOKENS} tokens imported`);
 
   await admin.press("Policies");
-  await admin.press("People type the password of the user store, then the code$");
+  await admin.press("Users enter their password, then the code$");
   await admin.press("Save");
   await admin.expectText("saved");
 
@@ -64,10 +64,10 @@ test("from an empty cluster to the first login", async () => {
   await admin.press("Hardware token");
   await admin.fill("Serial", "FT1007");
   await admin.press("Assign");
-  await admin.expectText("assigned");
+  await admin.expectText(/\bassigned/);
 
   assert.equal(await cluster.call("/validate/check", { user: "alice", pass: `alice-password${codeAt(seeds[7], 0)}` }), true);
-  await admin.press("Audit trail");
+  await admin.press("Audit log");
   await admin.expectText("alice@office");
   await admin.expectText("Logged in");
   assert.deepEqual(errors, []);

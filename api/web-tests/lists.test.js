@@ -37,19 +37,19 @@ test("keyboard shortcuts move, select and navigate, and can be disabled", async 
   for (const key of ["x", "j", "j", "Shift+X"]) await page.keyboard.press(key);
   assert.equal(await selectedCount(), 3);
   await page.keyboard.press("?");
-  await admin.expectText("these keys");
-  await page.getByLabel("Use these keys").uncheck();
+  await admin.expectText("show shortcuts");
+  await page.getByLabel("Enable keyboard shortcuts").uncheck();
   await page.keyboard.press("Escape");
   await page.locator("tbody a").first().focus();
   await page.keyboard.press("x");
   assert.equal(await selectedCount(), 3);
   await page.evaluate(() => document.getElementById("shortcuts").showPopover());
-  await page.getByLabel("Use these keys").check();
+  await page.getByLabel("Enable keyboard shortcuts").check();
   await page.keyboard.press("Escape");
   await page.locator("tbody a").first().focus();
   await page.keyboard.press("g");
   await page.keyboard.press("c");
-  await admin.expectText("All is well");
+  await admin.expectText("Healthy. Tolerates 1 failure");
 });
 
 test("a bulk action applies to the selected tokens", async () => {
@@ -61,7 +61,7 @@ test("a bulk action applies to the selected tokens", async () => {
 
 test("a bulk action can apply to all search results", async () => {
   await page.locator("tbody input").first().check();
-  await page.getByLabel(`All ${TOKENS} that match`).check();
+  await page.getByLabel(`All ${TOKENS} matching tokens`).check();
   await admin.press("Disable$");
   await admin.expectText(`${TOKENS} tokens disabled`);
   assert.deepEqual(await counts(), [TOKENS, 0]);
@@ -72,31 +72,31 @@ test("an unresponsive resolver does not delay token results", async () => {
   const unresponsive = createServer((connection) => connections.push(connection)).listen(0, "127.0.0.1");
   await once(unresponsive, "listening");
   await cluster.call("/system/setResolver", {
-    name: "deaf", type: "ldapresolver", LDAPURI: `ldap://127.0.0.1:${unresponsive.address().port}`, LDAPBASE: "dc=example", BINDDN: "", BINDPW: "",
+    name: "stalled", type: "ldapresolver", LDAPURI: `ldap://127.0.0.1:${unresponsive.address().port}`, LDAPBASE: "dc=example", BINDDN: "", BINDPW: "",
     EnforceTLS: "False", LOGINNAMEATTRIBUTE: "uid", LDAPFILTER: "(uid=%s)", LDAPSEARCHFILTER: "(uid=*)", USERINFO: '{"username":"uid"}',
     UIDTYPE: "entryUUID", TIMEOUT: String(TIMEOUT_MS / 1000),
   });
-  await cluster.call("/system/setRealm", { realm: "far", resolvers: "useridresolver.LDAPIdResolver.IdResolver.deaf" });
+  await cluster.call("/system/setRealm", { realm: "far", resolvers: "useridresolver.LDAPIdResolver.IdResolver.stalled" });
   await admin.fill("Search", "STOCK2");
   await admin.expectText("STOCK21");
-  await admin.expectText("still being asked");
+  await admin.expectText("Still searching resolvers");
   // The directory fails only now, so the tokens were shown while the search was waiting for it.
   unresponsive.close();
   for (const connection of connections) connection.destroy();
-  await admin.expectText("deaf does not answer");
+  await admin.expectText("stalled is unreachable");
   await admin.expectText("STOCK21");
   await cluster.call("/system/delRealm", { realm: "far" });
 });
 
 test("bulk deletion requires typing the token count", async () => {
   await page.locator("tbody input").first().check();
-  await page.getByLabel(`All ${TOKENS} that match`).check();
+  await page.getByLabel(`All ${TOKENS} matching tokens`).check();
   await admin.press("Delete");
-  await admin.fill("Type their number", "4");
+  await admin.fill(`Type ${TOKENS} to confirm`, "4");
   await admin.press("Delete");
-  await admin.expectText("That is not their number");
+  await admin.expectText("The number does not match");
   assert.deepEqual(await counts(), [TOKENS, 0]);
-  await admin.fill("Type their number", String(TOKENS));
+  await admin.fill(`Type ${TOKENS} to confirm`, String(TOKENS));
   await admin.press("Delete");
   await admin.expectText(`${TOKENS} tokens deleted`);
   assert.deepEqual(errors, []);

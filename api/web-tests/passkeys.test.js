@@ -34,10 +34,10 @@ async function signedIn() {
   const key = await plugInKey(page);
   const admin = new Administrator(page);
   await page.goto(`${site}/manage/`);
-  await admin.fill("Login", ADMINISTRATOR.login);
+  await admin.fill("Username", ADMINISTRATOR.login);
   await admin.fill("Password", ADMINISTRATOR.password);
   await admin.press("Sign in");
-  await admin.expectText("Audit trail");
+  await admin.expectText("Audit log");
   return { page, errors, admin, key };
 }
 
@@ -48,8 +48,8 @@ async function enrollPasskey({ page, admin, address = site }, login) {
   await admin.press("Security key");
   await admin.press("PIN and description");
   await admin.fill("PIN", PIN);
-  await admin.press("Set up$");
-  await admin.press("Connect");
+  await admin.press("Enroll$");
+  await admin.press("Register$");
 }
 
 /** Signs a challenge in the browser. */
@@ -90,12 +90,12 @@ test("a passkey enrolled on one node works on the others, even if the leader fai
 
   // The same key cannot be enrolled twice.
   await enrollPasskey(session, login);
-  await admin.expectText("has a passkey for this person already");
+  await admin.expectText("already has a passkey for this user");
 
   // Enrollment fails on a page outside the relying party's domain.
   await page.context().addCookies(cluster.cookies);
   await enrollPasskey({ ...session, address: balancer.address }, login);
-  await admin.expectText("does not belong to localhost");
+  await admin.expectText("is not served from localhost");
 
   // Simulate a cloned key with a stale signature counter.
   await page.goto(`${site}/manage/`);

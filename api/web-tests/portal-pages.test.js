@@ -45,13 +45,13 @@ async function walk(user, login, number, checkPage) {
   };
 
   await user.signIn(login, "wrong");
-  await waitAndCheck("login", /not right|nicht richtig/);
+  await waitAndCheck("login", /Sign-in failed|Anmeldung ist fehlgeschlagen/);
   await user.signIn(login);
   await waitAndCheck("confirm", /Password accepted|Passwort stimmt/);
   await user.enterCode(codeNow(seed));
   await waitAndCheck("home", "Tablet");
   for (const name of ["lost", "moved", "refused", "pin", "history", "help", "ready"]) await openAndCheck(name);
-  await openAndCheck("way", `/selfservice/tokens/${serial}`);
+  await openAndCheck("token", `/selfservice/tokens/${serial}`);
   await openAndCheck("delete", `/selfservice/tokens/${serial}?ask=delete`);
   await openAndCheck("try", `/selfservice/try/${serial}`);
   await openAndCheck("stock", "/selfservice/new/stock");
@@ -60,17 +60,17 @@ async function walk(user, login, number, checkPage) {
   await waitAndCheck("scan", "Aegis");
   await user.page.goto(`${user.site}/selfservice/new/tan`);
   await user.press("(Show my codes|Codes anzeigen)");
-  await waitAndCheck("codes", /only now|nur jetzt/);
+  await waitAndCheck("codes", /not be shown again|nur jetzt/);
   const { pathname, search } = new URL((await cluster.call("/admin/invite", { user: login, realm: REALM, type: "fido2", send: "false" })).link);
   await openAndCheck("link", pathname + search);
-  await user.press("Begin");
-  await waitAndCheck("passkey", /Create the passkey|Passkey anlegen/);
+  await user.press("(Get started|Beginnen)");
+  await waitAndCheck("passkey", /Create passkey|Passkey anlegen/);
   await user.page.goto(`${user.site}/auth/index3`);
-  await user.fill(/Login|Benutzername/, login);
+  await user.fill(/Username|Benutzername/, login);
   await user.fill("PIN", PIN);
   await user.fill("Code", codeNow(seed, 1));
   await user.press("(Check|Prüfen)");
-  await waitAndCheck("auth", /was accepted|wurde angenommen/);
+  await waitAndCheck("auth", /Login successful|Anmeldung erfolgreich/);
 }
 
 describe("portal pages pass accessibility and layout checks", { concurrency: DEVICES.length }, () => {

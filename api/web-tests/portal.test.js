@@ -29,17 +29,17 @@ async function addPasskey(user, midway) {
   await user.press("Add another");
   await midway?.();
   await user.press("Passkey");
-  await user.expectText("It is set up");
+  await user.expectText("Setup complete");
 }
 
 async function followLink(user, link, midway) {
   await user.page.context().clearCookies();
   await user.page.goto(link);
-  await user.press("Begin");
+  await user.press("Get started");
   const seed = await user.setUpPhone(midway);
   await user.expectText("You are all set");
   await user.page.goto(link);
-  await user.expectText("This link does not work any more");
+  await user.expectText("This link is no longer valid");
   return seed;
 }
 
@@ -54,7 +54,7 @@ const TASKS = [
       await user.signIn(login);
       await user.fill("Choose a PIN", PIN);
       const seed = await user.setUpPhone(midway);
-      await user.expectText("It is set up");
+      await user.expectText("Setup complete");
       await assertOnlyToken(login, seed);
     },
   },
@@ -66,7 +66,7 @@ const TASKS = [
       await midway();
       const code = codeNow(seed, 1);
       await user.enterCode(code);
-      await user.expectText("Your ways to log in");
+      await user.expectText("You have one sign-in method");
       assert.equal(await fixtures.logIn(login, PIN + code), false, "the code must not be reusable");
     },
   },
@@ -89,10 +89,10 @@ const TASKS = [
     async run(user, { login, seed, midway }) {
       await user.press("I lost my phone");
       await midway();
-      await user.press("Block it");
-      await user.expectText("It is blocked");
+      await user.press("Disable:");
+      await user.expectText("No one can sign in with this method");
       assert.equal(await fixtures.logIn(login, PIN + codeNow(seed, 1)), false);
-      await mailbox.waitForMatch(login, /A way to log in was blocked/);
+      await mailbox.waitForMatch(login, /A login method was blocked/);
       assert.equal(mailbox.messagesTo(login).length, 1);
     },
   },
@@ -101,7 +101,7 @@ const TASKS = [
     async run(user, { login, midway }) {
       await user.press("I have a new phone");
       const seed = await user.setUpPhone(midway);
-      await user.expectText("It is set up");
+      await user.expectText("Setup complete");
       await assertOnlyToken(login, seed);
     },
   },
@@ -115,41 +115,41 @@ const TASKS = [
   {
     name: "testing a token", clicks: 1, clicksWithoutScripts: 2,
     async run(user, { seed, midway }) {
-      await user.press("Try it");
+      await user.press("Test:");
       await midway();
       await user.enterCode(codeNow(seed, 1));
-      await user.expectText("That was right");
+      await user.expectText("Test successful");
     },
   },
   {
     name: "resyncing a token", clicks: 1, clicksWithoutScripts: 2,
     async run(user, { login, seed, midway }) {
-      await user.press("My codes are refused");
+      await user.press("My codes don’t work");
       await midway();
       const [first, second, third] = [40, 41, 42].map((steps) => codeNow(seed, steps));
       assert.equal(await fixtures.logIn(login, PIN + third), false);
-      await user.fill("The code it shows now", first);
-      await user.enterCode(second, "The next code");
-      await user.expectText("in step again");
+      await user.fill("Current code", first);
+      await user.enterCode(second, "Next code");
+      await user.expectText("back in sync");
       assert.equal(await fixtures.logIn(login, PIN + third), true);
     },
   },
   {
     name: "changing the PIN", clicks: 2, clicksWithoutScripts: 2,
     async run(user, { login, seed, midway }) {
-      await user.press("I want another PIN");
+      await user.press("Change my PIN");
       await user.fill("New PIN", "90210");
-      await user.fill("Once more", "90210");
+      await user.fill("Confirm PIN", "90210");
       await midway();
       await user.press("Save");
-      await user.expectText("Your new PIN counts");
+      await user.expectText("Your PIN has been changed");
       await assertOnlyToken(login, seed, "90210");
     },
   },
   {
     name: "renaming a token", clicks: 3, clicksWithoutScripts: 3,
     async run(user, { login, midway }) {
-      await user.press("More for");
+      await user.press("Manage");
       await user.fill("Name", "<b>Büro");
       await midway();
       await user.press("Save");
@@ -162,7 +162,7 @@ const TASKS = [
     async run(user, { login, midway }) {
       await midway();
       await fixtures.logIn(login, `${PIN}000000`);
-      await user.press("Was that me");
+      await user.press("Recent activity");
       await user.expectText("Wrong code");
     },
   },
@@ -190,7 +190,7 @@ const RARER_TASKS = [
       await user.press("Recovery codes");
       await midway();
       await user.press("Show my codes");
-      await user.expectText("shown only now");
+      await user.expectText("will not be shown again");
       const codes = await user.page.getByRole("listitem").allInnerTexts();
       assert.equal(new Set(codes).size, 10);
       await user.signIn(login);
@@ -202,14 +202,14 @@ const RARER_TASKS = [
   {
     name: "push login",
     async run(user, { login, midway }) {
-      const letter = async () => (await user.page.getByText(/^Press \w$/).innerText()).at(-1);
+      const letter = async () => (await user.page.getByText(/^Tap \w$/).innerText()).at(-1);
       await user.press("Add another");
-      await user.press("Phone that asks");
+      await user.press("Push notification");
       const code = await user.page.getByRole("link", { name: "Open the app", includeHidden: true }).getAttribute("href");
       await midway();
       const phone = await pairPhone(code);
       await phone.press(await letter());
-      await user.expectText("It is set up");
+      await user.expectText("Setup complete");
       await user.signIn(login);
       await user.press("Confirm on my phone");
       await letter();
@@ -221,18 +221,18 @@ const RARER_TASKS = [
     },
   },
   {
-    name: "codes by e-mail",
+    name: "codes by email",
     async run(user, { login, midway }) {
       await user.press("Add another");
-      await user.press("E-mail");
-      await user.press("Set it up");
+      await user.press("Email");
+      await user.press("Set up$");
       await user.expectText("Finish setting up");
       await midway();
       await user.enterCode((await mailbox.waitForMatch(login, SENT_CODE)).trim());
-      await user.expectText("It is set up");
+      await user.expectText("Setup complete");
       await user.signIn(login);
       await user.press("Send a code to n•••@example.com");
-      await user.enterCode((await mailbox.waitForMatch(login, SENT_CODE, 1)).trim(), /E-mail/);
+      await user.enterCode((await mailbox.waitForMatch(login, SENT_CODE, 1)).trim(), /Email/);
       await user.expectText("You are well protected");
     },
   },
@@ -243,14 +243,14 @@ const RARER_TASKS = [
       const old = await fixtures.enroll("totp", "TOTP0000AAAA", login);
       await user.page.reload();
       await user.press("I have a new phone");
-      await user.expectText("This change needs your second factor");
+      await user.expectText("This change requires your second factor");
       await midway();
       await user.enterCode(codeNow(old));
       await user.expectText("Set up your new phone");
       await user.enterCode("000000");
-      await user.expectText("That code was not right");
+      await user.expectText("Incorrect code");
       const seed = await user.setUpPhone();
-      await user.expectText("It is set up");
+      await user.expectText("Setup complete");
       await assertOnlyToken(login, seed);
     },
   },

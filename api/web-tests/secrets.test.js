@@ -54,7 +54,7 @@ test("seed and PIN leave no trace", async () => {
   await page.goto(`${cluster.nodes[0].http}/manage/tokens/new?user=alice@${REALM}`);
   await admin.press("PIN and description");
   await admin.fill("PIN", PIN);
-  await admin.press("Show the code");
+  await admin.press("Show QR code");
   const key = await admin.scanQrCode();
   const seed = fromBase32(key);
   const secrets = [key, seed.toString("hex"), PIN];
@@ -72,7 +72,7 @@ test("seed, PIN, password and session leave no trace in the portal", async () =>
   const key = await user.scanQrCode();
   await user.fill("Choose a PIN", PIN);
   await user.enterCode(codeNow(fromBase32(key)));
-  await user.expectText("It is set up");
+  await user.expectText("Setup complete");
   const [session] = await page.context().cookies();
   assert.ok(session.httpOnly);
   await assertNoTrace(page, [key, fromBase32(key).toString("hex"), PIN, PASSWORD, session.value]);

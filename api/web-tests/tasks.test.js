@@ -38,7 +38,7 @@ const TASKS = [
       await admin.search(login);
       await admin.press("Lost phone");
       await admin.press("Replace");
-      await admin.expectText(/takes the place of the code/);
+      await admin.expectText(/This password replaces the code/);
     },
     async then(login, serial) {
       const tokens = await fixtures.tokensOf(login);
@@ -55,7 +55,7 @@ const TASKS = [
     async run(admin, login, _serial, hasScripts) {
       await admin.search(login);
       await admin.press("New token");
-      await admin.press("Show the code");
+      await admin.press("Show QR code");
       const seed = fromBase32(await admin.scanQrCode());
       await admin.fill(/Enter the code/, codeNow(seed));
       if (!hasScripts) await admin.press("Finish");
@@ -77,7 +77,7 @@ const TASKS = [
       await admin.press("Hardware token");
       await admin.fill("Serial", serial);
       await admin.press("Assign");
-      await admin.expectText(/assigned/);
+      await admin.expectText(/\bassigned/);
     },
     then: async (login, serial) => assert.equal((await fixtures.token(serial))["User.username"], login),
   },
@@ -105,7 +105,7 @@ const TASKS = [
     given: (login, serial) => fixtures.enroll("totp", serial, login).then(() => fixtures.enroll("hmac", `${serial}B`, login)),
     async run(admin, login) {
       await admin.search(login);
-      await admin.press("Block all");
+      await admin.press("Disable all tokens");
       await admin.expectText(/cannot log in/);
     },
     then: async (login) => assert.deepEqual((await fixtures.tokensOf(login)).map((token) => token["LinOtp.Isactive"]), [false, false]),
@@ -122,7 +122,7 @@ const TASKS = [
       await admin.press("Import");
       await admin.chooseFile("Choose the file", file);
       if (!hasScripts) {
-        await admin.press("Show what is in it");
+        await admin.press("Preview$");
         await admin.chooseFile("Choose the file", file);
       }
       await admin.press("Import these 3");
@@ -147,12 +147,12 @@ const TASKS = [
     clicks: 6,
     async run(admin, login, serial) {
       await admin.press("Policies");
-      await admin.press("People type the password of the user store, then the code$");
-      await admin.fill("Name", serial);
+      await admin.press("Users enter their password, then the code$");
+      await admin.fill(/^Name$/, serial);
       await admin.fill("Users", login);
-      await admin.fill("Who", `${login}@${REALM}`);
-      await admin.expectText(`${login}@${REALM}: People type the password of the user store`);
-      await admin.expectText(/^Concerns /);
+      await admin.fill(/^User$/, `${login}@${REALM}`);
+      await admin.expectText(`${login}@${REALM}: Users enter their password`);
+      await admin.expectText(/^Affects /);
       await admin.press("Save");
       await admin.expectText(`${serial} saved`);
     },
@@ -165,7 +165,7 @@ const TASKS = [
     name: "check cluster health and fault tolerance",
     clicks: 0,
     async run(admin) {
-      await admin.expectText("3 nodes, 1 may fail");
+      await admin.expectText("3 nodes, tolerates 1 failure");
     },
   },
 ];

@@ -21,7 +21,7 @@ export class User extends Administrator {
   async signIn(login, password = PASSWORD) {
     await this.page.context().clearCookies();
     await this.page.goto(`${this.site}/selfservice/`);
-    await this.fill(/^(Login|Benutzername)/, login);
+    await this.fill(/^(Username|Benutzername)/, login);
     await this.fill(/^Passwor[dt]/, password);
     await this.press("(Sign in|Anmelden)$");
     this.clicks = 0;
