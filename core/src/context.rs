@@ -186,16 +186,6 @@ impl Context<'_> {
         Ok(false)
     }
 
-    /// Checks whether an external resource is usable; the inner error says why not. `expected` describes the answer for
-    /// [`Defect::Answer`].
-    pub fn ask_usable(&self, question: Question, expected: &'static str) -> Result<Result<(), String>, Stop> {
-        let answer = self.ask(question)?;
-        if matches!(answer, Answer::Loaded) {
-            return Ok(Ok(()));
-        }
-        Ok(Err(answer.error_message(expected)?.to_owned()))
-    }
-
     /// Records why a login failed in the audit row's `action_detail`, after any notes from the user look-up.
     pub(crate) fn note_failure(&mut self, reason: FailureReason) {
         self.note_failure_with(reason, "");
@@ -221,6 +211,14 @@ impl Answer {
             return Ok(&failure.message);
         }
         if let Self::Unavailable(problem) = self { Ok(problem) } else { Err(Defect::Answer(expected)) }
+    }
+
+    /// Returns the result of a resolver test, or the resolver's failure.
+    pub(crate) fn tested(&self) -> Result<Result<ResolverTest, ResolverFailure>, Defect> {
+        if let Self::ResolverTested(result) = self {
+            return Ok(Ok(result.clone()));
+        }
+        self.resolver_failure().map(Err).ok_or(Defect::Answer("a resolver test result"))
     }
 
     /// Returns the resolver's failure, if any. The node itself answers `Unavailable` on a timeout.
@@ -251,7 +249,6 @@ answers! {
     hash: Hash(SecretText) = "a hash";
     signing_key: SigningKey(SecretText) = "a key";
     remote: Remote(RemoteReply) = "the reply of a server";
-    tested: ResolverTested(ResolverTest) = "a resolver test result";
     provider_tested: ProviderTested(ProviderTest) = "a provider test result";
 }
 

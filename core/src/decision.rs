@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::facts::Question;
 use crate::message::OutgoingMessage;
+use crate::resolver_failure::ResolverFailure;
+use crate::seed::SeedError;
 use crate::txn::Txn;
 use crate::user::{Owner, Serial, TransactionId};
 
@@ -140,6 +142,21 @@ pub enum Refusal {
     /// The client's `Idempotency-Key` was used for another request.
     #[error("the Idempotency-Key was used for another request within the last {0} seconds")]
     KeyReused(u32),
+    #[error("a resolver {0} exists already")]
+    ResolverExists(String),
+    /// LinOTP's frontend matches this text exactly, including the double space.
+    #[error("The token you want to assign is  not contained in your realm!")]
+    TokenInOtherRealm,
+    /// LinOTP's frontend matches this text exactly.
+    #[error("The token is already assigned to another user.")]
+    TokenAlreadyAssigned,
+    #[error("audit/search failed: {0}")]
+    AuditSearchFailed(String),
+    #[error("{0}")]
+    InvalidSeed(SeedError),
+    /// A resolver cannot be loaded.
+    #[error("{0}")]
+    ResolverFailed(ResolverFailure),
     /// Any refusal without its own error code.
     #[error("{0}")]
     Other(String),
@@ -171,6 +188,14 @@ pub enum Refusal {
     InvalidPin(String),
     #[error("'{0}' is not a policy name: only letters, digits and '_' are allowed")]
     PolicyName(String),
+}
+
+impl Refusal {
+    /// Creates an [`Self::InvalidParameter`].
+    #[must_use]
+    pub fn invalid(name: impl Into<String>, problem: impl Into<String>) -> Self {
+        Self::InvalidParameter { name: name.into(), problem: problem.into() }
+    }
 }
 
 /// Returns a parameter's value, or an error if it is missing or empty.

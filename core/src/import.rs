@@ -12,6 +12,7 @@ pub mod format;
 pub(crate) mod normalize;
 pub mod oath_csv;
 pub mod owners;
+mod problem;
 pub mod pskc;
 pub mod safenet;
 pub(crate) mod table;
@@ -21,6 +22,7 @@ pub mod yubikey_csv;
 use std::borrow::Cow;
 
 pub use device::{Device, Holder};
+pub use problem::ImportProblem;
 
 /// Maximum number of tokens per file.
 pub const TOKENS_MAX: usize = 1_000_000;
@@ -73,7 +75,7 @@ impl Row {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SkippedRow {
     pub line_number: usize,
-    pub reason: &'static str,
+    pub reason: ImportProblem,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -91,11 +93,11 @@ pub struct ParsedTokens {
 #[error("line {line_number}: {problem}")]
 pub struct ImportError {
     pub line_number: usize,
-    pub problem: String,
+    pub problem: ImportProblem,
 }
 
 impl ImportError {
-    fn at(line_number: usize, problem: impl Into<String>) -> Self {
+    fn at(line_number: usize, problem: impl Into<ImportProblem>) -> Self {
         Self { line_number, problem: problem.into() }
     }
 }
@@ -110,7 +112,7 @@ impl ParsedTokens {
     fn add(&mut self, row: Row) -> Result<(), ImportError> {
         if row.token.seed.expose().trim().is_empty() {
             // With an empty seed, anyone could compute the OTPs.
-            self.skip(row.line_number, "no key");
+            self.skip(row.line_number, ImportProblem::NoKey);
             return Ok(());
         }
         if self.rows.len() >= TOKENS_MAX {
@@ -146,10 +148,10 @@ impl ParsedTokens {
         }
     }
 
-    fn skip(&mut self, line_number: usize, reason: &'static str) {
+    fn skip(&mut self, line_number: usize, reason: impl Into<ImportProblem>) {
         // Limit memory use; the first entries are enough to diagnose the file.
         if self.skipped.len() < TOKENS_MAX {
-            self.skipped.push(SkippedRow { line_number, reason });
+            self.skipped.push(SkippedRow { line_number, reason: reason.into() });
         }
     }
 }

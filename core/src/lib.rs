@@ -26,6 +26,7 @@ pub mod encoding;
 pub mod facts;
 pub mod fields;
 pub mod import;
+pub mod json;
 pub mod licence;
 pub mod managed_users;
 pub mod message;

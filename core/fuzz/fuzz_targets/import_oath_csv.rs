@@ -7,6 +7,6 @@ use tessera_core::import::oath_csv::parse;
 
 fuzz_target!(|text: &str| {
     if let Err(problem) = parse(text) {
-        assert!(problem.line_number > 0 && problem.problem.len() < 300);
+        assert!(problem.line_number > 0 && problem.problem.to_string().len() < 300);
     }
 });

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::pskc::Protection;
 use super::{
-    ImportError, ParsedTokens, Row, SerialCollision, dpw, etoken, oath_csv, pskc, safenet, yubikey_csv,
+    ImportError, ImportProblem, ParsedTokens, Row, SerialCollision, dpw, etoken, oath_csv, pskc, safenet,
+    yubikey_csv,
 };
 use crate::facts::Random;
 
@@ -123,9 +124,9 @@ fn without_overwritten(mut parsed: ParsedTokens) -> ParsedTokens {
         parsed.skip(
             row.line_number,
             if is_nameless {
-                "a later line has the same serial, and there is no public ID to tell the keys apart"
+                "a later line has the same serial, and there is no public ID to tell the keys apart".into()
             } else {
-                "a later line overwrites the same slot"
+                ImportProblem::SlotOverwritten
             },
         );
     }

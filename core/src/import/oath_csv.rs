@@ -7,7 +7,7 @@
 use std::borrow::Cow;
 
 use super::table::{self, column_name, without_apostrophe};
-use super::{Device, ImportError, ParsedTokens, Row, hash_by_length, normalize};
+use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, hash_by_length, normalize};
 use crate::record::TokenType;
 
 /// The column of each value.
@@ -124,7 +124,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
         if columns.owner.or(columns.pin).is_some()
             && cells.iter().skip(columns.count).any(|cell| !cell.is_empty())
         {
-            parsed.fail(ImportError::at(line_number, "the row has more columns than the header"));
+            parsed.fail(ImportError::at(line_number, ImportProblem::TooManyColumns));
             continue;
         }
         let cell = |column: usize| cells.get(column).map_or("", |cell| cell.as_ref());
@@ -135,7 +135,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
             continue;
         }
         if serial.is_empty() && !cell(columns.key).is_empty() {
-            parsed.skip(line_number, "no serial number");
+            parsed.skip(line_number, ImportProblem::NoSerial);
             continue;
         }
         // LinOTP only treats a lone `#` as a comment, but no real serial starts with `#`.
@@ -143,7 +143,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
             continue;
         }
         if cell(columns.key).is_empty() {
-            parsed.skip(line_number, "no key");
+            parsed.skip(line_number, ImportProblem::NoKey);
             continue;
         }
         let cell = |column: Option<usize>| column.map_or("", cell);
@@ -155,7 +155,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
             Some(kind) => kind,
             None => {
                 // Do not echo the value: if the columns are mixed up, it may be the seed.
-                parsed.fail(ImportError::at(line_number, "unknown token type; expected hotp, totp or ocra2"));
+                parsed.fail(ImportError::at(line_number, ImportProblem::UnknownTokenType));
                 continue;
             }
         };
@@ -209,10 +209,10 @@ fn token<'c>(
     if kind == "ocra2" {
         token.ocra_suite = Some(length.into());
     } else {
-        token.otplen = Some(number(line_number, "otp length", length, 6)?);
+        token.otplen = Some(number(line_number, ImportProblem::InvalidOtpLength, length, 6)?);
     }
     if kind == "totp" {
-        token.time_step = Some(number(line_number, "time step", step, 30)?);
+        token.time_step = Some(number(line_number, ImportProblem::InvalidTimeStep, step, 30)?);
     }
     let named = cell(columns.hash);
     let hash = if named.is_empty() && columns.is_entra {
@@ -220,8 +220,7 @@ fn token<'c>(
     } else if named.is_empty() {
         hash_by_length(token.seed.expose().len())
     } else {
-        let unknown =
-            || ImportError::at(line_number, "unknown hash algorithm; expected sha1, sha256 or sha512");
+        let unknown = || ImportError::at(line_number, ImportProblem::UnknownHash);
         // Non-OATH tokens do not use a hash.
         normalize::hash(named).or((!is_oath).then_some("sha1")).ok_or_else(unknown)?
     };
@@ -237,7 +236,7 @@ fn token<'c>(
             step.parse().ok().filter(|step| !TIME_STEPS.contains(step))
         }
         "" => None,
-        counter => Some(number(line_number, "counter", counter, 0)?),
+        counter => Some(number(line_number, "the counter is not a number".into(), counter, 0)?),
     };
     Ok(Row { line_number, token, counter, identity: None })
 }
@@ -253,16 +252,14 @@ fn looks_like_seed(text: &str) -> bool {
 
 fn number<T: std::str::FromStr>(
     line_number: usize,
-    what: &str,
+    problem: ImportProblem,
     text: &str,
     fallback: T,
 ) -> Result<T, ImportError> {
     if text.is_empty() {
         return Ok(fallback);
     }
-    normalize::whole_number(text)
-        .parse()
-        .map_err(|_| ImportError::at(line_number, format!("the {what} is not a number")))
+    normalize::whole_number(text).parse().map_err(|_| ImportError::at(line_number, problem))
 }
 
 #[cfg(test)]
@@ -375,7 +372,7 @@ mod tests {
                 "line 3: a spreadsheet has formatted the serial number: format the column as text",
             ]
         );
-        assert_eq!(parsed.skipped, [SkippedRow { line_number: 5, reason: "no serial number" }]);
+        assert_eq!(parsed.skipped, [SkippedRow { line_number: 5, reason: ImportProblem::NoSerial }]);
     }
 
     #[test]

@@ -84,7 +84,7 @@ impl Parser<'_> {
     }
 
     fn encryption_key(&self, element: &Element) -> Result<Zeroizing<Vec<u8>>, ImportError> {
-        let error = |problem: &str| ImportError::at(element.line, problem);
+        let error = |problem: &str| ImportError::at(element.line, problem.to_owned());
         match (self.protection, element.find("DerivedKey/KeyDerivationMethod")) {
             (Protection::Plain, _) => Err(error("the file is encrypted; provide its key or password")),
             (Protection::Key(key), None) => {
@@ -102,7 +102,7 @@ impl Parser<'_> {
     }
 
     fn set_mac_key(&mut self, element: &Element) -> Result<(), ImportError> {
-        let error = |problem: &str| ImportError::at(element.line, problem);
+        let error = |problem: &str| ImportError::at(element.line, problem.to_owned());
         let Some(keys) = &mut self.keys else { return Ok(()) };
         if !is_algorithm(element, "#hmac-sha1") {
             return Err(error("the MAC algorithm is not hmac-sha1"));
@@ -121,7 +121,7 @@ impl Parser<'_> {
     /// Parses a key package. Returns `None` if it was skipped.
     fn package(&self, parsed: &mut ParsedTokens, element: &Element) -> Result<Option<Row>, ImportError> {
         let line_number = element.line;
-        let error = |problem: &str| ImportError::at(line_number, problem);
+        let error = |problem: &str| ImportError::at(line_number, problem.to_owned());
         let key = element.child("Key").ok_or_else(|| error("the token has no Key"))?;
         let device = element.child("DeviceInfo").filter(|device| !device.children.is_empty());
         let serial = match device {
@@ -181,7 +181,7 @@ impl Parser<'_> {
         serial: &str,
         key: &Element,
     ) -> Result<Option<Zeroizing<Vec<u8>>>, ImportError> {
-        let error = |problem: &str| ImportError::at(line_number, problem);
+        let error = |problem: &str| ImportError::at(line_number, problem.to_owned());
         let plain = base64_at(key, "Data/Secret/PlainValue")?;
         let cipher = base64_at(key, "Data/Secret/EncryptedValue/CipherData/CipherValue")?;
         let cipher = match (plain, cipher) {
@@ -214,7 +214,7 @@ fn derive(
     method: &Element,
     password: &SecretText,
 ) -> Result<Zeroizing<Vec<u8>>, ImportError> {
-    let error = |problem: &str| ImportError::at(line_number, problem);
+    let error = |problem: &str| ImportError::at(line_number, problem.to_owned());
     if !is_algorithm(method, "#pbkdf2") {
         return Err(error("the key derivation is not pbkdf2"));
     }

@@ -2,7 +2,7 @@
 
 use super::device::intern;
 use super::xml::Document;
-use super::{Device, ImportError, ParsedTokens, Row, normalize};
+use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, normalize};
 
 /// Reads a file. `hashlib` overrides the hash of all tokens, unless it is `auto`.
 pub fn parse(text: &str, hashlib: &str) -> Result<ParsedTokens, ImportError> {
@@ -21,7 +21,7 @@ pub fn parse(text: &str, hashlib: &str) -> Result<ParsedTokens, ImportError> {
         // Scripts for the old command line client write the seed directly into the token.
         let seed = application.unwrap_or(&element).text_at("Seed").filter(|seed| !seed.is_empty());
         let (Some(serial), Some(seed)) = (serial, seed) else {
-            parsed.skip(line_number, "no serial or no seed");
+            parsed.skip(line_number, ImportProblem::NoSerialOrSeed);
             continue;
         };
         let mut row = Device::new("hmac", serial, seed);
@@ -78,7 +78,7 @@ mod tests {
 
     #[test]
     fn other_files_are_refused() {
-        assert_eq!(parse("<Other/>", "").unwrap_err().problem, "No toplevel element Tokens");
+        assert_eq!(parse("<Other/>", "").unwrap_err().problem.to_string(), "No toplevel element Tokens");
         let broken = file().replace("<MovingFactor>1<", "<MovingFactor>one<");
         let parsed = parse(&broken, "").unwrap();
         assert_eq!(parsed.failed.first().unwrap().to_string(), "line 3: the MovingFactor is not a number");

@@ -188,7 +188,7 @@ impl<'a> Document<'a> {
 
     /// Creates an error at the reader's position.
     pub(super) fn error(&self, problem: &str) -> ImportError {
-        ImportError::at(self.line_cursor.1, problem)
+        ImportError::at(self.line_cursor.1, problem.to_owned())
     }
 }
 

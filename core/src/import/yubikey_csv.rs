@@ -1,7 +1,7 @@
 //! The two CSV dialects of Yubico's tools.
 
 use super::table::{self, column_name};
-use super::{Device, ImportError, ParsedTokens, Row, SerialCollision, YubikeyIdentity};
+use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, SerialCollision, YubikeyIdentity};
 use crate::algo::yubikey::decode_modhex;
 use crate::facts::Random;
 
@@ -12,7 +12,7 @@ pub fn parse(text: &str, random: &mut Random) -> Result<ParsedTokens, ImportErro
         let Some((line_number, cells)) = parsed.cells(row?) else { continue };
         let columns: Vec<&str> = cells.iter().map(AsRef::as_ref).collect();
         let [kind, second, third, fourth, _, sixth, ..] = *columns.as_slice() else {
-            parsed.skip(line_number, "fewer than six columns");
+            parsed.skip(line_number, ImportProblem::TooFewColumns);
             continue;
         };
         if !kind.is_empty() && kind.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -37,7 +37,7 @@ pub fn parse(text: &str, random: &mut Random) -> Result<ParsedTokens, ImportErro
                     Row { line_number, token: row, counter: None, identity: identity("UBOM", fourth, third) }
                 }))?;
             }
-            "staticpassword" => parsed.skip(line_number, "static passwords cannot be imported"),
+            "staticpassword" => parsed.skip(line_number, ImportProblem::StaticPassword),
             _ => parsed
                 .skip(line_number, "neither Yubico OTP, OATH-HOTP nor a serial number in the first column"),
         }
@@ -53,7 +53,7 @@ fn yubico(
     [public_id, private_id, key]: [&str; 3],
 ) -> Result<(), ImportError> {
     match private_id {
-        "" => parsed.skip(line_number, "static passwords cannot be imported"),
+        "" => parsed.skip(line_number, ImportProblem::StaticPassword),
         "0" => {
             let mut row = Device::new("hmac", &format!("UBOM{serial}_X"), key);
             row.otplen = Some(6);

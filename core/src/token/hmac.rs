@@ -171,7 +171,7 @@ pub(super) fn parse_seed(input: &SecretText) -> Result<SecretText, Refusal> {
     seed::clean_hex(input).map_err(|problem| match problem {
         seed::SeedError::Empty => Refusal::MissingParameter("otpkey"),
         seed::SeedError::NotHex | seed::SeedError::OddLength | seed::SeedError::TooLong => {
-            Refusal::Other(problem.to_string())
+            Refusal::InvalidSeed(problem)
         }
     })
 }
@@ -205,8 +205,7 @@ pub(super) fn oath_uri(
     moving: MovingFactor,
 ) -> Result<SecretText, Refusal> {
     check_uri_digits(token)?;
-    let key =
-        seed::key_bytes(seed.expose().as_bytes()).map_err(|problem| Refusal::Other(problem.to_string()))?;
+    let key = seed::key_bytes(seed.expose().as_bytes()).map_err(Refusal::InvalidSeed)?;
     Ok(otpauth::uri(&Otpauth {
         key: &key,
         digits: token.digits,

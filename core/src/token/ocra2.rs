@@ -95,7 +95,7 @@ impl TokenRules for Ocra2 {
             None => return Err(Refusal::MissingParameter("otpkey").into()),
         };
         // An odd number of digits would make a token that can never be used.
-        seed::key_bytes(seed.expose().as_bytes()).map_err(|problem| Refusal::Other(problem.to_string()))?;
+        seed::key_bytes(seed.expose().as_bytes()).map_err(Refusal::InvalidSeed)?;
         rollout::clear(&mut draft.token.info);
         draft.set_and_reveal_seed(seed);
         Ok(())

@@ -112,7 +112,7 @@ fn import_for(
 fn tokens_are_assigned_to_the_users_in_the_file() {
     let mut state = TestState::with_users();
     let results = import_for(&mut state, &["alice", "", "bob", "nobody"], Some("corp"), OwnerMode::AsWritten);
-    let unknown = ImportOutcome::Failed("user nobody not found in realm corp".to_owned());
+    let unknown = ImportOutcome::Failed("user nobody not found in realm corp".into());
     assert_eq!(results, [ImportOutcome::Created, ImportOutcome::Created, ImportOutcome::Created, unknown]);
     assert_eq!(
         (state.asked.len(), state.max_concurrent_questions),
@@ -145,7 +145,7 @@ fn email_domains_are_stripped_only_on_request() {
     let address = ["alice@example.com"];
     let results = import_for(&mut state, &address, Some("corp"), OwnerMode::AsWritten);
     assert!(
-        matches!(&results[0], ImportOutcome::Failed(why) if why.contains("--owners without-domain")),
+        matches!(&results[0], ImportOutcome::Failed(why) if why.to_string().contains("--owners without-domain")),
         "{results:?}"
     );
     assert_eq!(
@@ -165,7 +165,7 @@ fn unavailable_resolver_fails_rows_with_a_user() {
     state.unavailable.insert(TestState::spec("staff"));
     let results = import_for(&mut state, &["alice", ""], Some("corp"), OwnerMode::AsWritten);
     assert!(
-        matches!(&results[0], ImportOutcome::Failed(why) if why.contains("a user store is silent")),
+        matches!(&results[0], ImportOutcome::Failed(why) if why.to_string().contains("a user store is silent")),
         "{results:?}"
     );
     state.unavailable.clear();

@@ -19,7 +19,7 @@ impl Request for ViewAudit {
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         require(cx, &VIEW)?;
         if let Some(problem) = &self.problem {
-            return Err(Refusal::Other(problem.clone()).into());
+            return Err(Refusal::AuditSearchFailed(problem.clone()).into());
         }
         cx.audit.success = true;
         Ok(())

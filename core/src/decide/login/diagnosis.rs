@@ -75,32 +75,44 @@ pub enum DiagnosisReason {
     AccountExpired,
 }
 
-impl DiagnosisReason {
-    /// Returns the name used in replies.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Ready => "ready",
-            Self::Locked => "locked",
-            Self::UsedUp => "used_up",
-            Self::Expired => "expired",
-            Self::NotYetValid => "not_yet_valid",
-            Self::Disabled => "disabled",
-            Self::Unconfirmed => "unconfirmed",
-            Self::Unpaired => "unconnected",
-            Self::TokenForbidden => "token_forbidden",
-            Self::OutOfScope => "out_of_scope",
-            Self::Corrupt => "damaged",
-            Self::NoToken => "no_token",
-            Self::UserForbidden => "user_forbidden",
-            Self::Forwarded => "forwarded",
-            Self::UnknownUser => "unknown_user",
-            Self::AmbiguousUser => "ambiguous_user",
-            Self::ResolverUnavailable => "silent_store",
-            Self::AccountDisabled => "account_disabled",
-            Self::AccountExpired => "account_expired",
+macro_rules! reason_names {
+    ($($variant:ident = $name:literal,)*) => {
+        impl DiagnosisReason {
+            /// Returns the name used in replies.
+            #[must_use]
+            pub const fn name(self) -> &'static str {
+                match self { $(Self::$variant => $name,)* }
+            }
+
+            /// Returns `None` for a name that this version does not know.
+            #[must_use]
+            pub fn from_name(name: &str) -> Option<Self> {
+                match name { $($name => Some(Self::$variant),)* _ => None }
+            }
         }
-    }
+    };
+}
+
+reason_names! {
+    Ready = "ready",
+    Locked = "locked",
+    UsedUp = "used_up",
+    Expired = "expired",
+    NotYetValid = "not_yet_valid",
+    Disabled = "disabled",
+    Unconfirmed = "unconfirmed",
+    Unpaired = "unconnected",
+    TokenForbidden = "token_forbidden",
+    OutOfScope = "out_of_scope",
+    Corrupt = "damaged",
+    NoToken = "no_token",
+    UserForbidden = "user_forbidden",
+    Forwarded = "forwarded",
+    UnknownUser = "unknown_user",
+    AmbiguousUser = "ambiguous_user",
+    ResolverUnavailable = "silent_store",
+    AccountDisabled = "account_disabled",
+    AccountExpired = "account_expired",
 }
 
 impl From<UnusableReason> for DiagnosisReason {

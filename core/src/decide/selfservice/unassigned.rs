@@ -17,10 +17,6 @@ use crate::policy::catalogue::selfservice::{ASSIGN, GET_SERIAL};
 use crate::secret::SecretText;
 use crate::user::Serial;
 
-/// LinOTP's frontend matches these strings exactly, including the double space.
-const WRONG_REALM: &str = "The token you want to assign is  not contained in your realm!";
-const ALREADY_ASSIGNED: &str = "The token is already assigned to another user.";
-
 /// `userservice/assign`.
 #[derive(Clone, Debug, Default)]
 pub struct ClaimToken {
@@ -40,10 +36,10 @@ impl SelfServiceAction for ClaimToken {
         session.require_fresh(cx)?;
         let token = cx.view.token(&serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
         if !token.realms.is_empty() && !token.realms.contains(&user.realm) {
-            return Err(Refusal::Other(WRONG_REALM.to_owned()).into());
+            return Err(Refusal::TokenInOtherRealm.into());
         }
         if token.owner.is_some() {
-            return Err(Refusal::Other(ALREADY_ASSIGNED.to_owned()).into());
+            return Err(Refusal::TokenAlreadyAssigned.into());
         }
         cx.audit.token_type = token.token_type.stored_name().into();
         crate::decide::tokens::pending::discard(

@@ -17,7 +17,7 @@ use crate::decide::directory::user::UserParams;
 use crate::decide::reports::reporting::{format_token_count, token_count};
 use crate::decide::rights::{GrantedRealms, denied, granted_realms};
 use crate::decision::{Refusal, Stop};
-use crate::import::Row;
+use crate::import::{ImportProblem, Row};
 use crate::policy::catalogue::admin;
 use crate::record::{Pin, TokenType, TokenV1};
 use crate::secret::{Purpose, SecretText, constant_time_eq};
@@ -72,8 +72,7 @@ pub enum ImportOutcome {
     Replaced,
     /// There was a token with this serial, type and seed; nothing was changed.
     Unchanged,
-    /// Contains the reason.
-    Failed(String),
+    Failed(ImportProblem),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -118,7 +117,7 @@ impl ImportBatch {
             let serial = serials::serial_of(cx, row)?;
             let outcome = match self.enroll(cx, target, (row, serial), &mut limits) {
                 Ok(outcome) => outcome,
-                Err(Stop::Refuse(refusal)) => ImportOutcome::Failed(refusal.to_string()),
+                Err(Stop::Refuse(refusal)) => ImportOutcome::Failed(refusal.into()),
                 Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => return Err(stop),
             };
             stored += usize::from(outcome == ImportOutcome::Created);
@@ -264,7 +263,7 @@ fn check_seed(token_type: TokenType, draft: &TokenDraft) -> Result<(), Refusal> 
     if !matches!(token_type, TokenType::Hmac | TokenType::Totp | TokenType::Ocra2) {
         return Ok(());
     }
-    key_bytes(seed.expose().as_bytes()).map(drop).map_err(|problem| Refusal::Other(problem.to_string()))
+    key_bytes(seed.expose().as_bytes()).map(drop).map_err(Refusal::InvalidSeed)
 }
 
 /// Returns true if a stored token has this seed already.

@@ -10,6 +10,7 @@ use super::options::RequestOptions;
 use super::origins::Origins;
 use super::response::Assertion;
 use crate::algo::webauthn::{AuthenticatorStatus, Requirements};
+use crate::audit::reason::FailureReason;
 use crate::base64url;
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
@@ -165,7 +166,7 @@ pub(super) fn verify(
     let stored = StoredCredential::from_token(attempt.token)?;
     let question = Fido2Challenge::from_data(answered.data)?;
     let Some(answer) = Assertion::read(attempt.otp) else {
-        return rejected("what was sent is not the answer of a passkey");
+        return rejected(FailureReason::PasskeyMalformed.sentence());
     };
     let own_handle = token_info::text(&attempt.token.info, USER_HANDLE).and_then(base64url::decode);
     let is_own_handle = match (&answer.user_handle, &own_handle) {

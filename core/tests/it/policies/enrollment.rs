@@ -99,7 +99,7 @@ cases! {
                 ImportOutcome::Created => 'c',
                 ImportOutcome::Replaced => 'r',
                 ImportOutcome::Unchanged => 'u',
-                ImportOutcome::Failed(why) if why.contains("the limit is 3") => 'f',
+                ImportOutcome::Failed(why) if why.to_string().contains("the limit is 3") => 'f',
                 ImportOutcome::Failed(why) => panic!("{why}"),
             };
             let text = rows.iter().map(letter).collect::<String>();

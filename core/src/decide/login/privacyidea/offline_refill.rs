@@ -110,7 +110,7 @@ impl Request for Refill {
             return Ok(Some(passkey_credentials(&token)));
         }
         let used = position(cx, (serial, &token), self.pass.expose(), OFFLINE_CODE_COUNT)?;
-        let used = used.ok_or_else(|| Refusal::Other("wrong otp value".to_owned()))?;
+        let used = used.ok_or_else(|| Refusal::Other(FailureReason::WrongOtp.sentence().to_owned()))?;
         issue_codes(cx, (serial, &token), self.pass.expose(), used).map(Some)
     }
 }

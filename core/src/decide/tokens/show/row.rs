@@ -1,6 +1,5 @@
 //! One row of the token list.
 
-use std::fmt::Write as _;
 use std::sync::Arc;
 
 use super::filter::NO_USER_INFO;
@@ -11,6 +10,7 @@ use crate::decide::usage::lock;
 use crate::decide::usage::lock::Lock;
 use crate::decision::Stop;
 use crate::facts::SerialPage;
+use crate::json::quoted;
 use crate::record::{InfoValue, Key, Record, TokenHead, TokenInfo, TokenType, TokenV1, UsageV1};
 use crate::resolver_name::resolver_id;
 use crate::state::Slot;
@@ -145,30 +145,6 @@ fn json(value: &InfoValue) -> String {
         InfoValue::Integer(number) => number.to_string(),
         InfoValue::Json(text) => text.to_string(),
     }
-}
-
-/// Encodes a JSON string using only ASCII.
-fn quoted(text: &str) -> String {
-    let mut out = String::with_capacity(text.len() + 2);
-    out.push('"');
-    for c in text.chars() {
-        match c {
-            '"' => out.push_str("\\\""),
-            '\\' => out.push_str("\\\\"),
-            '\n' => out.push_str("\\n"),
-            '\r' => out.push_str("\\r"),
-            '\t' => out.push_str("\\t"),
-            ' '..='~' => out.push(c),
-            other => {
-                for unit in other.encode_utf16(&mut [0; 2]) {
-                    // Writing to a string cannot fail.
-                    let _ = write!(out, "\\u{unit:04x}");
-                }
-            }
-        }
-    }
-    out.push('"');
-    out
 }
 
 /// A token that is on the page.

@@ -8,10 +8,11 @@ use super::parameters::{ParameterReader, PreviousResolver, changes_user_ids, ren
 use super::{is_valid_name, required};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::stamp;
-use crate::decision::{Refusal, Stop};
-use crate::facts::{Question, ResolverRef};
+use crate::decision::{Defect, Refusal, Stop};
+use crate::facts::{Answer, Question, ResolverRef};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Parameter, RealmV1, Record, ResolverKind, ResolverV1};
+use crate::resolver_failure::ResolverFailure;
 use crate::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, name_of};
 use crate::settings::parse_bool;
 use crate::user::{ResolverName, ResolverSpec};
@@ -123,7 +124,7 @@ impl SetResolver {
             }
         }
         if previous.as_ref() != Some(name) && configuration.resolvers.contains_key(name) {
-            return Err(Refusal::Other(format!("a resolver {name} exists already")));
+            return Err(Refusal::ResolverExists(name.to_string()));
         }
         let Some(previous) = previous else { return Ok(None) };
         let Some(old) = configuration.resolvers.get(&previous) else {
@@ -175,9 +176,13 @@ impl SetResolver {
 /// Checks that a resolver can be instantiated, before it is stored or used.
 pub(crate) fn load(cx: &Context<'_>, resolver: ResolverRef) -> Result<(), Stop> {
     let name = name_of(&resolver.spec).to_owned();
-    let usable = cx.ask_usable(Question::LoadResolver { resolver }, "whether a resolver can be used")?;
-    let refusal = |problem| Refusal::Other(format!("unable to instantiate the resolver {name}: {problem}"));
-    Ok(usable.map_err(refusal)?)
+    let answer = cx.ask(Question::LoadResolver { resolver })?;
+    if matches!(answer, Answer::Loaded) {
+        return Ok(());
+    }
+    let failure = answer.resolver_failure().ok_or(Defect::Answer("whether a resolver can be used"))?;
+    let message = format!("unable to instantiate the resolver {name}: {failure}");
+    Err(Refusal::ResolverFailed(ResolverFailure::new(failure.cause, message)).into())
 }
 
 /// Renames the resolver in all realms, keeping its position.

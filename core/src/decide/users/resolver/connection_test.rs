@@ -6,6 +6,7 @@ use crate::decision::{Refusal, Stop};
 use crate::facts::{Question, ResolverTest};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{IndexKey, ResolverKind};
+use crate::resolver_failure::ResolverFailure;
 use crate::resolver_name::is_local_admins;
 use crate::user::ResolverName;
 
@@ -21,7 +22,7 @@ pub struct TestResolverReply {
     /// The type of the resolver, which determines the form of the reply.
     pub kind: ResolverKind,
     /// The test result, or the resolver's error.
-    pub outcome: Result<ResolverTest, String>,
+    pub outcome: Result<ResolverTest, ResolverFailure>,
 }
 
 impl Request for TestResolver {
@@ -47,11 +48,10 @@ impl Request for TestResolver {
         let Some(resolver) = configuration.sources.get(&spec).cloned() else {
             return Err(Refusal::Other(format!("there is no resolver {name}")).into());
         };
-        let tested = cx.ask(Question::TestResolver { resolver })?.tested()?;
-        let outcome = tested.cloned().map_err(str::to_owned);
+        let outcome = cx.ask(Question::TestResolver { resolver })?.tested()?;
         cx.audit.success = outcome.is_ok();
         if let Err(problem) = &outcome {
-            cx.note(problem);
+            cx.note(&problem.message);
         }
         Ok(TestResolverReply { kind, outcome })
     }

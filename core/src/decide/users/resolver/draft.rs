@@ -9,6 +9,7 @@ use crate::decision::Stop;
 use crate::facts::{LongList, Question, ResolverRef, ResolverTest};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Parameter, ResolverV1};
+use crate::resolver_failure::ResolverFailure;
 use crate::resolver_name::spec;
 use crate::user::{ResolverName, UserEntry};
 
@@ -38,7 +39,7 @@ pub struct UserSample {
 
 impl Request for TestResolverDraft {
     /// The preview, or the resolver's error.
-    type Reply = Result<UserSample, String>;
+    type Reply = Result<UserSample, ResolverFailure>;
     /// Requires write access, because a draft can make the nodes connect to any host.
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
     const SLOW: bool = true;
@@ -53,11 +54,10 @@ impl Request for TestResolverDraft {
             ResolverRef { spec: spec(kind, NAME), definition, max_age: None, attributes: Arc::default() };
         let result = cx.ask(Question::TestResolver { resolver: resolver.clone() })?.tested()?;
         let result = match result {
-            Ok(result) => result.clone(),
+            Ok(result) => result,
             Err(problem) => {
-                let problem = problem.to_owned();
                 probe_shared_servers(cx, &resolver)?;
-                cx.note(&problem);
+                cx.note(&problem.message);
                 return Ok(Err(problem));
             }
         };
@@ -168,7 +168,7 @@ mod tests {
         let mut state = TestState::with_users();
         state.unavailable.insert(TestState::spec(NAME));
         let problem = state.run(&TestResolverDraft(file("/f"))).unwrap().unwrap_err();
-        assert!(problem.contains("does not answer"), "{problem}");
+        assert!(problem.message.contains("does not answer"), "{problem}");
         assert!(!state.last_audit().success);
         assert_eq!(state.run(&TestResolverDraft(file(""))), Err(Refusal::MissingParameter("fileName")));
     }

@@ -461,7 +461,8 @@ fn connection_test_returns_the_resolver_result() {
     assert_eq!(tested.outcome, Ok(ResolverTest::Rows(2)));
     state.unavailable.insert(TestState::spec("staff"));
     let problem = state.run(&test("staff")).unwrap().outcome.unwrap_err();
-    assert!(problem.contains("does not answer"), "{problem}");
+    assert!(problem.message.contains("does not answer"), "{problem}");
+    assert_eq!(problem.cause.code(), "connection_refused");
     assert!(!state.last_audit().success);
     assert!(matches!(state.run(&test("missing")), Err(Refusal::Other(_))));
     assert_eq!(state.run(&TestResolver::default()), Err(Refusal::MissingParameter("name")));

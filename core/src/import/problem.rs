@@ -1,0 +1,65 @@
+//! The reasons why a token file, or one of its rows, is not imported.
+
+use std::borrow::Cow;
+
+use crate::decision::Refusal;
+use crate::seed::SeedError;
+
+/// Why a row was skipped or failed. The common cases have variants, which the admin UI translates.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ImportProblem {
+    #[error("no key")]
+    NoKey,
+    #[error("no serial number")]
+    NoSerial,
+    #[error("no serial or no seed")]
+    NoSerialOrSeed,
+    #[error("fewer than six columns")]
+    TooFewColumns,
+    #[error("the row has more columns than the header")]
+    TooManyColumns,
+    #[error("static passwords cannot be imported")]
+    StaticPassword,
+    #[error("the otp length is not a number")]
+    InvalidOtpLength,
+    #[error("the time step is not a number")]
+    InvalidTimeStep,
+    #[error("unknown token type; expected hotp, totp or ocra2")]
+    UnknownTokenType,
+    #[error("unknown hash algorithm; expected sha1, sha256 or sha512")]
+    UnknownHash,
+    #[error("{}", SeedError::NotHex)]
+    SeedNotHex,
+    #[error("a later line overwrites the same slot")]
+    SlotOverwritten,
+    #[error("{0}")]
+    Other(Cow<'static, str>),
+}
+
+impl From<&'static str> for ImportProblem {
+    fn from(text: &'static str) -> Self {
+        Self::Other(text.into())
+    }
+}
+
+impl From<String> for ImportProblem {
+    fn from(text: String) -> Self {
+        Self::Other(text.into())
+    }
+}
+
+impl From<Refusal> for ImportProblem {
+    fn from(refusal: Refusal) -> Self {
+        if refusal == Refusal::InvalidSeed(SeedError::NotHex) {
+            Self::SeedNotHex
+        } else {
+            refusal.to_string().into()
+        }
+    }
+}
+
+impl serde::Serialize for ImportProblem {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
