@@ -69,6 +69,8 @@ pub struct Field {
     pub role: Option<Role>,
     /// Whether most installations leave the field alone: forms collapse it and the CLI does not prompt for it.
     pub is_advanced: bool,
+    /// Whether the field determines who can read a provider's secrets: the server, the route to it, or TLS.
+    pub is_destination: bool,
     /// The label in a form or prompt.
     pub label: &'static str,
     /// An explanation or example; may be empty.
@@ -83,6 +85,7 @@ impl Field {
             presence: Presence::Optional(""),
             role: None,
             is_advanced: false,
+            is_destination: false,
             label,
             help: "",
         }
@@ -101,7 +104,13 @@ impl Field {
     }
 
     const fn role(self, role: Role) -> Self {
-        Self { role: Some(role), ..self }
+        let is_destination =
+            matches!(role, Role::Server | Role::StartTls | Role::ImplicitTls | Role::CaCertificate);
+        Self { role: Some(role), is_destination, ..self }
+    }
+
+    const fn destination(self) -> Self {
+        Self { is_destination: true, ..self }
     }
 
     const fn advanced(self) -> Self {

@@ -28,7 +28,7 @@ const URL: Field = Field::new("URL", Text, "Gateway URL")
 const USERNAME: Field = Field::new("USERNAME", Text, "User name").role(Role::Account);
 const PASSWORD: Field = Field::new("PASSWORD", Secret, "Password").role(Role::Password);
 const HEADERS: Field = Field::new("HEADERS", Mapping, "HTTP headers").advanced();
-const PROXY: Field = Field::new("PROXY", Text, "Proxy").advanced();
+const PROXY: Field = Field::new("PROXY", Text, "Proxy").destination().advanced();
 const MSISDN: Field =
     Field::new("MSISDN", Switch, "Remove spaces and punctuation from phone numbers").advanced();
 const PREFIX: Field = Field::new("SUPPRESS_PREFIX", Text, "Prefix to remove from phone numbers")
@@ -99,7 +99,7 @@ const SMTP_SMS: &[Field] = &[
         .or("<otp>")
         .advanced()
         .help("<otp> is replaced with the whole message."),
-    Field::new("mailserver_port", Number, "Port").advanced(),
+    Field::new("mailserver_port", Number, "Port").destination().advanced(),
     MSISDN,
     PREFIX,
     CA,
@@ -110,7 +110,7 @@ const SMPP_SMS: &[Field] = &[
         .required()
         .role(Role::Server)
         .help("For example smsc.example.com"),
-    Field::new("port", Number, "Port").or("5100"),
+    Field::new("port", Number, "Port").destination().or("5100"),
     Field::new("system_id", Text, "System ID").required().role(Role::Account),
     Field::new("password", Secret, "Password").role(Role::Password),
     Field::new("source_addr", Text, "Sender")
@@ -156,6 +156,7 @@ const SMTP_EMAIL: &[Field] = &[
     Field::new("EMAIL_FROM", Text, "Sender address").or("linotp@example.com").role(Role::Sender),
     Field::new("EMAIL_SUBJECT", Text, "Subject").help("Used unless a policy sets one."),
     Field::new("SMTP_PORT", Number, "Port")
+        .destination()
         .advanced()
         .help("If empty: 587 with STARTTLS, 465 with implicit TLS, otherwise 25."),
     Field::new("TEMPLATE", Multiline, "Template")

@@ -2,6 +2,8 @@
 
 use serde_json::Value;
 
+use super::class::ProviderClass;
+use crate::fields::provider;
 use crate::url::{SECRET_MASK, UrlParts, masked};
 
 /// A key that contains one of these strings holds a secret.
@@ -71,17 +73,16 @@ fn hide(text: &mut String, value: &Value, redacted: &Value) {
                 }
             }
         }
+        (Value::Number(secret), Value::String(_)) => *text = text.replace(&secret.to_string(), SECRET_MASK),
         _ => {}
     }
 }
 
-/// Settings that determine where secrets are sent. Stored secrets are not reused if one of these changes.
-const DESTINATION_KEYS: [&str; 8] =
-    ["URL", "server_url", "push_url", "mailserver", "SMTP_SERVER", "PROXY", "proxy", "SERVER_CERTIFICATE"];
-
 /// A masked value cannot be restored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the passwords must be entered again, because the provider is new or its server has changed")]
+#[error(
+    "the passwords must be entered again, because the provider is new or its connection settings have changed"
+)]
 pub struct SecretsNeeded;
 
 /// Replaces masked values with the stored secrets.
@@ -95,7 +96,9 @@ pub fn unmask(config: &mut Value, before: &Value) -> Result<(), SecretsNeeded> {
     let mut redacted = before.clone();
     mask(&mut redacted);
     restore(config, &redacted, before);
-    let moved = DESTINATION_KEYS.iter().any(|key| config.get(key) != before.get(key));
+    // The class can change too, so the fields of every class count.
+    let mut fields = ProviderClass::all().flat_map(provider::fields);
+    let moved = fields.any(|field| field.is_destination && config.get(field.key) != before.get(field.key));
     if moved || config.to_string().contains(SECRET_MASK) { Err(SecretsNeeded) } else { Ok(()) }
 }
 
@@ -137,6 +140,26 @@ mod tests {
             "ERR 7: me/******** (********, ********) at gw.example"
         );
         assert_eq!(redact_response(response, &json!({"PASSWORD": "", "USERNAME": "me"})), response);
+        assert_eq!(
+            redact_response("3: bad key 4711", &json!({"api_key": 4711, "n": 3})),
+            "3: bad key ********"
+        );
+    }
+
+    #[test]
+    fn stored_secrets_are_not_reused_for_another_destination() {
+        let keys = "URL server server_url push_url mailserver SMTP_SERVER port mailserver_port SMTP_PORT \
+                    PROXY proxy start_tls START_TLS use_ssl USE_SSL SERVER_CERTIFICATE server_certificate";
+        for key in keys.split(' ') {
+            let before = json!({"password": "geheim", key: "old"});
+            for (value, expected) in [("old", Ok(())), ("new", Err(SecretsNeeded))] {
+                assert_eq!(
+                    unmask(&mut json!({"password": SECRET_MASK, key: value}), &before),
+                    expected,
+                    "{key}"
+                );
+            }
+        }
     }
 
     #[test]

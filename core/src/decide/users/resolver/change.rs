@@ -146,20 +146,20 @@ impl SetResolver {
         previous: Option<&(ResolverName, Arc<ResolverV1>)>,
     ) -> Result<Arc<ResolverV1>, Stop> {
         let previous = previous.map(|(name, definition)| PreviousResolver { name, definition });
-        let (sent, keyring, nonce) = (&self.parameters, cx.facts.keyring, cx.random.bytes());
-        let reader = ParameterReader { name, kind, sent, previous, keyring, nonce };
+        let reader =
+            ParameterReader { name, kind, sent: &self.parameters, previous, keyring: cx.facts.keyring };
         if let Some(previous) = previous.filter(|previous| previous.definition.readonly) {
             if readonly == Some(false) || !self.is_unchanged(previous.definition) {
                 return Err(Refusal::Other("a managed resolver can only be renamed".to_owned()).into());
             }
-            let parameters = renamed(&reader, previous)?;
+            let parameters = renamed(&reader, previous, &mut cx.random)?;
             return Ok(Arc::new(ResolverV1 { kind, parameters, readonly: true }));
         }
         if kind == ResolverKind::Sql && readonly == Some(true) {
             let text = "to create a managed resolver, import its users";
             return Err(Refusal::Other(text.to_owned()).into());
         }
-        let parameters = reader.read()?;
+        let parameters = reader.read(&mut cx.random)?;
         Ok(Arc::new(ResolverV1 { kind, parameters, readonly: readonly.unwrap_or(false) }))
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::decision::{Refusal, Stop};
+use crate::facts::Random;
 use crate::fields::FieldType::{self, Choice, Json, Mapping, Multiline, Number, Secret, Switch, Text};
 use crate::fields::Presence::{MayBeEmpty, Optional, Required};
 use crate::fields::resolver::fields;
@@ -68,21 +69,20 @@ pub(super) struct ParameterReader<'a> {
     pub(super) sent: &'a BTreeMap<String, String>,
     pub(super) previous: Option<PreviousResolver<'a>>,
     pub(super) keyring: &'a Keyring,
-    pub(super) nonce: [u8; 12],
 }
 
 impl ParameterReader<'_> {
     /// Returns all declared parameters, including those left at their default. Others are ignored.
-    pub(super) fn read(&self) -> Result<BTreeMap<Box<str>, Parameter>, Stop> {
+    pub(super) fn read(&self, random: &mut Random) -> Result<BTreeMap<Box<str>, Parameter>, Stop> {
         let mut parameters = BTreeMap::new();
         for &Field { key: name, value_type, presence, .. } in fields(self.kind) {
             let sent = self.sent.get(name).map(|text| text.trim());
             let value = match (value_type, presence) {
-                (Secret, Optional(_)) => match self.optional_secret(name)? {
+                (Secret, Optional(_)) => match self.optional_secret(name, random)? {
                     Some(secret) => Parameter::Secret(secret),
                     None => continue,
                 },
-                (Secret, _) => Parameter::Secret(self.secret(name)?),
+                (Secret, _) => Parameter::Secret(self.secret(name, random)?),
                 (_, Required) => plain(name, value_type, super::required(sent, name)?)?,
                 (_, MayBeEmpty) => plain(name, value_type, sent.ok_or(Refusal::MissingParameter(name))?)?,
                 (_, Optional(fallback)) => {
@@ -95,7 +95,7 @@ impl ParameterReader<'_> {
     }
 
     /// Returns the submitted secret, or the stored one if none was submitted and its destination is unchanged.
-    fn secret(&self, parameter: &'static str) -> Result<Sealed, Stop> {
+    fn secret(&self, parameter: &'static str, random: &mut Random) -> Result<Sealed, Stop> {
         let sent = self.sent.get(parameter).map(String::as_str);
         let stored = self.stored(parameter)?;
         let secret = match (sent, &stored) {
@@ -111,12 +111,12 @@ impl ParameterReader<'_> {
             }
             (Some(_) | None, _) => return Err(Refusal::MissingParameter(parameter).into()),
         };
-        self.sealed(parameter, &secret, stored.as_ref())
+        self.sealed(parameter, &secret, stored.as_ref(), random)
     }
 
     /// Reads an optional secret. If omitted, the stored one is kept unless its destination changed. An empty value
     /// removes it.
-    fn optional_secret(&self, parameter: &str) -> Result<Option<Sealed>, Stop> {
+    fn optional_secret(&self, parameter: &str, random: &mut Random) -> Result<Option<Sealed>, Stop> {
         let stored = self.stored(parameter)?;
         let secret = match (self.sent.get(parameter), &stored) {
             (Some(text), _) if text.is_empty() => return Ok(None),
@@ -124,7 +124,7 @@ impl ParameterReader<'_> {
             (None, Some((_, secret))) if !self.destination_changed() => secret.clone(),
             (None, _) => return Ok(None),
         };
-        self.sealed(parameter, &secret, stored.as_ref()).map(Some)
+        self.sealed(parameter, &secret, stored.as_ref(), random).map(Some)
     }
 
     fn sealed(
@@ -132,6 +132,7 @@ impl ParameterReader<'_> {
         parameter: &str,
         secret: &SecretText,
         stored: Option<&(&Sealed, SecretText)>,
+        random: &mut Random,
     ) -> Result<Sealed, Stop> {
         if let (Some((sealed, stored)), Some(previous)) = (stored, self.previous)
             && previous.name == self.name
@@ -141,7 +142,7 @@ impl ParameterReader<'_> {
             return Ok((*sealed).clone());
         }
         let place = secret_identity(self.name, parameter);
-        Ok(self.keyring.seal(Purpose::Resolver, &place, secret.expose().as_bytes(), self.nonce)?)
+        Ok(self.keyring.seal(Purpose::Resolver, &place, secret.expose().as_bytes(), random.bytes())?)
     }
 
     fn stored(&self, parameter: &str) -> Result<Option<(&Sealed, SecretText)>, Stop> {
@@ -185,6 +186,7 @@ pub(super) fn plain(name: &str, value_type: FieldType, text: &str) -> Result<Par
 pub(super) fn renamed(
     reader: &ParameterReader<'_>,
     previous: PreviousResolver<'_>,
+    random: &mut Random,
 ) -> Result<BTreeMap<Box<str>, Parameter>, Stop> {
     let mut parameters = previous.definition.parameters.clone();
     for (name, value) in &mut parameters {
@@ -195,7 +197,7 @@ pub(super) fn renamed(
                 Purpose::Resolver,
                 &secret_identity(reader.name, name),
                 &opened,
-                reader.nonce,
+                random.bytes(),
             )?;
         }
     }
@@ -220,4 +222,26 @@ fn id_column(map: &str) -> Option<String> {
     let map = map.trim().trim_matches(['\'', '"']);
     let map: BTreeMap<String, serde_json::Value> = serde_json::from_str(map).ok()?;
     Some(map.get("userid")?.as_str()?.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::test_state::TestState;
+
+    #[test]
+    fn each_secret_gets_its_own_nonce() {
+        let (state, name, kind) = (TestState::new(), &ResolverName::from("corp"), ResolverKind::Sql);
+        let seal = |key: &str| {
+            let sealed = state.keyring.seal(Purpose::Resolver, &secret_identity(name, key), b"x", [0; 12]);
+            (Box::<str>::from(key), Parameter::Secret(sealed.unwrap()))
+        };
+        let definition = &ResolverV1 { kind, parameters: ["a", "b"].map(seal).into(), readonly: true };
+        let reader =
+            ParameterReader { name, kind, sent: &BTreeMap::new(), previous: None, keyring: &state.keyring };
+        let new =
+            renamed(&reader, PreviousResolver { name, definition }, &mut Random::new(&[1; 32])).unwrap();
+        let (Parameter::Secret(a), Parameter::Secret(b)) = (&new["a"], &new["b"]) else { panic!("{new:?}") };
+        assert_ne!(a.nonce, b.nonce);
+    }
 }
