@@ -456,6 +456,18 @@ fn serial_may_be_found_by_its_owner() {
 }
 
 #[test]
+fn check_by_serial_rejects_a_user_who_cannot_be_resolved() {
+    let mut state = alice_with_token();
+    let named =
+        |user| CheckSerial(Check { serial: Some("A".to_owned()), ..check_request(user, "pin870581") });
+    assert!(!state.run(&named("mallory")).unwrap().accepted);
+    state.unavailable.insert(TestState::spec("staff"));
+    assert!(!state.run(&named("bob")).unwrap().accepted);
+    state.unavailable.clear();
+    assert!(state.run(&named("alice")).unwrap().accepted);
+}
+
+#[test]
 fn check_by_serial_needs_a_password() {
     let mut state = alice_with_token();
     for serial in ["A", "none"] {

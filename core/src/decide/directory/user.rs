@@ -174,6 +174,11 @@ impl KnownUser {
         std::iter::once(&self.owner).chain(&self.aliases)
     }
 
+    /// Returns true if `owner` is this user, in any resolver that matched.
+    pub(crate) fn is(&self, owner: &Owner) -> bool {
+        self.owners().any(|own| own == owner)
+    }
+
     /// Returns true if the user is in the admin realm.
     #[must_use]
     pub fn is_administrator(&self) -> bool {

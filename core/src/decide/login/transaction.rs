@@ -25,7 +25,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, TokenType};
 use crate::secret::SecretText;
-use crate::user::{Owner, Serial, TransactionId};
+use crate::user::{Serial, TransactionId};
 use crate::user_input::strip_whitespace;
 
 /// `validate/check_t`: verifies the answer to a challenge.
@@ -246,7 +246,7 @@ impl CheckStatus {
             let Some(token) = cx.view.token(&serial) else { continue };
             let settings = &cx.view.configuration().settings;
             let is_selected = self.serial.as_deref().is_none_or(|requested| requested == serial.as_str())
-                && user.is_none_or(|user| is_owner(token.owner.as_ref(), &user.owner))
+                && user.is_none_or(|user| token.owner.as_ref().is_some_and(|owner| user.is(owner)))
                 && !challenge::is_expired(settings, &token, &found.record, cx.facts.now);
             if is_selected
                 && account::allows_token(cx, &serial)?
@@ -277,10 +277,6 @@ pub(crate) fn status(found: &StoredChallenge, token_type: &'static str) -> Chall
         token_type,
         offline: None,
     }
-}
-
-fn is_owner(owner: Option<&Owner>, user: &Owner) -> bool {
-    owner == Some(user)
 }
 
 /// `validate/check_yubikey`: verifies a Yubikey OTP, whose prefix identifies the token.

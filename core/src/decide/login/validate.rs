@@ -403,8 +403,10 @@ impl CheckSerial {
             None => only_token(cx, identified)?.into_iter().collect(),
         };
         // A client that names a user assumes that a success applies to that user.
-        if let UserResolution::Known(user) = identified {
-            let is_theirs = |owner: &Owner| user.owners().any(|own| own == owner);
+        // A user who cannot be resolved owns no token.
+        if *identified != UserResolution::NoUser {
+            let is_theirs =
+                |owner: &Owner| matches!(identified, UserResolution::Known(user) if user.is(owner));
             serials.retain(|serial| {
                 cx.view.token(serial).is_some_and(|token| token.owner.as_ref().is_none_or(is_theirs))
             });

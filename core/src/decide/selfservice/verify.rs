@@ -20,6 +20,7 @@ use crate::decide::selfservice::session::{SelfServiceAction, Session, is_verifie
 use crate::decide::stored::sessions::{IssuedSession, SessionKind};
 use crate::decide::tokens::pending;
 use crate::decide::tokens::verify_enrollment::is_unverified;
+use crate::decide::usage::lock::effective_fail_count;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::selfservice::VERIFY;
 use crate::record::{SessionStage, TokenType, TokenV1};
@@ -148,8 +149,9 @@ impl SelfServiceAction for VerifyFactor {
             VerifyStep::Collect => collect(cx, session, &tokens, transaction)?,
         };
         let mut outcome = VerifyOutcome { accepted: verdict.accepted, ..VerifyOutcome::default() };
-        if let [(serial, _)] = tokens.as_slice() {
-            outcome.fail_count = cx.view.usage(serial).fail_count;
+        if let [(serial, token)] = tokens.as_slice() {
+            outcome.fail_count =
+                effective_fail_count(token.fail_count_max, &cx.view.usage(serial), cx.facts.now);
         }
         if verdict.accepted {
             session.confirm(cx);
