@@ -23,7 +23,6 @@ use tessera_raft::archive::{ArchiveError, ArchiveReader};
 use zeroize::Zeroizing;
 
 pub use container::{BackupKey, BackupSecret, ContainerError};
-pub(crate) use inspect::hex;
 pub use inspect::{BackupContents, KeyReport, inspect};
 pub use key_file::BackupKeyError;
 pub use restore::{RestoreOptions, RestoreReport, restore};

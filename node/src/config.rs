@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use tessera_core::decide::admins::sign_out::SESSION_SECONDS_MAX;
 use tessera_core::secret::SecretText;
+use tracing::level_filters::LevelFilter;
 
 pub use self::radius::RadiusSection;
 use self::reader::{BaseUrl, HostPort, LocatedValue, Reader, Value, ValueType};
@@ -506,10 +507,20 @@ fn read_admin(reader: &mut Reader<'_>) -> AdminSection {
     }
 }
 
+/// Returns true if `text` is a level, or a list of levels and `target=level` directives.
+pub(crate) fn is_log_level(text: &str) -> bool {
+    // The library parses an empty string as "error".
+    let level = |text: &str| !text.is_empty() && text.parse::<LevelFilter>().is_ok();
+    text.split(',').map(str::trim).all(|part| match part.split_once('=') {
+        Some((target, name)) => !target.is_empty() && level(name),
+        None => level(part),
+    })
+}
+
 fn read_log(reader: &mut Reader<'_>) -> LogSection {
     let mut log = LogSection::default();
     if let Some(level) = reader.take::<String>("log.level") {
-        if crate::telemetry::is_level(&level) {
+        if is_log_level(&level) {
             log.level = level;
         } else {
             reader.reject("log.level", "expected error, warn, info, debug, trace, or a list of target=level");

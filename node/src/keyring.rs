@@ -15,8 +15,7 @@ use tessera_core::secret::{KeyId, Keyring};
 use tessera_core::state::StateRead;
 use tessera_core::txn::Revision;
 
-use crate::backup::hex;
-use crate::keys::{ClusterKeys, KeyFileError};
+use crate::keys::{ClusterKeys, KeyFileError, hex};
 
 #[derive(Debug)]
 pub(crate) struct NodeKeys {

@@ -265,6 +265,11 @@ pub fn check(state: &dyn StateRead, keyring: &Keyring) -> KeyCheck {
     }
 }
 
+/// Encodes bytes as lowercase hex.
+pub(crate) fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
 pub(crate) fn from_hex(text: &str) -> Option<Zeroizing<[u8; KEY_BYTES]>> {
     let digits = text.as_bytes();
     if digits.len() != 2 * KEY_BYTES {

@@ -1,19 +1,12 @@
 //! Limits the number of concurrent long lists. Each uses a lot of memory, and logins must still be served.
 
-use std::fmt;
 use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use tessera_core::context::Request;
-use tessera_core::decision::Refusal;
-use tessera_core::facts::{Caller, LongList};
-use tessera_raft::cluster::State;
+use tessera_core::facts::LongList;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
-
-use crate::node::Node;
-use crate::run::RunError;
 
 /// Limit on concurrent long token lists.
 const TOKENS_MAX: usize = 1;
@@ -26,6 +19,10 @@ const HISTORY_MAX: usize = 1;
 /// the help desk does not depend on them.
 const USERS_TIME_MAX: Duration = Duration::from_secs(300);
 const ACQUIRE_TIMEOUT: Duration = Duration::from_secs(8);
+
+/// No permit became free within [`ACQUIRE_TIMEOUT`].
+#[derive(Debug)]
+pub(crate) struct NoPermit;
 
 #[derive(Debug)]
 pub(crate) struct ListLimiter {
@@ -51,7 +48,7 @@ impl Default for ListLimiter {
 #[derive(Debug, Default)]
 pub struct ListPermits {
     tokens: Option<OwnedSemaphorePermit>,
-    users: Option<OwnedSemaphorePermit>,
+    pub(crate) users: Option<OwnedSemaphorePermit>,
     history: Option<OwnedSemaphorePermit>,
     /// When the `users` permit expires.
     users_until: Option<Instant>,
@@ -80,7 +77,7 @@ impl ListPermits {
 
 impl ListLimiter {
     /// Waits for a permit, unless the request already holds one for this kind of list.
-    pub(crate) async fn acquire(&self, list: LongList, permits: &mut ListPermits) -> Result<(), RunError> {
+    pub(crate) async fn acquire(&self, list: LongList, permits: &mut ListPermits) -> Result<(), NoPermit> {
         let (slot, semaphore) = match list {
             LongList::Tokens => (&mut permits.tokens, &self.tokens),
             LongList::Users => (&mut permits.users, &self.users),
@@ -90,7 +87,7 @@ impl ListLimiter {
             let Ok(Ok(permit)) = timeout(self.acquire_timeout, Arc::clone(semaphore).acquire_owned()).await
             else {
                 tracing::warn!(?list, "rejected a long list because another one is still being sent");
-                return Err(RunError::Busy);
+                return Err(NoPermit);
             };
             *slot = Some(permit);
             if list == LongList::Users {
@@ -98,44 +95,6 @@ impl ListLimiter {
             }
         }
         Ok(())
-    }
-}
-
-/// The pinned state and the permits needed to produce the rest of a list.
-pub struct PinnedList {
-    node: Node,
-    caller: Caller,
-    state: Arc<State>,
-    permits: ListPermits,
-}
-
-impl fmt::Debug for PinnedList {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "PinnedList({:?})", self.permits)
-    }
-}
-
-impl PinnedList {
-    pub(crate) const fn new(node: Node, caller: Caller, state: Arc<State>, permits: ListPermits) -> Self {
-        Self { node, caller, state, permits }
-    }
-
-    /// Releases the `users` permit. Token lists do not keep resolver results, so they no longer need it.
-    #[must_use]
-    pub fn without_users(mut self) -> Self {
-        self.permits.users = None;
-        self
-    }
-
-    /// Releases the pinned state and keeps only the permits.
-    #[must_use]
-    pub fn into_permits(self) -> ListPermits {
-        self.permits
-    }
-
-    /// Answers a read-only request on the pinned state.
-    pub async fn reply<R: Request>(&self, request: &R) -> Result<Result<R::Reply, Refusal>, RunError> {
-        self.node.reply_on(&self.state, request, &self.caller).await
     }
 }
 
@@ -150,7 +109,7 @@ mod tests {
         lists.acquire(LongList::Tokens, &mut first).await.unwrap();
         lists.acquire(LongList::Tokens, &mut first).await.unwrap();
         lists.acquire(LongList::Users, &mut second).await.unwrap();
-        assert!(matches!(lists.acquire(LongList::Tokens, &mut second).await, Err(RunError::Busy)));
+        assert!(matches!(lists.acquire(LongList::Tokens, &mut second).await, Err(NoPermit)));
         lists.acquire_timeout = ACQUIRE_TIMEOUT;
         let (taken, ()) = tokio::join!(lists.acquire(LongList::Tokens, &mut second), async { drop(first) });
         taken.unwrap();

@@ -1,6 +1,7 @@
 //! A running node: its store, its keys, its connections to the outside world, and its background tasks.
 
 mod error;
+mod pinned_list;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -8,7 +9,6 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use arc_swap::ArcSwap;
-use futures::future::BoxFuture;
 use tessera_connectors::{ConnectorStatus, Connectors};
 use tessera_core::configuration::Configuration;
 use tessera_core::context::Request;
@@ -23,26 +23,24 @@ use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Outcome, Revision, Txn};
 use tessera_raft::cluster::{CommitError, State, Store};
 use tessera_raft::config::{NodeTls as StoreTls, SnapshotPolicy, StoreConfig, Timing};
-use tessera_raft::job::supervise;
 use tessera_raft::level::FORMAT_LEVEL;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 pub use self::error::{Fatal, NotReady, StartError};
-use crate::admission::record_removal;
+pub use self::pinned_list::PinnedList;
 use crate::certificates::Certificates;
 use crate::config::{NodeConfig, TimingProfile};
+use crate::file;
 use crate::health::NodeHealth;
 use crate::keyring::NodeKeys;
 use crate::keys::{self, ClusterKeys, KeyCheck};
-use crate::list_permits::{ListLimiter, ListPermits, PinnedList};
+use crate::list_permits::{ListLimiter, ListPermits};
 use crate::metrics::NodeMetrics;
-use crate::retention::RetentionError;
 use crate::run::{ANSWER_TIMEOUT, Replica, RunDefect, RunError, RunOutput, Runner};
 use crate::tls::{self, NodeTls};
 use crate::user_queue::UserQueues;
-use crate::{admission, audit, autopilot, background, file, outbox, retention, rotation, telemetry, upgrade};
 
 /// Limit on concurrent audit log searches, which compete with logins for CPU.
 const SEARCHES_MAX: usize = 2;
@@ -74,14 +72,8 @@ impl fmt::Debug for Node {
 }
 
 impl Node {
-    /// Starts a node: checks keys and certificates, and opens the store. With an empty data directory, the node then
-    /// joins or creates its cluster. [`Node::readiness`] reports when it can serve requests.
-    pub fn start(config: NodeConfig) -> BoxFuture<'static, Result<Self, StartError>> {
-        // Boxed, so that the node's tasks are compiled in this crate and not in each caller's.
-        Box::pin(Self::open(config))
-    }
-
-    async fn open(config: NodeConfig) -> Result<Self, StartError> {
+    /// Checks keys and certificates and opens the store, without starting the background jobs.
+    pub(crate) async fn open(config: NodeConfig) -> Result<Self, StartError> {
         let node_keys = NodeKeys::new(ClusterKeys::load(&config.cluster.key_file)?);
         let tls = tls::load(&config.cluster.tls, &config.cluster.id, config.node.id)?;
         let metrics = NodeMetrics::new()?;
@@ -94,39 +86,12 @@ impl Node {
             store.shutdown().await;
             return Err(StartError::WrongKeys(Fatal::WrongKeys));
         }
-        let node = Self::assemble(store, config, node_keys, metrics, &tls);
-        // Not restartable, because the queue can be taken only once. It merely spawns a task per request.
-        node.spawn(admission::serve_joins(node.clone()));
-        node.start_job("admission", admission::join_or_bootstrap);
-        node.start_job("membership check", admission::watch_membership);
-        node.start_job("members", autopilot::run);
-        node.start_job("key check", rotation::watch_keys);
-        node.start_job("key file", rotation::watch_key_file);
-        node.start_job("key rotation", rotation::reseal);
-        node.start_job("outbox", outbox::deliver);
-        node.start_job("record expiry", background::remove_expired);
-        node.start_job("disk and clock", background::watch_store);
-        node.start_job("format level", background::raise_level);
-        node.start_job("audit log retention", retention::enforce);
-        node.start_job("audit log signing", audit::seal::sign_periodically);
-        node.start_job("upgrade", upgrade::upgrade);
-        node.start_job("log levels", telemetry::watch_log_levels);
-        Ok(node)
-    }
-
-    fn assemble(
-        store: Store,
-        config: NodeConfig,
-        keys: NodeKeys,
-        metrics: NodeMetrics,
-        tls: &NodeTls,
-    ) -> Self {
         let node = &config.node;
         let runner = Runner {
             store,
             connectors: Connectors::new(node.data_dir.clone())
                 .with_mail_templates(node.mail_template_dir.clone()),
-            keys,
+            keys: node_keys,
             metrics,
             name: config.node.name.clone(),
             request_timeout: config.cluster.commit_timeout,
@@ -146,15 +111,10 @@ impl Node {
             backup_permits: Arc::new(Semaphore::new(1)),
             search_permits: Arc::new(Semaphore::new(SEARCHES_MAX)),
         };
-        Self { inner: Arc::new(inner) }
+        Ok(Self { inner: Arc::new(inner) })
     }
 
-    fn start_job<Job: Future<Output = ()> + Send + 'static>(&self, name: &'static str, job: fn(Self) -> Job) {
-        let node = self.clone();
-        self.spawn(supervise(name, move || job(node.clone())));
-    }
-
-    fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+    pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let mut stopping = self.inner.stopping.subscribe();
         let mut tasks = self.inner.tasks.lock().unwrap_or_else(PoisonError::into_inner);
         tasks.spawn(async move {
@@ -187,7 +147,7 @@ impl Node {
         self.checked_runner()?
             .run_with_state(request, caller)
             .await
-            .map(|answered| (answered.reply, answered.subjects))
+            .map(|output| (output.reply, output.subjects))
     }
 
     /// Like [`Self::run`], for lists whose remaining items are produced later.
@@ -199,25 +159,16 @@ impl Node {
         request: R,
         caller: Caller,
     ) -> Result<(Result<R::Reply, Refusal>, PinnedList), RunError> {
-        let RunOutput { reply, state, permits: turns, .. } =
+        let RunOutput { reply, state, permits, .. } =
             self.checked_runner()?.run_with_state(&request, &caller).await?;
-        Ok((reply, PinnedList::new(self.clone(), caller, state, turns)))
+        Ok((reply, PinnedList { node: self.clone(), caller, state, permits }))
     }
 
     /// Waits for a permit to build a long list.
     pub(crate) async fn acquire_list_permit(&self, list: LongList) -> Result<ListPermits, RunError> {
         let mut permits = ListPermits::default();
-        self.inner.runner.list_limiter.acquire(list, &mut permits).await?;
+        self.inner.runner.list_limiter.acquire(list, &mut permits).await.map_err(|_| RunError::Busy)?;
         Ok(permits)
-    }
-
-    pub(crate) async fn reply_on<R: Request>(
-        &self,
-        state: &State,
-        request: &R,
-        caller: &Caller,
-    ) -> Result<Result<R::Reply, Refusal>, RunError> {
-        self.checked_runner()?.reply_on(state, request, caller).await
     }
 
     fn checked_runner(&self) -> Result<&Runner<Store, Connectors>, RunError> {
@@ -250,11 +201,6 @@ impl Node {
     /// Delivers a message and removes it from the outbox. Returns true if a provider accepted it.
     pub(crate) async fn deliver(&self, message: &OutgoingMessage) -> bool {
         self.inner.runner.deliver(message).await
-    }
-
-    /// On the leader, prunes the audit log on all nodes if pruning is due. Returns the number of rows removed.
-    pub async fn trim_audit(&self) -> Result<u64, RetentionError> {
-        retention::trim(self, None).await
     }
 
     #[must_use]
@@ -425,21 +371,17 @@ impl Node {
         self.store().step_down().await;
     }
 
-    /// Stops the node: transfers leadership, then flushes and closes the store. Stop the front ends first.
-    pub async fn shutdown(&self) {
-        self.announce_shutdown();
-        // An operator may stop a removed node before it has noticed the removal.
-        record_removal(self);
+    /// Cancels the background tasks and waits until they have ended.
+    pub(crate) async fn stop_tasks(&self) {
         let mut tasks = std::mem::take(&mut *self.inner.tasks.lock().unwrap_or_else(PoisonError::into_inner));
         tasks.shutdown().await;
-        self.store().shutdown().await;
     }
 }
 
 /// Makes the data directory private, because it holds the audit log in plaintext.
-fn restrict_data_dir(folder: &Path) {
-    let dir_name = folder.display();
-    match file::restrict_dir(folder) {
+fn restrict_data_dir(dir: &Path) {
+    let dir_name = dir.display();
+    match file::restrict_dir(dir) {
         Ok(None) => {}
         Ok(Some(mode)) => {
             tracing::warn!(folder = %dir_name, mode = format!("{mode:o}"), "the data directory was accessible to other users; restricted its permissions");

@@ -91,8 +91,15 @@ fn row_limit(space: DiskSpace, rows: u64) -> u64 {
     rows.max(RETAINED_ROWS_MIN)
 }
 
+impl Node {
+    /// On the leader, prunes the audit log on all nodes if pruning is due. Returns the number of rows removed.
+    pub async fn trim_audit(&self) -> Result<u64, RetentionError> {
+        trim(self, None).await
+    }
+}
+
 /// Removes the rows that exceed the configured limits or `max_rows`. Returns the number removed.
-pub(crate) async fn trim(node: &Node, max_rows: Option<u64>) -> Result<u64, RetentionError> {
+async fn trim(node: &Node, max_rows: Option<u64>) -> Result<u64, RetentionError> {
     let AuditRetention { days, rows } = node.configuration().settings.audit_retention();
     let retention = AuditRetention { days, rows: rows.into_iter().chain(max_rows).min() };
     if retention == AuditRetention::default() || node.store().status().role != Role::Leader {

@@ -12,10 +12,9 @@ use tessera_core::txn::Revision;
 use tessera_raft::cluster::{Role, State};
 use tokio::task::spawn_blocking;
 
-use crate::backup::hex;
 use crate::health::NodeHealth;
 use crate::keyring::parse_announcement;
-use crate::keys::{self, KeyCheck};
+use crate::keys::{self, KeyCheck, hex};
 use crate::node::{Fatal, Node};
 
 /// How often the key file is read again.

@@ -454,7 +454,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             };
             if let [Question::ListPermit { list, .. }] = questions.as_slice() {
                 let asked_at = Instant::now();
-                self.list_limiter.acquire(*list, &mut progress.permits).await?;
+                self.list_limiter.acquire(*list, &mut progress.permits).await.map_err(|_| RunError::Busy)?;
                 // Waiting for a permit does not count towards the deadline.
                 progress.deadline += asked_at.elapsed();
                 progress.answers.extend(questions.into_iter().map(|permit| (permit, Answer::Loaded)));

@@ -2,19 +2,18 @@
 
 mod request;
 
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use tessera_core::configuration::Configuration;
 use tessera_core::decide::system::maintenance::LOG_LEVEL;
 use tessera_core::settings::Settings;
-use tracing::level_filters::LevelFilter;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::util::TryInitError;
 
 use self::request::WithRequest;
 pub use self::request::{RequestLogContext, request_span};
-use crate::config::{LogFormat, LogSection};
-use crate::node::Node;
+use crate::config::{LogFormat, LogSection, is_log_level};
 
 /// How often the replicated log levels are checked.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -28,16 +27,6 @@ pub enum TelemetryError {
     Level(#[from] tracing_subscriber::filter::ParseError),
     #[error("logging is already initialized")]
     AlreadyInitialized(#[from] TryInitError),
-}
-
-/// Returns true if `text` is a level, or a list of levels and `target=level` directives.
-pub(crate) fn is_level(text: &str) -> bool {
-    // The library parses an empty string as "error".
-    let level = |text: &str| !text.is_empty() && text.parse::<LevelFilter>().is_ok();
-    text.split(',').map(str::trim).all(|part| match part.split_once('=') {
-        Some((target, name)) => !target.is_empty() && level(name),
-        None => level(part),
-    })
 }
 
 /// Starts logging for the whole process.
@@ -74,12 +63,12 @@ fn set_reload_hook(reload: impl Fn(EnvFilter) -> bool + Send + Sync + 'static) {
 }
 
 /// Applies the replicated log levels (`/maintenance/setLogLevel`) on top of the node's own.
-pub(crate) async fn watch_log_levels(node: Node) {
+pub(crate) async fn watch_log_levels(own: String, configuration: impl Fn() -> Arc<Configuration>) {
     let Some(reload) = RELOAD.get() else { return };
-    let mut active = node.config().log.level.clone();
+    let mut active = own.clone();
     loop {
         tokio::time::sleep(INTERVAL).await;
-        let requested = levels(&node.config().log.level, &node.configuration().settings);
+        let requested = levels(&own, &configuration().settings);
         if requested != active {
             match EnvFilter::try_new(&requested) {
                 Ok(filter) => reload(filter),
@@ -94,7 +83,7 @@ pub(crate) async fn watch_log_levels(node: Node) {
 fn levels(own: &str, settings: &Settings) -> String {
     let mut levels = own.to_owned();
     for (key, _) in settings.iter() {
-        let Some(level) = settings.text(key.as_str()).filter(|level| is_level(level)) else { continue };
+        let Some(level) = settings.text(key.as_str()).filter(|level| is_log_level(level)) else { continue };
         match key.as_str().strip_prefix(LOG_LEVEL) {
             Some("") => levels += &format!(",{level}"),
             Some(rest) => {
@@ -110,8 +99,6 @@ fn levels(own: &str, settings: &Settings) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use tessera_core::record::{SettingV1, SettingValue};
 
     use super::*;
@@ -131,10 +118,10 @@ mod tests {
     #[test]
     fn validates_log_levels() {
         for good in ["info", "WARN", "off", "info,tessera_raft=debug", "warn, openraft=error"] {
-            assert!(is_level(good), "{good}");
+            assert!(is_log_level(good), "{good}");
         }
         for bad in ["", "loud", "info,", "tessera_raft=", "=info", "tessera_raft=loud"] {
-            assert!(!is_level(bad), "{bad}");
+            assert!(!is_log_level(bad), "{bad}");
         }
     }
 }

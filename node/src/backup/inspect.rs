@@ -8,7 +8,7 @@ use tessera_core::secret::{KeyId, Keyring};
 use tessera_raft::archive::{ArchiveHeader, ArchiveKey};
 
 use super::{BackupError, BackupSecret, archive_error, open};
-use crate::keys::ClusterKeys;
+use crate::keys::{ClusterKeys, hex};
 
 /// Summary of a backup that has been fully read and verified.
 #[derive(Clone, Debug)]
@@ -155,9 +155,4 @@ const fn kind(key: &Key) -> &'static str {
         Key::Quota(_) => "message counters",
         Key::SignedOut(_) => "sign-outs of administrators",
     }
-}
-
-/// Encodes bytes as lowercase hex.
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

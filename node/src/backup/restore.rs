@@ -19,7 +19,7 @@ use super::{BackupError, BackupSecret, inspect, open};
 use crate::config::NodeConfig;
 use crate::entropy;
 use crate::file;
-use crate::keys::{ClusterKeys, is_missing};
+use crate::keys::{ClusterKeys, hex, is_missing};
 
 #[derive(Clone, Copy, Debug)]
 pub struct RestoreOptions {
@@ -96,7 +96,7 @@ fn adapt(
     let caller =
         Caller { action: "restore".to_owned(), server: config.node.name.clone(), ..Caller::default() };
     let facts = Facts { now: options.now, entropy: &entropy, keyring: &ring, caller: &caller, answers: &[] };
-    let history: String = header.history_hash.iter().map(|byte| format!("{byte:02x}")).collect();
+    let history = hex(&header.history_hash);
     let origin = format!(
         "restored from revision {} of cluster {}, whose audit trail had {} rows with the chain hash {history}",
         header.revision, header.cluster, header.history_number

@@ -1,0 +1,52 @@
+//! Starts and stops a node and its background jobs.
+
+use futures::future::BoxFuture;
+use tessera_raft::job::supervise;
+
+use crate::config::NodeConfig;
+use crate::node::{Node, StartError};
+use crate::{admission, audit, autopilot, background, outbox, retention, rotation, telemetry, upgrade};
+
+impl Node {
+    /// Starts a node: checks keys and certificates, and opens the store. With an empty data directory, the node then
+    /// joins or creates its cluster. [`Node::readiness`] reports when it can serve requests.
+    pub fn start(config: NodeConfig) -> BoxFuture<'static, Result<Self, StartError>> {
+        // Boxed, so that the node's tasks are compiled in this crate and not in each caller's.
+        Box::pin(async { Self::open(config).await.inspect(Self::start_jobs) })
+    }
+
+    fn start_jobs(&self) {
+        // Not restartable, because the queue can be taken only once. It merely spawns a task per request.
+        self.spawn(admission::serve_joins(self.clone()));
+        self.start_job("admission", admission::join_or_bootstrap);
+        self.start_job("membership check", admission::watch_membership);
+        self.start_job("members", autopilot::run);
+        self.start_job("key check", rotation::watch_keys);
+        self.start_job("key file", rotation::watch_key_file);
+        self.start_job("key rotation", rotation::reseal);
+        self.start_job("outbox", outbox::deliver);
+        self.start_job("record expiry", background::remove_expired);
+        self.start_job("disk and clock", background::watch_store);
+        self.start_job("format level", background::raise_level);
+        self.start_job("audit log retention", retention::enforce);
+        self.start_job("audit log signing", audit::seal::sign_periodically);
+        self.start_job("upgrade", upgrade::upgrade);
+        self.start_job("log levels", |node| {
+            telemetry::watch_log_levels(node.config().log.level.clone(), move || node.configuration())
+        });
+    }
+
+    fn start_job<Job: Future<Output = ()> + Send + 'static>(&self, name: &'static str, job: fn(Self) -> Job) {
+        let node = self.clone();
+        self.spawn(supervise(name, move || job(node.clone())));
+    }
+
+    /// Stops the node: transfers leadership, then flushes and closes the store. Stop the front ends first.
+    pub async fn shutdown(&self) {
+        self.announce_shutdown();
+        // An operator may stop a removed node before it has noticed the removal.
+        admission::record_removal(self);
+        self.stop_tasks().await;
+        self.store().shutdown().await;
+    }
+}

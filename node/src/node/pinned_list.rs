@@ -1,0 +1,47 @@
+//! Long lists that are produced piece by piece from one state.
+
+use std::fmt;
+use std::sync::Arc;
+
+use tessera_core::context::Request;
+use tessera_core::decision::Refusal;
+use tessera_core::facts::Caller;
+use tessera_raft::cluster::State;
+
+use super::Node;
+use crate::list_permits::ListPermits;
+use crate::run::RunError;
+
+/// The pinned state and the permits needed to produce the rest of a list.
+pub struct PinnedList {
+    pub(super) node: Node,
+    pub(super) caller: Caller,
+    pub(super) state: Arc<State>,
+    pub(super) permits: ListPermits,
+}
+
+impl fmt::Debug for PinnedList {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "PinnedList({:?})", self.permits)
+    }
+}
+
+impl PinnedList {
+    /// Releases the `users` permit. Token lists do not keep resolver results, so they no longer need it.
+    #[must_use]
+    pub fn without_users(mut self) -> Self {
+        self.permits.users = None;
+        self
+    }
+
+    /// Releases the pinned state and keeps only the permits.
+    #[must_use]
+    pub fn into_permits(self) -> ListPermits {
+        self.permits
+    }
+
+    /// Answers a read-only request on the pinned state.
+    pub async fn reply<R: Request>(&self, request: &R) -> Result<Result<R::Reply, Refusal>, RunError> {
+        self.node.checked_runner()?.reply_on(&self.state, request, &self.caller).await
+    }
+}
