@@ -1,6 +1,5 @@
 //! Dispatches each [`Question`] from the core to the connector that can answer it.
 
-use std::error::Error;
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -19,6 +18,7 @@ use tokio::sync::Semaphore;
 
 use crate::admin_password;
 use crate::backoff::Backoff;
+use crate::error::error_chain;
 use crate::message::{DeliveryError, Messenger};
 use crate::resolver::{
     Definition, LdapResolver, ManagedResolver, PasswdConfig, PasswdResolver, ResolverError, SqlResolver,
@@ -364,18 +364,6 @@ enum ConnectorError {
     Interrupted(#[from] tokio::task::JoinError),
     #[error("task rejected because the node is shutting down")]
     Stopping(#[from] tokio::sync::AcquireError),
-}
-
-/// Formats an error and all its causes on one line.
-fn error_chain(error: &dyn Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        text.push_str(": ");
-        text.push_str(&error.to_string());
-        cause = error.source();
-    }
-    text
 }
 
 #[cfg(test)]

@@ -13,6 +13,7 @@ extern crate self as tessera_connectors;
 mod admin_password;
 mod backoff;
 mod connectors;
+mod error;
 mod message;
 pub mod password;
 pub mod resolver;
@@ -34,4 +35,5 @@ mod upstream;
 mod user_cache;
 
 pub use connectors::{ConnectorStatus, Connectors};
+pub use error::error_chain;
 pub use message::DeliveryError;

@@ -48,6 +48,10 @@ pub(crate) enum ProviderError {
     ErrorReply { problem: String, reply: String },
 }
 
+fn refused(problem: impl std::fmt::Display) -> ProviderError {
+    ProviderError::Refused(problem.to_string())
+}
+
 /// A failed delivery, as it is logged.
 #[derive(Debug, thiserror::Error)]
 pub enum DeliveryError {
@@ -102,22 +106,16 @@ impl Messenger {
         let mut last = String::new();
         let mut left = u32::try_from(message.providers.len()).unwrap_or(u32::MAX).max(1);
         loop {
-            let name = match next {
-                NextStep::Try(name) => name,
-                NextStep::Sent => return Ok(()),
-                NextStep::Refused => {
-                    return Err(DeliveryError::Refused { name: last, problem: String::new() });
-                }
-                NextStep::NoneReachable => {
-                    return Err(DeliveryError::NoneReachable { channel: message.channel.name(), last });
-                }
+            // Only unavailable providers are reported to the route, so it ends only when none is left.
+            let NextStep::Try(name) = next else {
+                return Err(DeliveryError::NoneReachable { channel: message.channel.name(), last });
             };
             let share = deadline.saturating_duration_since(Instant::now()) / left;
             left = left.saturating_sub(1).max(1);
             let provider = message.providers.iter().find(|provider| provider.name == name);
             let result = match provider {
                 Some(provider) => self.send_with_timeout(message, provider, keyring, share).await,
-                None => Err(ProviderError::Refused("the provider no longer exists".to_owned())),
+                None => Err(refused("the provider no longer exists")),
             };
             let problem = match result {
                 Ok(_) => {
@@ -166,13 +164,13 @@ impl Messenger {
                 reached.unwrap_or_else(|_| Err(ProviderError::Unavailable("timed out".to_owned())))
             }
         };
-        let (problem, said) = match result {
-            Ok(said) => (None, said),
+        let (problem, response) = match result {
+            Ok(response) => (None, response),
             Err(ProviderError::ErrorReply { problem, reply }) => (Some(problem), reply),
             Err(problem) => (Some(problem.to_string()), String::new()),
         };
-        let said = settings.redact(&said).chars().take(REPLY_CHARS_MAX).collect();
-        ProviderTest { problem, response: said }
+        let response = settings.redact(&response).chars().take(REPLY_CHARS_MAX).collect();
+        ProviderTest { problem, response }
     }
 
     async fn probe(
@@ -188,9 +186,9 @@ impl Messenger {
             ProviderClass::SmtpSms => mail::probe_sms(settings).await,
             ProviderClass::SmppSms => smpp::probe(&self.smpp_sessions, settings).await,
             ProviderClass::SmtpEmail => mail::probe_mail(settings).await,
-            ProviderClass::DeviceSms | ProviderClass::FileSms => Err(ProviderError::Refused(
-                "this provider can only be tested by sending a message; specify a recipient".to_owned(),
-            )),
+            ProviderClass::DeviceSms | ProviderClass::FileSms => {
+                Err(refused("this provider can only be tested by sending a message; specify a recipient"))
+            }
         };
         reached.map(|()| String::new())
     }
@@ -235,7 +233,7 @@ impl Messenger {
                 let (to, text) = (settings.number(to), text.fill(carried));
                 self.send_sms(class, settings, &to, &text).await
             }
-            _ => Err(ProviderError::Refused("the provider does not support this message type".to_owned())),
+            _ => Err(refused("the provider does not support this message type")),
         }
     }
 
@@ -254,7 +252,7 @@ impl Messenger {
             ProviderClass::DeviceSms => device::run(settings, to, text).await,
             ProviderClass::FileSms => device::write(settings, &self.root_dir, to, text).await,
             ProviderClass::SmtpEmail | ProviderClass::CustomVoice | ProviderClass::DefaultPush => {
-                Err(ProviderError::Refused("the provider does not support SMS".to_owned()))
+                Err(refused("the provider does not support SMS"))
             }
         };
         result.map(|()| String::new())
@@ -263,7 +261,7 @@ impl Messenger {
 
 fn class_of(channel: Channel, provider: &ProviderRef) -> Result<ProviderClass, ProviderError> {
     let class = ProviderClass::find(channel, &provider.definition.class);
-    class.ok_or_else(|| ProviderError::Refused("unknown provider class".to_owned()))
+    class.ok_or_else(|| refused("unknown provider class"))
 }
 
 fn now() -> std::time::Instant {

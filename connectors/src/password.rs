@@ -18,8 +18,6 @@ mod phpass;
 mod sha1_crypt;
 mod sha2_crypt;
 
-use std::fmt;
-
 use subtle::ConstantTimeEq;
 
 /// Maximum number of rounds in a stored hash.
@@ -54,27 +52,20 @@ impl PasswordVerdict {
 }
 
 /// The reason a stored hash cannot be checked. The `Display` text is logged and never contains the hash.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum UnusableHash {
     /// `x` or `*`: the hash is kept in a shadow file, which is not supported.
+    #[error("shadow passwords are not supported")]
     Shadowed,
     /// The prefix matches no supported scheme.
+    #[error("unsupported hash scheme")]
     UnsupportedScheme,
     /// The prefix is known, but the rest is malformed.
+    #[error("malformed password hash")]
     Malformed,
     /// The hash asks for more than [`ROUNDS_MAX`] rounds.
+    #[error("password hash has too many rounds")]
     TooManyRounds,
-}
-
-impl fmt::Display for UnusableHash {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Shadowed => "shadow passwords are not supported",
-            Self::UnsupportedScheme => "unsupported hash scheme",
-            Self::Malformed => "malformed password hash",
-            Self::TooManyRounds => "password hash has too many rounds",
-        })
-    }
 }
 
 /// Checks `submitted` against `stored`, the second field of a password file line.

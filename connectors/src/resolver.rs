@@ -64,17 +64,17 @@ impl ResolverError {
 }
 
 /// The future every method of [`UserIdResolver`] returns; boxed so that resolvers can be trait objects.
-pub type Answer<'a, T> = Pin<Box<dyn Future<Output = Result<T, ResolverError>> + Send + 'a>>;
+pub type ResolverFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, ResolverError>> + Send + 'a>>;
 
 /// A source of users. Must be called within a tokio runtime.
 pub trait UserIdResolver: fmt::Debug + Send + Sync {
     /// Returns the users with this login. More than one means that the login is ambiguous.
-    fn find_by_login<'a>(&'a self, login: &'a str) -> Answer<'a, Vec<Arc<UserEntry>>>;
+    fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>>;
 
-    fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> Answer<'a, Option<Arc<UserEntry>>>;
+    fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>>;
 
     /// Like [`Self::find_by_uid`], but may omit attributes that only policies use.
-    fn find_for_listing<'a>(&'a self, uid: &'a UserId) -> Answer<'a, Option<Arc<UserEntry>>> {
+    fn find_for_listing<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
         self.find_by_uid(uid)
     }
 
@@ -83,19 +83,14 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
         &'a self,
         uid: &'a UserId,
         submitted: &'a SecretText,
-    ) -> Answer<'a, PasswordVerdict>;
+    ) -> ResolverFuture<'a, PasswordVerdict>;
 
     /// Returns a value that changes with the user's password: its hash or the time of the last change. Empty if
     /// neither is available.
-    fn password_version<'a>(&'a self, uid: &'a UserId) -> Answer<'a, SecretText>;
+    fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText>;
 
     /// Returns the users that match all terms, in the resolver's order. An empty list of terms matches all users.
-    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> Answer<'a, Vec<Arc<UserEntry>>>;
-
-    /// Returns all users, in the resolver's order.
-    fn list(&self) -> Answer<'_, Vec<Arc<UserEntry>>> {
-        Box::pin(async { self.search(&[]).await })
-    }
+    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>>;
 
     /// Returns a fingerprint of the users if each node has its own copy. Less than 2^48, so that it fits in a metric.
     fn fingerprint(&self) -> Option<u64> {
@@ -103,5 +98,5 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
     }
 
     /// Tests the resolver, bypassing every cache.
-    fn test(&self) -> Answer<'_, ResolverTest>;
+    fn test(&self) -> ResolverFuture<'_, ResolverTest>;
 }

@@ -54,8 +54,8 @@ pub(crate) fn client_config_with_identity(
         Trust::Public => with_public(system_roots()),
         Trust::Only(pem) => custom_roots(pem)?,
         Trust::Any => {
-            let trusting = Arc::new(NoVerification(provider));
-            return with_identity(builder.dangerous().with_custom_certificate_verifier(trusting), identity);
+            let verifier = Arc::new(CustomVerifier(provider, CertificateCheck::AcceptAny));
+            return with_identity(builder.dangerous().with_custom_certificate_verifier(verifier), identity);
         }
     };
     with_identity(builder.with_root_certificates(roots), identity)
@@ -71,12 +71,10 @@ pub(crate) fn client_config_for(trust: Trust<'_>, address: IpAddr) -> Result<Cli
         Trust::Only(pem) => custom_roots(pem)?,
         Trust::Any => return Ok(config),
     };
-    let verifier =
-        WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::new(ring::default_provider()));
-    let verifier = verifier.build().map_err(|_| TrustError::Pem)?;
-    config
-        .dangerous()
-        .set_certificate_verifier(Arc::new(IpAddressVerifier { address: address.into(), verifier }));
+    let provider = Arc::clone(config.crypto_provider());
+    let verifier = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider));
+    let check = CertificateCheck::ForAddress(address.into(), verifier.build().map_err(|_| TrustError::Pem)?);
+    config.dangerous().set_certificate_verifier(Arc::new(CustomVerifier(provider, check)));
     Ok(config)
 }
 
@@ -120,20 +118,33 @@ pub(crate) fn describe_tls_error(error: &io::Error) -> Option<String> {
     Some(format!("TLS: {inner}"))
 }
 
-/// Accepts every certificate. Used when an administrator has disabled verification.
 #[derive(Debug)]
-struct NoVerification(Arc<CryptoProvider>);
+enum CertificateCheck {
+    /// An administrator has disabled verification.
+    AcceptAny,
+    /// The certificate must be valid for a fixed IP address.
+    ForAddress(ServerName<'static>, Arc<WebPkiServerVerifier>),
+}
 
-impl ServerCertVerifier for NoVerification {
+/// Replaces the check of the certificate. Handshake signatures are verified as usual.
+#[derive(Debug)]
+struct CustomVerifier(Arc<CryptoProvider>, CertificateCheck);
+
+impl ServerCertVerifier for CustomVerifier {
     fn verify_server_cert(
         &self,
-        _: &CertificateDer<'_>,
-        _: &[CertificateDer<'_>],
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
         _: &ServerName<'_>,
-        _: &[u8],
-        _: UnixTime,
+        ocsp: &[u8],
+        now: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
-        Ok(ServerCertVerified::assertion())
+        match &self.1 {
+            CertificateCheck::AcceptAny => Ok(ServerCertVerified::assertion()),
+            CertificateCheck::ForAddress(address, verifier) => {
+                verifier.verify_server_cert(certificate, intermediates, address, ocsp, now)
+            }
+        }
     }
 
     fn verify_tls12_signature(
@@ -156,48 +167,6 @@ impl ServerCertVerifier for NoVerification {
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.0.signature_verification_algorithms.supported_schemes()
-    }
-}
-
-/// Verifies certificates against a fixed IP address.
-#[derive(Debug)]
-struct IpAddressVerifier {
-    address: ServerName<'static>,
-    verifier: Arc<WebPkiServerVerifier>,
-}
-
-impl ServerCertVerifier for IpAddressVerifier {
-    fn verify_server_cert(
-        &self,
-        certificate: &CertificateDer<'_>,
-        others: &[CertificateDer<'_>],
-        _: &ServerName<'_>,
-        status: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, rustls::Error> {
-        self.verifier.verify_server_cert(certificate, others, &self.address, status, now)
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        self.verifier.verify_tls12_signature(message, certificate, signed)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        self.verifier.verify_tls13_signature(message, certificate, signed)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.verifier.supported_verify_schemes()
     }
 }
 

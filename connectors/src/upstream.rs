@@ -11,6 +11,7 @@ use reqwest::{ClientBuilder, Url};
 use tokio::time::timeout;
 use tracing::Instrument as _;
 
+use crate::error::causes;
 use crate::tls::{Trust, TrustError, client_config};
 
 /// Total timeout across all servers. The node waits 4 s for the answer.
@@ -46,12 +47,6 @@ fn host_and_port(url: &str) -> String {
 }
 
 /// Returns the innermost error message. The outer errors only say that the connection failed.
-fn root_cause(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(cause) = source {
-        text = cause.to_string();
-        source = cause.source();
-    }
-    text
+fn root_cause(error: &reqwest::Error) -> String {
+    causes(error).last().map(ToString::to_string).unwrap_or_default()
 }

@@ -12,16 +12,13 @@ use tessera_core::policy::condition::pattern::UnanchoredRegex;
 use tessera_core::secret::SecretText;
 
 use super::settings::{Settings, as_text};
-use super::{ProviderError, digest};
+use super::{ProviderError, digest, refused};
+use crate::error::causes;
 use crate::tls::{client_config_with_identity, describe_tls_error};
 
 /// Maximum reply size in bytes.
 const REPLY_MAX: usize = 64 * 1024;
 const REDIRECTS_MAX: usize = 5;
-
-fn refused(problem: impl std::fmt::Display) -> ProviderError {
-    ProviderError::Refused(problem.to_string())
-}
 
 /// Returns true if the message is sent in the URL of a GET request.
 fn is_get(settings: &Settings) -> bool {
@@ -173,7 +170,9 @@ impl Reply {
     /// Fails on a redirect: the server has not accepted the message.
     fn reject_redirect(self) -> Result<Self, ProviderError> {
         match &self.redirect {
-            Some(slot) => Err(refused(format!("the server redirects to {slot}; update the provider's URL"))),
+            Some(target) => {
+                Err(refused(format!("the server redirects to {target}; update the provider's URL")))
+            }
             None => Ok(self),
         }
     }
@@ -208,14 +207,9 @@ fn redirect_target(response: &Response) -> String {
 /// Formats an error with its causes, omitting the URL because it may contain an OTP.
 fn error_chain(error: reqwest::Error) -> String {
     let error = error.without_url();
-    let mut text = error.to_string();
-    let mut source = std::error::Error::source(&error);
-    while let Some(cause) = source {
-        let of_tls = cause.downcast_ref().and_then(describe_tls_error);
-        text = format!("{text}: {}", of_tls.unwrap_or_else(|| cause.to_string()));
-        source = cause.source();
-    }
-    text
+    let messages = causes(&error)
+        .map(|cause| cause.downcast_ref().and_then(describe_tls_error).unwrap_or_else(|| cause.to_string()));
+    messages.collect::<Vec<_>>().join(": ")
 }
 
 /// Sends an SMS as request parameters. Success depends on the configured reply patterns, not on the status code.
@@ -295,9 +289,9 @@ pub(super) async fn rest(settings: &Settings, to: &str, text: &SecretText) -> Re
         [("SMS_TEXT_KEY", "<message>", text.expose()), ("SMS_PHONENUMBER_KEY", "<phone>", to)]
     {
         let path = settings.required(key)?;
-        let slot = value_at_path(&mut payload, path)
+        let target = value_at_path(&mut payload, path)
             .ok_or_else(|| refused(format!("{key} is not a valid path in PAYLOAD")))?;
-        substitute(slot, placeholder, value);
+        substitute(target, placeholder, value);
     }
     let client = client(settings).await?;
     let request =
@@ -334,9 +328,9 @@ fn value_at_path<'p>(payload: &'p mut Value, path: &str) -> Option<&'p mut Value
     Some(current)
 }
 
-/// Substitutes the placeholder in `slot`, or overwrites `slot` if it has none.
-fn substitute(slot: &mut Value, placeholder: &str, value: &str) {
-    match slot {
+/// Substitutes the placeholder in `target`, or overwrites `target` if it has none.
+fn substitute(target: &mut Value, placeholder: &str, value: &str) {
+    match target {
         Value::String(text) if text.contains(placeholder) => *text = text.replace(placeholder, value),
         Value::Array(elements) => {
             for element in elements {
@@ -346,7 +340,7 @@ fn substitute(slot: &mut Value, placeholder: &str, value: &str) {
             }
         }
         Value::String(_) | Value::Null | Value::Bool(_) | Value::Number(_) | Value::Object(_) => {
-            *slot = Value::from(value);
+            *target = Value::from(value);
         }
     }
 }
@@ -458,8 +452,8 @@ mod tests {
     #[test]
     fn substitutes_placeholder_at_path() {
         let fill = |mut payload: Value, path: &str| {
-            let slot = value_at_path(&mut payload, path)?;
-            substitute(slot, "<phone>", "0170");
+            let target = value_at_path(&mut payload, path)?;
+            substitute(target, "<phone>", "0170");
             Some(payload)
         };
         for (payload, path, expected) in [

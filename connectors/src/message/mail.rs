@@ -17,7 +17,7 @@ use tokio::time::timeout;
 
 use super::mime::{mailbox, new_id, plain, source, with_ascii_domain};
 use super::settings::{Settings, TrustSetting, as_text};
-use super::{ProviderError, template};
+use super::{ProviderError, refused, template};
 
 /// Default sender, whose domain is used in EHLO.
 const SENDER: &str = "linotp@example.com";
@@ -67,10 +67,6 @@ const SMS: SettingNames = SettingNames {
     use_ssl: "use_ssl",
     sender: "mailsender",
 };
-
-fn refused(problem: impl std::fmt::Display) -> ProviderError {
-    ProviderError::Refused(problem.to_string())
-}
 
 /// Returns the EHLO name: the configured one, else the host name if it is fully qualified, else the sender's domain.
 ///

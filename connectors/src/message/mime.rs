@@ -7,11 +7,7 @@ use lettre::{Address, Message};
 use reqwest::Url;
 use tessera_core::message::text::RenderedMail;
 
-use super::ProviderError;
-
-fn refused(problem: impl std::fmt::Display) -> ProviderError {
-    ProviderError::Refused(problem.to_string())
-}
+use super::{ProviderError, refused};
 
 /// Parses an address with an optional display name.
 pub(super) fn mailbox(text: &str) -> Result<Mailbox, ProviderError> {

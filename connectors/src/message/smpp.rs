@@ -7,8 +7,8 @@ use zeroize::Zeroizing;
 use tessera_core::secret::SecretText;
 
 use self::session::{ENQUIRE_LINK, SUBMIT_SM};
-use super::ProviderError;
 use super::settings::Settings;
+use super::{ProviderError, refused};
 
 pub(crate) use self::session::Sessions;
 
@@ -23,10 +23,6 @@ const PART_MAX: usize = 134;
 const LATIN_1: u8 = 3;
 /// `data_coding` for all other text, at two bytes per character.
 const UCS_2: u8 = 8;
-
-fn refused(problem: impl std::fmt::Display) -> ProviderError {
-    ProviderError::Refused(problem.to_string())
-}
 
 /// Sends an SMS, in several parts if it is long.
 pub(super) async fn submit(

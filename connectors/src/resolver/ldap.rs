@@ -29,7 +29,7 @@ use self::error::{DirectoryError, INVALID_DN, NO_SUCH_OBJECT};
 use self::search::{FoundEntries, Query};
 use self::server::{BindOutcome, Servers};
 use super::definition::{Definition, DefinitionError};
-use super::{Answer, ResolverError, UserIdResolver};
+use super::{ResolverError, ResolverFuture, UserIdResolver};
 use crate::backoff::Backoff;
 use crate::password::PasswordVerdict;
 
@@ -375,7 +375,7 @@ fn domain_of(dn: &str) -> Option<&str> {
 }
 
 impl UserIdResolver for LdapResolver {
-    fn find_by_login<'a>(&'a self, login: &'a str) -> Answer<'a, Vec<Arc<UserEntry>>> {
+    fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
         Box::pin(async move {
             let deadline = Instant::now() + LOOKUP_TIMEOUT;
             let users = async {
@@ -389,7 +389,7 @@ impl UserIdResolver for LdapResolver {
         })
     }
 
-    fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> Answer<'a, Option<Arc<UserEntry>>> {
+    fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
         Box::pin(async move {
             let deadline = Instant::now() + LOOKUP_TIMEOUT;
             let user =
@@ -399,7 +399,7 @@ impl UserIdResolver for LdapResolver {
     }
 
     /// Omits groups, which would need an extra search per user.
-    fn find_for_listing<'a>(&'a self, uid: &'a UserId) -> Answer<'a, Option<Arc<UserEntry>>> {
+    fn find_for_listing<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
         Box::pin(async move {
             let deadline = Instant::now() + LOOKUP_TIMEOUT;
             let entry = self.by_uid(uid.as_str(), deadline).await.map_err(|error| self.unavailable(error))?;
@@ -412,23 +412,23 @@ impl UserIdResolver for LdapResolver {
         &'a self,
         uid: &'a UserId,
         submitted: &'a SecretText,
-    ) -> Answer<'a, PasswordVerdict> {
+    ) -> ResolverFuture<'a, PasswordVerdict> {
         Box::pin(async move {
             self.verify_password(uid, submitted).await.map_err(|error| self.unavailable(error))
         })
     }
 
-    fn password_version<'a>(&'a self, uid: &'a UserId) -> Answer<'a, SecretText> {
+    fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
         Box::pin(async move {
             self.password_time(uid).await.map(SecretText::new).map_err(|error| self.unavailable(error))
         })
     }
 
-    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> Answer<'a, Vec<Arc<UserEntry>>> {
+    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
         Box::pin(async move { self.search_users(terms).await.map_err(|error| self.unavailable(error)) })
     }
 
-    fn test(&self) -> Answer<'_, ResolverTest> {
+    fn test(&self) -> ResolverFuture<'_, ResolverTest> {
         Box::pin(async move { self.run_test().await.map_err(|error| self.unavailable(error)) })
     }
 }

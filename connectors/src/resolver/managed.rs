@@ -10,7 +10,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
 
 use super::definition::{Definition, DefinitionError};
-use super::{ANY_FIELD, Answer, ResolverError, UserIdResolver};
+use super::{ANY_FIELD, ResolverError, ResolverFuture, UserIdResolver};
 use crate::password::{PasswordVerdict, UnusableHash, check_database_password};
 
 pub(crate) struct ManagedResolver {
@@ -61,11 +61,11 @@ fn matches(entry: &UserEntry, term: &SearchTerm) -> bool {
 }
 
 impl UserIdResolver for ManagedResolver {
-    fn find_by_login<'a>(&'a self, login: &'a str) -> Answer<'a, Vec<Arc<UserEntry>>> {
+    fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
         Box::pin(async move { Ok(self.entry(self.by_login.get(login)).into_iter().collect()) })
     }
 
-    fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> Answer<'a, Option<Arc<UserEntry>>> {
+    fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
         Box::pin(async move { Ok(self.entry(self.by_id.get(uid.as_str()))) })
     }
 
@@ -73,7 +73,7 @@ impl UserIdResolver for ManagedResolver {
         &'a self,
         uid: &'a UserId,
         submitted: &'a SecretText,
-    ) -> Answer<'a, PasswordVerdict> {
+    ) -> ResolverFuture<'a, PasswordVerdict> {
         Box::pin(async move {
             let Some(index) = self.by_id.get(uid.as_str()).copied() else {
                 return Ok(PasswordVerdict::Mismatch);
@@ -89,21 +89,21 @@ impl UserIdResolver for ManagedResolver {
         })
     }
 
-    fn password_version<'a>(&'a self, uid: &'a UserId) -> Answer<'a, SecretText> {
+    fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
         Box::pin(async move {
             let user = self.by_id.get(uid.as_str()).and_then(|index| self.users.get(*index));
             Ok(SecretText::from(user.map_or("", |user| user.password.as_str())))
         })
     }
 
-    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> Answer<'a, Vec<Arc<UserEntry>>> {
+    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
         Box::pin(async move {
             let found = self.entries.iter().filter(|entry| terms.iter().all(|term| matches(entry, term)));
             Ok(found.cloned().collect())
         })
     }
 
-    fn test(&self) -> Answer<'_, ResolverTest> {
+    fn test(&self) -> ResolverFuture<'_, ResolverTest> {
         Box::pin(async move { Ok(ResolverTest::Rows(self.users.len().try_into().unwrap_or(u64::MAX))) })
     }
 }

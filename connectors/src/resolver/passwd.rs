@@ -25,7 +25,7 @@ use self::file::Snapshot;
 pub use self::file::{FILE_BYTES_MAX, LoadError};
 use self::table::{SkippedLines, Table};
 use super::definition::file_path;
-use super::{Answer, ResolverError, UserIdResolver};
+use super::{ResolverError, ResolverFuture, UserIdResolver};
 use crate::password::{PasswordVerdict, check_password};
 
 /// Shortest time between two checks of the file's identity. A lookup in between costs no system call; the first one
@@ -66,10 +66,14 @@ impl PasswdResolver {
     pub fn new(config: &PasswdConfig) -> Self {
         let path = config.path();
         let snapshot = file::load(&path, &config.name);
+        Self::with_snapshot(&config.name, path, snapshot, true)
+    }
+
+    fn with_snapshot(name: &str, path: PathBuf, snapshot: Snapshot, is_file: bool) -> Self {
         let store = Store {
-            name: config.name.clone(),
+            name: name.to_owned(),
             path,
-            is_file: true,
+            is_file,
             current: ArcSwap::from_pointee(snapshot),
             timer: CheckTimer::default(),
             opened: Instant::now(),
@@ -94,17 +98,9 @@ impl PasswdResolver {
     pub(crate) fn from_text(name: &str, text: &SecretText) -> Result<Self, ResolverError> {
         let path = PathBuf::from("in the cluster");
         let snapshot = Snapshot::from_bytes(text.expose().as_bytes(), &path, name);
-        let store = Store {
-            name: name.to_owned(),
-            path,
-            is_file: false,
-            current: ArcSwap::from_pointee(snapshot),
-            timer: CheckTimer::default(),
-            opened: Instant::now(),
-            refreshing: Mutex::new(()),
-        };
-        store.table()?;
-        Ok(Self { store: Arc::new(store) })
+        let resolver = Self::with_snapshot(name, path, snapshot, false);
+        resolver.store.table()?;
+        Ok(resolver)
     }
 
     /// SHA-256 of the loaded file, so that nodes with different copies can be told apart by a metric. `None`
@@ -112,12 +108,6 @@ impl PasswdResolver {
     #[must_use]
     pub fn content_hash(&self) -> Option<[u8; 32]> {
         self.store.table().ok().map(|table| table.content_hash())
-    }
-
-    /// Returns the file with all symbolic links resolved: the resolver id that LinOTP stores with a token.
-    #[must_use]
-    pub fn resolved_path(&self) -> PathBuf {
-        self.store.path.canonicalize().unwrap_or_else(|_| self.store.path.clone())
     }
 
     /// Checks the file for changes immediately. Blocks while reading.
@@ -150,11 +140,11 @@ impl PasswdResolver {
 }
 
 impl UserIdResolver for PasswdResolver {
-    fn find_by_login<'a>(&'a self, login: &'a str) -> Answer<'a, Vec<Arc<UserEntry>>> {
+    fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
         Box::pin(async move { Ok(self.table().await?.find_by_login(login)) })
     }
 
-    fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> Answer<'a, Option<Arc<UserEntry>>> {
+    fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
         Box::pin(async move { Ok(self.table().await?.find_by_uid(uid.as_str())) })
     }
 
@@ -162,7 +152,7 @@ impl UserIdResolver for PasswdResolver {
         &'a self,
         uid: &'a UserId,
         submitted: &'a SecretText,
-    ) -> Answer<'a, PasswordVerdict> {
+    ) -> ResolverFuture<'a, PasswordVerdict> {
         Box::pin(async move {
             let Some(stored) = self.table().await?.password_hash(uid.as_str()) else {
                 return Ok(PasswordVerdict::Mismatch);
@@ -182,14 +172,14 @@ impl UserIdResolver for PasswdResolver {
         })
     }
 
-    fn password_version<'a>(&'a self, uid: &'a UserId) -> Answer<'a, SecretText> {
+    fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
         Box::pin(async move {
             let stored = self.table().await?.password_hash(uid.as_str());
             Ok(stored.map_or_else(|| SecretText::from(""), |hash| SecretText::from(hash.as_str())))
         })
     }
 
-    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> Answer<'a, Vec<Arc<UserEntry>>> {
+    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
         Box::pin(async move {
             let table = self.table().await?;
             let terms = terms.to_vec();
@@ -205,7 +195,7 @@ impl UserIdResolver for PasswdResolver {
         Some(u64::from_be_bytes([0, 0, first, second, third, fourth, fifth, sixth]))
     }
 
-    fn test(&self) -> Answer<'_, ResolverTest> {
+    fn test(&self) -> ResolverFuture<'_, ResolverTest> {
         Box::pin(async move {
             let store = Arc::clone(&self.store);
             self.blocking(move || store.refresh()).await?;

@@ -21,7 +21,7 @@ use self::database::Database;
 use self::error::DatabaseError;
 use self::table::{LIST_ROWS_MAX, Row, Table};
 use super::definition::Definition;
-use super::{Answer, ResolverError, UserIdResolver};
+use super::{ResolverError, ResolverFuture, UserIdResolver};
 use crate::backoff::Backoff;
 use crate::password::{PasswordVerdict, UnusableHash, check_database_password};
 
@@ -44,7 +44,7 @@ impl SqlResolver {
     }
 
     /// Connects to the database. A missing or wrong table is only logged, as in LinOTP: it may be created later.
-    pub(crate) fn probe(&self) -> Answer<'_, ()> {
+    pub(crate) fn probe(&self) -> ResolverFuture<'_, ()> {
         Box::pin(async move {
             let problem = match self.database.query_ignoring_backoff(|table| table.by_login("")).await {
                 Ok((table, _)) => table.missing.clone(),
@@ -158,11 +158,11 @@ impl SqlResolver {
 }
 
 impl UserIdResolver for SqlResolver {
-    fn find_by_login<'a>(&'a self, login: &'a str) -> Answer<'a, Vec<Arc<UserEntry>>> {
+    fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
         Box::pin(async move { self.by_login(login).await.map_err(|error| self.unavailable(error)) })
     }
 
-    fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> Answer<'a, Option<Arc<UserEntry>>> {
+    fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
         Box::pin(async move {
             let user = self.by_uid(uid).await.map_err(|error| self.unavailable(error))?;
             Ok(user.map(Arc::new))
@@ -173,24 +173,24 @@ impl UserIdResolver for SqlResolver {
         &'a self,
         uid: &'a UserId,
         submitted: &'a SecretText,
-    ) -> Answer<'a, PasswordVerdict> {
+    ) -> ResolverFuture<'a, PasswordVerdict> {
         Box::pin(async move {
             self.verify_password(uid, submitted).await.map_err(|error| self.unavailable(error))
         })
     }
 
-    fn password_version<'a>(&'a self, uid: &'a UserId) -> Answer<'a, SecretText> {
+    fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
         Box::pin(async move {
             let hash = self.password_of(uid).await.map_err(|error| self.unavailable(error))?;
             Ok(SecretText::new(hash.unwrap_or_default()))
         })
     }
 
-    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> Answer<'a, Vec<Arc<UserEntry>>> {
+    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
         Box::pin(async move { self.search_users(terms).await.map_err(|error| self.unavailable(error)) })
     }
 
-    fn test(&self) -> Answer<'_, ResolverTest> {
+    fn test(&self) -> ResolverFuture<'_, ResolverTest> {
         Box::pin(async move { self.run_test().await.map_err(|error| self.unavailable(error)) })
     }
 }

@@ -233,9 +233,7 @@ mod tests {
             let query = authenticate_at(addresses.clone(), &server, &known, &request, deadline);
             let (outcome, ()) = clock.run(futures::future::join(query, accept(answering))).await;
             assert_eq!(outcome.map_err(|error| error.to_string()), accepted);
-            // The unresponsive address gets two packets in the first round and none in the second.
-            let mut packet = [0; PACKET_MAX];
-            while silent.try_recv(&mut packet).is_ok() {}
         }
+        assert!(silent.try_recv(&mut [0; PACKET_MAX]).is_ok(), "the first address was not tried");
     }
 }

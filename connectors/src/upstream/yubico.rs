@@ -174,5 +174,5 @@ async fn read(mut response: reqwest::Response) -> Result<String, YubicoError> {
 fn nonce() -> Result<String, YubicoError> {
     let mut bytes = [0_u8; NONCE_BYTES];
     getrandom::fill(&mut bytes).map_err(|_| YubicoError::Entropy)?;
-    Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
+    Ok(data_encoding::HEXLOWER.encode(&bytes))
 }

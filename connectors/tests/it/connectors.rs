@@ -9,7 +9,6 @@ use tessera_connectors::Connectors;
 use tessera_core::facts::{Answer, Question, ResolverRef, ResolverTest, SearchTerm};
 use tessera_core::managed_users::ManagedUser;
 use tessera_core::record::{Parameter, ResolverKind, ResolverV1};
-use tessera_core::secret::Purpose;
 use tessera_core::user::ResolverSpec;
 
 use super::support::{TestResolver, keyring};
@@ -116,10 +115,6 @@ async fn administrator_passwords_are_hashed_and_verified() {
 /// A passwd file and imported users, both kept in the cluster.
 #[tokio::test]
 async fn users_stored_in_the_cluster_need_no_file() {
-    let sealed = |parameter: &str, text: &str| {
-        let context = format!("test/{parameter}");
-        Parameter::Secret(keyring().seal(Purpose::Resolver, &context, text.as_bytes(), [3; 12]).unwrap())
-    };
     let user = |id: &str, login: &str, password: &str| ManagedUser {
         userid: id.to_owned(),
         username: login.to_owned(),
@@ -132,14 +127,9 @@ async fn users_stored_in_the_cluster_need_no_file() {
         (ResolverKind::Passwd, "content", "alice:abJnggxhB/yWI:7:1:\nbob::8:1:\n"),
         (ResolverKind::Sql, "Users", users.as_str()),
     ] {
-        let parameters = [
-            ("fileName".into(), Parameter::Plain("/nowhere".into())),
-            (parameter.into(), sealed(parameter, text)),
-        ];
-        let definition = ResolverV1 { kind, parameters: parameters.into(), readonly: true };
-        let (spec, definition) = (ResolverSpec::from("useridresolver.IdResolver.test"), Arc::new(definition));
-        let store =
-            TestResolver::new(ResolverRef { spec, definition, max_age: None, attributes: Arc::default() });
+        let parameters = [("fileName".into(), "/nowhere".into()), (parameter.into(), text.into())];
+        let mut store = TestResolver::new(super::support::resolver(kind, &parameters.into()));
+        Arc::make_mut(&mut store.resolver.definition).readonly = true;
         let alice = store.by_login("alice").await.unwrap().unwrap();
         assert_eq!(store.by_id("7").await.unwrap(), Some(alice.clone()));
         assert!(!format!("{alice:?}").contains("abJn"), "{alice:?}");

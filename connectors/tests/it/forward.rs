@@ -1,15 +1,13 @@
 //! Login forwarding over HTTP, against small mock servers on loopback. The API tests use a real second server.
 
-use std::path::PathBuf;
-
-use tessera_connectors::Connectors;
 use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
+use tessera_test_ports::free_ports;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
 
 use super::clock::Clock;
-use super::support::{keyring, reserved_port};
+use super::support::ask_once;
 use super::tls_server::TlsServer;
 
 /// Starts a server that answers one request. The task returns that request.
@@ -28,19 +26,24 @@ pub(crate) async fn server_with_replies<const N: usize>(
         let mut requests = Vec::new();
         for reply in replies {
             let (mut stream, _) = listener.accept().await.unwrap();
-            let mut request = String::new();
-            while !is_complete(&request) {
-                let mut chunk = [0; 4096];
-                let length = stream.read(&mut chunk).await.unwrap();
-                assert!(length > 0, "the request ended early");
-                request.push_str(std::str::from_utf8(chunk.get(..length).unwrap()).unwrap());
-            }
+            let request = read_request(&mut stream).await;
             stream.write_all(reply.as_bytes()).await.unwrap();
             requests.push(request);
         }
         requests
     });
     (url, task)
+}
+
+pub(crate) async fn read_request(stream: &mut TcpStream) -> String {
+    let mut request = String::new();
+    while !is_complete(&request) {
+        let mut chunk = [0; 4096];
+        let length = stream.read(&mut chunk).await.unwrap();
+        assert!(length > 0, "the request ended early");
+        request.push_str(std::str::from_utf8(chunk.get(..length).unwrap()).unwrap());
+    }
+    request
 }
 
 fn is_complete(request: &str) -> bool {
@@ -56,7 +59,7 @@ pub(crate) fn reply(status: &str, body: &str) -> String {
 }
 
 pub(crate) fn unreachable_url() -> String {
-    format!("http://127.0.0.1:{}/validate/check", reserved_port())
+    format!("http://127.0.0.1:{}/validate/check", free_ports(1))
 }
 
 async fn ask(urls: Vec<String>) -> Answer {
@@ -67,7 +70,7 @@ async fn ask(urls: Vec<String>) -> Answer {
         transaction: None,
         parameters: vec![("realm".to_owned(), "r1".to_owned()), ("data".to_owned(), "10 €".to_owned())],
     };
-    Connectors::new(PathBuf::new()).answer(&Question::ForwardLogin { servers, login }, &keyring()).await
+    ask_once(&Question::ForwardLogin { servers, login }).await
 }
 
 #[tokio::test]

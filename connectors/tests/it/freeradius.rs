@@ -1,6 +1,5 @@
 //! Runs a real FreeRADIUS for the duration of a test. Also used by the CLI tests.
 
-use std::net::UdpSocket;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -105,16 +104,10 @@ pub(crate) fn program() -> Option<&'static str> {
 }
 
 impl FreeRadius {
-    /// Starts a server on a free port and waits until it listens. Retries, since another process may take the port.
+    /// Starts a server on a free port and waits until it listens.
     pub(crate) fn start(program: &str) -> Self {
-        let started = (0..5).find_map(|_| Self::try_start(program));
-        assert!(started.is_some(), "FreeRADIUS failed to start");
-        started.unwrap()
-    }
-
-    fn try_start(program: &str) -> Option<Self> {
         let dir = tempfile::tempdir().unwrap();
-        let port = free_port();
+        let port = tessera_test_ports::free_ports(1);
         std::fs::write(dir.path().join("radiusd.conf"), configuration(dir.path(), port)).unwrap();
         let process = Command::new(program)
             .args(["-f", "-n", "radiusd", "-l", "stdout", "-d"])
@@ -126,13 +119,11 @@ impl FreeRadius {
         let mut server = Self { process, port, _dir: dir };
         let start = Instant::now();
         while !is_taken(port) {
-            if server.process.try_wait().unwrap().is_some() {
-                return None;
-            }
+            assert_eq!(server.process.try_wait().unwrap(), None, "FreeRADIUS has exited");
             assert!(start.elapsed() < HANG_GUARD, "FreeRADIUS is not listening");
             std::thread::yield_now();
         }
-        Some(server)
+        server
     }
 }
 
@@ -141,8 +132,4 @@ fn is_taken(port: u16) -> bool {
     let sockets = std::fs::read_to_string("/proc/net/udp").unwrap();
     let end = format!(":{port:04X}");
     sockets.lines().any(|line| line.split_whitespace().nth(1).is_some_and(|local| local.ends_with(&end)))
-}
-
-pub(crate) fn free_port() -> u16 {
-    UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
 }

@@ -5,11 +5,12 @@ use std::net::TcpListener;
 
 use tessera_core::facts::{Answer, ResolverTest};
 use tessera_core::record::ResolverKind;
+use tessera_test_ports::free_ports;
 
 use super::clock::Clock;
 use super::log::Log;
 use super::slapd::{SERVICE, Slapd, has_ipv6, parameters};
-use super::support::{TestResolver, UnresponsiveServer, reserved_port, resolver};
+use super::support::{TestResolver, UnresponsiveServer, resolver};
 
 type Pairs<'a> = &'a [(&'a str, &'a str)];
 
@@ -129,7 +130,7 @@ async fn accepts_attribute_aliases_and_whitespace_in_filters() {
 async fn fails_over_only_if_a_server_is_unreachable() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
-    let (dead, second) = (reserved_port(), UnresponsiveServer::new());
+    let (dead, second) = (free_ports(1), UnresponsiveServer::new());
     let store =
         store(&format!("{}, {}, {}", uri(dead), uri(slapd.port), uri(second.port())), &[("UIDTYPE", "DN")]);
     let alice = "uid=alice,dc=example";
@@ -266,7 +267,7 @@ async fn errors_give_the_cause_without_the_password() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let here = uri(slapd.port);
-    let unreachable = uri(reserved_port());
+    let unreachable = uri(free_ports(1));
     let cases: [(&str, Pairs<'_>, &str); 9] = [
         (&here, &[("BINDPW", "geheim-falsch")], "invalidCredentials"),
         (&here, &[("LDAPBASE", "dc=other")], "noSuchObject"),

@@ -1,11 +1,10 @@
 //! Delivering messages to gateways on loopback and to a real SMTP server, `aiosmtpd`.
 
 use std::collections::BTreeMap;
-use std::ffi::OsStr;
 use std::io::{BufRead as _, BufReader};
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStdout, Command, Stdio};
+use std::process::{ChildStdout, Command, Stdio};
 use std::sync::Arc;
 
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
@@ -19,10 +18,11 @@ use tessera_core::record::ProviderV1;
 use tessera_core::sealed_fields::provider_context;
 use tessera_core::secret::Purpose;
 use tessera_core::user::ProviderName;
+use tessera_test_ports::free_ports;
 
 use super::clock::Clock;
 use super::forward::{reply, server, server_with_replies, unreachable_url};
-use super::support::{keyring, require, reserved_port, wait_for_port};
+use super::support::{ServerProcess, ask_once, keyring, require};
 
 pub(crate) const OTP: &str = "287082";
 
@@ -51,15 +51,13 @@ pub(crate) async fn deliver_by(
     to: &str,
     wording: MessageBody,
 ) -> Result<(), String> {
-    let content = Content {
-        to: to.to_owned(),
-        otp: OTP.into(),
-        serial: "S1".to_owned(),
-        transaction: "77".to_owned(),
-        wording,
-    };
+    let content = content(to, wording);
     let message = OutgoingMessage { id: "77".into(), channel, providers, content };
     connectors.deliver(&message, &keyring()).await.map_err(|error| error.to_string())
+}
+
+fn content(to: &str, wording: MessageBody) -> Content {
+    Content { to: to.into(), otp: OTP.into(), serial: "S1".into(), transaction: "77".into(), wording }
 }
 
 async fn sms(providers: Vec<ProviderRef>) -> Result<(), String> {
@@ -69,40 +67,20 @@ async fn sms(providers: Vec<ProviderRef>) -> Result<(), String> {
 
 /// A mail server that prints what it gets.
 struct MailServer {
-    process: Child,
+    _process: ServerProcess,
     output: BufReader<ChildStdout>,
     port: u16,
 }
 
 impl MailServer {
-    fn start() -> Self {
-        Self::start_with(&[])
-    }
-
-    /// Starts a server that accepts mails only over STARTTLS, with the certificate and key in these files.
-    fn start_encrypted(certificate: &Path, key: &Path) -> Self {
-        Self::start_with(&[
-            "--tlscert".as_ref(),
-            certificate.as_os_str(),
-            "--tlskey".as_ref(),
-            key.as_os_str(),
-        ])
-    }
-
-    fn start_with(arguments: &[&OsStr]) -> Self {
+    fn start(arguments: &[&str]) -> Self {
         require("aiosmtpd", "--version");
-        let port = reserved_port();
-        let mut process = Command::new("aiosmtpd")
-            .args(["--nosetuid", "--listen", &format!("127.0.0.1:{port}")])
-            .args(arguments)
-            .env("PYTHONUNBUFFERED", "1")
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null())
-            .spawn()
-            .unwrap();
-        wait_for_port("aiosmtpd", &mut process, port);
-        let output = BufReader::new(process.stdout.take().unwrap());
-        Self { process, output, port }
+        let port = free_ports(1);
+        let mut command = Command::new("aiosmtpd");
+        command.args(["--nosetuid", "--listen", &format!("127.0.0.1:{port}")]).args(arguments);
+        command.env("PYTHONUNBUFFERED", "1").stdout(Stdio::piped()).stderr(Stdio::null());
+        let mut process = ServerProcess::listen(&mut command, port);
+        Self { output: process.output(), _process: process, port }
     }
 
     /// Reads the next message verbatim.
@@ -112,13 +90,6 @@ impl MailServer {
             assert!(self.output.read_line(&mut text).unwrap() > 0, "the mail server has exited: {text}");
         }
         text
-    }
-}
-
-impl Drop for MailServer {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }
 
@@ -280,7 +251,7 @@ async fn rest_and_voice_providers_send_expected_json() {
 #[ignore = "servers: needs aiosmtpd"]
 async fn fails_over_between_provider_types() {
     let _clock = Clock::stop();
-    let mut server = MailServer::start();
+    let mut server = MailServer::start(&[]);
     let gone = provider(Channel::Sms, "A", "HttpSMSProvider", &json!({"URL": unreachable_url()}));
     let config = json!({
         "mailserver": format!("127.0.0.1:{}", server.port), "mailsender": "otp@example.org",
@@ -298,7 +269,7 @@ async fn fails_over_between_provider_types() {
 #[ignore = "servers: needs aiosmtpd"]
 async fn emails_use_policy_text_or_template() {
     let _clock = Clock::stop();
-    let mut server = MailServer::start();
+    let mut server = MailServer::start(&[]);
     let mut config = json!({"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": server.port, "EMAIL_SUBJECT": "Código"});
     let attributes = BTreeMap::from([("givenname".to_owned(), "Jörg".to_owned())]);
     let text = MailText { subject: None, body: Some("Grüße, ${givenname}: ".into()), attributes };
@@ -344,7 +315,7 @@ pub(crate) fn certificates() -> [String; 3] {
 pub(crate) async fn test(channel: Channel, class: &str, config: &Value) -> Result<(), String> {
     let question =
         Question::TestProvider { channel, provider: provider(channel, "T", class, config), content: None };
-    match Connectors::new(PathBuf::new()).answer(&question, &keyring()).await {
+    match ask_once(&question).await {
         Answer::ProviderTested(ProviderTest { problem, .. }) => problem.map_or(Ok(()), Err),
         other => panic!("{other:?}"),
     }
@@ -356,13 +327,7 @@ async fn provider_test_shows_reply_with_password_masked() {
     let answers = ["ID 7 for geheim", "ERR geheim is no account"].map(|body| reply("200 OK", body));
     let (url, requests) = server_with_replies(answers).await;
     let config = json!({ "URL": url, "PARAMETER": { "password": "geheim" }, "RETURN_SUCCESS": "ID" });
-    let content = Content {
-        to: "0170".to_owned(),
-        otp: OTP.into(),
-        serial: "test".to_owned(),
-        transaction: "test".to_owned(),
-        wording: MessageBody::Sms(SmsText::new("")),
-    };
+    let content = content("0170", MessageBody::Sms(SmsText::new("")));
     let refused = "the reply (status 200) does not indicate success".to_owned();
     for (problem, response) in [(None, "ID 7 for ********"), (Some(refused), "ERR ******** is no account")] {
         let question = Question::TestProvider {
@@ -370,7 +335,7 @@ async fn provider_test_shows_reply_with_password_masked() {
             provider: provider(Channel::Sms, "T", "HttpSMSProvider", &config),
             content: Some(Box::new(content.clone())),
         };
-        let answer = Connectors::new(PathBuf::new()).answer(&question, &keyring()).await;
+        let answer = ask_once(&question).await;
         assert_eq!(answer, Answer::ProviderTested(ProviderTest { problem, response: response.to_owned() }));
     }
     assert!(requests.await.unwrap().iter().all(|request| request.contains("password=geheim")));
@@ -382,11 +347,11 @@ async fn starttls_requires_a_trusted_certificate() {
     let _clock = Clock::stop();
     let dir = tempfile::tempdir().unwrap();
     let [ca, certificate, key] = certificates();
-    let path = |name: &str| dir.path().join(name);
+    let path = |name: &str| dir.path().join(name).display().to_string();
     for (name, pem) in [("ca.pem", &ca), ("tls.pem", &certificate), ("key.pem", &key)] {
         std::fs::write(path(name), pem).unwrap();
     }
-    let mut server = MailServer::start_encrypted(&path("tls.pem"), &path("key.pem"));
+    let mut server = MailServer::start(&["--tlscert", &path("tls.pem"), "--tlskey", &path("key.pem")]);
     let port = server.port;
     let config = |trusted: &Value| {
         json!({
@@ -463,12 +428,8 @@ async fn templates_cannot_escape_their_directory() {
         let config = json!({"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": port, "TEMPLATE": template});
         let provider = provider(Channel::Email, "M", "SMTPEmailProvider", &config);
         let wording = MessageBody::Mail(MailText::default());
-        let (to, serial, transaction) = ("hans@example.org".to_owned(), "S1".to_owned(), "77".to_owned());
-        let content = Content { to, otp: OTP.into(), serial, transaction, wording };
-        let message =
-            OutgoingMessage { id: "77".into(), channel: Channel::Email, providers: vec![provider], content };
         let connectors = Connectors::new(PathBuf::new()).with_mail_templates(dir.map(Path::to_owned));
-        connectors.deliver(&message, &keyring()).await.map_err(|error| error.to_string())
+        deliver_by(&connectors, Channel::Email, vec![provider], "hans@example.org", wording).await
     };
     for (template, problem) in [
         ("file://../x", "outside the template directory"),

@@ -2,7 +2,6 @@
 
 use std::fs::{self, File};
 use std::io::Write;
-use std::path::Path;
 use std::time::Instant;
 
 use tempfile::TempDir;
@@ -140,7 +139,7 @@ async fn searches_follow_the_matching_rules() {
     ] {
         assert_eq!(logins(&resolver, terms).await, expected, "{terms:?}");
     }
-    assert_eq!(resolver.list().await.unwrap().len(), 6);
+    assert_eq!(resolver.search(&[]).await.unwrap().len(), 6);
 }
 
 #[tokio::test]
@@ -247,18 +246,16 @@ async fn users_of_a_deleted_file_are_not_served() {
 /// Expected value from `printf 'alice:x:1:1:\n' | sha256sum`.
 #[test]
 fn the_content_hash_is_sha256_of_the_file() {
-    let (dir, resolver) = resolver("alice:x:1:1:\n");
+    let (_dir, resolver) = resolver("alice:x:1:1:\n");
     let hash: String = resolver.content_hash().unwrap().iter().map(|byte| format!("{byte:02x}")).collect();
     assert_eq!(hash, "33ef4d5ff495cae6625027364efaf51eb6da34ed7cd87379d1191a70d36eb887");
-    assert_eq!(resolver.resolved_path(), dir.path().canonicalize().unwrap().join("users"));
 }
 
-#[test]
-fn symbolic_links_are_followed() {
+#[tokio::test]
+async fn symbolic_links_are_followed() {
     let dir = tempfile::tempdir().unwrap();
     fs::write(dir.path().join("real"), "alice:x:1:1:\n").unwrap();
     std::os::unix::fs::symlink(dir.path().join("real"), dir.path().join("users")).unwrap();
     let resolver = PasswdResolver::open(&config(&dir)).unwrap();
-    assert_eq!(resolver.resolved_path(), dir.path().canonicalize().unwrap().join("real"));
-    assert_ne!(resolver.resolved_path(), Path::new(&dir.path().join("users")));
+    assert_eq!(uid_of(&resolver, "alice").await.as_deref(), Some("1"));
 }

@@ -1,31 +1,26 @@
 //! Users in PostgreSQL behind `PgBouncer`.
 
 use std::fs;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
+
+use tessera_test_ports::free_ports;
 
 use super::clock::Clock;
 use super::sql::{USERS, store};
 use super::sql_server::{ACCOUNT, DATABASE, DatabaseKind, SqlServer};
-use super::support::{require, reserved_port, wait_for_port};
+use super::support::{ServerProcess, require};
 
 struct PgBouncer {
-    process: Child,
+    _process: ServerProcess,
     port: u16,
     _dir: tempfile::TempDir,
-}
-
-impl Drop for PgBouncer {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-    }
 }
 
 impl PgBouncer {
     /// Starts `PgBouncer` in the given pool mode, with two server connections.
     fn start(server: &SqlServer, mode: &str) -> Self {
         require("pgbouncer", "--version");
-        let (dir, port) = (tempfile::tempdir().unwrap(), reserved_port());
+        let (dir, port) = (tempfile::tempdir().unwrap(), free_ports(1));
         let (name, password) = ACCOUNT;
         let users = dir.path().join("users");
         fs::write(&users, format!("\"{name}\" \"{password}\"\n")).unwrap();
@@ -47,15 +42,9 @@ impl PgBouncer {
             }
             command.args(["--user", "nobody"]);
         }
-        let mut process = command
-            .arg("--quiet")
-            .arg(&configuration)
-            .stdin(Stdio::null())
-            .stderr(Stdio::null())
-            .spawn()
-            .unwrap();
-        wait_for_port("PgBouncer", &mut process, port);
-        Self { process, port, _dir: dir }
+        command.arg("--quiet").arg(&configuration).stderr(Stdio::null());
+        let process = ServerProcess::listen(&mut command, port);
+        Self { _process: process, port, _dir: dir }
     }
 }
 

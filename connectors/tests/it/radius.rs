@@ -1,35 +1,32 @@
 //! Logins forwarded to a RADIUS server, a real FreeRADIUS.
 
-use std::path::PathBuf;
 use std::time::Duration;
 
-use tessera_connectors::Connectors;
 use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
+use tessera_test_ports::free_ports;
 use tokio::time::Instant;
 
 use super::clock::Clock;
-use super::freeradius::{FreeRadius, PASSWORD, SECRET, free_port, program};
-use super::support::keyring;
+use super::freeradius::{FreeRadius, PASSWORD, SECRET, program};
+use super::support::ask_once;
 
-fn server(port: u16, secret: &str) -> RemoteServer {
+pub(crate) fn server(port: u16, secret: &str, require_message_authenticator: bool) -> RemoteServer {
     let (host, nas_identifier) = ("127.0.0.1".to_owned(), "otp".to_owned());
-    RemoteServer::Radius {
-        host,
-        port,
-        secret: secret.into(),
-        nas_identifier,
-        require_message_authenticator: false,
-    }
+    RemoteServer::Radius { host, port, secret: secret.into(), nas_identifier, require_message_authenticator }
 }
 
-async fn ask(servers: Vec<RemoteServer>, user: &str, pass: &str, state: Option<&str>) -> Answer {
+pub(crate) fn question(servers: Vec<RemoteServer>, user: &str, pass: &str, state: Option<&str>) -> Question {
     let login = ForwardedLogin {
         user: user.to_owned(),
         pass: pass.into(),
         transaction: state.map(str::to_owned),
         parameters: vec![("realm".to_owned(), "r1".to_owned())],
     };
-    Connectors::new(PathBuf::new()).answer(&Question::ForwardLogin { servers, login }, &keyring()).await
+    Question::ForwardLogin { servers, login }
+}
+
+async fn ask(servers: Vec<RemoteServer>, user: &str, pass: &str, state: Option<&str>) -> Answer {
+    ask_once(&question(servers, user, pass, state)).await
 }
 
 #[tokio::test]
@@ -37,7 +34,7 @@ async fn ask(servers: Vec<RemoteServer>, user: &str, pass: &str, state: Option<&
 async fn freeradius_accepts_rejects_and_challenges() {
     let clock = Clock::stop();
     let radius = FreeRadius::start(program().unwrap());
-    let right = || vec![server(radius.port, SECRET)];
+    let right = || vec![server(radius.port, SECRET, false)];
     assert_eq!(ask(right(), "hans", PASSWORD, None).await, Answer::Remote(RemoteReply::Accepted));
     assert_eq!(ask(right(), "hans", "wrong", None).await, Answer::Remote(RemoteReply::Rejected));
     assert_eq!(ask(right(), "hans", "", None).await, Answer::Remote(RemoteReply::Rejected));
@@ -47,19 +44,19 @@ async fn freeradius_accepts_rejects_and_challenges() {
     assert_eq!(ask(right(), "eva", "4712", Some("abc")).await, Answer::Remote(RemoteReply::Rejected));
 
     // An unreachable server is skipped. A server with a different secret does not respond.
-    let silent = vec![server(free_port(), SECRET), server(radius.port, SECRET)];
+    let silent = vec![server(free_ports(1), SECRET, false), server(radius.port, SECRET, false)];
     // Each of two servers has 1.8 s before the next one is asked.
     let start = Instant::now();
     let first_has_time = || start.elapsed() < Duration::from_millis(1900);
     let answer = clock.skip_while(first_has_time, ask(silent, "hans", PASSWORD, None)).await;
     assert_eq!(answer, Answer::Remote(RemoteReply::Accepted));
     let start = Instant::now();
-    let answer = clock.skip(ask(vec![server(radius.port, "another")], "hans", PASSWORD, None)).await;
+    let answer = clock.skip(ask(vec![server(radius.port, "another", false)], "hans", PASSWORD, None)).await;
     assert_eq!(answer, Answer::Unavailable("no server can be reached".to_owned()));
     assert!(start.elapsed() > Duration::from_secs(3), "three attempts");
 
     // A reject comes after a second (FreeRADIUS's default), when the next server has already been asked.
-    let several = (0..4).map(|_| server(radius.port, SECRET)).collect();
+    let several = (0..4).map(|_| server(radius.port, SECRET, false)).collect();
     // Each of four servers has 1.2 s.
     let start = Instant::now();
     let first_has_time = || start.elapsed() < Duration::from_millis(1300);

@@ -5,15 +5,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{join, join3};
-use md5::{Digest as _, Md5};
 use tessera_connectors::Connectors;
-use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
+use tessera_core::facts::{Answer, Question, RemoteReply, RemoteServer};
 use tokio::net::UdpSocket;
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 
 use super::clock::Clock;
+use super::radius::{question, server};
 use super::support::{HANG_GUARD, keyring};
+use super::unsigned_radius::reply;
 
 const SECRET: &str = "geheim";
 /// RFC 2865 section 4.
@@ -25,28 +26,11 @@ const TIMEOUT: Duration = Duration::from_millis(3600);
 async fn unresponsive_server() -> (Arc<UdpSocket>, RemoteServer) {
     let socket = UdpSocket::bind("127.0.0.1:0").await.unwrap();
     let port = socket.local_addr().unwrap().port();
-    (Arc::new(socket), server(port, SECRET))
-}
-
-fn server(port: u16, secret: &str) -> RemoteServer {
-    let (host, nas_identifier) = ("127.0.0.1".to_owned(), "otp".to_owned());
-    RemoteServer::Radius {
-        host,
-        port,
-        secret: secret.into(),
-        nas_identifier,
-        require_message_authenticator: false,
-    }
+    (Arc::new(socket), server(port, SECRET, false))
 }
 
 fn login(servers: &[&RemoteServer]) -> Question {
-    let login = ForwardedLogin {
-        user: "eva".to_owned(),
-        pass: "1".into(),
-        transaction: None,
-        parameters: Vec::new(),
-    };
-    Question::ForwardLogin { servers: servers.iter().copied().cloned().collect(), login }
+    question(servers.iter().copied().cloned().collect(), "eva", "1", None)
 }
 
 /// Answers one request (RFC 2865 section 3), waiting for `go` if given, and then notifies `done`.
@@ -56,10 +40,7 @@ async fn answer(socket: &UdpSocket, code: u8, go: Option<&Notify>, done: &Notify
     if let Some(go) = go {
         go.notified().await;
     }
-    let header = [code, request[1], 0, 20];
-    let signed = [&header, &request[4..20], SECRET.as_bytes()].concat();
-    let signed = Md5::new().chain_update(signed).finalize();
-    socket.send_to(&[&header, &signed[..]].concat(), client).await.unwrap();
+    socket.send_to(&reply(code, &request, false), client).await.unwrap();
     done.notify_one();
 }
 
@@ -111,7 +92,7 @@ async fn down_server_is_still_tried() {
     let (connectors, keys) = (Connectors::new(PathBuf::new()), keyring());
     let RemoteServer::Radius { port, .. } = right else { panic!() };
     // The server ignores requests with a wrong secret. That must not affect requests with the right one.
-    let (wrong, right) = (login(&[&server(port, "another")]), login(&[&right]));
+    let (wrong, right) = (login(&[&server(port, "another", false)]), login(&[&right]));
     for _ in 0..3 {
         let answer = wait_out(&clock, connectors.answer(&wrong, &keys)).await;
         assert_eq!(answer, Answer::Unavailable("no server can be reached".to_owned()));

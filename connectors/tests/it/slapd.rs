@@ -4,9 +4,11 @@ use std::collections::{BTreeMap, HashSet};
 use std::fmt::Write as _;
 use std::fs;
 use std::net::TcpListener;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
-use super::support::{require, reserved_port, wait_for_port};
+use tessera_test_ports::free_ports;
+
+use super::support::{ServerProcess, require};
 
 /// The service account and its password.
 pub(crate) const SERVICE: (&str, &str) = ("cn=otp,dc=example", "dienst");
@@ -15,20 +17,13 @@ pub(crate) const SERVICE: (&str, &str) = ("cn=otp,dc=example", "dienst");
 pub(crate) const ROOT: (&str, &str) = ("cn=root,dc=example", "wurzel");
 
 pub(crate) struct Slapd {
-    process: Child,
+    _process: ServerProcess,
     pub(crate) port: u16,
     /// The port for `ldaps://`.
     pub(crate) tls_port: u16,
     /// The self-signed certificate, in PEM.
     pub(crate) certificate: String,
     _dir: tempfile::TempDir,
-}
-
-impl Drop for Slapd {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-    }
 }
 
 /// As in a typical setup, the service account's paged searches are unlimited, and its others are capped at 500 entries.
@@ -171,7 +166,7 @@ impl Slapd {
             .unwrap();
         assert!(added.status.success(), "{}", String::from_utf8_lossy(&added.stderr));
 
-        let (port, tls_port) = (reserved_port(), reserved_port());
+        let (port, tls_port) = (free_ports(1), free_ports(1));
         let mut addresses = format!("ldap://127.0.0.1:{port}");
         if with_tls {
             write!(addresses, " ldaps://127.0.0.1:{tls_port}").unwrap();
@@ -179,15 +174,9 @@ impl Slapd {
                 write!(addresses, " ldaps://[::1]:{tls_port}").unwrap();
             }
         }
-        let process = Command::new("slapd")
-            .args(["-d", "0", "-h", &addresses, "-f"])
-            .arg(path("slapd.conf"))
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .spawn()
-            .unwrap();
-        let mut server = Self { process, port, tls_port, certificate, _dir: dir };
-        wait_for_port("slapd", &mut server.process, port);
-        server
+        let mut command = Command::new("slapd");
+        command.args(["-d", "0", "-h", &addresses, "-f"]).arg(path("slapd.conf"));
+        let process = ServerProcess::listen(command.stdout(Stdio::null()).stderr(Stdio::null()), port);
+        Self { _process: process, port, tls_port, certificate, _dir: dir }
     }
 }

@@ -1,30 +1,24 @@
 //! SMPP delivery to an independent SMSC implementation, the Python library `smpp34`.
 
 use std::io::{BufRead as _, BufReader};
-use std::process::{Child, ChildStdout, Command, Stdio};
+use std::process::{ChildStdout, Command, Stdio};
 
 use serde_json::{Value, json};
 use tessera_core::message::text::{MessageBody, SmsText};
 use tessera_core::record::Channel;
+use tessera_test_ports::free_ports;
 
 use super::clock::Clock;
 use super::message::{OTP, deliver, provider, test};
-use super::support::{reserved_port, wait_for_port};
+use super::support::ServerProcess;
 
 const SMSC_SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/smsc.py");
 
 /// A running SMS centre that prints what it gets.
 struct Smsc {
-    process: Child,
+    _process: ServerProcess,
     output: BufReader<ChildStdout>,
     port: u16,
-}
-
-impl Drop for Smsc {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-    }
 }
 
 impl Smsc {
@@ -36,15 +30,11 @@ impl Smsc {
             found.is_ok_and(|status| status.success()),
             "the Python library smpp34 is not installed; `./test servers` installs it"
         );
-        let port = reserved_port();
-        let mut process = Command::new(&python)
-            .args([SMSC_SCRIPT, &port.to_string()])
-            .stdout(Stdio::piped())
-            .spawn()
-            .unwrap();
-        wait_for_port("the SMS centre", &mut process, port);
-        let output = BufReader::new(process.stdout.take().unwrap());
-        Self { process, output, port }
+        let port = free_ports(1);
+        let mut command = Command::new(&python);
+        command.args([SMSC_SCRIPT, &port.to_string()]).stdout(Stdio::piped());
+        let mut process = ServerProcess::listen(&mut command, port);
+        Self { output: process.output(), _process: process, port }
     }
 
     fn message(&mut self) -> Value {
@@ -95,7 +85,7 @@ async fn smsc_accepts_short_and_long_messages() {
 
     let error = send(&config, "0", "<otp>").await.unwrap_err();
     assert!(error.contains("rejected the message (status 0xb)") && !error.contains(OTP), "{error}");
-    config["port"] = json!(reserved_port());
+    config["port"] = json!(free_ports(1));
     let error = send(&config, "1", "<otp>").await.unwrap_err();
     assert!(error.starts_with("no sms provider is reachable: A: "), "{error}");
 }

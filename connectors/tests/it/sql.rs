@@ -13,13 +13,14 @@ use futures::future::join_all;
 use sqlx::ConnectOptions as _;
 use tessera_core::facts::{Answer, Question, ResolverTest};
 use tessera_core::record::ResolverKind;
+use tessera_test_ports::free_ports;
 use tokio::time::Instant;
 
 use super::clock::Clock;
 use super::gateway::FaultyProxy;
 use super::log::Log;
 use super::sql_server::{ACCOUNT, DATABASE, DatabaseKind, SqlServer};
-use super::support::{TestResolver, UnresponsiveServer, reserved_port, resolver};
+use super::support::{TestResolver, UnresponsiveServer, resolver};
 
 pub(crate) type Pairs<'a> = &'a [(&'a str, &'a str)];
 
@@ -256,7 +257,7 @@ async fn resolves_postgresql_users() {
     let host = format!("localhost:{}", server.port);
     let with_port = store(driver, 0, &[("Server", &host), ("Port", "")]);
     assert!(with_port.by_login("alice").await.unwrap().is_some());
-    let unreachable = reserved_port().to_string();
+    let unreachable = free_ports(1).to_string();
     let cases: [(Pairs<'_>, &str); 12] = [
         (&[("Password", "geheim-falsch")], "password authentication failed"),
         (&[("Database", "other")], "database \"other\" does not exist"),

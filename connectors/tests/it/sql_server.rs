@@ -9,8 +9,9 @@ use std::process::{Child, Command, Stdio};
 use std::time::Instant;
 
 use tempfile::TempDir;
+use tessera_test_ports::free_ports;
 
-use super::support::{HANG_GUARD, require, reserved_port};
+use super::support::{HANG_GUARD, require};
 
 /// UID of `nobody`. PostgreSQL refuses to run as root, so it runs as this user if the tests do.
 const NOBODY: u32 = 65534;
@@ -92,7 +93,7 @@ impl SqlServer {
             }
         }
         init_data_dir(kind, &dir.path().join("db"));
-        let port = reserved_port();
+        let port = free_ports(1);
         let process = launch(kind, dir.path(), port, &[]);
         let (name, password) = ACCOUNT;
         let sql = match kind {

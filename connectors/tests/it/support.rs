@@ -1,10 +1,10 @@
 //! Test helpers: resolver fixtures and misbehaving servers.
 
 use std::collections::BTreeMap;
-use std::io::ErrorKind;
+use std::io::{BufReader, ErrorKind};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, ChildStdout, Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -13,7 +13,6 @@ use tessera_core::facts::{Answer, Question, ResolverRef, SearchTerm};
 use tessera_core::record::{Parameter, ResolverKind, ResolverV1};
 use tessera_core::secret::{KeyId, Keyring, Purpose, SecretText};
 use tessera_core::user::{ResolverSpec, UserEntry};
-use tokio::net::TcpSocket;
 
 /// A test that is still waiting after this long is considered hung.
 pub(crate) const HANG_GUARD: Duration = Duration::from_secs(120);
@@ -23,12 +22,17 @@ pub(crate) fn keyring() -> Keyring {
     Keyring::new(KeyId(1), &[7; 32])
 }
 
-/// Builds a resolver definition as the cluster stores it, with an encrypted password.
+/// Asks connectors that have no cached state.
+pub(crate) async fn ask_once(question: &Question) -> Answer {
+    Connectors::new(PathBuf::new()).answer(question, &keyring()).await
+}
+
+/// Builds a resolver definition as the cluster stores it, with encrypted secrets.
 pub(crate) fn resolver(kind: ResolverKind, parameters: &BTreeMap<String, String>) -> ResolverRef {
     let parameters = parameters.iter().map(|(name, text)| {
-        let value = if ["BINDPW", "Password"].contains(&name.as_str()) {
-            let place = format!("test/{name}");
-            Parameter::Secret(keyring().seal(Purpose::Resolver, &place, text.as_bytes(), [3; 12]).unwrap())
+        let value = if ["BINDPW", "Password", "content", "Users"].contains(&name.as_str()) {
+            let context = format!("test/{name}");
+            Parameter::Secret(keyring().seal(Purpose::Resolver, &context, text.as_bytes(), [3; 12]).unwrap())
         } else {
             Parameter::Plain(text.as_str().into())
         };
@@ -131,26 +135,35 @@ pub(crate) fn require(program: &str, version: &str) {
     assert!(found.is_ok(), "{program} is not installed; `./test servers` installs it");
 }
 
-/// Returns a port that refuses connections until the test starts a server on it.
-///
-/// It stays bound as long as the process runs, so the system gives it to no other test. A server that sets
-/// `SO_REUSEADDR` can still listen on it.
-pub(crate) fn reserved_port() -> u16 {
-    let socket = TcpSocket::new_v4().unwrap();
-    socket.set_reuseaddr(true).unwrap();
-    socket.bind(SocketAddr::from(([127, 0, 0, 1], 0))).unwrap();
-    let port = socket.local_addr().unwrap().port();
-    std::mem::forget(socket);
-    port
+/// A server process that is killed on drop.
+pub(crate) struct ServerProcess(Child);
+
+impl ServerProcess {
+    pub(crate) fn spawn(command: &mut Command) -> Self {
+        Self(command.stdin(Stdio::null()).spawn().unwrap())
+    }
+
+    /// Starts a server and waits until it accepts connections.
+    pub(crate) fn listen(command: &mut Command, port: u16) -> Self {
+        let (mut server, started) = (Self::spawn(command), Instant::now());
+        while TcpStream::connect(("127.0.0.1", port)).is_err() {
+            assert_eq!(server.0.try_wait().unwrap(), None, "{command:?} has exited");
+            assert!(started.elapsed() < HANG_GUARD, "{command:?} is not listening");
+            std::thread::yield_now();
+        }
+        server
+    }
+
+    /// Takes the piped standard output.
+    pub(crate) fn output(&mut self) -> BufReader<ChildStdout> {
+        BufReader::new(self.0.stdout.take().unwrap())
+    }
 }
 
-/// Waits until a server that was just started accepts connections.
-pub(crate) fn wait_for_port(name: &str, server: &mut Child, port: u16) {
-    let started = Instant::now();
-    while TcpStream::connect(("127.0.0.1", port)).is_err() {
-        assert_eq!(server.try_wait().unwrap(), None, "{name} has exited");
-        assert!(started.elapsed() < HANG_GUARD, "{name} is not listening");
-        std::thread::yield_now();
+impl Drop for ServerProcess {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
     }
 }
 

@@ -1,15 +1,15 @@
 //! An `openssl s_server` with a certificate from a private CA.
 
-use std::io::{BufRead as _, BufReader};
+use std::io::BufRead as _;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
 use super::message::certificates;
-use super::support::require;
+use super::support::{ServerProcess, require};
 
 /// Replies to every request with a status page, and runs until dropped.
 pub(crate) struct TlsServer {
-    process: Child,
+    _process: ServerProcess,
     /// Host and port.
     pub(crate) address: String,
     dir: tempfile::TempDir,
@@ -24,27 +24,15 @@ impl TlsServer {
             std::fs::write(dir.path().join(name), pem).unwrap();
         }
         let arguments = ["s_server", "-accept", "127.0.0.1:0", "-www", "-cert", "tls.pem", "-key", "key.pem"];
-        let mut process = Command::new("openssl")
-            .args(arguments)
-            .current_dir(dir.path())
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null())
-            .spawn()
-            .unwrap();
-        let mut lines = BufReader::new(process.stdout.take().unwrap()).lines().map_while(Result::ok);
+        let mut command = Command::new("openssl");
+        command.args(arguments).current_dir(dir.path()).stdout(Stdio::piped()).stderr(Stdio::null());
+        let mut process = ServerProcess::spawn(&mut command);
+        let mut lines = process.output().lines().map_while(Result::ok);
         let address = lines.find_map(|line| Some(line.strip_prefix("ACCEPT ")?.to_owned())).unwrap();
-        Self { process, address, dir }
+        Self { _process: process, address, dir }
     }
 
     pub(crate) fn ca_file(&self) -> PathBuf {
         self.dir.path().join("ca.pem")
-    }
-}
-
-impl Drop for TlsServer {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }

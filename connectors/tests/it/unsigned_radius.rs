@@ -9,10 +9,11 @@ use std::sync::{Arc, Mutex};
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use md5::{Digest as _, Md5};
 use tessera_connectors::Connectors;
-use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
+use tessera_core::facts::{Answer, Question, RemoteReply};
 use tokio::net::UdpSocket;
 
 use super::clock::Clock;
+use super::radius::{question, server};
 use super::support::keyring;
 
 const SECRET: &[u8] = b"geheim";
@@ -39,7 +40,7 @@ impl Server {
             while let Ok((length, client)) = socket.recv_from(&mut buffer).await {
                 let request = &buffer[..length];
                 let user = user_name(request);
-                let reply = accept(request, user.starts_with('s'));
+                let reply = reply(ACCESS_ACCEPT, request, user.starts_with('s'));
                 if user.ends_with('w') {
                     waiting.lock().unwrap().push((client, reply));
                 } else {
@@ -58,20 +59,7 @@ impl Server {
     }
 
     fn question(&self, user: &str, signs: bool) -> Question {
-        let server = RemoteServer::Radius {
-            host: "127.0.0.1".to_owned(),
-            port: self.address.port(),
-            secret: "geheim".into(),
-            nas_identifier: "otp".to_owned(),
-            require_message_authenticator: signs,
-        };
-        let login = ForwardedLogin {
-            user: user.to_owned(),
-            pass: "x".into(),
-            transaction: None,
-            parameters: Vec::new(),
-        };
-        Question::ForwardLogin { servers: vec![server], login }
+        question(vec![server(self.address.port(), "geheim", signs)], user, "x", None)
     }
 }
 
@@ -87,11 +75,11 @@ fn user_name(request: &[u8]) -> String {
     }
 }
 
-/// Returns an Access-Accept (RFC 2865 section 4.2), with a Message-Authenticator (RFC 3579 section 3.2) or without.
-fn accept(request: &[u8], is_signed: bool) -> Vec<u8> {
+/// Returns a reply (RFC 2865 section 3), with a Message-Authenticator (RFC 3579 section 3.2) or without.
+pub(crate) fn reply(code: u8, request: &[u8], is_signed: bool) -> Vec<u8> {
     let mut attributes = if is_signed { vec![0; 18] } else { Vec::new() };
     let length = u8::try_from(20 + attributes.len()).unwrap();
-    let header = [ACCESS_ACCEPT, request[1], 0, length];
+    let header = [code, request[1], 0, length];
     if is_signed {
         attributes[..2].copy_from_slice(&[80, 18]);
         let packet = [&header, &request[4..20], &attributes].concat();

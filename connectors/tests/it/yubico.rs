@@ -1,21 +1,20 @@
 //! Yubico OTP validation against small mock servers on loopback.
 
 use std::io::{Read as _, Write as _};
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use data_encoding::BASE64;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha1::Sha1;
-use tessera_connectors::Connectors;
 use tessera_core::facts::{Answer, Question};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpListener;
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 
 use super::clock::Clock;
-use super::support::{keyring, reserved_port};
+use super::forward::{self, read_request, reply, unreachable_url};
+use super::support::ask_once;
 use super::tls_server::TlsServer;
 
 const OTP: &str = "vvincredibletrerdegkkrkkneieultcjdghrejjbckh";
@@ -31,14 +30,7 @@ async fn slow_server(status: &'static str, go: Option<Arc<Notify>>) -> (String, 
     let url = format!("http://{}/wsapi/2.0/verify", listener.local_addr().unwrap());
     let task = tokio::spawn(async move {
         let (mut stream, _) = listener.accept().await.unwrap();
-        let mut request = Vec::new();
-        while !request.windows(4).any(|end| end == b"\r\n\r\n") {
-            let mut chunk = [0; 1024];
-            let length = stream.read(&mut chunk).await.unwrap();
-            assert!(length > 0, "the request ended early");
-            request.extend_from_slice(chunk.get(..length).unwrap());
-        }
-        let request = String::from_utf8(request).unwrap();
+        let request = read_request(&mut stream).await;
         let line = request.lines().next().unwrap_or_default().to_owned();
         if let Some(go) = go {
             go.notified().await;
@@ -47,9 +39,7 @@ async fn slow_server(status: &'static str, go: Option<Arc<Notify>>) -> (String, 
             Some(http) => (http, String::new()),
             None => ("200 OK", signed(status, &line)),
         };
-        let reply =
-            format!("HTTP/1.1 {http}\r\ncontent-length: {}\r\nconnection: close\r\n\r\n{body}", body.len());
-        stream.write_all(reply.as_bytes()).await.unwrap();
+        stream.write_all(reply(http, &body).as_bytes()).await.unwrap();
         line
     });
     (url, task)
@@ -78,17 +68,13 @@ fn question(urls: Vec<String>) -> Question {
 }
 
 async fn ask(urls: Vec<String>) -> Answer {
-    Connectors::new(PathBuf::new()).answer(&question(urls), &keyring()).await
+    ask_once(&question(urls)).await
 }
 
 #[track_caller]
 fn check_status(answer: &Answer, status: &str) {
     let Answer::Yubico { body, .. } = answer else { panic!("{answer:?}") };
     assert!(body.contains(&format!("status={status}\r\n")), "{body}");
-}
-
-fn unreachable_url() -> String {
-    format!("http://127.0.0.1:{}/verify", reserved_port())
 }
 
 #[tokio::test]
@@ -147,8 +133,8 @@ async fn a_slow_server_is_waited_for_and_not_asked_twice() {
 #[tokio::test]
 async fn errors_do_not_contain_the_otp() {
     let _clock = Clock::stop();
-    let long = super::forward::server(super::forward::reply("200 OK", &"x".repeat(10_000))).await.0;
-    let unsigned = super::forward::server(super::forward::reply("200 OK", "h=eA==\r\nstatus=OK\r\n")).await.0;
+    let long = forward::server(reply("200 OK", &"x".repeat(10_000))).await.0;
+    let unsigned = forward::server(reply("200 OK", "h=eA==\r\nstatus=OK\r\n")).await.0;
     for (urls, expected) in [
         (vec![server("HTTP 500 Oops").await.0], "HTTP status 500"),
         (vec![server("BACKEND_ERROR").await.0], "replied BACKEND_ERROR"),

@@ -96,15 +96,12 @@ fn state_text(state: &[u8]) -> String {
         Ok(text) if text.bytes().all(|byte| byte.is_ascii_graphic()) && !text.starts_with(HEX) => {
             text.to_owned()
         }
-        _ => state.iter().fold(HEX.to_owned(), |text, byte| format!("{text}{byte:02x}")),
+        _ => format!("{HEX}{}", HEXLOWER_PERMISSIVE.encode(state)),
     }
 }
 
 fn state_bytes(text: &str) -> Vec<u8> {
-    let from_hex = |digits: &str| -> Option<Vec<u8>> {
-        let pair = |at: usize| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok();
-        (0..digits.len()).step_by(2).map(pair).collect()
-    };
+    let from_hex = |digits: &str| HEXLOWER_PERMISSIVE.decode(digits.as_bytes()).ok();
     let bytes = text.strip_prefix(HEX).and_then(from_hex).unwrap_or_else(|| text.as_bytes().to_vec());
     bytes.into_iter().take(VALUE_MAX).collect()
 }

@@ -5,6 +5,7 @@ use std::cell::Cell;
 use futures::FutureExt as _;
 use futures::future::join_all;
 use tessera_core::record::ResolverKind;
+use tessera_test_ports::free_ports;
 use tokio::net::{TcpListener, TcpSocket};
 
 use super::super::super::Definition;
@@ -12,7 +13,7 @@ use super::*;
 use crate::test_servers::clock::Clock;
 use crate::test_servers::gateway::{FaultyProxy, NO_FAULTS, ResponseFaults};
 use crate::test_servers::slapd::{SERVICE, Slapd, parameters};
-use crate::test_servers::support::{keyring, reserved_port, resolver};
+use crate::test_servers::support::{keyring, resolver};
 
 /// The time to connect and bind when a resolver has a single server.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(2400);
@@ -108,7 +109,7 @@ async fn every_address_is_tried() {
     let good = local(slapd.port);
     let ten = join_all((0..10).map(|_| blackhole_address())).await;
     let many = [&*ten, &[good]].concat();
-    let (dead, silent, refused) = (ten[0], unresponsive_address().await, local(reserved_port()));
+    let (dead, silent, refused) = (ten[0], unresponsive_address().await, local(free_ports(1)));
     let clock = Clock::stop();
     for (addresses, time) in [
         (&*many, CONNECT_TIMEOUT),
@@ -139,7 +140,7 @@ async fn refused_address_does_not_shorten_timeout_of_slow_address() {
     let gateway = FaultyProxy::with_faults(slapd.port, answers).await;
     let slow = gateway.address;
     let as_slow = FaultyProxy::with_faults(slapd.port, answers).await.address;
-    for addresses in [[local(reserved_port()), slow], [slow, as_slow]] {
+    for addresses in [[local(free_ports(1)), slow], [slow, as_slow]] {
         let bound = clock
             .skip_while(|| gateway.is_delaying(), bind(&connector(&[]), &addresses, CONNECT_TIMEOUT))
             .await;
@@ -153,7 +154,7 @@ async fn reports_the_most_informative_error() {
     let slapd = Slapd::start(0, 1, true);
     let connector = || connector(&[("EnforceTLS", "True"), ("CACERTIFICATE", &slapd.certificate)]);
     // The certificate is for another name.
-    let (wrong, refused, dead) = (local(slapd.port), local(reserved_port()), blackhole_address().await);
+    let (wrong, refused, dead) = (local(slapd.port), local(free_ports(1)), blackhole_address().await);
     let clock = Clock::stop();
     for (addresses, expected) in [
         (&[refused, wrong][..], "certificate is not accepted"),
