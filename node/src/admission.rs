@@ -347,8 +347,7 @@ pub(crate) async fn watch_membership(node: Node) {
                     && (*member.raft_addr != *store.advertised().raft_addr
                         || *member.api_url != *store.advertised().api_url) =>
             {
-                let caller = Caller { action: "cluster/join".to_owned(), ..Caller::default() };
-                if let Ok(Err(refusal)) = node.run(own_registration(&node), caller).await {
+                if let Ok(Err(refusal)) = node.run_internal("cluster/join", own_registration(&node)).await {
                     return node.fail(Fatal::NotAdmitted(refusal.to_string()));
                 }
             }

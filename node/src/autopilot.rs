@@ -11,7 +11,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use tessera_core::decide::cluster::membership::{RetireNode, format_id_list, nodes};
-use tessera_core::facts::Caller;
 use tessera_core::record::{NodeEntry, NodesV1};
 use tessera_raft::cluster::{ClusterError, LocalStatus, NodeStatus, Role};
 use tokio::time::{Instant, sleep};
@@ -32,13 +31,13 @@ const VOTERS_MIN: u32 = 3;
 
 /// Manages membership whenever this node is the leader.
 pub(crate) async fn run(node: Node) {
-    let mut watch = HealthTracker::default();
+    let mut tracker = HealthTracker::default();
     let mut last_poll: Option<Instant> = None;
     loop {
         sleep(CHECK_INTERVAL).await;
         let status = node.store().status();
         if status.role != Role::Leader || !status.quorum {
-            watch = HealthTracker::default();
+            tracker = HealthTracker::default();
             continue;
         }
         // A membership change is in progress. The health data remains valid.
@@ -52,14 +51,14 @@ pub(crate) async fn run(node: Node) {
         }
         last_poll = Some(Instant::now());
         let answers = node.store().cluster_status().await;
-        watch.record(&answers, Instant::now(), |id| node.store().lag(id));
+        tracker.record(&answers, Instant::now(), |id| node.store().lag(id));
         let zone = leader_zone(&node);
         let preferred = answers.iter().filter(|member| zone.is_some() && member.zone == zone);
-        let sight = cluster_view(&status, &watch, preferred.map(|member| member.id).collect());
-        if let Some(step) = plan::next(&record, &sight, &rules(&node)) {
+        let view = cluster_view(&status, &tracker, preferred.map(|member| member.id).collect());
+        if let Some(step) = plan::next(&record, &view, &rules(&node)) {
             // A transfer pauses logins, so a failed one to the preferred zone must not be retried every second.
             if let Step::HandOver(target) = step {
-                watch.reset_health(target);
+                tracker.reset_health(target);
             }
             tracing::info!(?step, "changing cluster membership");
             if let Err(error) = execute(&node, step).await {
@@ -83,14 +82,14 @@ fn needs_reconciling(record: &NodesV1, status: &LocalStatus) -> bool {
 
 fn cluster_view(
     status: &LocalStatus,
-    watch: &HealthTracker,
+    tracker: &HealthTracker,
     preferred_leaders: BTreeSet<u64>,
 ) -> ClusterView {
     ClusterView {
         leader: status.node_id,
         voters: status.voters.iter().copied().collect(),
         members: status.members.clone(),
-        health: watch.health(Instant::now()),
+        health: tracker.health(Instant::now()),
         preferred_leaders,
     }
 }
@@ -125,14 +124,11 @@ async fn execute(node: &Node, step: Step) -> Result<(), String> {
         Step::Replace { old, new } => store.replace(old, new).await.map_err(text),
         Step::Remove(id) => store.remove(id).await.map_err(text),
         Step::HandOver(id) => store.transfer_leadership(id).await.map_err(text),
-        Step::Retire(id) => {
-            let caller = Caller { action: "cluster/autopilot".to_owned(), ..Caller::default() };
-            match node.run(RetireNode { node: id }, caller).await {
-                Ok(Ok(_)) => Ok(()),
-                Ok(Err(refusal)) => Err(refusal.to_string()),
-                Err(error) => Err(error.to_string()),
-            }
-        }
+        Step::Retire(id) => match node.run_internal("cluster/autopilot", RetireNode { node: id }).await {
+            Ok(Ok(_)) => Ok(()),
+            Ok(Err(refusal)) => Err(refusal.to_string()),
+            Err(error) => Err(error.to_string()),
+        },
     }
 }
 

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use tessera_core::decide::cluster::janitor::RemoveExpired;
 use tessera_core::decide::system::maintenance::RaiseFormatLevel;
-use tessera_core::facts::Caller;
 use tessera_raft::cluster::Role;
 
 use crate::health::NodeHealth;
@@ -32,8 +31,7 @@ async fn remove_batch(node: &Node) -> bool {
         return false;
     }
     let full = keys.len() >= EXPIRY_BATCH_SIZE;
-    let caller = Caller { action: "janitor".to_owned(), ..Caller::default() };
-    match node.run(RemoveExpired { keys }, caller).await {
+    match node.run_internal("janitor", RemoveExpired { keys }).await {
         Ok(Ok(removed)) => {
             node.metrics().expired.inc_by(u64::from(removed));
             full && removed > 0
@@ -57,8 +55,7 @@ pub(crate) async fn raise_level(node: Node) {
             continue;
         }
         let Some(level) = node.store().available_format_upgrade().await else { continue };
-        let caller = Caller { action: "format-level".to_owned(), ..Caller::default() };
-        match node.run(RaiseFormatLevel { level }, caller).await {
+        match node.run_internal("format-level", RaiseFormatLevel { level }).await {
             Ok(Ok(())) => tracing::info!(level, "raised the format level, which all members now support"),
             Ok(Err(refusal)) => tracing::debug!(error = %refusal, "failed to raise the format level"),
             Err(error) => tracing::debug!(error = %error, "failed to raise the format level"),

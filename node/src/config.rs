@@ -208,9 +208,9 @@ impl NodeConfig {
             content => content?,
         };
         let mut reader = Reader::new(&String::from_utf8_lossy(&content), Path::new("."));
-        let join: Vec<HostPort> = reader.take("cluster.join").unwrap_or_default();
+        let join = read_join(&mut reader);
         if reader.problems.is_empty() {
-            return Ok(join.into_iter().map(|address| address.0).collect());
+            return Ok(join);
         }
         Err(ConfigError::Problems { path: path.to_owned(), problems: reader.problems })
     }
@@ -280,12 +280,23 @@ fn read_cluster(reader: &mut Reader<'_>) -> ClusterSection {
         reader.reject("cluster.id", "expected a UUID, e.g. from `uuidgen`");
     }
     let advertise = reader.require::<HostPort>("cluster.advertise").map(|address| address.0);
-    let mut cluster = ClusterSection {
+    let timing = match reader.take::<String>("cluster.timing").as_deref() {
+        None | Some("lan") => TimingProfile::Lan,
+        Some("wan") => TimingProfile::Wan,
+        Some(_) => {
+            reader.reject("cluster.timing", "expected \"lan\" or \"wan\"");
+            TimingProfile::Lan
+        }
+    };
+    let commit_timeout_ms = reader.take_within("cluster.commit_timeout_ms", COMMIT_TIMEOUT_MS);
+    let snapshot_transactions = reader.take_within("cluster.snapshot_transactions", 1_000..=1_000_000_000);
+    let checkpoint_seconds = reader.take_within("cluster.checkpoint_seconds", 1..=86_400);
+    ClusterSection {
         id: id.to_ascii_lowercase(),
         listen: reader.take("cluster.listen").unwrap_or_else(|| wildcard_address(7580)),
         advertise: advertise.unwrap_or_default(),
-        bootstrap: false,
-        join: Vec::new(),
+        bootstrap: reader.take("cluster.bootstrap").unwrap_or(false),
+        join: read_join(reader),
         join_token: read_join_token(reader),
         key_file: reader.require_path("cluster.key_file"),
         tls: TlsFiles {
@@ -293,39 +304,19 @@ fn read_cluster(reader: &mut Reader<'_>) -> ClusterSection {
             certificate: reader.require_path("cluster.certificate_file"),
             private_key: reader.require_path("cluster.private_key_file"),
         },
-        timing: TimingProfile::Lan,
-        commit_timeout: Duration::from_secs(5),
-        snapshot_transactions: 200_000,
-        snapshot_log_bytes: 64 * MIB,
-        threads: 1,
-        checkpoint_interval: Duration::from_secs(300),
-    };
-    reader.set("cluster.bootstrap", &mut cluster.bootstrap);
-    let join: Vec<HostPort> = reader.take("cluster.join").unwrap_or_default();
-    cluster.join = join.into_iter().map(|address| address.0).collect();
-    if let Some(timing) = reader.take::<String>("cluster.timing") {
-        match timing.as_str() {
-            "lan" => cluster.timing = TimingProfile::Lan,
-            "wan" => cluster.timing = TimingProfile::Wan,
-            _ => reader.reject("cluster.timing", "expected \"lan\" or \"wan\""),
-        }
+        timing,
+        commit_timeout: Duration::from_millis(commit_timeout_ms.unwrap_or(5000)),
+        snapshot_transactions: snapshot_transactions.unwrap_or(200_000),
+        snapshot_log_bytes: reader.take_within("cluster.snapshot_log_mib", 1..=65_536_u64).unwrap_or(64)
+            * MIB,
+        threads: reader.take_within("cluster.threads", 1..=64).unwrap_or(1),
+        checkpoint_interval: Duration::from_secs(checkpoint_seconds.unwrap_or(300)),
     }
-    let mut commit_timeout_ms = 5000;
-    reader.set_within("cluster.commit_timeout_ms", &mut commit_timeout_ms, COMMIT_TIMEOUT_MS);
-    cluster.commit_timeout = Duration::from_millis(commit_timeout_ms);
-    reader.set_within(
-        "cluster.snapshot_transactions",
-        &mut cluster.snapshot_transactions,
-        1_000..=1_000_000_000,
-    );
-    let mut snapshot_log_mib = cluster.snapshot_log_bytes / MIB;
-    reader.set_within("cluster.snapshot_log_mib", &mut snapshot_log_mib, 1..=65_536);
-    cluster.snapshot_log_bytes = snapshot_log_mib * MIB;
-    reader.set_within("cluster.threads", &mut cluster.threads, 1..=64);
-    let mut checkpoint_seconds = cluster.checkpoint_interval.as_secs();
-    reader.set_within("cluster.checkpoint_seconds", &mut checkpoint_seconds, 1..=86_400);
-    cluster.checkpoint_interval = Duration::from_secs(checkpoint_seconds);
-    cluster
+}
+
+fn read_join(reader: &mut Reader<'_>) -> Vec<String> {
+    let join: Vec<HostPort> = reader.take("cluster.join").unwrap_or_default();
+    join.into_iter().map(|address| address.0).collect()
 }
 
 fn read_join_token(reader: &mut Reader<'_>) -> Option<JoinToken> {
@@ -357,8 +348,7 @@ fn wildcard_address(port: u16) -> SocketAddr {
 
 fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
     let listen: SocketAddr = reader.take("http.listen").unwrap_or_else(|| wildcard_address(7480));
-    let mut plain = false;
-    reader.set("http.plain", &mut plain);
+    let plain = reader.take("http.plain").unwrap_or(false);
     let certificate = reader.take_path("http.certificate_file");
     let private_key = reader.take_path("http.private_key_file");
     let tls = match (certificate, private_key) {
@@ -382,24 +372,14 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
     let host = advertise.rsplit_once(':').map_or("localhost", |(host, _)| host);
     let scheme = if tls.is_some() { "https" } else { "http" };
     let url = reader.take::<BaseUrl>("http.url").map(|url| url.0);
-    let trusted_proxies: Vec<String> = reader.take("http.trusted_proxies").unwrap_or_default();
-    if !trusted_proxies.iter().all(|text| is_network(text)) {
-        let example = "expected addresses and networks, such as [\"127.0.0.1\", \"10.0.0.0/8\"]";
-        reader.reject("http.trusted_proxies", example);
-    }
-    let mut proxy_protocol = false;
-    reader.set("http.proxy_protocol", &mut proxy_protocol);
+    let trusted_proxies = read_networks(reader, "http.trusted_proxies").unwrap_or_default();
+    let proxy_protocol = reader.take("http.proxy_protocol").unwrap_or(false);
     if proxy_protocol && trusted_proxies.is_empty() {
         reader.reject("http.proxy_protocol", "requires http.trusted_proxies to list the proxies that use it");
     }
-    let mut threads = 0;
-    reader.set_within("http.threads", &mut threads, 0..=1024);
-    let mut drain = 3;
-    reader.set_within("http.drain_seconds", &mut drain, 0..=600);
-    let drain = Duration::from_secs(drain);
     // Off by default: it reveals future OTPs.
-    let mut disabled_controllers = vec!["gettoken".to_owned()];
-    reader.set("http.disabled_controllers", &mut disabled_controllers);
+    let disabled_controllers =
+        reader.take("http.disabled_controllers").unwrap_or_else(|| vec!["gettoken".to_owned()]);
     if !disabled_controllers.iter().all(|name| CONTROLLERS.contains(&name.as_str())) {
         let known = format!("expected a list with any of {}", CONTROLLERS.join(", "));
         reader.reject("http.disabled_controllers", &known);
@@ -410,12 +390,13 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
         tls,
         trusted_proxies,
         proxy_protocol,
-        threads,
-        drain,
+        threads: reader.take_within("http.threads", 0..=1024).unwrap_or(0),
+        drain: Duration::from_secs(reader.take_within("http.drain_seconds", 0..=600).unwrap_or(3)),
         disabled_controllers,
         compatibility: read_compatibility(reader),
         selfservice_dir: reader.take_path("http.selfservice_dir"),
-        metrics_clients: read_metrics_clients(reader),
+        metrics_clients: read_networks(reader, "http.metrics_clients")
+            .unwrap_or_else(|| PRIVATE_NETWORKS.iter().map(|text| (*text).to_owned()).collect()),
     }
 }
 
@@ -427,14 +408,12 @@ fn read_compatibility(reader: &mut Reader<'_>) -> Vec<String> {
     requested
 }
 
-fn read_metrics_clients(reader: &mut Reader<'_>) -> Vec<String> {
-    let mut clients: Vec<String> = PRIVATE_NETWORKS.iter().map(|text| (*text).to_owned()).collect();
-    reader.set("http.metrics_clients", &mut clients);
-    if !clients.iter().all(|text| is_network(text)) {
-        let example = "expected addresses and networks, such as [\"127.0.0.1\", \"10.0.0.0/8\"]";
-        reader.reject("http.metrics_clients", example);
+fn read_networks(reader: &mut Reader<'_>, key: &str) -> Option<Vec<String>> {
+    let networks: Vec<String> = reader.take(key)?;
+    if !networks.iter().all(|text| is_network(text)) {
+        reader.reject(key, "expected addresses and networks, such as [\"127.0.0.1\", \"10.0.0.0/8\"]");
     }
-    clients
+    Some(networks)
 }
 
 fn is_network(text: &str) -> bool {
@@ -451,15 +430,18 @@ fn is_network(text: &str) -> bool {
 
 fn read_session(reader: &mut Reader<'_>) -> SessionSection {
     const YEAR: u64 = 31_536_000;
-    let mut session = SessionSection::default();
-    reader.set_within("session.lifetime_seconds", &mut session.lifetime_seconds, 0..=YEAR);
-    reader.set_within(
-        "session.max_lifetime_seconds",
-        &mut session.max_lifetime_seconds,
-        1..=SESSION_SECONDS_MAX,
-    );
-    reader.set_within("session.refresh_seconds", &mut session.refresh_seconds, 0..=YEAR);
-    reader.set("session.cookie_secure", &mut session.cookie_secure);
+    let default = SessionSection::default();
+    let mut seconds = |key, limits, default: u64| reader.take_within(key, limits).unwrap_or(default);
+    let session = SessionSection {
+        lifetime_seconds: seconds("session.lifetime_seconds", 0..=YEAR, default.lifetime_seconds),
+        max_lifetime_seconds: seconds(
+            "session.max_lifetime_seconds",
+            1..=SESSION_SECONDS_MAX,
+            default.max_lifetime_seconds,
+        ),
+        refresh_seconds: seconds("session.refresh_seconds", 0..=YEAR, default.refresh_seconds),
+        cookie_secure: reader.take("session.cookie_secure").unwrap_or(default.cookie_secure),
+    };
     if session.lifetime_seconds != 0 && session.refresh_seconds >= session.lifetime_seconds {
         reader.reject("session.refresh_seconds", "must be less than session.lifetime_seconds");
     }
@@ -467,15 +449,13 @@ fn read_session(reader: &mut Reader<'_>) -> SessionSection {
 }
 
 fn read_limits(reader: &mut Reader<'_>) -> LimitsSection {
-    let mut limits = LimitsSection::default();
-    reader.set_within("limits.client_refusals", &mut limits.client_refusals, 0..=1_000_000);
-    reader.set_within("limits.user_refusals", &mut limits.user_refusals, 0..=1_000_000);
-    reader.set("limits.trusted_clients", &mut limits.trusted_clients);
-    if !limits.trusted_clients.iter().all(|text| is_network(text)) {
-        let example = "expected addresses and networks, such as [\"127.0.0.1\", \"10.0.0.0/8\"]";
-        reader.reject("limits.trusted_clients", example);
+    let default = LimitsSection::default();
+    let mut rate = |key| reader.take_within(key, 0..=1_000_000);
+    LimitsSection {
+        client_refusals: rate("limits.client_refusals").unwrap_or(default.client_refusals),
+        user_refusals: rate("limits.user_refusals").unwrap_or(default.user_refusals),
+        trusted_clients: read_networks(reader, "limits.trusted_clients").unwrap_or(default.trusted_clients),
     }
-    limits
 }
 
 fn read_admin(reader: &mut Reader<'_>) -> AdminSection {
@@ -581,11 +561,7 @@ fn member_key<T: reader::FromValue>(
         reader.report(section.clone(), &path, format!("is missing: expected {}", T::EXPECTED));
         return None;
     };
-    let value = T::from_value(&entry.value);
-    if value.is_none() {
-        reader.report(entry.origin, &path, format!("expected {}", T::EXPECTED));
-    }
-    value
+    reader.parse(&path, entry)
 }
 
 #[cfg(test)]

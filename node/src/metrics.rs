@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use prometheus::core::Collector;
 use prometheus::{
     Gauge, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, Opts, Registry,
 };
@@ -47,27 +48,30 @@ impl NodeMetrics {
     /// Fails if two metrics have the same name, which is a bug.
     pub fn new() -> Result<Self, prometheus::Error> {
         let registry = Registry::new();
-        let counter = |name: &str, help: &str| IntCounter::new(name, help);
-        let counters =
-            |name: &str, help: &str, labels: &[&str]| IntCounterVec::new(Opts::new(name, help), labels);
-        let decided = counters("tessera_node_requests_total", "Requests handled, by result.", &["result"])?;
+        let counter = |name: &str, help: &str| register(&registry, IntCounter::new(name, help)?);
+        let gauge = |name: &str, help: &str| register(&registry, Gauge::new(name, help)?);
+        let int_gauge = |name: &str, help: &str| register(&registry, IntGauge::new(name, help)?);
+        let counters = |name: &str, help: &str, labels: &[&str]| {
+            register(&registry, IntCounterVec::new(Opts::new(name, help), labels)?)
+        };
+        let latency =
+            |name: &str, help: &str| HistogramOpts::new(name, help).buckets(LATENCY_BUCKETS.to_vec());
+        let requests = counters("tessera_node_requests_total", "Requests handled, by result.", &["result"])?;
         let questions = counters(
             "tessera_connector_questions_total",
             "Calls to resolvers, external servers and password hashing, by type and result.",
             &["question", "result"],
         )?;
-        let question_seconds = HistogramVec::new(
-            HistogramOpts::new("tessera_connector_question_seconds", "Duration of connector calls.")
-                .buckets(LATENCY_BUCKETS.to_vec()),
-            &["question"],
-        )?;
+        let request_latency = latency("tessera_node_request_seconds", "Time from the request to its commit.");
+        let question_latency = latency("tessera_connector_question_seconds", "Duration of connector calls.");
+        let question_seconds = register(&registry, HistogramVec::new(question_latency, &["question"])?)?;
         let metrics = Self {
             hot: HotSeries {
-                committed: decided.with_label_values(&["committed"]),
+                committed: requests.with_label_values(&["committed"]),
                 users_answered: questions.with_label_values(&["user_by_login", "answered"]),
                 user_seconds: question_seconds.with_label_values(&["user_by_login"]),
             },
-            requests: decided,
+            requests,
             conflicts: counter(
                 "tessera_node_conflicts_total",
                 "Decisions that conflicted with another transaction and were retried.",
@@ -79,45 +83,26 @@ impl NodeMetrics {
             )?,
             questions,
             question_seconds,
-            request_seconds: Histogram::with_opts(
-                HistogramOpts::new("tessera_node_request_seconds", "Time from the request to its commit.")
-                    .buckets(LATENCY_BUCKETS.to_vec()),
-            )?,
+            request_seconds: register(&registry, Histogram::with_opts(request_latency)?)?,
             expired: counter("tessera_node_expired_records_total", "Expired records removed by this node.")?,
-            clock_offset: Gauge::new(
+            clock_offset: gauge(
                 "tessera_node_clock_offset_seconds",
                 "Cluster time minus this node's clock; more than a second either way raises a warning.",
             )?,
-            time_ahead: Gauge::new(
+            time_ahead: gauge(
                 "tessera_cluster_time_ahead_seconds",
                 "How far the stored time is ahead of cluster time; time-based tokens fail for this long.",
             )?,
-            disk_free: IntGauge::new("tessera_node_disk_free_bytes", "Free space on this node's data disk.")?,
-            disk_size: IntGauge::new("tessera_node_disk_bytes", "Size of this node's data disk.")?,
-            certificate_days: IntGauge::new(
+            disk_free: int_gauge("tessera_node_disk_free_bytes", "Free space on this node's data disk.")?,
+            disk_size: int_gauge("tessera_node_disk_bytes", "Size of this node's data disk.")?,
+            certificate_days: int_gauge(
                 "tessera_node_certificate_days",
                 "Days until the first of this node's certificates expires.",
             )?,
             registry,
         };
-        metrics.register()?;
         metrics.init_series();
         Ok(metrics)
-    }
-
-    fn register(&self) -> Result<(), prometheus::Error> {
-        self.registry.register(Box::new(self.requests.clone()))?;
-        self.registry.register(Box::new(self.conflicts.clone()))?;
-        self.registry.register(Box::new(self.otp_results.clone()))?;
-        self.registry.register(Box::new(self.questions.clone()))?;
-        self.registry.register(Box::new(self.question_seconds.clone()))?;
-        self.registry.register(Box::new(self.request_seconds.clone()))?;
-        self.registry.register(Box::new(self.expired.clone()))?;
-        self.registry.register(Box::new(self.clock_offset.clone()))?;
-        self.registry.register(Box::new(self.time_ahead.clone()))?;
-        self.registry.register(Box::new(self.disk_free.clone()))?;
-        self.registry.register(Box::new(self.disk_size.clone()))?;
-        self.registry.register(Box::new(self.certificate_days.clone()))
     }
 
     /// Initializes common label combinations to 0, so that rates are correct from the start.
@@ -191,6 +176,10 @@ impl NodeMetrics {
     pub const fn registry(&self) -> &Registry {
         &self.registry
     }
+}
+
+fn register<M: Collector + Clone + 'static>(registry: &Registry, metric: M) -> prometheus::Result<M> {
+    registry.register(Box::new(metric.clone())).map(|()| metric)
 }
 
 const fn kind_of(question: &Question) -> &'static str {

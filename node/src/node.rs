@@ -138,6 +138,15 @@ impl Node {
         self.checked_runner()?.run(&request, caller).await
     }
 
+    /// Runs a request of the node itself. `action` names it in the audit log.
+    pub(crate) async fn run_internal<R: Request>(
+        &self,
+        action: &str,
+        request: R,
+    ) -> Result<Result<R::Reply, Refusal>, RunError> {
+        self.run(request, Caller { action: action.to_owned(), ..Caller::default() }).await
+    }
+
     /// Like [`Self::run`], but also returns the users and tokens that a login was attempted for.
     pub async fn run_login<R: Request>(
         &self,

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use tessera_core::decide::messages::outbox::{ClaimMessage, unclaimed};
-use tessera_core::facts::Caller;
 use tessera_core::user::TransactionId;
 use tessera_raft::cluster::Role;
 use tokio::task::JoinSet;
@@ -31,8 +30,7 @@ pub(crate) async fn deliver(node: Node) {
 }
 
 async fn claim_and_deliver(node: Node, id: TransactionId) {
-    let caller = Caller { action: "outbox".to_owned(), ..Caller::default() };
-    match node.run(ClaimMessage { id }, caller).await {
+    match node.run_internal("outbox", ClaimMessage { id }).await {
         Ok(Ok(Some(message))) => {
             node.deliver(&message).await;
         }

@@ -12,7 +12,6 @@ use std::time::Duration;
 use tessera_core::audit::HistoryRow;
 use tessera_core::decide::system::maintenance::TrimHistory;
 use tessera_core::decision::Refusal;
-use tessera_core::facts::Caller;
 use tessera_core::record::{Key, Record};
 use tessera_core::settings::AuditRetention;
 use tessera_core::state::StateRead as _;
@@ -117,9 +116,8 @@ async fn trim(node: &Node, max_rows: Option<u64>) -> Result<u64, RetentionError>
     else {
         return Ok(0);
     };
-    let caller = Caller { action: "audit/retention".to_owned(), ..Caller::default() };
     let request = TrimHistory { number: last.number, hash: last.hash };
-    match node.run(request, caller).await?.map_err(RetentionError::Refused)? {
+    match node.run_internal("audit/retention", request).await?.map_err(RetentionError::Refused)? {
         true => {
             let count = last.number.saturating_sub(removed.map_or(0, |(number, _)| number));
             tracing::info!(rows = count, last = last.number, "trimmed the audit log to its retention limits");

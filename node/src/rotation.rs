@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_core::decide::cluster::key_rotation::{ClusterKeyUsage, Reseal, current_key, stale_records};
-use tessera_core::facts::Caller;
 use tessera_core::record::Key;
 use tessera_core::secret::KeyId;
 use tessera_core::txn::Revision;
@@ -254,8 +253,7 @@ async fn reseal_pass(node: &Node, current: KeyId) -> Option<u64> {
                 return None;
             }
             let started = tokio::time::Instant::now();
-            let caller = Caller { action: "reseal".to_owned(), ..Caller::default() };
-            match node.run(Reseal { keys: batch.to_vec() }, caller).await {
+            match node.run_internal("reseal", Reseal { keys: batch.to_vec() }).await {
                 Ok(Ok(batch)) => {
                     done += batch.done;
                     unreadable += batch.unreadable;

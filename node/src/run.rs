@@ -58,7 +58,7 @@ const COMMIT_GRACE: Duration = Duration::from_millis(250);
 /// Polling interval while a request waits for a message to leave the outbox.
 const OUTBOX_POLL: Duration = Duration::from_millis(25);
 
-/// A request failed without a reply.
+/// A request failed without a reply. Released CLIs compare the messages of the first three variants: do not reword them.
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {
     /// There is no leader, or the cluster was too slow. Nothing was changed.
@@ -231,7 +231,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         request: &R,
         caller: Caller,
     ) -> Result<Result<R::Reply, Refusal>, RunError> {
-        self.run_with_state(request, &caller).await.map(|answered| answered.reply)
+        self.run_with_state(request, &caller).await.map(|output| output.reply)
     }
 
     /// Like [`Self::run`], but also returns what the reply is based on.
@@ -241,15 +241,15 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         caller: &Caller,
     ) -> Result<RunOutput<R::Reply, S::State>, RunError> {
         let mut saved = None;
-        let (answered, undelivered) = {
+        let (output, undelivered) = {
             let mut rules = handler_for(request, &mut saved);
             let mut job = Job::new(request, &mut rules);
             (self.run_boxed(&mut job, caller).await?, job.undelivered)
         };
-        let RunOutput { reply, subjects: about, state, permits: turns } = answered;
+        let RunOutput { reply, subjects, state, permits } = output;
         let reply =
             take_reply(reply, saved)?.map(|reply| undelivered.iter().fold(reply, R::on_delivery_failure));
-        Ok(RunOutput { reply, subjects: about, state, permits: turns })
+        Ok(RunOutput { reply, subjects, state, permits })
     }
 
     fn run_boxed<'a>(
@@ -274,7 +274,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         if let Err(RunError::Defect(defect)) = &result {
             tracing::error!(request.action = %caller.action, error = %defect, "request could not be decided");
         }
-        let CommittedDecision { reply, effects, subjects: about, state, permits: turns } = result?;
+        let CommittedDecision { reply, effects, subjects, state, permits } = result?;
         for effect in effects {
             let (id, delivered) = match effect {
                 Effect::Deliver(message) => (message.id.clone(), Box::pin(self.deliver(&message)).await),
@@ -287,7 +287,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 job.undelivered.push(id);
             }
         }
-        Ok(RunOutput { reply, subjects: about, state, permits: turns })
+        Ok(RunOutput { reply, subjects, state, permits })
     }
 
     /// Waits until a message has left the outbox, and returns whether its challenge still exists. Returns true on
@@ -346,7 +346,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             if job.lists { Box::pin(self.latest_state(deadline)).await? } else { self.store.view() };
         let mut is_newest = job.lists;
         for _ in 0..ATTEMPTS_MAX {
-            let Decision { reply, txn, commits, effects, subjects: about } =
+            let Decision { reply, txn, commits, effects, subjects } =
                 self.decide(job, caller, &*state, &mut progress).await?;
             let deadline = progress.deadline;
             if !commits && !is_newest {
@@ -356,13 +356,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             }
             if !commits || (job.lists && txn.writes.is_empty() && txn.history.is_empty()) {
                 // The barrier has brought the state up to date; there is nothing to commit.
-                return Ok(CommittedDecision {
-                    reply,
-                    effects,
-                    subjects: about,
-                    state,
-                    permits: progress.permits,
-                });
+                return Ok(CommittedDecision { reply, effects, subjects, state, permits: progress.permits });
             }
             let login = LoginLabels::from_history(&txn.history);
             match self.store.commit(txn, deadline + COMMIT_GRACE).await?.settled() {
@@ -371,7 +365,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                     return Ok(CommittedDecision {
                         reply,
                         effects,
-                        subjects: about,
+                        subjects,
                         state,
                         permits: progress.permits,
                     });

@@ -13,7 +13,6 @@ use tessera_core::decide::cluster::upgrade::{
     TOKEN_REALMS, URL_PASSWORDS,
 };
 use tessera_core::decide::rights::lost_by_upgrade;
-use tessera_core::facts::Caller;
 use tessera_raft::cluster::Role;
 use tokio::task::{JoinError, spawn_blocking};
 
@@ -71,7 +70,7 @@ pub(crate) async fn upgrade(node: Node) {
 }
 
 async fn migrate(node: &Node) -> Result<(), MigrationError> {
-    node.run(ReportLostRights, caller()).await??;
+    node.run_internal("upgrade", ReportLostRights).await??;
     let is_due = |name| !upgrade::is_done(&*node.store().view(), name);
     if is_due(URL_PASSWORDS) {
         seal_urls(node).await?;
@@ -86,9 +85,9 @@ async fn seal_urls(node: &Node) -> Result<(), MigrationError> {
     let state = node.store().barrier().await.map_err(RunError::from)?;
     let mut sealed = 0;
     for keys in upgrade::records_with_urls(&*state).chunks(BATCH) {
-        sealed += node.run(SealUrls { keys: keys.to_vec() }, caller()).await??;
+        sealed += node.run_internal("upgrade", SealUrls { keys: keys.to_vec() }).await??;
     }
-    node.run(CompleteMigration { name: URL_PASSWORDS }, caller()).await??;
+    node.run_internal("upgrade", CompleteMigration { name: URL_PASSWORDS }).await??;
     if sealed > 0 {
         tracing::info!(sealed, "encrypted the passwords in token and policy URLs");
     }
@@ -105,12 +104,12 @@ async fn fix_token_realms(node: &Node) -> Result<(), MigrationError> {
             if node.store().status().role != Role::Leader {
                 return Err(MigrationError::NotLeader);
             }
-            let batch = node.run(FixTokenRealms { tokens: tokens.to_vec() }, caller()).await??;
+            let batch = node.run_internal("upgrade", FixTokenRealms { tokens: tokens.to_vec() }).await??;
             placed.moved += batch.moved;
             placed.ambiguous += batch.ambiguous;
         }
     }
-    node.run(CompleteMigration { name: TOKEN_REALMS }, caller()).await??;
+    node.run_internal("upgrade", CompleteMigration { name: TOKEN_REALMS }).await??;
     if placed != RealmFixCounts::default() {
         tracing::warn!(
             moved = placed.moved,
@@ -119,10 +118,6 @@ async fn fix_token_realms(node: &Node) -> Result<(), MigrationError> {
         );
     }
     Ok(())
-}
-
-fn caller() -> Caller {
-    Caller { action: "upgrade".to_owned(), ..Caller::default() }
 }
 
 /// Reads the audit rows that show which realm each token belongs to, oldest first.

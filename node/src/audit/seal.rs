@@ -13,7 +13,6 @@ use tessera_core::audit::HistoryRow;
 use tessera_core::audit::seal::SealV1;
 use tessera_core::decide::cluster::audit_signing::{AddSeal, signing_secret};
 use tessera_core::decision::Refusal;
-use tessera_core::facts::Caller;
 use tessera_raft::cluster::{HistoryError, Role};
 use tokio::time::Instant;
 
@@ -97,8 +96,7 @@ impl Node {
         let pair = self.key_pair().ok_or(SignAuditError::Key)?;
         let signature = pair.sign(SealV1::message(at, head.number, &head.hash).as_bytes());
         let seal = SealV1 { at, number: head.number, hash: head.hash, signature: signature.as_ref().into() };
-        let caller = Caller { action: "audit/seal".to_owned(), ..Caller::default() };
-        self.run(AddSeal(seal), caller).await?.map_err(SignAuditError::Refused)?;
+        self.run_internal("audit/seal", AddSeal(seal)).await?.map_err(SignAuditError::Refused)?;
         Ok(Some(head.number))
     }
 }

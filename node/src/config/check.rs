@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use tessera_connectors::error_chain;
 use tessera_core::secret::SecretText;
 use tessera_core::user_input::trim_secret_line;
 
@@ -34,16 +35,6 @@ pub(super) fn node_id(path: &Path) -> Result<u64, String> {
     })?;
     let text = std::str::from_utf8(&content).unwrap_or_default();
     text.trim().parse().map_err(|_| format!("{} does not contain a node id", path.display()))
-}
-
-fn error_chain(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(cause) = source {
-        text = format!("{text}: {cause}");
-        source = cause.source();
-    }
-    text
 }
 
 impl NodeConfig {

@@ -260,6 +260,11 @@ impl<'a> Reader<'a> {
     /// Takes a key's value if it is set and valid.
     pub(super) fn take<T: FromValue>(&mut self, key: &str) -> Option<T> {
         let entry = self.take_raw(key)?;
+        self.parse(key, entry)
+    }
+
+    /// Converts a value, and reports a problem if it is invalid.
+    pub(super) fn parse<T: FromValue>(&mut self, key: &str, entry: LocatedValue) -> Option<T> {
         let value = T::from_value(&entry.value);
         if value.is_none() {
             self.report(entry.origin, key, format!("expected {}", T::EXPECTED));
@@ -274,26 +279,18 @@ impl<'a> Reader<'a> {
         Some(entry)
     }
 
-    /// Sets a field if the key was given.
-    pub(super) fn set<T: FromValue>(&mut self, key: &str, field: &mut T) {
-        if let Some(value) = self.take(key) {
-            *field = value;
-        }
-    }
-
-    /// Sets a field to a number within limits if the key was given.
-    pub(super) fn set_within<T: FromValue + PartialOrd + fmt::Display>(
+    /// Takes a number if it is set and within the limits.
+    pub(super) fn take_within<T: FromValue + PartialOrd + fmt::Display>(
         &mut self,
         key: &str,
-        field: &mut T,
         limits: std::ops::RangeInclusive<T>,
-    ) {
-        let Some(value) = self.take::<T>(key) else { return };
-        if limits.contains(&value) {
-            *field = value;
-        } else {
+    ) -> Option<T> {
+        let value = self.take(key)?;
+        if !limits.contains(&value) {
             self.reject(key, format!("must be from {} to {}", limits.start(), limits.end()));
+            return None;
         }
+        Some(value)
     }
 
     /// Takes a required value, and reports a problem if it is missing.

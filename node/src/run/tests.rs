@@ -1,5 +1,4 @@
 use std::collections::VecDeque;
-use std::ops::ControlFlow;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
@@ -32,9 +31,7 @@ impl StateRead for OneRecord {
     fn index_len(&self, _index: &IndexKey) -> usize {
         0
     }
-    fn scan(&self, _from: &Key, _step: ScanStep<'_>) {
-        let _: ControlFlow<()> = ControlFlow::Break(());
-    }
+    fn scan(&self, _from: &Key, _step: ScanStep<'_>) {}
     fn tokens<'s>(&'s self, _from: &str, _step: TokenStep<'_, 's>) {}
     fn time(&self) -> UnixMillis {
         UnixMillis(1000)
@@ -54,24 +51,20 @@ impl MockStore {
     fn new(outcomes: impl IntoIterator<Item = Result<Outcome, RunError>>) -> Self {
         Self { outcomes: Mutex::new(outcomes.into_iter().collect()), ..Self::default() }
     }
-
-    fn state(&self) -> Arc<OneRecord> {
-        Arc::new(OneRecord(self.revision.load(Ordering::SeqCst)))
-    }
 }
 
 impl Replica for MockStore {
     type State = OneRecord;
     fn view(&self) -> Arc<OneRecord> {
-        self.state()
+        Arc::new(OneRecord(self.revision.load(Ordering::SeqCst)))
     }
     async fn barrier(&self) -> Result<Arc<OneRecord>, RunError> {
         self.barriers.fetch_add(1, Ordering::SeqCst);
-        Ok(self.state())
+        Ok(self.view())
     }
     async fn wait_applied(&self, revision: Revision, _: Instant) -> Result<Arc<OneRecord>, RunError> {
         self.revision.store(revision.0, Ordering::SeqCst);
-        Ok(self.state())
+        Ok(self.view())
     }
     async fn commit(&self, txn: Txn, deadline: Instant) -> Result<Outcome, RunError> {
         self.committed.lock().unwrap().push(txn);
@@ -225,11 +218,16 @@ async fn duplicate_commit_returns_original_outcome() {
 
 #[tokio::test(start_paused = true)]
 async fn store_errors_are_propagated() {
-    for expected in [RunError::Unavailable, RunError::OutcomeUnknown, RunError::Busy] {
+    // Released CLIs compare these messages.
+    for (expected, message) in [
+        (RunError::Unavailable, "the cluster is not available"),
+        (RunError::OutcomeUnknown, "the outcome of the request is not known"),
+        (RunError::Busy, "the node is busy"),
+    ] {
         let label = expected.label();
         let runner = runner(MockStore::new([Err(expected)]));
         let error = runner.run(&Probe, Caller::default()).await.unwrap_err();
-        assert_eq!(error.label(), label);
+        assert_eq!((error.label(), error.to_string().as_str()), (label, message));
         assert_eq!(runner.metrics.requests.with_label_values(&[label]).get(), 1);
     }
     let runner = runner(MockStore::new((0..ATTEMPTS_MAX).map(|_| conflict(5))));

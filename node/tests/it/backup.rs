@@ -17,7 +17,7 @@ use tessera_node::keys::ClusterKeys;
 use tessera_node::testing::single;
 use tessera_node::{Node, NodeConfig};
 
-use crate::start::{ready, start};
+use crate::start::start_ready;
 
 /// A backup written by the version that introduced its format level. Never regenerate these files.
 ///
@@ -143,8 +143,7 @@ async fn restore_and_verify(backup: &GoldenBackup) -> (Node, tempfile::TempDir) 
 
     let config = without_key(dir.path());
     assert!(restored_from(backup, &config, dir.path()).unwrap().wrote_key_file);
-    let node = start(config).await.unwrap();
-    ready(&node).await;
+    let node = start_ready(config).await;
     assert!(!accepted(&node, backup.token, "1234755224").await, "used before the backup");
     assert!(!accepted(&node, backup.token, "1235287082").await, "wrong PIN");
     assert!(accepted(&node, backup.token, "1234287082").await);
@@ -205,7 +204,7 @@ fn the_old_cluster_id_and_a_used_directory_are_refused() {
     let mut config = without_key(dir.path());
     config.cluster.id = "4c687883-7865-426f-827e-fdb6437b1555".to_owned();
     let error = restored(&config, dir.path()).unwrap_err();
-    assert!(error.to_string().contains("nodes of the old one cannot mix"), "{error}");
+    assert!(error.to_string().contains("old nodes cannot connect"), "{error}");
     config.cluster.id = tessera_node::testing::CLUSTER_ID.to_owned();
     std::fs::create_dir(&config.node.data_dir).unwrap();
     let left: PathBuf = config.node.data_dir.join("wal.lock");
@@ -221,8 +220,7 @@ fn the_old_cluster_id_and_a_used_directory_are_refused() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_backup_that_the_node_encrypts_is_complete() {
     let dir = tempfile::tempdir().unwrap();
-    let node = start(single(dir.path()).unwrap()).await.unwrap();
-    ready(&node).await;
+    let node = start_ready(single(dir.path()).unwrap()).await;
     let path = dir.path().join("downloaded.backup");
     let secret = || BackupSecret::Passphrase("correct horse battery".into());
     let stream = node.backup(Caller::default()).await.unwrap();

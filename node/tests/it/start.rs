@@ -27,6 +27,12 @@ pub(crate) async fn ready(node: &Node) {
     tokio::time::timeout(HANG_GUARD, waiting).await.unwrap_or_else(|_| panic!("{:?}", node.readiness()));
 }
 
+pub(crate) async fn start_ready(config: NodeConfig) -> Node {
+    let node = start(config).await.unwrap();
+    ready(&node).await;
+    node
+}
+
 async fn may_log_in(node: &Node, password: &str) -> bool {
     let request = AdminLogin { login: ADMIN.to_owned(), password: password.into() };
     node.run(request, Caller::default()).await.unwrap().unwrap().is_some()
@@ -42,8 +48,7 @@ fn replace_keys(dir: &Path) {
 #[tokio::test(flavor = "multi_thread")]
 async fn initial_admin_survives_restart() {
     let dir = tempfile::tempdir().unwrap();
-    let node = start(single(dir.path()).unwrap()).await.unwrap();
-    ready(&node).await;
+    let node = start_ready(single(dir.path()).unwrap()).await;
     assert!(may_log_in(&node, PASSWORD).await);
     assert!(!may_log_in(&node, "wrong").await);
     node.announce_shutdown();
@@ -51,8 +56,7 @@ async fn initial_admin_survives_restart() {
     node.shutdown().await;
     drop(node);
 
-    let node = start(configuration(dir.path()).unwrap()).await.unwrap();
-    ready(&node).await;
+    let node = start_ready(configuration(dir.path()).unwrap()).await;
     assert!(may_log_in(&node, PASSWORD).await);
     node.shutdown().await;
 }
@@ -60,8 +64,7 @@ async fn initial_admin_survives_restart() {
 #[tokio::test(flavor = "multi_thread")]
 async fn node_with_wrong_keys_does_not_serve() {
     let dir = tempfile::tempdir().unwrap();
-    let node = start(single(dir.path()).unwrap()).await.unwrap();
-    ready(&node).await;
+    let node = start_ready(single(dir.path()).unwrap()).await;
     node.shutdown().await;
     drop(node);
     replace_keys(dir.path());

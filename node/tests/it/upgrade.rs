@@ -83,32 +83,20 @@ async fn migrates_version_0_1_data_without_other_changes() {
     assert!(node.store().view().format_level() >= UPGRADES_LEVEL);
 
     let after = tokens(&node);
-    let realms = |tokens: &BTreeMap<String, Arc<TokenV1>>| -> Vec<(String, String)> {
-        let listed =
-            |token: &TokenV1| token.realms.iter().map(|realm| realm.as_str()).collect::<Vec<_>>().join(" ");
-        tokens.iter().map(|(serial, token)| (serial.clone(), listed(token))).collect()
-    };
-    let expected =
-        |rows: [(&str, &str); 6]| rows.map(|(serial, realms)| (serial.to_owned(), realms.to_owned()));
+    let realms =
+        |token: &TokenV1| token.realms.iter().map(|realm| realm.as_str()).collect::<Vec<_>>().join(" ");
     let both = "branch office";
-    let as_stored = [
-        ("ASSIGNED", both),
-        ("CHOSEN", both),
-        ("DEFAULT", both),
-        ("FREE", "branch"),
-        ("NAMED", both),
-        ("REMOTE", ""),
-    ];
-    assert_eq!(realms(&before), expected(as_stored));
-    let repaired = [
-        ("ASSIGNED", "branch"),
-        ("CHOSEN", both),
-        ("DEFAULT", "office"),
-        ("FREE", "branch"),
-        ("NAMED", "branch"),
-        ("REMOTE", ""),
-    ];
-    assert_eq!(realms(&after), expected(repaired));
+    assert_eq!((before.len(), after.len()), (6, 6));
+    for (serial, stored, repaired) in [
+        ("ASSIGNED", both, "branch"),
+        ("CHOSEN", both, both),
+        ("DEFAULT", both, "office"),
+        ("FREE", "branch", "branch"),
+        ("NAMED", both, "branch"),
+        ("REMOTE", "", ""),
+    ] {
+        assert_eq!([realms(&before[serial]), realms(&after[serial])], [stored, repaired], "{serial}");
+    }
     for (serial, token) in after.iter().filter(|(serial, _)| *serial != "REMOTE") {
         let old = TokenV1 { realms: token.realms.clone(), ..TokenV1::clone(&before[serial]) };
         assert_eq!(**token, old, "{serial}");
