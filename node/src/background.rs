@@ -63,7 +63,7 @@ pub(crate) async fn raise_level(node: Node) {
     }
 }
 
-/// Publishes disk and clock metrics, logs warnings about them, and stops the node if replication has stopped for good.
+/// Publishes disk, clock and certificate metrics, logs warnings, and stops the node if replication has stopped for good.
 pub(crate) async fn watch_store(node: Node) {
     let mut previous_alarms = (false, false);
     loop {
@@ -75,6 +75,7 @@ pub(crate) async fn watch_store(node: Node) {
         let health = NodeHealth::measure(store);
         node.metrics().set_clock_offset(health.clock_offset_ms);
         node.metrics().set_time_ahead(store.time_ahead_ms());
+        node.metrics().certificate_days.set(node.certificates().days_left(store.now()));
         if let Some(space) = health.disk {
             node.metrics().set_disk_space(space);
         }

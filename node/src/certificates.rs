@@ -19,6 +19,13 @@ impl Certificates {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).https = expires_at;
     }
 
+    /// Returns the whole days until the node's or the CA's certificate expires, or 0 once one has expired.
+    pub(crate) fn days_left(&self, now: UnixMillis) -> i64 {
+        let CertificateExpiry { ca, node, .. } = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let seconds = ca.min(node).map_or(0, |end| end.seconds().saturating_sub(now.seconds()));
+        time::Duration::seconds(i64::try_from(seconds).unwrap_or(i64::MAX)).whole_days()
+    }
+
     /// Returns the announcement to other nodes: `certificates=<CA>/<node>/<HTTPS>`, in seconds since 1970 or empty.
     pub(crate) fn announcement(&self) -> String {
         let CertificateExpiry { ca, node, https } = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -38,6 +45,13 @@ pub(crate) fn parse_announcement(text: &str) -> CertificateExpiry {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn days_left_count_down_to_the_first_expiry() {
+        let day = |days: u64| UnixMillis::from_seconds(days * 86_400);
+        let expiry = CertificateExpiry { ca: Some(day(90)), node: Some(day(40)), https: None };
+        assert_eq!([0, 11, 41].map(|now| Certificates::new(expiry).days_left(day(now))), [40, 29, 0]);
+    }
 
     #[test]
     fn announcement_round_trips() {

@@ -1,5 +1,7 @@
 //! Passwords of imported users, hashed before they enter the cluster.
 
+use std::collections::BTreeMap;
+
 use tessera_connectors::password::{check_database_password, has_scheme, hash_password, is_hash};
 use tessera_core::decide::users::resolver::stored_users;
 use tessera_core::facts::Random;
@@ -96,6 +98,7 @@ impl Node {
         let stored = stored.unwrap_or_default();
         let mut random = Random::new(&entropy::bytes()?);
         let hashing = tokio::task::spawn_blocking(move || {
+            let stored = stored.iter().map(|user| (user.userid.as_str(), user)).collect();
             users.into_iter().map(|user| hashed(user, &stored, &mut random, dry_run)).collect()
         });
         hashing.await?
@@ -104,7 +107,7 @@ impl Node {
 
 fn hashed(
     mut user: ManagedUser,
-    stored: &[ManagedUser],
+    stored: &BTreeMap<&str, &ManagedUser>,
     random: &mut Random,
     dry_run: bool,
 ) -> Result<ManagedUser, HashError> {
@@ -113,7 +116,7 @@ fn hashed(
         user.password.clear();
         return Ok(user);
     }
-    let known = stored.iter().find(|known| known.userid == user.userid);
+    let known = stored.get(user.userid.as_str());
     let same = known.filter(|known| {
         !known.password.is_empty()
             && check_database_password(&known.password, user.password.as_bytes()).is_match()

@@ -272,7 +272,7 @@ async fn reseal_pass(node: &Node, current: KeyId) -> Option<u64> {
         }
         after = Some(last);
     }
-    if done > 0 {
+    if done > 0 && unreadable == 0 {
         tracing::info!(
             secrets = done,
             key = current.0,
