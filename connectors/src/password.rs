@@ -415,6 +415,7 @@ mod tests {
             ("$wp$P$6abcdefghBdnOAcTo80p/1Y9Dg8kIb.", UnsupportedScheme),
             ("$bcrypt-sha256$v=2,t=9z,r=4$a$b", Malformed),
             ("$P$", Malformed),
+            ("$P$4abcdefghBdnOAcTo80p/1Y9Dg8kIb.", Malformed),
             ("$P$zabcdefghBdnOAcTo80p/1Y9Dg8kIb.", TooManyRounds),
             ("_zzzz/0zaaJ21YkuNnM0", TooManyRounds),
             ("_..../0zaaJ21YkuNnM0", Malformed),

@@ -1,6 +1,7 @@
 //! HTTP providers: SMS gateways that take parameters or a JSON body, and the voice and push services.
 
 use data_encoding::HEXLOWER;
+use percent_encoding::percent_decode_str;
 use reqwest::header::{
     ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue, LOCATION, WWW_AUTHENTICATE,
 };
@@ -98,7 +99,8 @@ fn target(settings: &Settings, key: &str) -> Result<(Url, HttpAuth), ProviderErr
 /// Like [`target`], for a setting that holds several URLs.
 fn parse_target(settings: &Settings, key: &str, text: &str) -> Result<(Url, HttpAuth), ProviderError> {
     let mut url = Url::parse(text).map_err(|_| refused(format!("{key} is not a valid URL")))?;
-    let url_credentials = url.password().map(|password| (url.username().to_owned(), password.to_owned()));
+    let decode = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
+    let url_credentials = url.password().map(|password| (decode(url.username()), decode(password)));
     // Neither can fail for a URL with a host.
     let _ = (url.set_username(""), url.set_password(None));
     let login = match (settings.text("USERNAME"), settings.value("PASSWORD")) {

@@ -24,7 +24,10 @@ pub(super) fn hash_like(stored: &str, password: &[u8]) -> Result<String, Unusabl
     }
     let exponent =
         settings.as_bytes().get(3).copied().and_then(crypt64::value).ok_or(UnusableHash::Malformed)?;
-    if !EXPONENTS.contains(&exponent) {
+    if exponent < *EXPONENTS.start() {
+        return Err(UnusableHash::Malformed);
+    }
+    if exponent > *EXPONENTS.end() {
         return Err(UnusableHash::TooManyRounds);
     }
     let mut digest = Md5::new().chain_update(salt).chain_update(password).finalize();

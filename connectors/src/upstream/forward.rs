@@ -30,6 +30,8 @@ pub(crate) enum ForwardError {
     Reply,
     #[error("the server did not reply in time")]
     Timeout,
+    #[error("the server closed the connection or sent invalid HTTP")]
+    BrokenReply,
     #[error("RADIUS server")]
     Radius(#[from] RadiusError),
     #[error("{server} cannot be reached: {problem}")]
@@ -165,7 +167,7 @@ impl Servers {
             Err(error) if error.is_connect() => {
                 Err(ForwardError::Unreachable { server, problem: root_cause(&error) })
             }
-            Err(_) => Err(ForwardError::Timeout),
+            Err(error) => Err(transfer_error(&error)),
         }
     }
 
@@ -184,10 +186,17 @@ impl Servers {
     }
 }
 
+fn transfer_error(error: &reqwest::Error) -> ForwardError {
+    if error.is_timeout() { ForwardError::Timeout } else { ForwardError::BrokenReply }
+}
+
 const fn is_response(decision: &ForwardResult) -> bool {
     !matches!(
         decision,
-        Err(ForwardError::Timeout | ForwardError::NoResponse | ForwardError::Unreachable { .. })
+        Err(ForwardError::Timeout
+            | ForwardError::BrokenReply
+            | ForwardError::NoResponse
+            | ForwardError::Unreachable { .. })
     )
 }
 
@@ -209,7 +218,7 @@ async fn read(mut response: reqwest::Response) -> Result<String, ForwardError> {
         return Err(ForwardError::Status(response.status().as_u16()));
     }
     let mut body = Vec::new();
-    while let Some(chunk) = response.chunk().await.map_err(|_| ForwardError::Timeout)? {
+    while let Some(chunk) = response.chunk().await.map_err(|error| transfer_error(&error))? {
         body.extend_from_slice(&chunk);
         if body.len() > REPLY_MAX {
             return Err(ForwardError::Reply);

@@ -109,7 +109,7 @@ async fn invalid_replies_are_reported_without_the_password() {
         (reply("500 Oops", ""), "the server replied with HTTP status 500"),
         (reply("302 Found", ""), "the server replied with HTTP status 302"),
         (reply("200 OK", &"x".repeat(70_000)), "the server's reply is too long or not valid UTF-8"),
-        ("nonsense\r\n\r\n".to_owned(), "the server did not reply in time"),
+        ("nonsense\r\n\r\n".to_owned(), "the server closed the connection or sent invalid HTTP"),
     ] {
         let (first, _task) = server(first).await;
         let (second, task) = server(reply("200 OK", "{}")).await;

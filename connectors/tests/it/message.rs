@@ -98,7 +98,7 @@ async fn http_request_follows_provider_settings() {
     let _clock = Clock::stop();
     let (url, task) = server(reply("500 Oops", "ID 4711")).await;
     let config = json!({
-        "URL": url.replace("http://", "http://me:geheim@"), "PARAMETER": {"account": "x"}, "MSISDN": true,
+        "URL": url.replace("http://", "http://me%40x:ge=heim@"), "PARAMETER": {"account": "x"}, "MSISDN": true,
         "SMS_TEXT_KEY": "text", "SMS_PHONENUMBER_KEY": "to", "RETURN_SUCCESS": "ID", "HEADERS": {"X-Key": "k"},
     });
     assert_eq!(sms(vec![provider(Channel::Sms, "A", "HttpSMSProvider", &config)]).await, Ok(()));
@@ -107,8 +107,10 @@ async fn http_request_follows_provider_settings() {
         request.ends_with("\r\n\r\nto=%2B49170111&text=Gr%C3%BC%C3%9Fe+%26+287082&account=x"),
         "{request}"
     );
-    // Base64 of `me:geheim`.
-    assert!(request.contains("authorization: Basic bWU6Z2VoZWlt\r\n") && request.contains("x-key: k\r\n"));
+    // Base64 of `me@x:ge=heim`: the credentials are percent-decoded.
+    assert!(
+        request.contains("authorization: Basic bWVAeDpnZT1oZWlt\r\n") && request.contains("x-key: k\r\n")
+    );
 }
 
 #[tokio::test]
