@@ -113,7 +113,7 @@ fn custom_roots(pem: &str) -> Result<RootCertStore, TrustError> {
 pub(crate) fn describe_tls_error(error: &io::Error) -> Option<String> {
     let inner = error.get_ref()?.downcast_ref::<rustls::Error>()?;
     if let rustls::Error::InvalidCertificate(problem) = inner {
-        return Some(format!("the server certificate is not accepted: {problem}"));
+        return Some(format!("the server certificate was rejected: {problem}"));
     }
     Some(format!("TLS: {inner}"))
 }

@@ -87,7 +87,7 @@ impl PasswdResolver {
     /// # Errors
     ///
     /// [`ResolverError::Unavailable`] when the file cannot be read, [`ResolverError::Misconfigured`] when it is
-    /// not a regular file, exceeds [`FILE_BYTES_MAX`] or has no usable line.
+    /// not a regular file, exceeds [`FILE_BYTES_MAX`] or has no valid lines.
     pub fn open(config: &PasswdConfig) -> Result<Self, ResolverError> {
         let resolver = Self::new(config);
         resolver.store.table()?;

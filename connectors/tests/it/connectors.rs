@@ -81,7 +81,7 @@ async fn invalid_definitions_are_reported() {
     let (_dir, connectors) = connectors(&[("users", "alice:x:1:1:\n"), ("empty", "")]);
     for (definition, text) in [
         (resolver(ResolverKind::Passwd, Some("missing")), "unavailable"),
-        (resolver(ResolverKind::Passwd, Some("empty")), "no usable line"),
+        (resolver(ResolverKind::Passwd, Some("empty")), "no valid lines"),
         (resolver(ResolverKind::Passwd, None), "missing parameter fileName"),
         (resolver(ResolverKind::Passwd, Some(" ")), "missing parameter fileName"),
         (resolver(ResolverKind::Ldap, None), "missing parameter LOGINNAMEATTRIBUTE"),

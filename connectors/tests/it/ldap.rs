@@ -187,7 +187,7 @@ async fn logs_account_problems_but_not_wrong_passwords() {
         assert!(is_logged.unwrap_or(lines.is_empty()), "{data}: {lines:?}");
         let problem = store.by_login("alice").await.unwrap_err();
         assert!(
-            problem.contains("the bind of the service account") && problem.contains(reason.unwrap_or("49")),
+            problem.contains("the service account bind") && problem.contains(reason.unwrap_or("49")),
             "{problem}"
         );
     }
@@ -201,7 +201,7 @@ async fn password_is_never_sent_to_a_second_server() {
     let (first, second) = (UnresponsiveServer::new(), UnresponsiveServer::new());
     let store = store(&format!("{},{}", uri(first.port()), uri(second.port())), &[("UIDTYPE", "DN")]);
     let problem = clock.skip(store.accepts_id("uid=alice,dc=example", "x")).await.unwrap_err();
-    assert!(problem.contains("no answer to a bind"), "{problem}");
+    assert!(problem.contains("bind timed out"), "{problem}");
     assert!(first.was_contacted() && !second.was_contacted());
 }
 
@@ -211,7 +211,7 @@ async fn connections_are_encrypted_and_certificates_checked_as_configured() {
     let _clock = Clock::stop();
     let (slapd, plain) = (Slapd::start(0, 1, true), Slapd::start(0, 1, false));
     let (ldap, ldaps) = (uri(slapd.port), format!("ldaps://localhost:{}", slapd.tls_port));
-    let not_accepted = Some("certificate is not accepted");
+    let not_accepted = Some("certificate was rejected");
     let by_address = if has_ipv6() { format!("ldaps://[::1]:{}", slapd.tls_port) } else { ldaps.clone() };
     for (uri, start_tls, has_ca, verifies, problem) in [
         (&ldap, "False", false, "False", None),
@@ -226,8 +226,8 @@ async fn connections_are_encrypted_and_certificates_checked_as_configured() {
         (&by_address, "False", true, "True", None),
         (&by_address, "False", false, "False", None),
         (&by_address, "False", false, "True", not_accepted),
-        (&uri(plain.port), "True", true, "True", Some("StartTLS is refused")),
-        (&uri(plain.port), "True", true, "False", Some("StartTLS is refused")),
+        (&uri(plain.port), "True", true, "True", Some("the server rejected StartTLS")),
+        (&uri(plain.port), "True", true, "False", Some("the server rejected StartTLS")),
     ] {
         let ca = if has_ca { slapd.certificate.as_str() } else { "" };
         let changes = [("EnforceTLS", start_tls), ("only_trusted_certs", verifies), ("CACERTIFICATE", ca)];
@@ -276,7 +276,7 @@ async fn errors_give_the_cause_without_the_password() {
         (&here, &[("LDAPFILTER", "(uid=%s")], "is not an LDAP filter"),
         (&here, &[("LDAPFILTER", "(uid=x)")], "the login placeholder %s is missing"),
         (&here, &[("USERINFO", "{uid}")], "a JSON object such as"),
-        (&here, &[("BINDPW", "")], "needs its password"),
+        (&here, &[("BINDPW", "")], "requires BINDPW"),
         (&here, &[("CACERTIFICATE", "x"), ("EnforceTLS", "True")], "PEM"),
     ];
     for (uris, changes, expected) in cases {
@@ -286,7 +286,7 @@ async fn errors_give_the_cause_without_the_password() {
         assert!(!problem.contains("geheim") && !problem.contains(SERVICE.1), "{problem}");
         let Answer::ResolverFailed(tested) = store.test().await else { panic!("{changes:?} works") };
         let cause = match expected {
-            "invalidCredentials" | "needs its password" => "credentials_refused",
+            "invalidCredentials" | "requires BINDPW" => "credentials_refused",
             "noSuchObject" => "base_dn_not_found",
             "refused" => "connection_refused",
             "PEM" => "certificate_invalid",
@@ -353,7 +353,7 @@ async fn unresponsive_server_is_blocked_after_one_attempt() {
     let silent = UnresponsiveServer::new();
     let store = store(&uri(silent.port()), &[]);
     let problem = clock.skip(store.by_login("alice")).await.unwrap_err();
-    assert!(problem.contains("no answer within"), "{problem}");
+    assert!(problem.contains("timed out after"), "{problem}");
     assert!(silent.was_contacted());
     for _ in 0..100 {
         let problem = store.by_login("alice").await.unwrap_err();

@@ -302,7 +302,7 @@ async fn check_certificates(driver: &str, server: &SqlServer) {
         .self_signed(&other)
         .unwrap()
         .pem();
-    let (own, refused) = (server.certificate.as_str(), Some("certificate is not accepted"));
+    let (own, refused) = (server.certificate.as_str(), Some("certificate was rejected"));
     let cases: [(Pairs<'_>, Option<&str>); 7] = [
         (&[("CACERTIFICATE", own)], None),
         (&[("conParams", "sslmode=require")], None),
@@ -339,7 +339,7 @@ async fn check_locked_table(clock: &Clock, driver: &str, server: &SqlServer) {
     let mut line = String::new();
     BufReader::new(tool.stdout.take().unwrap()).read_line(&mut line).unwrap();
     let start = Instant::now();
-    assert!(clock.skip(store.by_login("alice")).await.unwrap_err().contains("no answer within"));
+    assert!(clock.skip(store.by_login("alice")).await.unwrap_err().contains("timed out after"));
     assert!(start.elapsed() < Duration::from_secs(4), "on the test's clock");
     let problem = store.by_login("alice").await.unwrap_err();
     assert!(problem.contains("will be retried in"), "{problem}");
@@ -541,7 +541,7 @@ async fn unresponsive_server_is_blocked_and_fails_to_load() {
     let silent = UnresponsiveServer::new();
     let store = store("mysql", silent.port(), &[("Server", "127.0.0.1")]);
     let problem = clock.skip(store.by_login("alice")).await.unwrap_err();
-    assert!(problem.contains("no answer within"), "{problem}");
+    assert!(problem.contains("timed out after"), "{problem}");
     assert!(silent.was_contacted());
     assert_eq!(store.connectors.status().blocked_servers, 1);
     for _ in 0..100 {

@@ -100,7 +100,7 @@ impl LdapConfig {
         };
         if !config.bind_dn.is_empty() && config.bind_password.expose().is_empty() {
             // The server would treat it as an anonymous bind (RFC 4513, 5.1.2).
-            let problem = "the account BINDDN needs its password; leave both empty for an anonymous bind";
+            let problem = "BINDDN requires BINDPW; leave both empty for an anonymous bind";
             return Err(DefinitionError::invalid("BINDPW", problem));
         }
         Ok(config)

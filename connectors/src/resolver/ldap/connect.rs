@@ -162,9 +162,7 @@ impl Connector {
             Ok(Ok(result)) if is_account_result(&result) => return Ok(result),
             Ok(Ok(result)) => ResolverFailure::other(reason(&result)),
             Ok(Err(error)) => to_failure(&error),
-            Err(_) => {
-                ResolverFailure::no_response(format!("no answer to a bind within {} ms", left.as_millis()))
-            }
+            Err(_) => ResolverFailure::no_response(format!("bind timed out after {} ms", left.as_millis())),
         };
         Err(UserBindError::Unanswered { problem, has_others: self.record_timeout(uri, &endpoint, sent_at) })
     }
@@ -197,7 +195,7 @@ impl Connector {
         F: Future<Output = Result<T, ResolverFailure>>,
     {
         let started = Instant::now();
-        let timed_out = || ResolverFailure::no_response(format!("no answer within {} ms", limit.as_millis()));
+        let timed_out = || ResolverFailure::no_response(format!("timed out after {} ms", limit.as_millis()));
         let lookup = timeout(limit, lookup_host((server.host.as_str(), server.port)));
         let found = lookup.await.map_err(|_| timed_out())?;
         let found =

@@ -14,13 +14,13 @@ pub(super) const INVALID_DN: u32 = 34;
 #[derive(Clone, Debug, thiserror::Error)]
 pub(super) enum DirectoryError {
     /// All servers failed. Contains the reason for each.
-    #[error("no directory server can be used: {0}")]
+    #[error("all LDAP servers failed: {0}")]
     NoServer(ResolverFailure),
     /// The service account, or the anonymous bind, was refused.
     #[error("{0}")]
     Refused(ResolverFailure),
     /// The directory answered with an error.
-    #[error("the directory answered {text}")]
+    #[error("the LDAP server returned {text}")]
     Result {
         /// The result code (RFC 4511, appendix A).
         code: u32,
@@ -30,7 +30,7 @@ pub(super) enum DirectoryError {
     #[error("{failure}")]
     ConnectionLost { timed_out: bool, failure: ResolverFailure },
     /// The response is malformed or too large.
-    #[error("the directory sent {0}")]
+    #[error("the LDAP server sent {0}")]
     InvalidResponse(&'static str),
 }
 
@@ -81,11 +81,11 @@ pub(super) fn to_failure(error: &LdapError) -> ResolverFailure {
     if let LdapError::LdapResult { result } = error {
         return ResolverFailure::new(
             FailureCause::TlsFailed,
-            format!("StartTLS is refused: {}", reason(result)),
+            format!("the server rejected StartTLS: {}", reason(result)),
         );
     }
     if matches!(error, LdapError::ResultRecv { .. } | LdapError::OpSend { .. } | LdapError::EndOfStream) {
-        let message = "the server closed the connection or sent something that is not LDAP";
+        let message = "the server closed the connection or sent an invalid LDAP response";
         return ResolverFailure::new(FailureCause::TlsFailed, message);
     }
     if matches!(error, LdapError::Timeout { .. }) {

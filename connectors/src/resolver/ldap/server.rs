@@ -141,7 +141,7 @@ impl Servers {
         match timeout(max_wait, self.open_service()).await {
             Ok(opened) => opened,
             Err(_) => {
-                let message = format!("{} has not answered yet", self.config.uris.join(", "));
+                let message = format!("{} has not responded yet", self.config.uris.join(", "));
                 Err(DirectoryError::NoServer(ResolverFailure::no_response(message)))
             }
         }
@@ -162,7 +162,7 @@ impl Servers {
         }
         let servers = self.clone();
         let connecting = tokio::spawn(async move { servers.reconnect(slot).await });
-        connecting.await.unwrap_or(Err(DirectoryError::InvalidResponse("something that is not LDAP")))
+        connecting.await.unwrap_or(Err(DirectoryError::InvalidResponse("an invalid LDAP response")))
     }
 
     async fn reconnect(
@@ -231,11 +231,11 @@ impl Servers {
                     let (cause, who) = if dn.is_empty() {
                         (FailureCause::AnonymousBindRefused, "the anonymous bind")
                     } else {
-                        (FailureCause::CredentialsRefused, "the bind of the service account")
+                        (FailureCause::CredentialsRefused, "the service account bind")
                     };
                     problems.push(ResolverFailure::new(
                         cause,
-                        format!("{uri} refuses {who}: {}", bind_failure_reason(&result)),
+                        format!("{uri} rejected {who}: {}", bind_failure_reason(&result)),
                     ));
                     refused = true;
                 }
@@ -246,7 +246,7 @@ impl Servers {
             }
         }
         let failure = ResolverFailure::combine(&problems);
-        tracing::warn!(resolver.name = %self.config.name, error = %failure, "no directory server can be used");
+        tracing::warn!(resolver.name = %self.config.name, error = %failure, "all LDAP servers failed");
         Err(if refused { DirectoryError::Refused(failure) } else { DirectoryError::NoServer(failure) })
     }
 

@@ -26,7 +26,7 @@ const SETTLING_TIME_NS: i128 = 50_000_000;
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
     /// The file is missing or cannot be read.
-    #[error("cannot read password file {path}")]
+    #[error("failed to read password file {path}")]
     Unreadable {
         path: PathBuf,
         #[source]
@@ -38,7 +38,7 @@ pub enum LoadError {
     /// The file exceeds [`FILE_BYTES_MAX`].
     #[error("password file {path} is larger than {FILE_BYTES_MAX} bytes")]
     TooLarge { path: PathBuf },
-    #[error("password file {path} has no usable line")]
+    #[error("password file {path} has no valid lines")]
     NoUsableLine { path: PathBuf },
 }
 

@@ -168,7 +168,7 @@ impl Database {
 
     fn timeout_error(&self) -> DatabaseError {
         DatabaseError::Unreachable(ResolverFailure::no_response(format!(
-            "{} has not answered yet",
+            "{} has not responded yet",
             self.address
         )))
     }
@@ -191,7 +191,7 @@ impl Database {
         let late = || {
             let seconds = LIST_TIMEOUT.as_secs();
             DatabaseError::Unreachable(
-                ResolverFailure::no_response(format!("no answer within {seconds} s")).at(&self.address),
+                ResolverFailure::no_response(format!("timed out after {seconds} s")).at(&self.address),
             )
         };
         let query = async {
@@ -295,7 +295,7 @@ impl Database {
             }
             Ok(Err(error)) => to_failure(&error),
             Err(_) => {
-                ResolverFailure::no_response(format!("no answer within {} ms", CONNECT_TIMEOUT.as_millis()))
+                ResolverFailure::no_response(format!("timed out after {} ms", CONNECT_TIMEOUT.as_millis()))
             }
         };
         self.record_failure(&problem.message);

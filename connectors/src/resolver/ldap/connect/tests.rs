@@ -157,9 +157,9 @@ async fn reports_the_most_informative_error() {
     let (wrong, refused, dead) = (local(slapd.port), local(free_ports(1)), blackhole_address().await);
     let clock = Clock::stop();
     for (addresses, expected) in [
-        (&[refused, wrong][..], "certificate is not accepted"),
-        (&[wrong, refused], "certificate is not accepted"),
-        (&[wrong, dead], "certificate is not accepted"),
+        (&[refused, wrong][..], "certificate was rejected"),
+        (&[wrong, refused], "certificate was rejected"),
+        (&[wrong, dead], "certificate was rejected"),
         (&[refused, dead], "refused"),
         (&[dead], "late"),
     ] {
