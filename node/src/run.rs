@@ -505,7 +505,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         let answer = lazy_timeout_at(limit, pin!(self.connectors.answer(question, keyring))).await;
         let none = || {
             let took = limit.saturating_duration_since(asked_at).as_millis();
-            Answer::Unavailable(format!("no answer within {took} ms"))
+            Answer::Unavailable(format!("timed out after {took} ms"))
         };
         let answer = if limit < until { Some(answer.unwrap_or_else(|_| none())) } else { answer.ok() };
         self.metrics.count_question(question, answer.as_ref(), asked_at.elapsed());

@@ -289,7 +289,7 @@ async fn resolver_timeout_is_audited_as_unavailable() {
         runner.run(&Probe, Caller::default()).await.unwrap().unwrap();
         let sent = runner.store.committed.lock().unwrap();
         let tessera_core::audit::HistoryRow::Audit(row) = &sent[0].history[0] else { panic!() };
-        assert!(row.info.contains("no answer within"), "{}", row.info);
+        assert!(row.info.contains("timed out after"), "{}", row.info);
         assert_eq!(&*row.server, "otp1");
     }
 }
