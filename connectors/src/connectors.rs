@@ -68,19 +68,15 @@ impl Connectors {
     /// Creates the connectors. `root_dir` replaces `%(here)s` in file names.
     #[must_use]
     pub fn new(root_dir: PathBuf) -> Self {
-        let admin_hashes = Semaphore::new(MAX_CONCURRENT_HASHES);
-        let (yubico, forward) = (YubicoServers::default(), ForwardServers::default());
-        let (users, backoff) = (UserCache::default(), Arc::default());
-        let messenger = Messenger::new(root_dir.clone(), None);
         Self {
-            root_dir,
             open: ResolverCache::default(),
-            users,
-            backoff,
-            admin_hashes,
-            yubico,
-            forward,
-            messenger,
+            users: UserCache::default(),
+            backoff: Arc::default(),
+            admin_hashes: Semaphore::new(MAX_CONCURRENT_HASHES),
+            yubico: YubicoServers::default(),
+            forward: ForwardServers::default(),
+            messenger: Messenger::new(root_dir.clone(), None),
+            root_dir,
         }
     }
 
@@ -163,9 +159,9 @@ impl Connectors {
                 Answer::Verdict(verdict.is_match())
             }
             Question::PasswordFingerprint { resolver, user_id } => {
-                let mark = self.resolver(resolver, keyring).await?.password_version(user_id).await?;
+                let version = self.resolver(resolver, keyring).await?.password_version(user_id).await?;
                 // The hash itself never leaves this process.
-                Answer::Hash(SecretText::new(HEXLOWER.encode(&Sha256::digest(mark.expose()))))
+                Answer::Hash(SecretText::new(HEXLOWER.encode(&Sha256::digest(version.expose()))))
             }
             Question::SearchUsers { resolver, terms } => {
                 Answer::Users(self.resolver(resolver, keyring).await?.search(terms).await?)
@@ -369,21 +365,16 @@ enum ConnectorError {
 #[cfg(test)]
 mod tests {
     use futures::future::try_join_all;
-    use tessera_core::record::{Parameter, ResolverV1};
-    use tessera_core::secret::KeyId;
 
     use super::*;
+    use crate::test_servers::support::{keyring, resolver};
 
     #[tokio::test]
     async fn concurrent_requests_open_a_resolver_once() {
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("users"), "alice:x:1:1:Alice:/:/\n").unwrap();
-        let parameters = [("fileName".into(), Parameter::Plain("users".into()))].into();
-        let definition = Arc::new(ResolverV1 { kind: ResolverKind::Passwd, parameters, readonly: false });
-        let requested =
-            ResolverRef { spec: "a.b".into(), definition, max_age: None, attributes: Arc::default() };
-        let (connectors, keyring) =
-            (Connectors::new(dir.path().to_owned()), Keyring::new(KeyId(1), &[7; 32]));
+        let requested = resolver(ResolverKind::Passwd, &[("fileName".into(), "users".into())].into());
+        let (connectors, keyring) = (Connectors::new(dir.path().to_owned()), keyring());
         let opened = try_join_all((0..20).map(|_| connectors.resolver(&requested, &keyring))).await.unwrap();
         assert!(opened.iter().all(|resolver| Arc::ptr_eq(resolver, &opened[0])));
     }

@@ -1,7 +1,6 @@
 //! Cache of open resolvers.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -56,12 +55,6 @@ struct CachedResolver {
     attributes: Arc<[Box<str>]>,
     resolver: Arc<dyn UserIdResolver>,
     last_used: Instant,
-}
-
-impl fmt::Debug for ResolverCache {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("OpenResolvers")
-    }
 }
 
 impl CachedResolver {
@@ -130,19 +123,13 @@ impl ResolverCache {
 #[cfg(test)]
 mod tests {
     use futures::FutureExt as _;
-    use tessera_core::record::{Parameter, ResolverKind};
+    use tessera_core::record::ResolverKind;
 
     use super::*;
+    use crate::test_servers::support::resolver;
 
     fn definition(users: &str) -> (ResolverRef, Arc<dyn UserIdResolver>) {
-        let parameters = [("content".into(), Parameter::Plain(users.into()))].into();
-        let definition = ResolverV1 { kind: ResolverKind::Passwd, parameters, readonly: false };
-        let requested = ResolverRef {
-            spec: "a.b".into(),
-            definition: Arc::new(definition),
-            max_age: None,
-            attributes: Arc::default(),
-        };
+        let requested = resolver(ResolverKind::Passwd, &[("content".into(), users.into())].into());
         (requested, Arc::new(PasswdResolver::from_text("staff", &users.into()).unwrap()))
     }
 

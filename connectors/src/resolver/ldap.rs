@@ -18,6 +18,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use data_encoding::HEXLOWER_PERMISSIVE;
+use futures::TryFutureExt as _;
 use ldap3::Scope;
 use tessera_core::facts::{ResolverTest, SearchTerm};
 use tessera_core::secret::SecretText;
@@ -244,15 +245,6 @@ impl LdapResolver {
         Ok(found.entries.into_iter().map(|entry| entry.dn).collect())
     }
 
-    async fn to_optional_user(
-        &self,
-        entry: Option<Entry>,
-        deadline: Instant,
-    ) -> Result<Option<Arc<UserEntry>>, DirectoryError> {
-        let Some(entry) = entry else { return Ok(None) };
-        self.to_full_user(&entry, deadline).await.map(Arc::new).map(Some)
-    }
-
     async fn dn_of(&self, uid: &UserId, deadline: Instant) -> Result<Option<String>, DirectoryError> {
         let dn = match &self.config().uid {
             UidType::Dn => Some(uid.as_str().to_owned()),
@@ -333,12 +325,16 @@ impl LdapResolver {
         Ok(ResolverTest::Users { uids, size_limit_exceeded: found.truncated, problem })
     }
 
-    fn unavailable(&self, error: DirectoryError) -> ResolverError {
-        ResolverError::Unavailable {
+    /// Boxes an operation and reports its failure as [`ResolverError::Unavailable`].
+    fn run<'a, T: 'a>(
+        &'a self,
+        work: impl Future<Output = Result<T, DirectoryError>> + Send + 'a,
+    ) -> ResolverFuture<'a, T> {
+        Box::pin(work.map_err(|error| ResolverError::Unavailable {
             resolver: self.config().name.clone(),
             cause: error.failure_cause(),
             source: Arc::new(error),
-        }
+        }))
     }
 }
 
@@ -376,35 +372,30 @@ fn domain_of(dn: &str) -> Option<&str> {
 
 impl UserIdResolver for LdapResolver {
     fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
-        Box::pin(async move {
+        self.run(async move {
             let deadline = Instant::now() + LOOKUP_TIMEOUT;
-            let users = async {
-                let mut users = Vec::new();
-                for entry in self.by_login(login, deadline).await? {
-                    users.extend(self.to_optional_user(Some(entry), deadline).await?);
-                }
-                Ok(users)
-            };
-            users.await.map_err(|error| self.unavailable(error))
+            let mut users = Vec::new();
+            for entry in self.by_login(login, deadline).await? {
+                users.push(Arc::new(self.to_full_user(&entry, deadline).await?));
+            }
+            Ok(users)
         })
     }
 
     fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
-        Box::pin(async move {
+        self.run(async move {
             let deadline = Instant::now() + LOOKUP_TIMEOUT;
-            let user =
-                async { self.to_optional_user(self.by_uid(uid.as_str(), deadline).await?, deadline).await };
-            user.await.map_err(|error| self.unavailable(error))
+            let Some(entry) = self.by_uid(uid.as_str(), deadline).await? else { return Ok(None) };
+            Ok(Some(Arc::new(self.to_full_user(&entry, deadline).await?)))
         })
     }
 
     /// Omits groups, which would need an extra search per user.
     fn find_for_listing<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
-        Box::pin(async move {
+        self.run(async move {
             let deadline = Instant::now() + LOOKUP_TIMEOUT;
-            let entry = self.by_uid(uid.as_str(), deadline).await.map_err(|error| self.unavailable(error))?;
-            let user = entry.map(|entry| self.to_user(&entry).map(Arc::new)).transpose();
-            user.map_err(|error| self.unavailable(error))
+            let entry = self.by_uid(uid.as_str(), deadline).await?;
+            entry.map(|entry| self.to_user(&entry).map(Arc::new)).transpose()
         })
     }
 
@@ -413,23 +404,19 @@ impl UserIdResolver for LdapResolver {
         uid: &'a UserId,
         submitted: &'a SecretText,
     ) -> ResolverFuture<'a, PasswordVerdict> {
-        Box::pin(async move {
-            self.verify_password(uid, submitted).await.map_err(|error| self.unavailable(error))
-        })
+        self.run(self.verify_password(uid, submitted))
     }
 
     fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
-        Box::pin(async move {
-            self.password_time(uid).await.map(SecretText::new).map_err(|error| self.unavailable(error))
-        })
+        self.run(async move { self.password_time(uid).await.map(SecretText::new) })
     }
 
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
-        Box::pin(async move { self.search_users(terms).await.map_err(|error| self.unavailable(error)) })
+        self.run(self.search_users(terms))
     }
 
     fn test(&self) -> ResolverFuture<'_, ResolverTest> {
-        Box::pin(async move { self.run_test().await.map_err(|error| self.unavailable(error)) })
+        self.run(self.run_test())
     }
 }
 

@@ -11,6 +11,7 @@ use std::collections::HashSet;
 use std::path::Path;
 use std::sync::Arc;
 
+use futures::TryFutureExt as _;
 use tessera_core::facts::{ResolverTest, SearchTerm};
 use tessera_core::resolver_failure::ResolverFailure;
 use tessera_core::secret::SecretText;
@@ -45,11 +46,11 @@ impl SqlResolver {
 
     /// Connects to the database. A missing or wrong table is only logged, as in LinOTP: it may be created later.
     pub(crate) fn probe(&self) -> ResolverFuture<'_, ()> {
-        Box::pin(async move {
+        self.run(async move {
             let problem = match self.database.query_ignoring_backoff(|table| table.by_login("")).await {
                 Ok((table, _)) => table.missing.clone(),
                 Err(DatabaseError::Unusable(failure)) => failure.message,
-                Err(error @ DatabaseError::Unreachable(_)) => return Err(self.unavailable(error)),
+                Err(error @ DatabaseError::Unreachable(_)) => return Err(error),
             };
             if !problem.is_empty() {
                 let name = &self.database.config.name;
@@ -148,25 +149,26 @@ impl SqlResolver {
         })
     }
 
-    fn unavailable(&self, error: DatabaseError) -> ResolverError {
-        ResolverError::Unavailable {
+    /// Boxes an operation and reports its failure as [`ResolverError::Unavailable`].
+    fn run<'a, T: 'a>(
+        &'a self,
+        work: impl Future<Output = Result<T, DatabaseError>> + Send + 'a,
+    ) -> ResolverFuture<'a, T> {
+        Box::pin(work.map_err(|error| ResolverError::Unavailable {
             resolver: self.database.config.name.clone(),
             cause: error.failure_cause(),
             source: Arc::new(error),
-        }
+        }))
     }
 }
 
 impl UserIdResolver for SqlResolver {
     fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
-        Box::pin(async move { self.by_login(login).await.map_err(|error| self.unavailable(error)) })
+        self.run(self.by_login(login))
     }
 
     fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
-        Box::pin(async move {
-            let user = self.by_uid(uid).await.map_err(|error| self.unavailable(error))?;
-            Ok(user.map(Arc::new))
-        })
+        self.run(async move { Ok(self.by_uid(uid).await?.map(Arc::new)) })
     }
 
     fn check_password<'a>(
@@ -174,23 +176,18 @@ impl UserIdResolver for SqlResolver {
         uid: &'a UserId,
         submitted: &'a SecretText,
     ) -> ResolverFuture<'a, PasswordVerdict> {
-        Box::pin(async move {
-            self.verify_password(uid, submitted).await.map_err(|error| self.unavailable(error))
-        })
+        self.run(self.verify_password(uid, submitted))
     }
 
     fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
-        Box::pin(async move {
-            let hash = self.password_of(uid).await.map_err(|error| self.unavailable(error))?;
-            Ok(SecretText::new(hash.unwrap_or_default()))
-        })
+        self.run(async move { Ok(SecretText::new(self.password_of(uid).await?.unwrap_or_default())) })
     }
 
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
-        Box::pin(async move { self.search_users(terms).await.map_err(|error| self.unavailable(error)) })
+        self.run(self.search_users(terms))
     }
 
     fn test(&self) -> ResolverFuture<'_, ResolverTest> {
-        Box::pin(async move { self.run_test().await.map_err(|error| self.unavailable(error)) })
+        self.run(self.run_test())
     }
 }

@@ -1,7 +1,6 @@
 //! The LDAP resolver against a real OpenLDAP server.
 
 use std::io::{Read as _, Write as _};
-use std::net::TcpListener;
 
 use tessera_core::facts::{Answer, ResolverTest};
 use tessera_core::record::ResolverKind;
@@ -10,7 +9,7 @@ use tessera_test_ports::free_ports;
 use super::clock::Clock;
 use super::log::Log;
 use super::slapd::{SERVICE, Slapd, has_ipv6, parameters};
-use super::support::{TestResolver, UnresponsiveServer, resolver};
+use super::support::{TestResolver, UnresponsiveServer, mock_server, resolver};
 
 type Pairs<'a> = &'a [(&'a str, &'a str)];
 
@@ -159,15 +158,10 @@ fn rejecting_server(data: &str) -> u16 {
     let result =
         [&part(0x0a, &[49]), &part(0x04, b""), &part(0x04, text.as_bytes())].map(|part| &**part).concat();
     let reply = part(0x30, &[part(0x02, &[1]), part(0x61, &result)].concat());
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let port = listener.local_addr().unwrap().port();
-    std::thread::spawn(move || {
-        while let Ok((mut stream, _)) = listener.accept() {
-            let _ = stream.read(&mut [0; 4096]);
-            let _ = stream.write_all(&reply);
-        }
-    });
-    port
+    mock_server(move |mut stream| {
+        let _ = stream.read(&mut [0; 4096]);
+        let _ = stream.write_all(&reply);
+    })
 }
 
 /// Active Directory reports these accounts as a wrong password. Single-threaded, because log capture is per thread.
@@ -307,22 +301,17 @@ const DONE: &[u8] = b"\x30\x0c\x02\x01\x02\x65\x07\x0a\x01\x00\x04\x00\x04\x00";
 
 /// Starts a server that accepts the service account and answers the first search with these bytes, repeated.
 fn scripted(answer: &'static [u8], times: usize, end: &'static [u8]) -> u16 {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let port = listener.local_addr().unwrap().port();
-    std::thread::spawn(move || {
+    mock_server(move |mut stream| {
         let mut request = [0; 4096];
-        while let Ok((mut stream, _)) = listener.accept() {
-            let _ = stream.read(&mut request);
-            let _ = stream.write_all(BOUND);
-            let _ = stream.read(&mut request);
-            let block = answer.repeat(100);
-            // The client closes the connection when it reaches its limit.
-            let sent = (0..times / 100).try_for_each(|_| stream.write_all(&block));
-            let _ = sent.and_then(|()| stream.write_all(end));
-            let _ = stream.read(&mut request);
-        }
-    });
-    port
+        let _ = stream.read(&mut request);
+        let _ = stream.write_all(BOUND);
+        let _ = stream.read(&mut request);
+        let block = answer.repeat(100);
+        // The client closes the connection when it reaches its limit.
+        let sent = (0..times / 100).try_for_each(|_| stream.write_all(&block));
+        let _ = sent.and_then(|()| stream.write_all(end));
+        let _ = stream.read(&mut request);
+    })
 }
 
 #[tokio::test]

@@ -7,7 +7,7 @@ use tessera_test_ports::free_ports;
 
 use super::clock::Clock;
 use super::sql::{USERS, store};
-use super::sql_server::{ACCOUNT, DATABASE, DatabaseKind, SqlServer};
+use super::sql_server::{ACCOUNT, DATABASE, DatabaseKind, NOBODY, SqlServer, is_root};
 use super::support::{ServerProcess, require};
 
 struct PgBouncer {
@@ -34,11 +34,9 @@ impl PgBouncer {
         fs::write(&configuration, text).unwrap();
         let mut command = Command::new("pgbouncer");
         // It refuses to run as root.
-        let is_root =
-            fs::metadata("/proc/self").is_ok_and(|own| std::os::unix::fs::MetadataExt::uid(&own) == 0);
-        if is_root {
+        if is_root() {
             for path in [dir.path(), &users, &configuration] {
-                std::os::unix::fs::chown(path, Some(65534), Some(65534)).unwrap();
+                std::os::unix::fs::chown(path, Some(NOBODY), Some(NOBODY)).unwrap();
             }
             command.args(["--user", "nobody"]);
         }

@@ -3,7 +3,6 @@
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::TcpListener;
 use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -20,7 +19,7 @@ use super::clock::Clock;
 use super::gateway::FaultyProxy;
 use super::log::Log;
 use super::sql_server::{ACCOUNT, DATABASE, DatabaseKind, SqlServer};
-use super::support::{TestResolver, UnresponsiveServer, resolver};
+use super::support::{TestResolver, UnresponsiveServer, mock_server, resolver};
 
 pub(crate) type Pairs<'a> = &'a [(&'a str, &'a str)];
 
@@ -296,12 +295,7 @@ async fn resolves_postgresql_users() {
 
 /// Checks that configuring a CA enables certificate and host name verification.
 async fn check_certificates(driver: &str, server: &SqlServer) {
-    let other = rcgen::KeyPair::generate().unwrap();
-    let other = rcgen::CertificateParams::new(vec!["localhost".to_owned()])
-        .unwrap()
-        .self_signed(&other)
-        .unwrap()
-        .pem();
+    let other = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap().cert.pem();
     let (own, refused) = (server.certificate.as_str(), Some("certificate was rejected"));
     let cases: [(Pairs<'_>, Option<&str>); 7] = [
         (&[("CACERTIFICATE", own)], None),
@@ -519,15 +513,11 @@ async fn broken_connection_does_not_downgrade_to_plaintext() {
     // The server agrees to TLS or starts its greeting, then closes the connection.
     let greeting = b"\x4a\x00\x00\x00\x0a11.8";
     for (driver, answer) in [("postgresql", &b"S"[..]), ("mysql", &greeting[..])] {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let port = listener.local_addr().unwrap().port();
         let times = Arc::new(AtomicUsize::new(0));
         let counted = Arc::clone(&times);
-        std::thread::spawn(move || {
-            while let Ok((mut stream, _)) = listener.accept() {
-                counted.fetch_add(1, Ordering::Relaxed);
-                let _ = stream.write_all(answer);
-            }
+        let port = mock_server(move |mut stream| {
+            counted.fetch_add(1, Ordering::Relaxed);
+            let _ = stream.write_all(answer);
         });
         assert!(store(driver, port, &[]).by_login("alice").await.is_err());
         assert_eq!(times.load(Ordering::Relaxed), 1, "{driver}");
@@ -576,12 +566,8 @@ async fn malformed_responses_fail_cleanly() {
         b"\x05\x00\x00\x00\x0a11.8",
     ];
     for answer in answers {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let port = listener.local_addr().unwrap().port();
-        std::thread::spawn(move || {
-            while let Ok((mut stream, _)) = listener.accept() {
-                let _ = stream.write_all(answer);
-            }
+        let port = mock_server(move |mut stream| {
+            let _ = stream.write_all(answer);
         });
         for driver in ["postgresql", "mysql"] {
             let store = store(driver, port, &[]);

@@ -14,7 +14,7 @@ use tessera_test_ports::free_ports;
 use super::support::{HANG_GUARD, require};
 
 /// UID of `nobody`. PostgreSQL refuses to run as root, so it runs as this user if the tests do.
-const NOBODY: u32 = 65534;
+pub(crate) const NOBODY: u32 = 65534;
 
 /// The resolvers' user name and password. The password has characters that are special in URLs.
 pub(crate) const ACCOUNT: (&str, &str) = ("otp", "p@ss:wo/rd");
@@ -48,7 +48,7 @@ fn postgres(program: &str) -> PathBuf {
     programs.filter(|path| path.exists()).max().unwrap_or_else(|| PathBuf::from(program))
 }
 
-fn is_root() -> bool {
+pub(crate) fn is_root() -> bool {
     fs::metadata("/proc/self").unwrap().uid() == 0
 }
 

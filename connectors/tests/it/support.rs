@@ -167,6 +167,14 @@ impl Drop for ServerProcess {
     }
 }
 
+/// Starts a mock server that handles one connection at a time. Returns its port.
+pub(crate) fn mock_server(handle: impl FnMut(TcpStream) + Send + 'static) -> u16 {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = listener.local_addr().unwrap().port();
+    std::thread::spawn(move || listener.incoming().map_while(Result::ok).for_each(handle));
+    port
+}
+
 /// A server that accepts connections but never responds.
 pub(crate) struct UnresponsiveServer(TcpListener);
 

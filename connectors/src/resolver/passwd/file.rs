@@ -25,7 +25,6 @@ const SETTLING_TIME_NS: i128 = 50_000_000;
 
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
-    /// The file is missing or cannot be read.
     #[error("failed to read password file {path}")]
     Unreadable {
         path: PathBuf,
@@ -35,29 +34,23 @@ pub enum LoadError {
     /// The path is a directory, a device or similar.
     #[error("password file {path} is not a regular file")]
     NotAFile { path: PathBuf },
-    /// The file exceeds [`FILE_BYTES_MAX`].
     #[error("password file {path} is larger than {FILE_BYTES_MAX} bytes")]
     TooLarge { path: PathBuf },
     #[error("password file {path} has no valid lines")]
     NoUsableLine { path: PathBuf },
 }
 
-/// A load error that snapshots can share.
-#[derive(Debug, Clone, thiserror::Error)]
-#[error(transparent)]
-pub(super) struct SharedLoadError(Arc<LoadError>);
-
-impl SharedLoadError {
-    pub(super) fn to_resolver_error(&self, resolver: &str) -> ResolverError {
+impl LoadError {
+    pub(super) fn to_resolver_error(self: &Arc<Self>, resolver: &str) -> ResolverError {
         let resolver = resolver.to_owned();
-        let source: Arc<dyn Error + Send + Sync> = Arc::<LoadError>::clone(&self.0);
-        let cause = match &*self.0 {
+        let source: Arc<dyn Error + Send + Sync> = Arc::<Self>::clone(self);
+        let cause = match &**self {
             LoadError::Unreadable { source, .. } => io_cause(source),
             LoadError::NotAFile { .. } => FailureCause::FileNotFound,
             LoadError::TooLarge { .. } => FailureCause::Other,
             LoadError::NoUsableLine { .. } => FailureCause::NoUsableLine,
         };
-        match *self.0 {
+        match **self {
             LoadError::Unreadable { .. } => ResolverError::Unavailable { resolver, cause, source },
             LoadError::NotAFile { .. } | LoadError::TooLarge { .. } | LoadError::NoUsableLine { .. } => {
                 ResolverError::Misconfigured { resolver, cause, source }
@@ -103,7 +96,7 @@ fn nanoseconds(seconds: i64, fraction: i64) -> i128 {
 pub(super) struct Snapshot {
     /// The file's metadata when it was opened. `None` forces a reload.
     stamp: Option<FileStamp>,
-    pub(super) content: Result<Arc<Table>, SharedLoadError>,
+    pub(super) content: Result<Arc<Table>, Arc<LoadError>>,
 }
 
 impl Snapshot {
@@ -129,16 +122,16 @@ pub(super) fn load(path: &Path, name: &str) -> Snapshot {
             let content = parse_users(&bytes, path, name);
             Snapshot { stamp: Some(stamp).filter(FileStamp::is_settled), content }
         }
-        Err(error) => Snapshot { stamp: None, content: Err(SharedLoadError(Arc::new(error))) },
+        Err(error) => Snapshot { stamp: None, content: Err(Arc::new(error)) },
     }
 }
 
-fn parse_users(bytes: &[u8], place: &Path, name: &str) -> Result<Arc<Table>, SharedLoadError> {
+fn parse_users(bytes: &[u8], path: &Path, name: &str) -> Result<Arc<Table>, Arc<LoadError>> {
     let table = Table::parse(bytes, name);
     if table.user_count() > 0 {
         return Ok(Arc::new(table));
     }
-    Err(SharedLoadError(Arc::new(LoadError::NoUsableLine { path: place.to_owned() })))
+    Err(Arc::new(LoadError::NoUsableLine { path: path.to_owned() }))
 }
 
 /// Returns the file's metadata and content. The metadata is read first, so that a concurrent change is detected.

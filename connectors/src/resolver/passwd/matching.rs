@@ -39,11 +39,7 @@ impl TextPattern {
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum NumberPattern {
     Any,
-    AtLeast(i64),
-    AtMost(i64),
-    Above(i64),
-    Below(i64),
-    Equal(i64),
+    /// Both bounds are included.
     Between(i64, i64),
 }
 
@@ -59,39 +55,26 @@ impl NumberPattern {
             let (one, other) = (number(one)?, number(other)?);
             return Some(Self::Between(one.min(other), one.max(other)));
         }
-        // The two-character operators come first, so that `<=` is not taken for `<`.
-        let operators: [(&str, Condition); 5] = [
-            (">=", Self::AtLeast),
-            ("<=", Self::AtMost),
-            (">", Self::Above),
-            ("<", Self::Below),
-            ("=", Self::Equal),
-        ];
-        for (operator, condition) in operators {
-            if let Some(operand) = pattern.strip_prefix(operator) {
-                return number(operand).map(condition);
-            }
-        }
-        number(pattern).map(Self::Equal)
+        let operand = pattern.trim_start_matches(['<', '>', '=']);
+        let bound = number(operand)?;
+        Some(match pattern.strip_suffix(operand)? {
+            ">=" => Self::Between(bound, i64::MAX),
+            "<=" => Self::Between(i64::MIN, bound),
+            ">" => Self::Between(bound.checked_add(1)?, i64::MAX),
+            "<" => Self::Between(i64::MIN, bound.checked_sub(1)?),
+            "=" | "" => Self::Between(bound, bound),
+            _ => return None,
+        })
     }
 
     /// A user id that is not a number matches only [`NumberPattern::Any`].
     pub(super) fn matches(&self, value: &str) -> bool {
-        let value = number(value);
         match *self {
             Self::Any => true,
-            Self::AtLeast(bound) => value.is_some_and(|value| value >= bound),
-            Self::AtMost(bound) => value.is_some_and(|value| value <= bound),
-            Self::Above(bound) => value.is_some_and(|value| value > bound),
-            Self::Below(bound) => value.is_some_and(|value| value < bound),
-            Self::Equal(bound) => value == Some(bound),
-            Self::Between(low, high) => value.is_some_and(|value| (low..=high).contains(&value)),
+            Self::Between(low, high) => number(value).is_some_and(|value| (low..=high).contains(&value)),
         }
     }
 }
-
-/// Constructs a condition from its operand.
-type Condition = fn(i64) -> NumberPattern;
 
 fn number(text: &str) -> Option<i64> {
     text.trim().parse().ok()

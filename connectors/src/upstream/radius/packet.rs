@@ -1,5 +1,6 @@
 //! Encodes RADIUS requests and decodes their replies.
 
+use data_encoding::HEXLOWER_PERMISSIVE;
 use tessera_core::algo::radius::dictionary::{NAS_IDENTIFIER, REPLY_MESSAGE, STATE, USER_NAME};
 use tessera_core::algo::radius::{
     ACCESS_ACCEPT, ACCESS_CHALLENGE, ACCESS_REJECT, ACCESS_REQUEST, Packet, PacketBuilder, Signature,
