@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use tessera_core::decide::cluster::janitor::RemoveExpired;
 use tessera_core::decide::system::maintenance::RaiseFormatLevel;
-use tessera_raft::cluster::Role;
 
 use crate::health::NodeHealth;
 use crate::node::{Fatal, Node};
@@ -19,7 +18,7 @@ const STORE_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) async fn remove_expired(node: Node) {
     loop {
         tokio::time::sleep(EXPIRY_INTERVAL).await;
-        while node.store().status().role == Role::Leader && remove_batch(&node).await {}
+        while node.is_leader() && remove_batch(&node).await {}
     }
 }
 
@@ -51,7 +50,7 @@ async fn remove_batch(node: &Node) -> bool {
 pub(crate) async fn raise_level(node: Node) {
     loop {
         tokio::time::sleep(LEVEL_INTERVAL).await;
-        if node.store().status().role != Role::Leader {
+        if !node.is_leader() {
             continue;
         }
         let Some(level) = node.store().available_format_upgrade().await else { continue };

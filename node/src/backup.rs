@@ -80,20 +80,17 @@ pub enum BackupError {
 }
 
 fn io_error(action: &'static str, path: &Path) -> impl Fn(io::Error) -> BackupError {
-    let path = path.to_owned();
-    move |source| BackupError::Io { action, path: path.clone(), source }
+    move |source| BackupError::Io { action, path: path.to_owned(), source }
 }
 
 fn container_error(path: &Path) -> impl Fn(ContainerError) -> BackupError {
-    let path = path.to_owned();
-    move |problem| BackupError::Container { path: path.clone(), problem }
+    move |problem| BackupError::Container { path: path.to_owned(), problem }
 }
 
 /// Converts an archive error, unwrapping container errors that arrive as read errors.
 fn archive_error(path: &Path) -> impl Fn(ArchiveError) -> BackupError {
-    let path = path.to_owned();
     move |error| {
-        let path = path.clone();
+        let path = path.to_owned();
         let ArchiveError::Io { action, source } = error else {
             return BackupError::Archive { path, source: error };
         };
@@ -133,14 +130,10 @@ impl BackupWriter {
         let temp_path = PathBuf::from(temp_path);
         let out = file::create_private(&temp_path).map_err(io_error("write", &temp_path))?;
         let result = Sealer::begin(BufWriter::new(out), secret).map_err(container_error(&temp_path));
-        let sealer = match result {
-            Ok(sealer) => sealer,
-            Err(error) => {
-                // Best effort: the original error matters more.
-                let _ = std::fs::remove_file(&temp_path);
-                return Err(error);
-            }
-        };
+        let sealer = result.inspect_err(|_| {
+            // Best effort: the original error matters more.
+            let _ = std::fs::remove_file(&temp_path);
+        })?;
         let mut writer = Self { path: path.to_owned(), temp_path, sealer };
         let length = u32::try_from(keys.len()).unwrap_or(u32::MAX);
         writer.push(&length.to_le_bytes())?;
@@ -155,21 +148,21 @@ impl BackupWriter {
 
     /// Finishes the file, verifies it by reading it back from disk, and moves it to its final path.
     pub fn finish(self, secret: &BackupSecret) -> Result<BackupContents, BackupError> {
-        let Self { path, temp_path: draft, sealer } = self;
+        let Self { path, temp_path, sealer } = self;
         let finished = || {
-            let out = sealer.finish().map_err(container_error(&draft))?;
-            let file = out.into_inner().map_err(|error| io_error("write", &draft)(error.into_error()))?;
-            file.sync_all().map_err(io_error("write", &draft))?;
-            let content = inspect(&draft, secret, None)?;
+            let out = sealer.finish().map_err(container_error(&temp_path))?;
+            let file = out.into_inner().map_err(|error| io_error("write", &temp_path)(error.into_error()))?;
+            file.sync_all().map_err(io_error("write", &temp_path))?;
+            let content = inspect(&temp_path, secret, None)?;
             if content.included_keys.is_some() {
                 content.require_keys()?;
             }
-            persist(&draft, &path).map_err(io_error("write", &path))?;
+            persist(&temp_path, &path).map_err(io_error("write", &path))?;
             Ok(content)
         };
         let result = finished();
         // Best effort: always remove the temporary file.
-        let _ = std::fs::remove_file(&draft);
+        let _ = std::fs::remove_file(&temp_path);
         if result.is_ok()
             && let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty())
         {

@@ -134,12 +134,8 @@ pub fn replace_secret(path: &Path, content: &[u8]) -> Result<(), FileError> {
     let mut name = path.as_os_str().to_owned();
     name.push(".new");
     let temp_path = PathBuf::from(name);
-    match std::fs::remove_file(&temp_path) {
-        Ok(()) => {}
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-        Err(error) => return Err(failed("write", &temp_path)(error)),
-    }
-    create_secret(&temp_path, content)?;
+    let mut file = create_private(&temp_path).map_err(failed("write", &temp_path))?;
+    file.write_all(content).and_then(|()| file.sync_all()).map_err(failed("write", &temp_path))?;
     std::fs::rename(&temp_path, path).map_err(failed("write", path))
 }
 

@@ -106,7 +106,7 @@ pub type BatchCallback<'a> = &'a mut (dyn FnMut(Vec<RowReport>) + Send);
 impl Node {
     /// Parses a token file on a blocking thread, because files are large and PSKC key derivation is slow.
     pub async fn read_tokens(&self, file: TokenFile) -> Result<ParsedTokens, ImportError> {
-        let failed = |problem: &str| ImportError { line_number: 1, problem: problem.to_owned() };
+        let failed = |problem: &str| ImportError { line_number: 1, problem: problem.to_owned().into() };
         // Seed from the file's content, so that generated serials are the same if the file is imported again.
         let entropy = run_blocking(|| self.keyring().fingerprint(file.text.expose().as_bytes()));
         let entropy = entropy.map_err(|_| failed("this node has no active cluster key"))?;

@@ -21,7 +21,7 @@ use tessera_core::message::OutgoingMessage;
 use tessera_core::secret::Keyring;
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Outcome, Revision, Txn};
-use tessera_raft::cluster::{CommitError, State, Store};
+use tessera_raft::cluster::{CommitError, Role, State, Store};
 use tessera_raft::config::{NodeTls as StoreTls, SnapshotPolicy, StoreConfig, Timing};
 use tessera_raft::level::FORMAT_LEVEL;
 use tokio::sync::{Semaphore, watch};
@@ -221,6 +221,10 @@ impl Node {
     #[must_use]
     pub fn keyring(&self) -> Arc<Keyring> {
         self.inner.runner.keys.keyring_for(&*self.store().view())
+    }
+
+    pub(crate) fn is_leader(&self) -> bool {
+        self.store().status().role == Role::Leader
     }
 
     pub(crate) fn keys(&self) -> &NodeKeys {

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use tessera_core::decide::messages::outbox::{ClaimMessage, unclaimed};
 use tessera_core::user::TransactionId;
-use tessera_raft::cluster::Role;
 use tokio::task::JoinSet;
 
 use crate::node::Node;
@@ -19,7 +18,7 @@ pub(crate) async fn deliver(node: Node) {
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         while in_flight.try_join_next().is_some() {}
-        if node.store().status().role != Role::Leader {
+        if !node.is_leader() {
             continue;
         }
         let free = MAX_CONCURRENT_DELIVERIES.saturating_sub(in_flight.len());

@@ -16,7 +16,7 @@ use tessera_core::record::{Key, Record};
 use tessera_core::settings::AuditRetention;
 use tessera_core::state::StateRead as _;
 use tessera_core::time::UnixMillis;
-use tessera_raft::cluster::{ChainError, DiskSpace, HistoryError, HistoryHead, Role};
+use tessera_raft::cluster::{ChainError, DiskSpace, HistoryError, HistoryHead};
 use tessera_raft::history::HistoryReader;
 
 use crate::node::Node;
@@ -53,8 +53,7 @@ pub(crate) async fn enforce(node: Node) {
     let mut limit = None;
     loop {
         tokio::time::sleep(CHECK_INTERVAL).await;
-        let leads = node.store().status().role == Role::Leader;
-        limit = if leads { low_disk_row_limit(&node, limit) } else { None };
+        limit = if node.is_leader() { low_disk_row_limit(&node, limit) } else { None };
         match trim(&node, limit).await {
             Ok(_) => {}
             Err(error @ RetentionError::Corrupt(_)) => {
@@ -101,7 +100,7 @@ impl Node {
 async fn trim(node: &Node, max_rows: Option<u64>) -> Result<u64, RetentionError> {
     let AuditRetention { days, rows } = node.configuration().settings.audit_retention();
     let retention = AuditRetention { days, rows: rows.into_iter().chain(max_rows).min() };
-    if retention == AuditRetention::default() || node.store().status().role != Role::Leader {
+    if retention == AuditRetention::default() || !node.is_leader() {
         return Ok(0);
     }
     let state = node.store().view();

@@ -8,7 +8,7 @@ use tessera_core::decide::cluster::key_rotation::{ClusterKeyUsage, Reseal, curre
 use tessera_core::record::Key;
 use tessera_core::secret::KeyId;
 use tessera_core::txn::Revision;
-use tessera_raft::cluster::{Role, State};
+use tessera_raft::cluster::State;
 use tokio::task::spawn_blocking;
 
 use crate::health::NodeHealth;
@@ -219,7 +219,7 @@ pub(crate) async fn reseal(node: Node) {
     let mut clean: Option<Revision> = None;
     loop {
         tokio::time::sleep(RESEAL_INTERVAL).await;
-        if node.store().status().role != Role::Leader {
+        if !node.is_leader() {
             continue;
         }
         let Some((current, revision)) = current_key(&*node.store().view()) else { continue };
@@ -249,7 +249,7 @@ async fn reseal_pass(node: &Node, current: KeyId) -> Option<u64> {
         let found = find_stale(state, after.clone(), current).await?;
         let Some(last) = found.last().cloned() else { break };
         for batch in found.chunks(BATCH) {
-            if node.store().status().role != Role::Leader {
+            if !node.is_leader() {
                 return None;
             }
             let started = tokio::time::Instant::now();

@@ -107,6 +107,10 @@ impl std::fmt::Debug for IssuedCertificate {
 }
 
 impl IssuedCertificate {
+    fn new(certificate: &rcgen::Certificate, key: &KeyPair) -> Self {
+        Self { certificate_pem: certificate.pem(), private_key_pem: Zeroizing::new(key.serialize_pem()) }
+    }
+
     /// Writes both files with mode 0600; existing files are never overwritten.
     pub fn create(&self, certificate: &Path, private_key: &Path) -> Result<(), file::FileError> {
         file::create_secret(private_key, self.private_key_pem.as_bytes())?;
@@ -130,11 +134,7 @@ pub fn new_ca(cluster_id: &str) -> Result<IssuedCertificate, IssueError> {
     let mut params = params(CA_VALIDITY, format!("Tessera cluster {cluster_id}"));
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-    let certificate = params.self_signed(&key)?;
-    Ok(IssuedCertificate {
-        certificate_pem: certificate.pem(),
-        private_key_pem: Zeroizing::new(key.serialize_pem()),
-    })
+    Ok(IssuedCertificate::new(&params.self_signed(&key)?, &key))
 }
 
 /// Issues a node's certificate (ECDSA P-256), valid as server and as client, for the given host names and addresses and
@@ -161,11 +161,7 @@ pub fn new_node(
         });
     }
     let key = KeyPair::generate()?;
-    let certificate = params.signed_by(&key, &issuer)?;
-    Ok(IssuedCertificate {
-        certificate_pem: certificate.pem(),
-        private_key_pem: Zeroizing::new(key.serialize_pem()),
-    })
+    Ok(IssuedCertificate::new(&params.signed_by(&key, &issuer)?, &key))
 }
 
 /// Parses the CA's private key: PKCS#8 (from `tessera cert ca`) or SEC 1 (from `openssl ecparam` and Helm).
@@ -416,11 +412,8 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
 
     #[test]
     fn a_certificate_covers_its_names_and_one_label_of_a_wildcard() {
-        let dir = tempfile::tempdir().unwrap();
-        let (certificate, key) = (dir.path().join("c.pem"), dir.path().join("k.pem"));
-        let hosts = ["otp.example.com".to_owned()];
-        new_node(&new_ca(CLUSTER).unwrap(), CLUSTER, 1, &hosts).unwrap().create(&certificate, &key).unwrap();
-        let mut material = load_server(&certificate, &key).unwrap();
+        let Fixture { _dir, files } = fixture(&new_ca(CLUSTER).unwrap(), CLUSTER, 1);
+        let mut material = load_server(&files.certificate, &files.private_key).unwrap();
         assert!(material.covers("OTP.example.com") && !material.covers("otp1.example.com"));
         material.hosts = vec!["*.example.com".to_owned()];
         assert!(material.covers("otp1.example.com"));
@@ -428,7 +421,7 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
     }
 
     struct Fixture {
-        _folder: tempfile::TempDir,
+        _dir: tempfile::TempDir,
         files: TlsFiles,
     }
 
@@ -438,9 +431,10 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
         let files =
             TlsFiles { ca: path("ca.pem"), certificate: path("node.pem"), private_key: path("node-key.pem") };
         std::fs::write(&files.ca, &ca.certificate_pem).unwrap();
-        let issued = new_node(ca, cluster, node, &["127.0.0.1".to_owned(), "otp1".to_owned()]).unwrap();
+        let hosts = ["127.0.0.1", "otp1", "otp.example.com"].map(str::to_owned);
+        let issued = new_node(ca, cluster, node, &hosts).unwrap();
         issued.create(&files.certificate, &files.private_key).unwrap();
-        Fixture { _folder: dir, files }
+        Fixture { _dir: dir, files }
     }
 
     fn server(tls: &NodeTls) -> ServerConfig {

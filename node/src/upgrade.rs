@@ -13,7 +13,6 @@ use tessera_core::decide::cluster::upgrade::{
     TOKEN_REALMS, URL_PASSWORDS,
 };
 use tessera_core::decide::rights::lost_by_upgrade;
-use tessera_raft::cluster::Role;
 use tokio::task::{JoinError, spawn_blocking};
 
 use crate::audit::SearchError;
@@ -59,7 +58,7 @@ pub(crate) async fn upgrade(node: Node) {
             }
             warned = true;
         }
-        if node.store().status().role != Role::Leader || state.format_level() < UPGRADES_LEVEL {
+        if !node.is_leader() || state.format_level() < UPGRADES_LEVEL {
             continue;
         }
         if let Err(error) = migrate(&node).await {
@@ -101,7 +100,7 @@ async fn fix_token_realms(node: &Node) -> Result<(), MigrationError> {
     if !found.is_empty() {
         let evidence = collect_evidence(node, RealmEvidence::for_tokens(found)).await?;
         for tokens in evidence.tokens().chunks(BATCH) {
-            if node.store().status().role != Role::Leader {
+            if !node.is_leader() {
                 return Err(MigrationError::NotLeader);
             }
             let batch = node.run_internal("upgrade", FixTokenRealms { tokens: tokens.to_vec() }).await??;

@@ -13,7 +13,7 @@ use tessera_core::audit::HistoryRow;
 use tessera_core::audit::seal::SealV1;
 use tessera_core::decide::cluster::audit_signing::{AddSeal, signing_secret};
 use tessera_core::decision::Refusal;
-use tessera_raft::cluster::{HistoryError, Role};
+use tessera_raft::cluster::HistoryError;
 use tokio::time::Instant;
 
 use crate::node::Node;
@@ -107,7 +107,7 @@ pub(crate) async fn sign_periodically(node: Node) {
     loop {
         tokio::time::sleep(INTERVAL).await;
         let head = node.store().view().history().number;
-        if node.store().status().role != Role::Leader {
+        if !node.is_leader() {
             (signed, at) = (head, Instant::now());
             continue;
         }

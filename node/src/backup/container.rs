@@ -170,10 +170,10 @@ impl Header {
         let (salt, rest) = rest.split_first_chunk::<16>().ok_or(ContainerError::CorruptHeader)?;
         let numbers: Vec<u32> =
             rest.chunks_exact(4).filter_map(|four| four.try_into().ok().map(u32::from_le_bytes)).collect();
-        let [memory_kib, passes, queues, chunk] = *numbers.as_slice() else {
+        let [memory_kib, passes, lanes, chunk] = *numbers.as_slice() else {
             return Err(ContainerError::CorruptHeader);
         };
-        let head = Self { source, salt: *salt, cost: Cost { memory_kib, passes, lanes: queues }, chunk };
+        let head = Self { source, salt: *salt, cost: Cost { memory_kib, passes, lanes }, chunk };
         if head.is_acceptable() { Ok(head) } else { Err(ContainerError::CorruptHeader) }
     }
 
@@ -352,19 +352,10 @@ impl<R: Read> Opener<R> {
         if !mac_matches(&keys) {
             return Err(ContainerError::WrongSecret(given));
         }
-        let stored = usize::try_from(head.chunk).unwrap_or(usize::MAX).saturating_add(TAG);
-        let next = read_up_to(&mut input, stored).map_err(io_error("read"))?;
+        let stored_len = usize::try_from(head.chunk).unwrap_or(usize::MAX).saturating_add(TAG);
+        let next = read_up_to(&mut input, stored_len).map_err(io_error("read"))?;
         let chunk = Zeroizing::new(Vec::new());
-        Ok(Self {
-            input,
-            cipher: keys.data,
-            stored_len: stored,
-            next,
-            chunk,
-            offset: 0,
-            number: 0,
-            ended: false,
-        })
+        Ok(Self { input, cipher: keys.data, stored_len, next, chunk, offset: 0, number: 0, ended: false })
     }
 
     fn open_next(&mut self) -> Result<(), ContainerError> {
@@ -407,11 +398,7 @@ impl<R: Read> Read for Opener<R> {
             }
             self.open_next()?;
         }
-        let rest = self.chunk.get(self.offset..).unwrap_or_default();
-        let count = rest.len().min(buffer.len());
-        for (to, from) in buffer.iter_mut().zip(rest) {
-            *to = *from;
-        }
+        let count = self.chunk.get(self.offset..).unwrap_or_default().read(buffer)?;
         self.offset += count;
         Ok(count)
     }

@@ -111,7 +111,7 @@ async fn migrates_version_0_1_data_without_other_changes() {
         if let tessera_core::audit::HistoryRow::Audit(row) = row
             && &*row.action == "upgrade"
         {
-            assert!(row.success && row.action_detail.starts_with("taken out of the realms"), "{row:?}");
+            assert!(row.success && row.action_detail.starts_with("removed from realms"), "{row:?}");
             audited.push(row.serial.to_string());
         }
     }
