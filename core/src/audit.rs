@@ -50,7 +50,7 @@ const TOKENS_MAX: usize = 4000;
 const TEXT_MAX: usize = 1000;
 
 /// The `action_detail` of a login that was answered with a challenge.
-pub(crate) const CHALLENGE_CREATED: &str = "challenge created";
+pub const CHALLENGE_CREATED: &str = "challenge created";
 /// The `action_detail` of a sign-in that passed the password check and needs a second factor.
 pub const SECOND_FACTOR_NEEDED: &str = "second factor needed";
 
@@ -59,12 +59,6 @@ impl AuditRowV1 {
     #[must_use]
     pub fn failure_reason(&self) -> Option<FailureReason> {
         if self.success { None } else { FailureReason::from_detail(&self.action_detail) }
-    }
-
-    /// Whether the request was answered with a challenge or a prompt for the second factor.
-    #[must_use]
-    pub fn asks_for_second_factor(&self) -> bool {
-        matches!(&*self.action_detail, CHALLENGE_CREATED | SECOND_FACTOR_NEEDED)
     }
 
     /// Truncates overlong fields and appends `…`. Clients control their length.

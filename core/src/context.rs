@@ -1,18 +1,16 @@
 //! The context in which requests are decided.
 
-use crate::audit::AuditRowV1;
-use crate::audit::HistoryRow;
 use crate::audit::reason::FailureReason;
-use crate::decision::{Defect, Effect, LoginSubject, Stop};
-use crate::facts::RemoteReply;
-use crate::facts::ResolverTest;
-use crate::facts::{Answer, Facts, LongList, ProviderTest, Question, Random, SerialPage};
+use crate::audit::{AuditRowV1, HistoryRow};
+use crate::decision::{Defect, Effect, LoginSubject, Refusal, Stop};
+use crate::facts::{
+    Answer, Facts, LongList, ProviderTest, Question, Random, RemoteReply, ResolverTest, SerialPage,
+};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, Record};
+use crate::record::{Key, Record, TokenV1};
 use crate::resolver_failure::ResolverFailure;
-use crate::secret::SecretText;
-use crate::user::UserEntry;
-use crate::user::{Owner, Serial, TransactionId};
+use crate::secret::{Purpose, SealError, Sealed, SecretText};
+use crate::user::{Owner, Serial, TransactionId, UserEntry};
 use crate::view::View;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -184,6 +182,24 @@ impl Context<'_> {
         };
         self.note(&problem);
         Ok(false)
+    }
+
+    /// Encrypts a secret with a fresh nonce, bound to its purpose and to the record named by `identity`.
+    pub(crate) fn seal(
+        &mut self,
+        purpose: Purpose,
+        identity: &str,
+        secret: &[u8],
+    ) -> Result<Sealed, SealError> {
+        self.facts.keyring.seal(purpose, identity, secret, self.random.bytes())
+    }
+
+    /// Returns a token, or refuses the request and records the unknown serial in the audit row.
+    pub(crate) fn existing_token(&mut self, serial: &Serial) -> Result<Arc<TokenV1>, Refusal> {
+        self.view.token(serial).ok_or_else(|| {
+            self.audit.serial = serial.as_str().into();
+            Refusal::UnknownSerial(serial.to_string())
+        })
     }
 
     /// Records why a login failed in the audit row's `action_detail`, after any notes from the user look-up.

@@ -30,8 +30,7 @@ use crate::decide::cluster::key_rotation;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::audit::AuditRowV1;
-use crate::audit::HistoryRow;
+use crate::audit::{AuditRowV1, HistoryRow};
 use crate::configuration::Configuration;
 use crate::decision::{Decision, Defect, Refusal, Step, Stop};
 use crate::facts::{Facts, Random};

@@ -8,8 +8,7 @@ use zeroize::Zeroizing;
 
 use crate::message::ProviderRef;
 use crate::message::text::Content;
-use crate::record::Channel;
-use crate::record::ResolverV1;
+use crate::record::{Channel, ResolverV1};
 use crate::resolver_failure::ResolverFailure;
 use crate::secret::{Keyring, SecretText};
 use crate::time::UnixMillis;
@@ -66,6 +65,12 @@ pub struct ResolverRef {
     pub max_age: Option<u64>,
     /// The attributes that policy conditions need, sorted by name. This avoids fetching all attributes.
     pub attributes: Arc<[Box<str>]>,
+}
+
+impl ResolverRef {
+    pub(crate) fn new(spec: ResolverSpec, definition: Arc<ResolverV1>) -> Self {
+        Self { spec, definition, max_age: None, attributes: Arc::default() }
+    }
 }
 
 /// The result of `system/testProvider`.
@@ -351,7 +356,8 @@ impl Random {
     pub fn fill(&mut self, out: &mut [u8]) {
         for byte in out {
             if self.used == self.block.len() {
-                let mut mac = self.mac.get_or_insert_with(|| crate::secret::mac_with(&*self.entropy)).clone();
+                let mut mac =
+                    self.mac.get_or_insert_with(|| crate::secret::keyed_mac(&*self.entropy)).clone();
                 mac.update(&self.counter.to_be_bytes());
                 self.block = mac.finalize().into_bytes().into();
                 self.counter = self.counter.wrapping_add(1);

@@ -16,7 +16,6 @@ pub mod algo;
 pub mod audit;
 pub mod backoff;
 pub mod base64url;
-pub mod calendar;
 pub mod configuration;
 pub mod context;
 mod csv;

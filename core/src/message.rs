@@ -7,12 +7,11 @@ pub mod mask;
 pub mod route;
 pub mod text;
 
-use crate::record::Channel;
+use crate::record::{Channel, ProviderV1};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use self::text::Content;
-use crate::record::ProviderV1;
 use crate::user::{ProviderName, TransactionId};
 
 /// The configured providers of one channel.

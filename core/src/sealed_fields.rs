@@ -3,9 +3,8 @@
 use std::sync::Arc;
 
 use crate::policy::forward::{ForwardError, SEAL_CONTEXT, replace_sealed};
-use crate::record::Channel;
 use crate::record::{
-    AdminV1, ClusterSecretV1, InfoValue, Key, MessageV1, Parameter, Pin, PolicyV1, ProviderV1,
+    AdminV1, Channel, ClusterSecretV1, InfoValue, Key, MessageV1, Parameter, Pin, PolicyV1, ProviderV1,
     RadiusClientV1, RadiusCredential, Record, ResolverV1, SettingV1, SettingValue, TokenV1,
 };
 use crate::secret::{PinHash, Purpose, Sealed};

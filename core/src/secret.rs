@@ -239,25 +239,18 @@ impl fmt::Debug for Keyring {
     }
 }
 
-pub(crate) fn mac_with(key: &[u8]) -> Hmac<Sha256> {
-    match Hmac::<Sha256>::new_from_slice(key) {
-        Ok(mac) => mac,
-        Err(_) => unreachable_key_length(),
-    }
-}
-
 #[expect(
-    clippy::panic,
+    clippy::expect_used,
     reason = "HMAC accepts keys of every length (RFC 2104); the error type is shared with other MACs"
 )]
-fn unreachable_key_length() -> Hmac<Sha256> {
-    panic!("HMAC refused a key")
+pub(crate) fn keyed_mac<M: Mac + KeyInit>(key: &[u8]) -> M {
+    <M as KeyInit>::new_from_slice(key).expect("HMAC refused a key")
 }
 
 /// Computes the HMAC-SHA-256 (RFC 2104) of the concatenated parts.
 #[must_use]
 pub fn hmac_sha256(key: &[u8], parts: &[&[u8]]) -> [u8; 32] {
-    let mut mac = mac_with(key);
+    let mut mac: Hmac<Sha256> = keyed_mac(key);
     for part in parts {
         mac.update(part);
     }
@@ -304,7 +297,7 @@ impl Keyring {
 
     /// Adds the PIN key of a cluster key that is no longer needed.
     pub fn add_pin_key(&mut self, id: KeyId, bytes: &[u8; 32]) {
-        self.pins.insert(id, PinKey { bytes: Zeroizing::new(*bytes), mac: mac_with(bytes) });
+        self.pins.insert(id, PinKey { bytes: Zeroizing::new(*bytes), mac: keyed_mac(bytes) });
     }
 
     #[must_use]

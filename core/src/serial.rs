@@ -20,9 +20,7 @@ const TRIES_PER_NUMBER: u64 = 16;
 
 /// Validates a serial number. `*` is forbidden because it would act as a wildcard wherever the serial is used.
 pub fn parse(text: &str) -> Result<Serial, Refusal> {
-    let refuse = |problem: &str| {
-        Err(Refusal::InvalidParameter { name: "serial".to_owned(), problem: problem.to_owned() })
-    };
+    let refuse = |problem: &str| Err(Refusal::invalid("serial", problem));
     if text.chars().count() > LENGTH_MAX {
         return refuse("longer than 40 characters");
     }

@@ -62,7 +62,7 @@ fn check(new: &dyn Fn(FieldVisitor<'_>), stored: &dyn Fn(FieldVisitor<'_>)) -> R
         });
         if !was_as_long {
             let problem = format!("the value is {length} bytes long, but the limit is {limit}");
-            result = Err(Refusal::InvalidParameter { name: name.chars().take(NAME_MAX).collect(), problem });
+            result = Err(Refusal::invalid(name.chars().take(NAME_MAX).collect::<String>(), problem));
         }
     });
     result

@@ -19,6 +19,10 @@ pub fn text<'a>(info: &'a TokenInfo, key: &str) -> Option<&'a str> {
     }
 }
 
+pub(crate) fn set_text(info: &mut TokenInfo, key: &str, value: &str) {
+    info.insert(key.into(), InfoValue::Text(value.into()));
+}
+
 /// Returns an integer value, or `None` if it is missing or empty. Also accepts fractional numbers and numeric strings.
 pub fn integer(info: &TokenInfo, key: &'static str) -> Result<Option<i64>, InvalidTokenInfo> {
     let number = match info.get(key) {

@@ -2,7 +2,6 @@
 
 use std::ops::Range;
 
-use hmac::{KeyInit, Mac};
 use sha1::Sha1;
 use sha2::{Sha256, Sha512};
 use subtle::{Choice, ConditionallySelectable, ConstantTimeEq};
@@ -173,21 +172,6 @@ pub(super) fn find_first(range: Range<u64>, is_match: impl Fn(u64) -> Choice) ->
     (range.start..range.start + search_len(&range))
         .for_each(|position| first.update(position, is_match(position)));
     first.found()
-}
-
-pub(crate) fn keyed_mac<M: Mac + KeyInit>(seed: &[u8]) -> M {
-    match <M as KeyInit>::new_from_slice(seed) {
-        Ok(mac) => mac,
-        Err(_) => unreachable_key_length(),
-    }
-}
-
-#[expect(
-    clippy::panic,
-    reason = "HMAC accepts keys of every length (RFC 2104); the error type is shared with other MACs"
-)]
-fn unreachable_key_length<M>() -> M {
-    panic!("HMAC refused a key")
 }
 
 /// Performs dynamic truncation (RFC 4226 section 5.3): takes 31 bits at the offset given by the last nibble. Digests

@@ -9,9 +9,9 @@ use zeroize::Zeroizing;
 
 pub use suite::{ChallengeFormat, InvalidSuite, Suite};
 
-use super::hotp::{Code, keyed_mac, truncate};
+use super::hotp::{Code, truncate};
 use crate::algo::HashAlgorithm;
-use crate::secret::constant_time_eq;
+use crate::secret::{constant_time_eq, keyed_mac};
 
 /// Size of the challenge field in the data input (RFC 6287 section 5.1).
 const QUESTION_BYTES: usize = 128;

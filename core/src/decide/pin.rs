@@ -207,8 +207,7 @@ pub fn store_pin(
     reversible: bool,
 ) -> Result<Pin, SealError> {
     if reversible {
-        let nonce = cx.random.bytes();
-        let sealed = cx.facts.keyring.seal(Purpose::UserPin, serial.as_str(), pin.as_bytes(), nonce)?;
+        let sealed = cx.seal(Purpose::UserPin, serial.as_str(), pin.as_bytes())?;
         return Ok(Pin::Reversible(sealed));
     }
     let salt = cx.random.bytes();
@@ -224,8 +223,7 @@ pub fn store_device_pin(
     serial: &Serial,
     pin: &SecretText,
 ) -> Result<Sealed, SealError> {
-    let nonce = cx.random.bytes();
-    cx.facts.keyring.seal(Purpose::UserPin, serial.as_str(), pin.expose().as_bytes(), nonce)
+    cx.seal(Purpose::UserPin, serial.as_str(), pin.expose().as_bytes())
 }
 
 /// Checks PINs for one request.

@@ -28,14 +28,7 @@ pub(crate) struct PolicyTarget<'a> {
 
 impl<'a> PolicyTarget<'a> {
     pub(crate) fn user(user: &'a KnownUser) -> Self {
-        let identity = Identity {
-            login: &user.login,
-            lowercase_login: user.lowercase_login.as_deref(),
-            realm: Some(user.realm.as_str()),
-            resolver: Some(name_of(&user.owner.resolver)),
-            entry: Some(&user.entry),
-        };
-        Self { user: Some(identity), realm: Some(&user.realm) }
+        Self { user: Some(user.identity()), realm: Some(&user.realm) }
     }
 
     /// Targets a realm without a user, for unassigned tokens.

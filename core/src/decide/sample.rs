@@ -14,8 +14,7 @@ use crate::user::{AdminLogin, Owner, PolicyName, RealmName, ResolverName, Serial
 
 use crate::decide::directory::user::UserParams;
 use crate::decide::rights::selection::Selection;
-use crate::resolver_name::ADMIN_REALM;
-use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
+use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 
 /// Stores a HOTP token; the owner is `(resolver, user id)`.
 pub(crate) fn add_token(state: &mut TestState, serial: &str, owner: Option<(&str, &str)>, realms: &[&str]) {
@@ -95,6 +94,20 @@ pub(crate) fn add_admins(state: &mut TestState) {
     state.put(Key::Realm(RealmName::from(ADMIN_REALM)), Record::Realm(Arc::new(realm)));
     let password = state.keyring.seal(Purpose::Administrator, "root", b"hash of toor", [1; 12]).unwrap();
     state.put(Key::Admin(AdminLogin::from("root")), Record::Admin(Arc::new(AdminV1 { password })));
+}
+
+/// Returns the standard users and the administrator `root`.
+pub(crate) fn with_admins() -> TestState {
+    let mut state = TestState::with_users();
+    add_admins(&mut state);
+    state
+}
+
+/// Like [`with_admins`], with `root` as the caller.
+pub(crate) fn as_root() -> TestState {
+    let mut state = with_admins();
+    state.caller.administrator = Some(root());
+    state
 }
 
 /// Returns the administrator `root` as a caller.

@@ -10,9 +10,8 @@ use zeroize::Zeroizing;
 use super::xml::{Document, Element};
 use super::{Device, ImportError, ParsedTokens, Row, normalize};
 use crate::algo::cbc::{decrypt, strip_padding};
-use crate::algo::hotp::keyed_mac;
 use crate::algo::pbkdf2::{self, ITERATIONS_MAX, LENGTH_MAX};
-use crate::secret::{SecretText, constant_time_eq};
+use crate::secret::{SecretText, constant_time_eq, keyed_mac};
 
 /// How the secrets in a file are encrypted.
 #[derive(Clone, Debug, Default)]

@@ -1,8 +1,7 @@
 //! Zero-copy views of token records, for lists that scan a million tokens to show fifty.
 
-use std::fmt;
 use std::ops::Deref;
-use std::slice;
+use std::{fmt, slice};
 
 use serde::de::{MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};

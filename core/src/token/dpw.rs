@@ -30,11 +30,8 @@ impl TokenRules for Dpw {
         let seed = request.seed.given.clone().ok_or(Refusal::MissingParameter("otpkey"))?;
         let digits = request.otplen.unwrap_or_else(|| cx.view.configuration().settings.default_digits());
         if !DIGITS.contains(&digits) {
-            return Err(Refusal::InvalidParameter {
-                name: "otplen".to_owned(),
-                problem: format!("{digits} is not between {} and {}", DIGITS.start(), DIGITS.end()),
-            }
-            .into());
+            let problem = format!("{digits} is not between {} and {}", DIGITS.start(), DIGITS.end());
+            return Err(Refusal::invalid("otplen", problem).into());
         }
         draft.token.digits = digits;
         draft.set_and_reveal_seed(seed);

@@ -12,12 +12,10 @@ use super::{
 };
 use crate::context::Context;
 use crate::decide::messages::compose::mail_text;
-use crate::decide::messages::outbox::Trigger;
-use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, send};
+use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
 use crate::decision::{Refusal, Stop};
 use crate::message::text::MessageBody;
-use crate::record::Channel;
-use crate::record::InfoValue;
+use crate::record::{Channel, InfoValue};
 use crate::settings::Settings;
 use crate::token::init::Init;
 

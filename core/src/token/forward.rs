@@ -9,8 +9,7 @@ use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::rights::require_target;
 use crate::decision::{Refusal, Stop};
-use crate::record::TokenV1;
-use crate::record::{InfoValue, TokenType, UsageV1};
+use crate::record::{InfoValue, TokenType, TokenV1, UsageV1};
 use crate::token::ResyncUpdate;
 use crate::token::challenge::Attribute;
 use crate::token::init::Init;
@@ -30,12 +29,7 @@ impl TokenRules for Forward {
     }
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
-        let invalid = |problem: &str| {
-            Stop::from(Refusal::InvalidParameter {
-                name: FORWARD_SERIAL.to_owned(),
-                problem: problem.to_owned(),
-            })
-        };
+        let invalid = |problem: &str| Stop::from(Refusal::invalid(FORWARD_SERIAL, problem));
         let requested = request.forward_serial.as_deref().filter(|serial| !serial.is_empty());
         let serial = Serial::from(requested.ok_or(Refusal::MissingParameter(FORWARD_SERIAL))?);
         require_target(cx, &serial)?;

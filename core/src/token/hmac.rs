@@ -12,12 +12,11 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::MAX_COUNT_HOTP;
 use crate::record::{AutoResync, InfoValue, TokenV1};
 use crate::secret::{Keyring, SecretText};
-use crate::seed;
 use crate::settings::Settings;
 use crate::token::UpcomingOtps;
 use crate::token::init::Init;
-use crate::token_info;
 use crate::user::Serial;
+use crate::{seed, token_info};
 
 pub(super) struct Hmac;
 
@@ -191,10 +190,7 @@ pub(super) fn check_uri_digits(token: &TokenV1) -> Result<(), Refusal> {
     if matches!(token.digits, 6 | 8) {
         return Ok(());
     }
-    Err(Refusal::InvalidParameter {
-        name: "otplen".to_owned(),
-        problem: format!("{} is neither 6 nor 8", token.digits),
-    })
+    Err(Refusal::invalid("otplen", format!("{} is neither 6 nor 8", token.digits)))
 }
 
 /// Builds the `otpauth` URI for an OATH token.

@@ -128,7 +128,7 @@ impl TokenRules for Ocra2 {
             option("challenge").or_else(|| option("message")).or_else(|| option("data")).unwrap_or_default();
         let session = option("ocra_session").unwrap_or_default();
         if suite.session.is_some_and(|length| session.len() > length) {
-            return Err(question::invalid("ocra_session", "longer than the suite allows").into());
+            return Err(Refusal::invalid("ocra_session", "longer than the suite allows").into());
         }
         let challenge = question::generate(&mut cx.random, &suite, option("challenge_type"), input)?;
         let key = open_key(cx, trigger.serial, trigger.token)?;
@@ -233,7 +233,7 @@ fn select_suite(request: &Init, token: &TokenV1, settings: &Settings) -> Result<
     };
     let requested = request.ocra.suite.as_deref().filter(|suite| !suite.is_empty());
     let text = token_info::text(&token.info, SUITE).or(requested).unwrap_or(default);
-    Suite::parse(text).map_err(|problem| question::invalid(SUITE, &problem.to_string()))
+    Suite::parse(text).map_err(|problem| Refusal::invalid(SUITE, problem.to_string()))
 }
 
 fn stored_suite(token: &TokenV1) -> Result<Suite, TokenError> {

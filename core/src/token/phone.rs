@@ -8,9 +8,10 @@ use crate::decide::messages::outbox::Trigger;
 use crate::decide::policies::{resolve_owner, value_for_token};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::Action;
-use crate::record::{InfoValue, PAIRING, TokenInfo, TokenV1};
+use crate::record::{PAIRING, TokenInfo, TokenV1};
 use crate::settings::Settings;
 use crate::token_info;
+use crate::token_info::set_text;
 
 /// LinOTP's key for the token's number on the phone.
 pub(super) const TOKEN_ID: &str = "user_token_id";
@@ -33,10 +34,6 @@ pub(super) fn state(info: &TokenInfo) -> &str {
 
 pub(super) fn set_state(info: &mut TokenInfo, state: &str) {
     set_text(info, PAIRING, state);
-}
-
-pub(super) fn set_text(info: &mut TokenInfo, key: &str, value: &str) {
-    info.insert(key.into(), InfoValue::Text(value.into()));
 }
 
 pub(super) fn phone_refusal(problem: PhoneError) -> Stop {

@@ -156,7 +156,7 @@ impl TokenRules for Push {
         let text = display_text(cx, trigger)?;
         if text.len() > MESSAGE_MAX {
             let problem = format!("the phone app accepts at most {MESSAGE_MAX} bytes");
-            return Err(Refusal::InvalidParameter { name: "data".to_owned(), problem }.into());
+            return Err(Refusal::invalid("data", problem).into());
         }
         Quota::of_token(trigger.serial, trigger.token).spend(cx, QuotaKind::Prompt)?;
         let prompt = self.challenge_prompt(&cx.view.configuration().settings);

@@ -35,11 +35,9 @@ impl TokenRules for Pw {
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         if request.seed.generate {
-            return Err(Refusal::InvalidParameter {
-                name: "genkey".to_owned(),
-                problem: "a password cannot be generated, send it as 'otpkey'".to_owned(),
-            }
-            .into());
+            return Err(
+                Refusal::invalid("genkey", "a password cannot be generated, send it as 'otpkey'").into()
+            );
         }
         let password = request.seed.given.as_ref().ok_or(Refusal::MissingParameter("otpkey"))?;
         draft.token.digits = length(password)?;
@@ -75,10 +73,7 @@ fn length(password: &SecretText) -> Result<u32, Refusal> {
     match length {
         0 => Err(Refusal::MissingParameter("otpkey")),
         1..=LENGTH_MAX => Ok(length),
-        _ => Err(Refusal::InvalidParameter {
-            name: "otpkey".to_owned(),
-            problem: format!("a password may have at most {LENGTH_MAX} characters"),
-        }),
+        _ => Err(Refusal::invalid("otpkey", format!("a password may have at most {LENGTH_MAX} characters"))),
     }
 }
 

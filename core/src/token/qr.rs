@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 
 use super::phone::pairing::{self, partition_of, server_key};
 use super::phone::{
-    CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, display_text, phone_refusal, scheme, set_state,
-    set_text, state, unpaired,
+    CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, display_text, phone_refusal, scheme, set_state, state,
+    unpaired,
 };
 use super::{
     Attempt, LoginModes, NewChallenge, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
@@ -16,7 +16,6 @@ use super::{
 use crate::algo::phone::{
     PairedPhone, Pairing, PairingResponse, PhoneTokenType, QrChallenge, QrContent, tan, transaction_number,
 };
-use crate::base64url;
 use crate::context::{Context, PHONES_LEVEL};
 use crate::decide::messages::outbox::Trigger;
 use crate::decision::{Refusal, Stop};
@@ -27,7 +26,8 @@ use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::secret::{Keyring, SealError, SecretText, constant_time_eq};
 use crate::settings::Settings;
 use crate::token::init::{EnrollmentDetail, Init};
-use crate::token_info;
+use crate::token_info::set_text;
+use crate::{base64url, token_info};
 
 pub(super) struct Qr;
 
@@ -74,7 +74,7 @@ impl TokenRules for Qr {
         let digits = request.otplen.unwrap_or_else(|| settings.settings.number("QRTokenOtpLen", 8));
         if !DIGITS.contains(&digits) {
             let problem = format!("the code must have {} to {} digits", DIGITS.start(), DIGITS.end());
-            return Err(Refusal::InvalidParameter { name: "otplen".to_owned(), problem }.into());
+            return Err(Refusal::invalid("otplen", problem).into());
         }
         let partition = pairing::begin(cx, &mut draft.token)?;
         let key = server_key(cx, partition)?;
@@ -133,8 +133,8 @@ impl TokenRules for Qr {
         let content = match state(&trigger.token.info) {
             KEY_RECEIVED | CHALLENGE_SENT => QrContent::Pairing(trigger.serial.as_str()),
             _ if is_login && !message.contains('@') => {
-                let problem = "a login is expected, such as alice@vpn.example.com".to_owned();
-                return Err(Refusal::InvalidParameter { name: "data".to_owned(), problem }.into());
+                let problem = "a login is expected, such as alice@vpn.example.com";
+                return Err(Refusal::invalid("data", problem).into());
             }
             _ if is_login => QrContent::Login(&message),
             _ => QrContent::FreeText(&message),

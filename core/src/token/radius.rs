@@ -35,8 +35,7 @@ impl Upstream for Radius {
         let user = user.as_deref().ok_or(Refusal::MissingParameter(USER))?;
         let secret = secret.as_ref().ok_or(Refusal::MissingParameter(SECRET))?;
         if host_and_port(server).is_none() {
-            let problem = "expected host or host:port".to_owned();
-            return Err(Refusal::InvalidParameter { name: SERVER.to_owned(), problem });
+            return Err(Refusal::invalid(SERVER, "expected host or host:port"));
         }
         let info = &mut draft.token.info;
         set(info, SERVER, Some(server));

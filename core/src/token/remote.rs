@@ -12,8 +12,7 @@ use super::{
     Attempt, LoginModes, NewChallenge, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
     Verification, seed_text,
 };
-use crate::context::Context;
-use crate::context::seals_urls;
+use crate::context::{Context, seals_urls};
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::pin::Split;
 use crate::decision::{Refusal, Stop};
@@ -135,12 +134,11 @@ impl Upstream for Remote {
         let server = server.as_deref().ok_or(Refusal::MissingParameter(SERVER))?;
         let is_url = |url: &str| url.starts_with("https://") || url.starts_with("http://");
         if !servers(server).all(is_url) || servers(server).next().is_none() {
-            let problem = "expected one or more space-separated https:// URLs".to_owned();
-            return Err(Refusal::InvalidParameter { name: SERVER.to_owned(), problem });
+            return Err(Refusal::invalid(SERVER, "expected one or more space-separated https:// URLs"));
         }
         if is_sealed(server) {
-            let problem = "the URL contains a masked password; enter the real password again".to_owned();
-            return Err(Refusal::InvalidParameter { name: SERVER.to_owned(), problem });
+            let problem = "the URL contains a masked password; enter the real password again";
+            return Err(Refusal::invalid(SERVER, problem));
         }
         // The password of an earlier enrollment must not survive a change of the server.
         draft.token.seed = None;
@@ -160,7 +158,7 @@ impl Upstream for Remote {
 
     fn build_query(&self, attempt: &Attempt<'_>, checks_pin: bool) -> Result<Question, TokenError> {
         let info = &attempt.token.info;
-        let text = |key| non_empty(info, key);
+        let text = |key| token_info::text(info, key);
         let server = server_of(attempt.keyring, attempt.serial, attempt.token)?
             .ok_or(TokenError::Unusable("remote.server is missing"))?;
         let mut parameters: Vec<(String, String)> = Vec::new();
@@ -201,10 +199,6 @@ impl Upstream for Remote {
     }
 }
 
-fn non_empty<'i>(info: &'i TokenInfo, key: &str) -> Option<&'i str> {
-    token_info::text(info, key).filter(|text| !text.is_empty())
-}
-
 /// Returns true if the passwords in these URLs are masked.
 fn is_sealed(urls: &str) -> bool {
     servers(urls).filter_map(UrlParts::parse).any(|parts| parts.password == Some(SECRET_MASK))
@@ -212,7 +206,7 @@ fn is_sealed(urls: &str) -> bool {
 
 /// Returns the server URLs, including their decrypted passwords.
 fn server_of(keyring: &Keyring, serial: &Serial, token: &TokenV1) -> Result<Option<SecretText>, TokenError> {
-    let Some(masked) = non_empty(&token.info, SERVER) else { return Ok(None) };
+    let Some(masked) = token_info::text(&token.info, SERVER) else { return Ok(None) };
     if !is_sealed(masked) {
         return Ok(Some(SecretText::from(masked)));
     }
@@ -227,7 +221,7 @@ pub fn with_sealed_server(
     token: &TokenV1,
     nonce: [u8; 12],
 ) -> Result<Option<TokenV1>, SealError> {
-    let server = non_empty(&token.info, SERVER).filter(|urls| !is_sealed(urls));
+    let server = token_info::text(&token.info, SERVER).filter(|urls| !is_sealed(urls));
     let Some(server) = server.filter(|_| token.token_type == TokenType::Remote) else { return Ok(None) };
     let Some(masked) = all_masked(server) else { return Ok(None) };
     let seed = keyring.seal(Purpose::Seed, serial.as_str(), server.as_bytes(), nonce)?;
@@ -238,7 +232,7 @@ pub fn with_sealed_server(
 
 /// Masks passwords that are not encrypted yet.
 pub(crate) fn mask(info: &mut TokenInfo) {
-    if let Some(masked) = non_empty(info, SERVER).and_then(all_masked) {
+    if let Some(masked) = token_info::text(info, SERVER).and_then(all_masked) {
         set(info, SERVER, Some(&masked));
     }
 }
@@ -262,9 +256,9 @@ pub(crate) fn autoassignment_query(
     submitted: &SecretText,
 ) -> Option<Question> {
     let server = server_of(keyring, serial, token).ok()??;
-    let path = non_empty(&token.info, PATH).unwrap_or("/validate/check");
+    let path = token_info::text(&token.info, PATH).unwrap_or("/validate/check");
     let servers = at_path(server.expose(), path, settings);
-    let realm = non_empty(&token.info, REALM).map(|realm| ("realm".to_owned(), realm.to_owned()));
+    let realm = token_info::text(&token.info, REALM).map(|realm| ("realm".to_owned(), realm.to_owned()));
     let login = ForwardedLogin {
         user: login.to_owned(),
         pass: submitted.clone(),

@@ -13,20 +13,17 @@ use super::{
 use crate::context::Context;
 use crate::decide::authentication::AuthContext;
 use crate::decide::messages::compose::{may_trigger_sms, sends_next_sms, sms_text};
-use crate::decide::messages::outbox::Trigger;
-use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, send};
+use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Refusal, Stop};
 use crate::message::text::MessageBody;
-use crate::record::Channel;
-use crate::record::{InfoValue, TokenV1};
+use crate::record::{Channel, InfoValue, TokenV1};
 use crate::secret::SecretText;
-use crate::seed;
 use crate::settings::Settings;
 use crate::token::challenge::Attribute;
 use crate::token::init::Init;
-use crate::token_info;
 use crate::user::{Serial, TransactionId};
+use crate::{seed, token_info};
 
 pub(super) struct Sms;
 

@@ -13,11 +13,10 @@ use super::{
 };
 use crate::context::{Context, PHONES_LEVEL};
 use crate::decision::{Refusal, Stop};
-use crate::random_text;
 use crate::record::{InfoValue, TokenV1, UsageV1};
 use crate::secret::SecretText;
 use crate::token::init::{EnrollmentDetail, Init};
-use crate::token_info;
+use crate::{random_text, token_info};
 
 pub(super) struct Tan;
 
@@ -43,8 +42,7 @@ impl TokenRules for Tan {
     /// New codes replace those that are left.
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         if request.seed.given.is_some() {
-            let problem = "recovery codes are always generated".to_owned();
-            return Err(Refusal::InvalidParameter { name: "otpkey".to_owned(), problem }.into());
+            return Err(Refusal::invalid("otpkey", "recovery codes are always generated").into());
         }
         let mut codes: Vec<SecretText> = Vec::with_capacity(COUNT);
         while codes.len() < COUNT {

@@ -220,10 +220,7 @@ fn auto_resync(attempt: &Attempt<'_>, hotp: &Hotp, clock: &Clock) -> Verificatio
 const BAD_STEP: InvalidTokenInfo = InvalidTokenInfo { key: "timeStep", expected: "a number of seconds" };
 
 fn bad_step(seconds: u64) -> Refusal {
-    Refusal::InvalidParameter {
-        name: "timeStep".to_owned(),
-        problem: format!("{seconds} is neither 30 nor 60"),
-    }
+    Refusal::invalid("timeStep", format!("{seconds} is neither 30 nor 60"))
 }
 
 /// Returns the token's own time step in seconds, at least 1.
@@ -239,15 +236,16 @@ fn default_step(settings: &Settings) -> u64 {
 }
 
 fn generated_bytes(hash_name: &str) -> Result<usize, Refusal> {
-    parse_hash(hash_name).map(seed_bytes).ok_or_else(|| Refusal::InvalidParameter {
-        name: "hashlib".to_owned(),
-        problem: format!("no seed can be generated for '{hash_name}', expected sha1, sha256 or sha512"),
+    parse_hash(hash_name).map(seed_bytes).ok_or_else(|| {
+        Refusal::invalid(
+            "hashlib",
+            format!("no seed can be generated for '{hash_name}', expected sha1, sha256 or sha512"),
+        )
     })
 }
 
 fn integer(name: &'static str, number: u64) -> Result<InfoValue, Refusal> {
-    i64::try_from(number).map(InfoValue::Integer).map_err(|_| Refusal::InvalidParameter {
-        name: name.to_owned(),
-        problem: format!("{number} is too large"),
-    })
+    i64::try_from(number)
+        .map(InfoValue::Integer)
+        .map_err(|_| Refusal::invalid(name, format!("{number} is too large")))
 }

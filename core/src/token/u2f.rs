@@ -6,7 +6,6 @@ use serde_json::{Value, json};
 
 use super::fido2::credential::{LAST_AT, format_timestamp};
 use super::fido2::{Assertion, domain_of, split_before_json};
-use super::phone::set_text;
 use super::{
     AnsweredChallenge, Attempt, InfoUpdate, LoginModes, NewChallenge, Profile, Proof, ResponseMode,
     RestoreWindow, ResyncUpdate, TokenDraft, TokenError, TokenRules, Verification,
@@ -14,7 +13,6 @@ use super::{
 use crate::algo::u2f::{
     ExpectedClientData, U2fError, challenge_text, from_webauthn, register, verify_assertion,
 };
-use crate::base64url;
 use crate::context::{Context, PHONES_LEVEL};
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::pin::{PinCheck, Split};
@@ -26,8 +24,9 @@ use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::settings::Settings;
 use crate::token::challenge::{Attribute, validity_seconds};
 use crate::token::init::{EnrollmentDetail, Init};
-use crate::token_info;
+use crate::token_info::set_text;
 use crate::user::RealmName;
+use crate::{base64url, token_info};
 
 pub(super) struct U2f;
 
@@ -146,7 +145,7 @@ impl TokenRules for U2f {
 }
 
 fn invalid(name: &str, problem: &str) -> Stop {
-    Refusal::InvalidParameter { name: name.to_owned(), problem: problem.to_owned() }.into()
+    Refusal::invalid(name, problem).into()
 }
 
 /// Returns the counter from the last login, or from registration if there has been no login.

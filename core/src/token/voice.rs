@@ -11,12 +11,10 @@ use super::{
 };
 use crate::context::Context;
 use crate::decide::messages::compose::call_text;
-use crate::decide::messages::outbox::Trigger;
-use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, send};
+use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
 use crate::decision::{Refusal, Stop};
 use crate::message::text::MessageBody;
-use crate::record::Channel;
-use crate::record::InfoValue;
+use crate::record::{Channel, InfoValue};
 use crate::secret::SecretText;
 use crate::seed;
 use crate::settings::Settings;
@@ -44,8 +42,7 @@ impl TokenRules for Voice {
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         let phone = non_blank(request.phone.as_deref()).ok_or(Refusal::MissingParameter(PHONE))?;
         if request.seed.given.is_some() {
-            let problem = "the seed of a voice token is always generated".to_owned();
-            return Err(Refusal::InvalidParameter { name: "otpkey".to_owned(), problem }.into());
+            return Err(Refusal::invalid("otpkey", "the seed of a voice token is always generated").into());
         }
         draft.seed = Some(seed::generate(&mut cx.random, SEED_BYTES));
         draft.token.digits =

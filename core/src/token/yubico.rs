@@ -9,12 +9,12 @@ use super::{
     Attempt, LoginModes, OtpPair, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
     Verification,
 };
-use crate::algo::hotp::keyed_mac;
+use crate::algo::yubikey::is_modhex;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::facts::{Answer, Question};
 use crate::record::InfoValue;
-use crate::secret::{SecretText, constant_time_eq};
+use crate::secret::{SecretText, constant_time_eq, keyed_mac};
 use crate::settings::Settings;
 use crate::token::init::Init;
 use crate::token_info;
@@ -27,8 +27,6 @@ const ID_CHARS: usize = 12;
 /// OTP length with and without the public ID.
 const OTP_CHARS: u32 = 44;
 const CODE_CHARS: usize = 32;
-/// The modhex alphabet, whose letters have the same position on most keyboard layouts.
-const MODHEX: &str = "cbdefghijklnrtuv";
 /// The default for `yubico.url`. Yubico's four legacy host names now point to the same service.
 const URL: &str = "https://api.yubico.com/wsapi/2.0/verify";
 
@@ -42,11 +40,8 @@ impl TokenRules for Yubico {
         let id = request.yubico_id.as_deref().ok_or(Refusal::MissingParameter(TOKEN_ID))?;
         let id: String = id.chars().take(ID_CHARS).collect();
         if id.chars().count() < ID_CHARS {
-            return Err(Refusal::InvalidParameter {
-                name: TOKEN_ID.to_owned(),
-                problem: format!("expected the {ID_CHARS} characters in front of each OTP"),
-            }
-            .into());
+            let problem = format!("expected the {ID_CHARS} characters in front of each OTP");
+            return Err(Refusal::invalid(TOKEN_ID, problem).into());
         }
         draft.token.info.insert(TOKEN_ID.into(), InfoValue::Text(id.into()));
         draft.token.digits = OTP_CHARS;
@@ -95,7 +90,7 @@ fn own_otp(attempt: &Attempt<'_>) -> Option<SecretText> {
     let begin = attempt.otp.get(..id.len())?;
     let otp = SecretText::new(attempt.otp.to_ascii_lowercase());
     let is_complete = otp.expose().len() >= ID_CHARS + CODE_CHARS;
-    let is_modhex = otp.expose().chars().all(|letter| MODHEX.contains(letter));
+    let is_modhex = is_modhex(otp.expose());
     (begin.eq_ignore_ascii_case(id) && is_complete && is_modhex).then_some(otp)
 }
 

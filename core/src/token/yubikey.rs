@@ -15,9 +15,8 @@ use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::secret::constant_time_eq;
-use crate::seed;
 use crate::token::init::Init;
-use crate::token_info;
+use crate::{seed, token_info};
 
 pub(super) struct Yubikey;
 
@@ -55,7 +54,7 @@ impl TokenRules for Yubikey {
             None => return Err(Refusal::MissingParameter("otpkey").into()),
         };
         if key.expose().len() != 2 * KEY_BYTES {
-            return Err(invalid("otpkey", "the AES key must have 32 hexadecimal digits").into());
+            return Err(Refusal::invalid("otpkey", "the AES key must have 32 hexadecimal digits").into());
         }
         // The key may have changed: forget what was learnt about the old one.
         draft.usage.info.remove(PRIVATE_ID);
@@ -151,15 +150,11 @@ fn otp_length(requested: Option<u32>, public_id: Option<&str>) -> Result<u32, Re
         let default = if public_id.is_some() { BARE_CHARS } else { CHARS_DEFAULT };
         return match requested.unwrap_or(default) {
             chars @ 32..=64 => Ok(chars),
-            chars => Err(invalid("otplen", &format!("{chars} is not between 32 and 64"))),
+            chars => Err(Refusal::invalid("otplen", format!("{chars} is not between 32 and 64"))),
         };
     };
     if !is_modhex(id) || id.len() > PUBLIC_ID_MAX {
-        return Err(invalid(PUBLIC_ID, "expected at most 32 modhex characters (cbdefghijklnrtuv)"));
+        return Err(Refusal::invalid(PUBLIC_ID, "expected at most 32 modhex characters (cbdefghijklnrtuv)"));
     }
     Ok(u32::try_from(OTP_CHARS + id.len()).unwrap_or(u32::MAX))
-}
-
-fn invalid(name: &str, problem: &str) -> Refusal {
-    Refusal::InvalidParameter { name: name.to_owned(), problem: problem.to_owned() }
 }

@@ -13,8 +13,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::token::init::Init;
 
 use crate::state::TestState;
-use crate::tokens::pin_policy;
-use crate::tokens::{OTPS, RFC_OTPS, RFC_SEED, SEED, check, check_request, enroll, init, run};
+use crate::tokens::{OTPS, RFC_OTPS, RFC_SEED, SEED, check, check_request, enroll, init, pin_policy, run};
 
 const PASSWORD: &str = "alice-password";
 
@@ -234,6 +233,15 @@ fn status_tracks_challenge_progress() {
     assert_eq!(progress(&mut state), (2, true, true, false));
     state.now = state.now.plus_seconds(121);
     assert_eq!(status(&mut state, &transaction), []);
+}
+
+#[test]
+fn status_finds_a_token_owned_through_a_mirrored_resolver() {
+    let mut state = state(false);
+    state.add_realm("corp", &["staff", "mirror"]);
+    state.add_user("mirror", "alice", "u1");
+    let transaction = single_id(trigger(&mut state));
+    assert_eq!(status(&mut state, &transaction).len(), 1);
 }
 
 #[test]

@@ -105,7 +105,7 @@ fn import_for(
     let mut rows = rows(Format::OathCsv, &text).to_vec();
     owners.apply(&mut rows);
     let request = ImportBatch { realm: realm.map(RealmName::from), ..batch(&rows.into()) };
-    outcomes(state.run(&request).unwrap()).into_iter().map(|(_, _, fate)| fate).collect()
+    outcomes(state.run(&request).unwrap()).into_iter().map(|(_, _, outcome)| outcome).collect()
 }
 
 #[test]
@@ -165,7 +165,7 @@ fn unavailable_resolver_fails_rows_with_a_user() {
     state.unavailable.insert(TestState::spec("staff"));
     let results = import_for(&mut state, &["alice", ""], Some("corp"), OwnerMode::AsWritten);
     assert!(
-        matches!(&results[0], ImportOutcome::Failed(why) if why.to_string().contains("a user store is silent")),
+        matches!(&results[0], ImportOutcome::Failed(why) if why.to_string().contains("a resolver is unavailable")),
         "{results:?}"
     );
     state.unavailable.clear();
@@ -230,7 +230,7 @@ fn reimported_yubikey_keeps_its_serial() {
         let reports = outcomes(state.run(&batch(&keys(0..5))).unwrap());
         let last = ("UBAM808530744_1".to_owned(), ImportOutcome::Unchanged);
         assert_eq!((reports[4].1.clone(), reports[4].2.clone()), last);
-        assert!(reports[..4].iter().all(|(_, _, fate)| *fate == ImportOutcome::Created), "{reports:?}");
+        assert!(reports[..4].iter().all(|(_, _, outcome)| *outcome == ImportOutcome::Created), "{reports:?}");
         assert_eq!(key_of(&state, "UBAM808530744_1"), 4);
     }
 }
@@ -309,8 +309,8 @@ fn dry_run_reports_without_writing() {
 fn nonstandard_otp_lengths_can_be_imported() {
     let mut state = TestState::with_users();
     let rows = rows(Format::OathCsv, &format!("A1,{SEED},hotp,7\nA2,{SEED},totp,8,90\n"));
-    let fates = outcomes(state.run(&batch(&rows)).unwrap());
-    assert!(fates.iter().all(|(_, _, fate)| *fate == ImportOutcome::Created), "{fates:?}");
+    let results = outcomes(state.run(&batch(&rows)).unwrap());
+    assert!(results.iter().all(|(_, _, outcome)| *outcome == ImportOutcome::Created), "{results:?}");
     assert_eq!(state.token("A1").digits, 7);
 }
 

@@ -4,14 +4,13 @@
 use proptest::prelude::*;
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
-use tessera_core::decide::login::validate::{Check, CheckSerial};
 use tessera_core::decide::tokens::import::{ImportBatch, ImportOutcome, Rows};
 use tessera_core::facts::Random;
 use tessera_core::import::format::{Format, Options, read};
-use tessera_core::secret::SecretText;
 use tessera_core::token::init::Init;
 
 use crate::state::TestState;
+use crate::tokens::serial_request;
 
 const SEED: &str = "3132333435363738393031323334353637383930";
 
@@ -48,11 +47,7 @@ fn import(state: &mut TestState, dry_run: bool) -> ImportOutcome {
 
 fn login(state: &mut TestState, forwarded: bool, counter: u64) -> bool {
     let hotp = Hotp::new(b"12345678901234567890", HashAlgorithm::Sha1, 6).unwrap();
-    let request = CheckSerial(Check {
-        serial: Some(if forwarded { "F" } else { "A" }.to_owned()),
-        pass: Some(SecretText::from(hotp.code(counter).as_str())),
-        ..Check::default()
-    });
+    let request = serial_request(if forwarded { "F" } else { "A" }, hotp.code(counter).as_str());
     state.run(&request).unwrap().accepted
 }
 

@@ -11,8 +11,7 @@ use tessera_core::time::UnixMillis;
 use tessera_core::token::init::Init;
 
 use crate::state::TestState;
-use crate::tokens::pin_policy;
-use crate::tokens::{RFC_SEED, check, enroll, init};
+use crate::tokens::{RFC_SEED, check, enroll, init, pin_policy};
 
 const STEP: u64 = 37_037_036;
 

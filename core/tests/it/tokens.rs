@@ -61,6 +61,10 @@ pub(crate) fn check_request(user: &str, submitted: &str) -> Check {
     Check { user: UserParams::login(user), pass: Some(SecretText::from(submitted)), ..Check::default() }
 }
 
+pub(crate) fn serial_request(serial: &str, submitted: &str) -> CheckSerial {
+    CheckSerial(Check { serial: Some(serial.to_owned()), ..check_request("", submitted) })
+}
+
 #[track_caller]
 pub(crate) fn check(state: &mut TestState, user: &str, submitted: &str) -> bool {
     run(state, &check_request(user, submitted)).accepted
@@ -73,11 +77,7 @@ pub(crate) fn run(state: &mut TestState, request: &Check) -> Verdict {
 
 #[track_caller]
 pub(crate) fn check_serial(state: &mut TestState, serial: &str, submitted: &str) -> Result<bool, Refusal> {
-    let request = CheckSerial(Check {
-        serial: Some(serial.to_owned()),
-        pass: Some(SecretText::from(submitted)),
-        ..Check::default()
-    });
+    let request = serial_request(serial, submitted);
     state.run(&request).map(|verdict| verdict.accepted)
 }
 

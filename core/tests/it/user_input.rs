@@ -9,8 +9,9 @@ use tessera_core::facts::Question;
 use tessera_core::secret::SecretText;
 
 use crate::state::TestState;
-use crate::tokens::pin_policy;
-use crate::tokens::{ALICE, OTPS, SEED, alice_with_token, check, check_request, enroll, expect, init, run};
+use crate::tokens::{
+    ALICE, OTPS, SEED, alice_with_token, check, check_request, enroll, expect, init, pin_policy, run,
+};
 
 fn spaced(otp: &str) -> String {
     format!("{} {}", &otp[..3], &otp[3..])

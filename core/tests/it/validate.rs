@@ -2,21 +2,18 @@
 
 use std::sync::Arc;
 
-use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::validate::{Check, CheckSaml, CheckSerial, FixedResult};
 use tessera_core::decision::Refusal;
 use tessera_core::facts::Question;
 use tessera_core::record::{IndexKey, InfoValue, Key};
-use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::Dependency;
 use tessera_core::user::{Owner, Serial, UserId};
 
 use crate::state::TestState;
-use crate::tokens::pin_policy;
 use crate::tokens::{
     ALICE, OTPS, RFC_OTPS, RFC_SEED, SEED, alice_with_token, check, check_request, check_serial, enroll,
-    expect, init, run,
+    expect, init, pin_policy, run,
 };
 
 fn text(value: &str) -> InfoValue {
@@ -413,7 +410,7 @@ fn corrupt_token_does_not_block_other_tokens() {
     state.change_token("A", |token| token.seed = foreign);
     expect(&mut state, "alice", "pin755224", true, ALICE);
     let info = state.last_audit().info.clone();
-    assert_eq!(&*info, "token A: sealed secret does not verify under cluster key 1");
+    assert_eq!(&*info, "token A: secret is corrupt or was not encrypted with cluster key 1");
 }
 
 #[test]
@@ -439,13 +436,7 @@ fn serial_alone_is_checked_without_user() {
 #[test]
 fn serial_may_be_found_by_its_owner() {
     let mut state = alice_with_token();
-    let by_user = |user: &str, submitted: &str| {
-        CheckSerial(Check {
-            user: UserParams::login(user),
-            pass: Some(SecretText::from(submitted)),
-            ..Check::default()
-        })
-    };
+    let by_user = |user: &str, submitted: &str| CheckSerial(check_request(user, submitted));
     assert!(state.run(&by_user("alice", "pin870581")).unwrap().accepted);
     assert!(!state.run(&by_user("bob", "pin793334")).unwrap().accepted, "no token");
     assert!(!state.run(&by_user("mallory", "x")).unwrap().accepted);

@@ -2,14 +2,11 @@
 
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
-use crate::facts::Administrator;
-use crate::facts::Question;
+use crate::facts::{Administrator, Question};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{AdminV1, Record};
-use crate::record::{IndexKey, Key};
+use crate::record::{AdminV1, IndexKey, Key, Record};
 use crate::resolver_name::ADMIN_REALM;
-use crate::secret::Purpose;
-use crate::secret::SecretText;
+use crate::secret::{Purpose, SecretText};
 use crate::user::AdminLogin;
 use std::sync::Arc;
 
@@ -53,7 +50,7 @@ pub(crate) fn validate_name<'a>(parameter: &'static str, given: Option<&'a str>)
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
     if login.is_empty() || login.len() > LOGIN_LENGTH_MAX || !login.chars().all(is_allowed) {
         let problem = format!("must be 1 to {LOGIN_LENGTH_MAX} letters, digits, '_', '-' or '.'");
-        return Err(Refusal::InvalidParameter { name: parameter.to_owned(), problem });
+        return Err(Refusal::invalid(parameter, problem));
     }
     Ok(login)
 }
@@ -79,7 +76,7 @@ pub fn validate_password<'a>(
     let password = given.ok_or(Refusal::MissingParameter(parameter))?;
     if password.expose().chars().count() < PASSWORD_LENGTH_MIN {
         let problem = format!("must be at least {PASSWORD_LENGTH_MIN} characters long");
-        return Err(Refusal::InvalidParameter { name: parameter.to_owned(), problem });
+        return Err(Refusal::invalid(parameter, problem));
     }
     Ok(password)
 }
@@ -167,13 +164,11 @@ impl Request for RemoveAdmin {
 /// Stores an administrator with this password.
 pub(crate) fn put_admin(cx: &mut Context<'_>, login: &str, password: &SecretText) -> Result<(), Stop> {
     if login.trim().is_empty() || password.expose().is_empty() {
-        let problem = "an administrator needs a login and a password".to_owned();
-        return Err(Refusal::InvalidParameter { name: "admin".to_owned(), problem }.into());
+        return Err(Refusal::invalid("admin", "an administrator needs a login and a password").into());
     }
     let hashed = cx.ask(Question::HashPassword { password: password.clone() })?.hash()?;
     let hash = hashed.map_err(|problem| Refusal::Other(problem.to_owned()))?.clone();
-    let nonce = cx.random.bytes();
-    let password = cx.facts.keyring.seal(Purpose::Administrator, login, hash.expose().as_bytes(), nonce)?;
+    let password = cx.seal(Purpose::Administrator, login, hash.expose().as_bytes())?;
     cx.view.put(Key::Admin(AdminLogin::from(login)), Record::Admin(Arc::new(AdminV1 { password })));
     Ok(())
 }
@@ -182,14 +177,8 @@ pub(crate) fn put_admin(cx: &mut Context<'_>, login: &str, password: &SecretText
 mod tests {
     use super::super::session::AdminLogin as Login;
     use super::*;
-    use crate::decide::sample::{add_admins, add_policy_for, root};
+    use crate::decide::sample::{add_policy_for, root, with_admins};
     use crate::test_state::TestState;
-
-    fn state() -> TestState {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
-        state
-    }
 
     fn add(login: &str, password: &str) -> AddAdmin {
         AddAdmin { login: Some(login.to_owned()), password: Some(password.into()) }
@@ -205,7 +194,7 @@ mod tests {
 
     #[test]
     fn adds_updates_and_removes_administrators() {
-        let mut state = state();
+        let mut state = with_admins();
         state.run(&add("eve", "first password")).unwrap();
         assert!(logs_in(&mut state, "eve", "first password"));
         assert_eq!(state.run(&ListAdmins).unwrap(), [AdminLogin::from("eve"), AdminLogin::from("root")]);
@@ -221,7 +210,7 @@ mod tests {
 
     #[test]
     fn login_may_be_an_email_address() {
-        let mut state = state();
+        let mut state = with_admins();
         state.run(&add("root@adomain", "first password")).unwrap();
         assert!(logs_in(&mut state, "root@adomain", "first password"));
         assert!(!logs_in(&mut state, "root", "first password"));
@@ -231,7 +220,7 @@ mod tests {
     #[test]
     fn policies_match_email_style_logins() {
         let may_add = |users: &str, login: &str| {
-            let mut state = state();
+            let mut state = with_admins();
             add_policy_for(&mut state, "S", "system", "*", users);
             state.caller.administrator = Some(Administrator { login: login.to_owned(), ..root() });
             state.run(&add("eve", "first password")).is_ok()
@@ -251,7 +240,7 @@ mod tests {
 
     #[test]
     fn last_administrator_cannot_be_removed() {
-        let mut state = state();
+        let mut state = with_admins();
         assert!(state.run(&remove("root")).is_err());
         state.run(&add("eve", "first password")).unwrap();
         // Two concurrent removals see the same state. The second conflicts, and its retry is rejected.
@@ -263,7 +252,7 @@ mod tests {
 
     #[test]
     fn names_and_passwords_are_checked() {
-        let mut state = state();
+        let mut state = with_admins();
         for request in [
             add("root", "long enough"),
             add("", "long enough"),

@@ -4,7 +4,7 @@
 //! limited by its scopes and by policies, which treat it as an administrator with the key's name. Creating keys
 //! requires an administrator session, so a key cannot create its own successor.
 
-use crate::facts::API_KEYS;
+use crate::facts::{API_KEYS, Administrator};
 use std::sync::Arc;
 
 use data_encoding::BASE32_NOPAD;
@@ -13,7 +13,6 @@ use sha2::{Digest as _, Sha256};
 use super::accounts::{audit_name, validate_name};
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
-use crate::facts::Administrator;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{ApiKeyV1, IndexKey, Key, Record};
 use crate::secret::{SecretText, constant_time_eq};
@@ -78,7 +77,7 @@ impl Request for CreateApiKey {
         if self.lifetime.is_some_and(|lifetime| lifetime == 0 || lifetime > LIFETIME_SECONDS_MAX) {
             let problem =
                 format!("must be between 1 and {LIFETIME_SECONDS_MAX} seconds; omit it for no expiry");
-            return Err(Refusal::InvalidParameter { name: "lifetime".to_owned(), problem }.into());
+            return Err(Refusal::invalid("lifetime", problem).into());
         }
         let login = AdminLogin::from(name);
         if cx.view.get(&Key::Admin(login.clone())).is_some() {
@@ -114,7 +113,7 @@ fn parse_scopes(given: &[String]) -> Result<Vec<String>, Refusal> {
     if unknown.is_some() || scopes.is_empty() {
         let problem =
             format!("expected one or more of {}, each optionally followed by :read", SCOPES.join(", "));
-        return Err(Refusal::InvalidParameter { name: "scope".to_owned(), problem });
+        return Err(Refusal::invalid("scope", problem));
     }
     Ok(scopes)
 }
@@ -203,15 +202,7 @@ fn hash(secret: &str) -> [u8; 32] {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_admins, root};
-    use crate::test_state::TestState;
-
-    fn state() -> TestState {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
-        state.caller.administrator = Some(root());
-        state
-    }
+    use crate::decide::sample::as_root;
 
     fn create(name: &str, scope: &str, lifetime: Option<u64>) -> CreateApiKey {
         CreateApiKey { name: Some(name.to_owned()), scopes: vec![scope.to_owned()], lifetime }
@@ -219,7 +210,7 @@ mod tests {
 
     #[test]
     fn key_is_limited_to_its_scopes() {
-        let mut state = state();
+        let mut state = as_root();
         let new = state.run(&create("deploy", "system:read, admin", None)).unwrap();
         let api_key = VerifiedApiKey::verify(&state, new.key.expose(), state.now).unwrap();
         assert_eq!(
@@ -241,7 +232,7 @@ mod tests {
 
     #[test]
     fn secret_is_not_stored() {
-        let mut state = state();
+        let mut state = as_root();
         let new = state.run(&create("deploy", "audit", None)).unwrap();
         let secret = new.key.expose().rsplit_once('.').unwrap().1;
         let listed = state.run(&ListApiKeys).unwrap();
@@ -255,7 +246,7 @@ mod tests {
 
     #[test]
     fn rejects_invalid_expired_and_revoked_keys() {
-        let mut state = state();
+        let mut state = as_root();
         let new = state.run(&create("deploy", "audit", Some(60))).unwrap();
         let key = new.key.expose().to_owned();
         for wrong in [
@@ -279,7 +270,7 @@ mod tests {
 
     #[test]
     fn validates_names_scopes_and_lifetimes() {
-        let mut state = state();
+        let mut state = as_root();
         state.run(&create("deploy", "audit", None)).unwrap();
         for request in [
             create("deploy", "audit", None),

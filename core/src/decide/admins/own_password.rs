@@ -1,7 +1,6 @@
 //! `tools/setPassword`: lets administrators change their own password. It requires the old password but no permission.
 
-use super::accounts::put_admin;
-use super::accounts::validate_password;
+use super::accounts::{put_admin, validate_password};
 use super::session::AdminLogin;
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
@@ -44,13 +43,11 @@ impl Request for ChangeOwnPassword {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_admins, root};
-    use crate::test_state::TestState;
+    use crate::decide::sample::{root, with_admins};
 
     #[test]
     fn requires_the_old_password() {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
+        let mut state = with_admins();
         let change =
             |old: &str, new: &str| ChangeOwnPassword { old: Some(old.into()), new: Some(new.into()) };
         assert!(state.run(&change("toor", "long enough")).is_err(), "no administrator is logged in");

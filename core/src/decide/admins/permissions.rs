@@ -164,14 +164,11 @@ fn allowed_realms(cx: &mut Context<'_>, scope: Scope, action: &str) -> Result<Op
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_admins, add_policy, root};
-    use crate::test_state::TestState;
+    use crate::decide::sample::{add_policy, as_root};
 
     #[test]
     fn reports_permissions_per_realm() {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
-        state.caller.administrator = Some(root());
+        let mut state = as_root();
         let all = state.run(&AdminContext).unwrap();
         assert_eq!((all.attributes["username"].as_str(), &*all.realm), ("root", "linotp_admins"));
         assert!(all.any_realm.contains("admin/initHMAC"));

@@ -35,7 +35,6 @@ const DUMMY_HASH: &str =
 pub struct AdminLogin {
     /// `username`.
     pub login: String,
-    /// `password`.
     pub password: SecretText,
 }
 
@@ -308,7 +307,7 @@ pub fn cluster_secret(
 mod tests {
     use super::*;
     use crate::decide::cluster::bootstrap::Bootstrap;
-    use crate::decide::sample::{add_admins, root};
+    use crate::decide::sample::{root, with_admins};
     use crate::facts::Answer;
     use crate::record::RealmV1;
     use crate::test_state::TestState;
@@ -320,8 +319,7 @@ mod tests {
 
     /// Sets up an admin realm with the local administrators followed by the resolver `staff`.
     fn state() -> TestState {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
+        let mut state = with_admins();
         let resolvers = vec![root().resolver, TestState::spec("staff")];
         let realm = RealmName::from(crate::resolver_name::ADMIN_REALM);
         state.put(Key::Realm(realm), Record::Realm(Arc::new(RealmV1 { resolvers })));

@@ -41,8 +41,7 @@ pub(crate) fn create(
 ) -> Result<ChallengeReply, Stop> {
     let is_too_long = |name: &&str| options.get(*name).is_some_and(|text| text.len() > TEXT_MAX);
     if let Some(name) = ["data", "message", "challenge"].into_iter().find(is_too_long) {
-        let problem = format!("longer than {TEXT_MAX} bytes");
-        return Err(Refusal::InvalidParameter { name: name.to_owned(), problem }.into());
+        return Err(Refusal::invalid(name, format!("longer than {TEXT_MAX} bytes")).into());
     }
     let reply = match tokens {
         [only] => {

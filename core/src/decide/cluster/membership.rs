@@ -153,7 +153,7 @@ impl Request for InviteNode {
         let lifetime = self.lifetime_seconds.unwrap_or(TOKEN_LIFETIME_SECONDS);
         if lifetime == 0 || lifetime > TOKEN_LIFETIME_SECONDS_MAX {
             let problem = format!("must be between 1 and {TOKEN_LIFETIME_SECONDS_MAX} seconds");
-            return Err(Refusal::InvalidParameter { name: "lifetime".to_owned(), problem }.into());
+            return Err(Refusal::invalid("lifetime", problem).into());
         }
         let now = cx.facts.now;
         let mut nodes = load(cx).ok_or_else(|| rejection("the cluster is still bootstrapping; try again"))?;

@@ -9,6 +9,7 @@ use super::{LoginMatch, match_login, prefetch_login};
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
+use crate::policy::Identity;
 use crate::record::{IndexKey, Key};
 use crate::resolver_name::{ADMIN_REALM, name_of};
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry};
@@ -174,6 +175,17 @@ impl KnownUser {
         std::iter::once(&self.owner).chain(&self.aliases)
     }
 
+    /// Returns the user as policies see them.
+    pub(crate) fn identity(&self) -> Identity<'_> {
+        Identity {
+            login: &self.login,
+            lowercase_login: self.lowercase_login.as_deref(),
+            realm: Some(self.realm.as_str()),
+            resolver: Some(name_of(&self.owner.resolver)),
+            entry: Some(&self.entry),
+        }
+    }
+
     /// Returns true if `owner` is this user, in any resolver that matched.
     pub(crate) fn is(&self, owner: &Owner) -> bool {
         self.owners().any(|own| own == owner)
@@ -187,6 +199,13 @@ impl KnownUser {
 }
 
 impl UserResolution {
+    /// Returns the user to assign a token to, or `None` if no user was given. Fails if the user is unknown or ambiguous.
+    pub(crate) fn new_owner(self) -> Result<Option<KnownUser>, Refusal> {
+        let Self::Unknown(user) = self else { return self.known() };
+        let realm = user.realm.map(|realm| realm.to_string()).unwrap_or_default();
+        Err(Refusal::UnknownOwner { login: user.login, realm })
+    }
+
     /// Returns the user, if found. Fails if the login name is ambiguous.
     pub fn known(self) -> Result<Option<KnownUser>, Refusal> {
         match self {
@@ -314,7 +333,7 @@ pub fn realms_of(cx: &mut Context<'_>, owner: &Owner) -> Vec<RealmName> {
 }
 
 /// Returns the user's tokens that are in the user's realm or have no realm, ordered by serial.
-pub fn tokens_of(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Serial>, Stop> {
+pub fn tokens_of(cx: &mut Context<'_>, user: &KnownUser) -> Vec<Serial> {
     let mut serials = Vec::new();
     for owner in user.owners() {
         for key in cx.view.index(&IndexKey::TokensOfOwner(owner.clone())) {
@@ -329,7 +348,7 @@ pub fn tokens_of(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Serial>, 
         serials.sort_unstable();
         serials.dedup();
     }
-    Ok(serials)
+    serials
 }
 
 /// Returns the key under which requests for the same user or token are queued.

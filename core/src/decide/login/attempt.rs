@@ -42,9 +42,8 @@ use crate::decide::challenge;
 use crate::decide::challenge::{StoredChallenge, TokenToChallenge};
 use crate::decide::directory::account;
 use crate::decide::pin::{PinCheck, Split};
-use crate::decide::usage::last_access;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, UsageLimits, find_unusable_reason};
-use crate::decide::usage::lock;
+use crate::decide::usage::{last_access, lock};
 use crate::decision::{Refusal, Stop};
 use crate::facts::Answer;
 use crate::policy::value::OtpPinMode;
@@ -52,10 +51,10 @@ use crate::record::{Key, Record, TokenV1, UsageV1};
 use crate::time::UnixMillis;
 use crate::token::{
     AnsweredChallenge, Attempt, LoginModes, ResponseMode, TokenError, Verification, apply_resync_update,
+    forward,
 };
 use crate::user::Serial;
 
-use crate::token::forward;
 pub(crate) use input::LoginInput;
 pub(crate) use outcome::append_audit_detail;
 use preference::ChallengeTypes;

@@ -101,7 +101,7 @@ impl<'a> CacheSlot<'a> {
         serial: &Serial,
         token: &Arc<TokenV1>,
     ) -> Result<bool, Stop> {
-        let is_usable = tokens_of(cx, self.user)?.contains(serial) && is_usable_by(cx, self.user, serial);
+        let is_usable = tokens_of(cx, self.user).contains(serial) && is_usable_by(cx, self.user, serial);
         if !is_usable || !token.token_type.rules().checks_pin(token) {
             return Ok(is_usable);
         }

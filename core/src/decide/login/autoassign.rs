@@ -17,9 +17,8 @@ use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::pin::{Split, store_pin};
 use crate::decide::policies::{PolicyTarget, is_on, value};
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, check_owner_limits, check_realm_limits};
-use crate::decide::usage::last_access;
 use crate::decide::usage::limits::{UsageContext, UsageLimits, find_unusable_reason};
-use crate::decide::usage::lock;
+use crate::decide::usage::{last_access, lock};
 use crate::decision::{Refusal, Stop};
 use crate::facts::Question;
 use crate::policy::catalogue::enrollment::{

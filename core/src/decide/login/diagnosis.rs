@@ -19,8 +19,7 @@ use crate::decision::{Refusal, Stop};
 use crate::facts::is_api_key;
 use crate::policy::catalogue::access::VIEW;
 use crate::policy::catalogue::admin;
-use crate::record::EntryPoint;
-use crate::record::TokenType;
+use crate::record::{EntryPoint, TokenType};
 use crate::time::UnixMillis;
 use crate::token::forward;
 use crate::user::{RealmName, Serial};
@@ -251,7 +250,7 @@ fn diagnose_tokens(
 ) -> Result<Vec<DiagnosedToken>, Stop> {
     let now = cx.facts.now;
     let mut tokens = Vec::new();
-    for serial in tokens_of(cx, user)? {
+    for serial in tokens_of(cx, user) {
         let Some(token) = cx.view.token(&serial) else { continue };
         let usage = cx.view.usage(&serial);
         let used = UsedToken { serial, token_type: token.token_type };

@@ -1,10 +1,9 @@
 //! Handles logins by users who have no token.
 
-use super::autoassign;
-use super::autoenroll;
 use super::enrollment::TokenOwnership;
 use super::forward::try_forward_without_token;
 use super::validate::{Check, Verdict, accept_with_detail};
+use super::{autoassign, autoenroll};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, resolver_ref};

@@ -159,7 +159,7 @@ impl CheckPasskey {
         let mut verdict = Verdict::default();
         // A policy may have moved the login to another realm, where the name could belong to a different user.
         let user = match &login_user.resolution {
-            UserResolution::Known(found) if is_named && tokens_of(cx, found)?.contains(&serial) => {
+            UserResolution::Known(found) if is_named && tokens_of(cx, found).contains(&serial) => {
                 found.clone()
             }
             UserResolution::Known(_)

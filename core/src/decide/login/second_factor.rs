@@ -128,7 +128,7 @@ fn not_needed(cx: &mut Context<'_>) -> SecondFactorResult {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_admins, add_policy, root};
+    use crate::decide::sample::{add_policy, root, with_admins};
     use crate::decide::tokens::verify_enrollment::VerifyEnrollment;
     use crate::test_state::TestState;
     use crate::token::init::{Init, SeedSource};
@@ -157,8 +157,7 @@ mod tests {
 
     #[test]
     fn mfa_login_applies_to_administrators_with_a_token() {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
+        let mut state = with_admins();
         let missing = SecondFactorResult::Needed { prompt: String::new(), transaction: None };
         add_policy(&mut state, "p", "authentication", "mfa_login", &root().realm);
         assert_eq!(step(&mut state, None), SecondFactorResult::NotNeeded, "without a token");

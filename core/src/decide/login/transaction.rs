@@ -6,12 +6,13 @@
 use crate::audit::reason::FailureReason;
 use crate::decide::directory::account;
 use crate::decide::login::validate::UsedToken;
+use crate::decision::{Refusal, Stop, required};
 use std::collections::BTreeMap;
 
 use super::attempt::LoginInput;
 use super::authorize::{LoginDetail, LoginUser, add_detail};
 use super::offline;
-use super::validate::{Verdict, check_unless_garbled};
+use super::validate::{Verdict, check_unless_garbled, filter_by_type};
 use crate::algo::yubikey::{OTP_CHARS, decode_modhex};
 use crate::context::{Context, Request};
 use crate::decide::authentication::{AuthContext, LoginSource};
@@ -21,7 +22,6 @@ use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::directory::user::{UserLookup, UserParams, UserResolution, user_by_id};
 use crate::decide::pin::{PinCheck, otp_pin_mode};
 use crate::decide::usage::lock;
-use crate::decision::{Refusal, Stop};
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, TokenType};
 use crate::secret::SecretText;
@@ -74,7 +74,8 @@ impl Request for CheckTransaction {
         let submitted = self.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
         let auth = AuthContext::new(cx, &self.source, None);
         let challenged = challenged_serials(cx, auth, requested);
-        let serials = self.of_type(cx, &challenged);
+        let mut serials = challenged.clone();
+        filter_by_type(cx, &mut serials, self.token_type.as_deref());
         let anonymous = LoginUser::anonymous(cx);
         let Some(last) = serials.last().cloned() else {
             if challenged.is_empty() {
@@ -113,18 +114,6 @@ impl Request for CheckTransaction {
             token: (serial, token_type),
             fail_count,
         })
-    }
-}
-
-impl CheckTransaction {
-    /// Filters by the requested token type. All tokens of a transaction are checked together.
-    fn of_type(&self, cx: &mut Context<'_>, challenged: &[Serial]) -> Vec<Serial> {
-        let requested = self.token_type.as_deref().filter(|name| !name.is_empty()).map(TokenType::find);
-        let mut serials = challenged.to_vec();
-        if let Some(requested) = requested {
-            serials.retain(|serial| cx.view.token(serial).map(|token| token.token_type) == requested);
-        }
-        serials
     }
 }
 
@@ -351,10 +340,6 @@ fn candidate_serials(submitted: &str) -> Vec<Serial> {
 
 /// Maximum length of the prefix that identifies the token.
 const PREFIX_MAX: usize = 16;
-
-fn required<'a>(parameter: Option<&'a str>, name: &'static str) -> Result<&'a str, Refusal> {
-    parameter.filter(|text| !text.is_empty()).ok_or(Refusal::MissingParameter(name))
-}
 
 #[cfg(test)]
 mod tests {

@@ -6,7 +6,9 @@ mod by_serial;
 
 use crate::audit::reason::FailureReason;
 use crate::decide::challenge::{ChallengeReply, ChallengedToken, of_transaction};
-use crate::decide::directory::user::{non_empty, queue_key};
+use crate::decide::directory::user::{
+    KnownUser, RequestUser, UserParams, UserResolution, non_empty, queue_key, tokens_of,
+};
 use crate::decide::messages::compose::NOT_SENT;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -15,15 +17,13 @@ use self::by_serial::by_serial;
 use super::attempt::{LoginInput, append_audit_detail, check_tokens, trigger};
 use super::auth_cache::CacheSlot;
 use super::authorize::{LoginDetail, LoginUser, add_detail, may_log_in, restrict_token};
-use super::autoassign;
 use super::enrollment::{Enrollment, TokenOwnership};
-use super::fallback;
 use super::forward::try_forward;
 use super::idempotency::with_idempotency;
 use super::offline::OfflineData;
+use super::{autoassign, fallback};
 use crate::context::{Context, Request};
 use crate::decide::authentication::{AuthContext, LoginSource, Station};
-use crate::decide::directory::user::{KnownUser, RequestUser, UserParams, UserResolution, tokens_of};
 use crate::decide::pin::is_unreadable;
 use crate::decide::policies::{PolicyTarget, resolve_owner, value};
 use crate::decide::rights::selection::audit_realms;
@@ -310,7 +310,7 @@ impl Check {
     pub(super) fn tokens(&self, cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<Vec<Serial>, Stop> {
         let named = non_empty(self.serial.as_deref());
         let mut serials = match (user, named) {
-            (Some(user), _) => tokens_of(cx, user)?,
+            (Some(user), _) => tokens_of(cx, user),
             (None, Some(serial)) => by_serial(cx, serial),
             (None, None) => Vec::new(),
         };
@@ -336,7 +336,7 @@ impl Check {
             return Ok(accept_with_detail(cx, "authenticated by PassOnUserNoToken"));
         }
         let usable = match user {
-            Some(user) => !tokens_of(cx, user)?.is_empty(),
+            Some(user) => !tokens_of(cx, user).is_empty(),
             None => true,
         };
         cx.note_failure(if usable { FailureReason::NoMatchingToken } else { FailureReason::UserHasNoToken });
@@ -451,7 +451,7 @@ fn only_token(cx: &mut Context<'_>, identified: &UserResolution) -> Result<Optio
         UserResolution::NoUser => return Err(Refusal::NoSelection.into()),
         UserResolution::Unknown(user) => Refusal::UnknownUser(user.login.clone()).to_string(),
         UserResolution::Ambiguous(user) => Refusal::AmbiguousUser(user.login.clone()).to_string(),
-        UserResolution::Known(user) => match tokens_of(cx, user)?.as_slice() {
+        UserResolution::Known(user) => match tokens_of(cx, user).as_slice() {
             [only] => return Ok(Some(only.clone())),
             [] => format!("user {} has no tokens", user.login),
             _ => Refusal::AmbiguousSerial(user.login.clone()).to_string(),
@@ -479,7 +479,7 @@ pub(crate) fn accept_with_detail(cx: &mut Context<'_>, rule: &str) -> Verdict {
     Verdict { accepted: true, ..Verdict::default() }
 }
 
-fn filter_by_type(cx: &mut Context<'_>, serials: &mut Vec<Serial>, requested: Option<&str>) {
+pub(super) fn filter_by_type(cx: &mut Context<'_>, serials: &mut Vec<Serial>, requested: Option<&str>) {
     let Some(requested) = non_empty(requested) else { return };
     let requested = TokenType::find(requested);
     serials.retain(|serial| cx.view.token(serial).is_some_and(|token| Some(token.token_type) == requested));

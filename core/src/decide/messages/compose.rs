@@ -20,8 +20,7 @@ use crate::policy::catalogue::authentication::{
 use crate::policy::items::RawValue;
 use crate::policy::value::words;
 use crate::policy::{Policy, PolicySet, Scope};
-use crate::record::Channel;
-use crate::record::TokenV1;
+use crate::record::{Channel, TokenV1};
 use crate::user::{PolicyName, ProviderName, RealmName};
 
 /// The recipient of a message, for policy matching.

@@ -5,12 +5,11 @@
 //! that node dies, the leader takes over when the claim expires. A message is sent twice only if the first outcome is
 //! unknown, and both copies are identical.
 
-use crate::record::TokenV1;
+use crate::record::{ChallengeV1, Channel, IndexKey, Key, MessageV1, Record, TokenV1};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::compose::NOT_SENT;
-use super::compose::{Recipient, address, providers};
+use super::compose::{NOT_SENT, Recipient, address, providers};
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
 use crate::decide::authentication::AuthContext;
@@ -22,8 +21,6 @@ use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Effect, Refusal, Stop};
 use crate::message::text::{Content, MailText, MessageBody};
 use crate::message::{OutgoingMessage, ProviderRef};
-use crate::record::Channel;
-use crate::record::{ChallengeV1, IndexKey, Key, MessageV1, Record};
 use crate::secret::{Purpose, Sealed, SecretText};
 use crate::token_info;
 use crate::user::{ProviderName, Serial, TransactionId};
@@ -128,8 +125,7 @@ pub(crate) fn enqueue(
 fn seal(cx: &mut Context<'_>, id: &TransactionId, content: &Content) -> Result<Sealed, Stop> {
     let text = serde_json::to_string(content).map(SecretText::new);
     let text = text.map_err(|_| Refusal::Other("failed to serialize the message".to_owned()))?;
-    let nonce = cx.random.bytes();
-    Ok(cx.facts.keyring.seal(Purpose::Message, id.as_str(), text.expose().as_bytes(), nonce)?)
+    Ok(cx.seal(Purpose::Message, id.as_str(), text.expose().as_bytes())?)
 }
 
 /// Emails a user the PIN of a token that was enrolled for them.

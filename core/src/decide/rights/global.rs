@@ -126,18 +126,11 @@ pub(crate) fn has_cluster_right(cx: &mut Context<'_>, action: &str) -> Result<bo
 
 #[cfg(test)]
 mod tests {
-    use super::super::super::sample::{add_admins, add_policy, add_policy_for, root};
+    use super::super::super::sample::{add_policy, add_policy_for, as_root, root};
     use super::*;
     use crate::decide::admins::api_key;
     use crate::facts::Administrator;
     use crate::test_state::TestState;
-
-    fn state() -> TestState {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
-        state.caller.administrator = Some(root());
-        state
-    }
 
     /// Returns the cluster actions that the caller may perform.
     fn allowed_actions(state: &mut TestState) -> Vec<&'static str> {
@@ -151,9 +144,9 @@ mod tests {
 
     #[test]
     fn any_admin_policy_restricts_cluster_access() {
-        assert_eq!(allowed_actions(&mut state()), ALL);
+        assert_eq!(allowed_actions(&mut as_root()), ALL);
         for scope in Scope::ALL {
-            let mut state = state();
+            let mut state = as_root();
             add_policy_for(&mut state, "p", scope.name(), "*", "somebody");
             let restricting = [
                 Scope::Admin,
@@ -183,7 +176,7 @@ mod tests {
             ("admin", "*", &[]),
             ("audit", "*", &[]),
         ] {
-            let mut state = state();
+            let mut state = as_root();
             add_policy_for(&mut state, "p", scope, action, "root");
             assert_eq!(allowed_actions(&mut state), expected, "{scope}: {action}");
         }
@@ -192,7 +185,7 @@ mod tests {
     /// Policies for human administrators must not break a backup job that uses an API key.
     #[test]
     fn an_api_key_is_limited_by_its_own_scopes() {
-        let mut state = state();
+        let mut state = as_root();
         add_policy(&mut state, "p", "admin", "enable", "lab");
         assert!(allowed_actions(&mut state).is_empty());
         let key = Administrator {
@@ -212,7 +205,7 @@ mod tests {
 
     #[test]
     fn error_names_the_missing_permission() {
-        let mut state = state();
+        let mut state = as_root();
         for (action, text) in [
             (&access::WRITE, "write the system configuration"),
             (&access::VIEW, "view the audit log"),

@@ -174,7 +174,7 @@ impl Selection {
         let mut serials =
             requested.map_or_else(Vec::new, |serial| by_serial(cx, serial, self.range.as_ref()));
         if let Some(known) = known {
-            let owned = tokens_of(cx, &known)?;
+            let owned = tokens_of(cx, &known);
             serials.extend(
                 owned.into_iter().filter(|serial| {
                     requested.is_none_or(|pattern| matches_pattern(pattern, serial.as_str()))

@@ -183,7 +183,7 @@ impl Session {
             return self.second_factors(cx);
         }
         let mut tokens = Vec::new();
-        for serial in tokens_of(cx, &self.user)? {
+        for serial in tokens_of(cx, &self.user) {
             let Some(token) = cx.view.token(&serial) else { continue };
             if self.is_enrolling(&serial, &token)
                 || !(is_pending(&token) || self.record.stage == SessionStage::Invited)

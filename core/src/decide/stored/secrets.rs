@@ -19,8 +19,7 @@ pub(crate) fn cluster_secret(cx: &mut Context<'_>, name: &str) -> Result<Option<
 
 /// Stores a secret.
 pub(crate) fn put_cluster_secret(cx: &mut Context<'_>, name: &str, secret: &[u8]) -> Result<(), Stop> {
-    let nonce = cx.random.bytes();
-    let secret = cx.facts.keyring.seal(Purpose::Cluster, name, secret, nonce)?;
+    let secret = cx.seal(Purpose::Cluster, name, secret)?;
     cx.view.put(Key::ClusterSecret(name.into()), Record::ClusterSecret(Arc::new(ClusterSecretV1 { secret })));
     Ok(())
 }

@@ -23,8 +23,7 @@ pub(crate) fn set_plain(cx: &mut Context<'_>, key: &str, value: &str) {
 
 /// Stores an encrypted setting.
 pub(crate) fn set_secret(cx: &mut Context<'_>, key: &str, value: &str) -> Result<(), Stop> {
-    let nonce = cx.random.bytes();
-    let sealed = cx.facts.keyring.seal(Purpose::Setting, key, value.as_bytes(), nonce)?;
+    let sealed = cx.seal(Purpose::Setting, key, value.as_bytes())?;
     let setting = SettingV1 {
         value: SettingValue::Secret(sealed),
         kind: "encrypted_data".into(),

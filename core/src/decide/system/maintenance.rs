@@ -1,7 +1,6 @@
 //! Cluster maintenance: history retention, format level and log levels.
 
-use crate::context::format_level;
-use crate::context::{Context, Request};
+use crate::context::{Context, Request, format_level};
 use crate::decide::stored::settings::{remove_setting, set_plain};
 use crate::decision::{Refusal, Stop};
 use crate::record::{HistoryAnchorV1, Key, Record};
@@ -82,8 +81,8 @@ impl Request for SetLogLevel {
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | ':' | '.' | '-');
         if !self.logger.chars().all(is_allowed) {
-            let problem = "only letters, digits, '_', ':', '.' and '-' are allowed".to_owned();
-            return Err(Refusal::InvalidParameter { name: "loggerName".to_owned(), problem }.into());
+            let problem = "only letters, digits, '_', ':', '.' and '-' are allowed";
+            return Err(Refusal::invalid("loggerName", problem).into());
         }
         let key = match self.logger.as_str() {
             "" => LOG_LEVEL.to_owned(),

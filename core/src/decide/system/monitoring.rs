@@ -39,12 +39,12 @@ pub fn parse_statuses(text: &str) -> Result<BTreeSet<TokenStatus>, Refusal> {
     words
         .filter(|word| !TokenStatus::is_contradiction(word))
         .map(|word| {
-            TokenStatus::parse(word).ok_or_else(|| Refusal::InvalidParameter {
-                name: "status".to_owned(),
-                problem: format!(
-                    "unknown status '{word}'; expected total, total users, active, inactive, assigned, unassigned, \
-                     or two of the last four joined by &"
-                ),
+            TokenStatus::parse(word).ok_or_else(|| {
+                let problem = format!(
+                    "unknown status '{word}'; expected total, total users, active, inactive, assigned, \
+                     unassigned, or two of the last four joined by &"
+                );
+                Refusal::invalid("status", problem)
             })
         })
         .collect()

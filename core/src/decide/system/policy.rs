@@ -15,8 +15,7 @@ mod writers;
 use std::sync::Arc;
 
 use crate::configuration::Configuration;
-use crate::context::seals_urls;
-use crate::context::{Context, Request};
+use crate::context::{Context, Request, seals_urls};
 use crate::decide::stored::settings::stamp;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
@@ -43,21 +42,13 @@ const NAME_BYTES_MAX: usize = 255;
 /// `system/setPolicy`: creates or replaces a policy. The fields are the raw request parameters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetPolicy {
-    /// `name`.
     pub name: Option<String>,
-    /// `action`.
     pub action: Option<String>,
-    /// `scope`.
     pub scope: Option<String>,
-    /// `realm`.
     pub realm: Option<String>,
-    /// `user`.
     pub user: Option<String>,
-    /// `client`.
     pub client: Option<String>,
-    /// `time`.
     pub time: Option<String>,
-    /// `active`.
     pub active: Option<String>,
     /// Skips the lockout check.
     pub enforce: bool,

@@ -19,8 +19,7 @@ use crate::decision::{Refusal, Stop};
 use crate::message::class::ProviderClass;
 use crate::message::mask::{mask, unmask};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::Channel;
-use crate::record::{Key, ProviderV1, Record, SettingV1, SettingValue};
+use crate::record::{Channel, Key, ProviderV1, Record, SettingV1, SettingValue};
 use crate::sealed_fields::{managed_context, provider_context};
 use crate::secret::{Purpose, Sealed, SecretText, constant_time_eq};
 use crate::user::{ProviderName, SettingKey};
@@ -35,7 +34,6 @@ const CONFIG_MAX: usize = 64 * 1024;
 pub struct ProviderParams {
     /// `type`.
     pub channel: Option<String>,
-    /// `name`.
     pub name: Option<String>,
     /// `managed`: the password that protects a definition.
     pub managed: Option<SecretText>,
@@ -91,9 +89,8 @@ pub enum ProviderChangeOutcome {
 impl ProviderParams {
     fn channel(&self) -> Result<Channel, Refusal> {
         let name = self.channel.as_deref().ok_or(Refusal::MissingParameter("type"))?;
-        Channel::find(name).ok_or_else(|| Refusal::InvalidParameter {
-            name: "type".to_owned(),
-            problem: format!("unknown type '{name}'; expected sms, email, voice or push"),
+        Channel::find(name).ok_or_else(|| {
+            Refusal::invalid("type", format!("unknown type '{name}'; expected sms, email, voice or push"))
         })
     }
 
@@ -101,8 +98,7 @@ impl ProviderParams {
         let name = self.name.as_deref().ok_or(Refusal::MissingParameter("name"))?;
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-');
         if name.is_empty() || name.len() > NAME_MAX || !name.bytes().all(is_allowed) {
-            let problem = "only letters, digits, '_' and '-' are allowed".to_owned();
-            return Err(Refusal::InvalidParameter { name: "name".to_owned(), problem });
+            return Err(Refusal::invalid("name", "only letters, digits, '_' and '-' are allowed"));
         }
         Ok(ProviderName::from(name))
     }
@@ -173,10 +169,7 @@ impl SetProvider {
     /// Validates the configuration and restores masked passwords from `before`.
     fn config(&self, before: Option<&[u8]>) -> Result<SecretText, Refusal> {
         let text = self.config.as_ref().map_or("{}", SecretText::expose);
-        let invalid = |problem: &str| Refusal::InvalidParameter {
-            name: "config".to_owned(),
-            problem: problem.to_owned(),
-        };
+        let invalid = |problem: &str| Refusal::invalid("config", problem);
         if text.len() > CONFIG_MAX {
             return Err(invalid("must not exceed 64 KiB"));
         }
@@ -197,8 +190,7 @@ fn check_class(channel: Channel, class: &str) -> Result<(), Refusal> {
     if ProviderClass::find(channel, class).is_some() {
         return Ok(());
     }
-    let problem = format!("'{class}' is not a valid {} provider", channel.name());
-    Err(Refusal::InvalidParameter { name: "class".to_owned(), problem })
+    Err(Refusal::invalid("class", format!("'{class}' is not a valid {} provider", channel.name())))
 }
 
 /// Accepts a timeout in seconds, or separate connect and response timeouts.
@@ -208,13 +200,12 @@ fn check_timeout(text: &str) -> Result<(), Refusal> {
     if (1..=2).contains(&parts.len()) && parts.iter().all(usable) {
         return Ok(());
     }
-    let problem = "expected a number of seconds, or connect and response timeouts such as '3,30'".to_owned();
-    Err(Refusal::InvalidParameter { name: "timeout".to_owned(), problem })
+    let problem = "expected a number of seconds, or connect and response timeouts such as '3,30'";
+    Err(Refusal::invalid("timeout", problem))
 }
 
 fn seal(cx: &mut Context<'_>, seal_context: &str, text: &str) -> Result<Sealed, Stop> {
-    let nonce = cx.random.bytes();
-    Ok(cx.facts.keyring.seal(Purpose::Provider, seal_context, text.as_bytes(), nonce)?)
+    Ok(cx.seal(Purpose::Provider, seal_context, text.as_bytes())?)
 }
 
 fn set_default(cx: &mut Context<'_>, channel: Channel, name: &ProviderName) {

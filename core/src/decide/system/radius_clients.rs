@@ -44,10 +44,6 @@ pub struct SetRadiusClient {
     pub allows_unsigned: Option<bool>,
 }
 
-fn invalid(name: &str, problem: impl Into<String>) -> Refusal {
-    Refusal::InvalidParameter { name: name.to_owned(), problem: problem.into() }
-}
-
 fn is_valid_name(text: &str, length_max: usize) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
     (1..=length_max).contains(&text.len()) && text.bytes().all(is_plain)
@@ -70,7 +66,7 @@ impl Request for SetRadiusClient {
             None => existing.as_ref().and_then(|existing| existing.realm.clone()),
             Some(realm) if realm.as_str().is_empty() => None,
             Some(realm) if configuration.realms.contains_key(&realm) => Some(realm),
-            Some(realm) => return Err(invalid("realm", format!("there is no realm {realm}")).into()),
+            Some(realm) => return Err(Refusal::invalid("realm", format!("there is no realm {realm}")).into()),
         };
         let (credential, generated) = self.credential(cx, &name, existing.as_deref())?;
         let allows_unsigned =
@@ -85,9 +81,8 @@ impl Request for SetRadiusClient {
                 && other.networks.iter().any(|network| new.networks.contains(network))
         };
         if let Some(duplicate) = configuration.radius_clients.iter().find(is_duplicate) {
-            return Err(
-                invalid("address", format!("already used by RADIUS client {}", duplicate.name)).into()
-            );
+            let problem = format!("already used by RADIUS client {}", duplicate.name);
+            return Err(Refusal::invalid("address", problem).into());
         }
         cx.audit.success = true;
         let exception = if allows_unsigned { ", without Message-Authenticator" } else { "" };
@@ -110,11 +105,14 @@ impl SetRadiusClient {
             ));
         }
         if !is_valid_name(name.as_str(), NAME_MAX) {
-            return Err(invalid("name", format!("must be 1 to {NAME_MAX} letters, digits, '-', '_' or '.'")));
+            let problem = format!("must be 1 to {NAME_MAX} letters, digits, '-', '_' or '.'");
+            return Err(Refusal::invalid("name", problem));
         }
         let configuration = cx.view.configuration();
         match (find_radius_client(&configuration, name.as_str()), self.is_new) {
-            (Ok(_), Some(true)) => Err(invalid("name", format!("RADIUS client {name} already exists"))),
+            (Ok(_), Some(true)) => {
+                Err(Refusal::invalid("name", format!("RADIUS client {name} already exists")))
+            }
             (Ok(existing), _) => Ok(Some(existing.record.clone())),
             (Err(unknown), Some(false)) => Err(unknown),
             (Err(_), _) if configuration.radius_clients.len() < CLIENTS_MAX => Ok(None),
@@ -141,17 +139,17 @@ impl SetRadiusClient {
             }
             (Some(given), None | Some(""), _) => given.clone(),
             (Some(_), Some(_), _) => {
-                return Err(invalid("secret", "not allowed together with a certificate").into());
+                return Err(Refusal::invalid("secret", "not allowed together with a certificate").into());
             }
             (None, Some(host), _) if is_valid_name(host, HOST_NAME_MAX) => {
                 return Ok((RadiusCredential::Certificate(host.to_lowercase().into()), None));
             }
-            (None, Some(_), _) => return Err(invalid("certificate", "must be a host name").into()),
+            (None, Some(_), _) => return Err(Refusal::invalid("certificate", "must be a host name").into()),
         };
         let bytes = secret.expose().as_bytes();
         if !SECRET_BYTES.contains(&bytes.len()) {
             let (min, max) = SECRET_BYTES.into_inner();
-            return Err(invalid("secret", format!("must be {min} to {max} characters long")).into());
+            return Err(Refusal::invalid("secret", format!("must be {min} to {max} characters long")).into());
         }
         let sealed = cx.facts.keyring.seal(Purpose::Gateway, name.as_str(), bytes, cx.random.bytes())?;
         Ok((RadiusCredential::Secret(sealed), self.secret.is_none().then_some(secret)))
@@ -161,13 +159,14 @@ impl SetRadiusClient {
 fn parse_networks(text: &str) -> Result<Vec<Box<str>>, Refusal> {
     let words: Vec<&str> = text.split([',', ';']).flat_map(str::split_whitespace).collect();
     if !(1..=NETWORKS_MAX).contains(&words.len()) {
-        return Err(invalid("address", format!("expected 1 to {NETWORKS_MAX} addresses or networks")));
+        let problem = format!("expected 1 to {NETWORKS_MAX} addresses or networks");
+        return Err(Refusal::invalid("address", problem));
     }
     let read = |word: &str| {
         let single = word.parse::<IpAddr>().map(|address| IpNet::from(address.to_canonical()));
         match single.or_else(|_| word.parse::<IpNet>()) {
             Ok(network) => Ok(network.trunc().to_string().into()),
-            Err(_) => Err(invalid(
+            Err(_) => Err(Refusal::invalid(
                 "address",
                 format!("'{word}' is neither an IP address nor a network such as 192.0.2.0/24"),
             )),

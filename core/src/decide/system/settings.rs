@@ -13,15 +13,13 @@ use self::listing::{display_value, value};
 use super::provider::LegacyProviderKey;
 use crate::context::{Context, Request};
 use crate::decide::users::resolver::ResolverField;
-use crate::decision::required;
-use crate::decision::{Refusal, Stop};
+use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Record, SettingV1, SettingValue};
 use crate::secret::Purpose;
 use crate::settings::{check, is_always_secret, stored_key, stored_value};
 use crate::user::SettingKey;
-use crate::zone::WallTime;
-use crate::zone::Zone;
+use crate::zone::{WallTime, Zone};
 
 const KEY_MAX: usize = 255;
 
@@ -94,7 +92,6 @@ pub struct SetDefault {
 /// `system/getConfig`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GetConfig {
-    /// `key`.
     pub key: Option<String>,
     /// Whether parameters other than the control parameters were sent.
     pub other_parameters: bool,
@@ -111,7 +108,6 @@ pub enum ConfigView {
 /// `system/delConfig`. Unknown keys are ignored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DelConfig {
-    /// `key`.
     pub key: Option<String>,
 }
 
@@ -157,16 +153,12 @@ impl Entry<'_> {
         }
         let key = writable_key(self.key)?;
         let value = stored_value(key, self.value);
-        check(key, &value).map_err(|rule| Refusal::InvalidParameter {
-            name: self.key.to_owned(),
-            problem: format!("expected {rule}"),
-        })?;
+        check(key, &value).map_err(|rule| Refusal::invalid(self.key, format!("expected {rule}")))?;
         if self.is_unchanged_secret() {
             return Ok(());
         }
         let (value, kind) = if self.is_secret() {
-            let nonce = cx.random.bytes();
-            let sealed = cx.facts.keyring.seal(Purpose::Setting, key, self.value.as_bytes(), nonce)?;
+            let sealed = cx.seal(Purpose::Setting, key, self.value.as_bytes())?;
             (SettingValue::Secret(sealed), "encrypted_data")
         } else {
             (SettingValue::Plain(value.into()), self.kind)
@@ -190,7 +182,7 @@ fn writable_key(key: &str) -> Result<&str, Refusal> {
     } else {
         return Ok(stored);
     };
-    Err(Refusal::InvalidParameter { name: key.chars().take(KEY_MAX).collect(), problem: problem.to_owned() })
+    Err(Refusal::invalid(key.chars().take(KEY_MAX).collect::<String>(), problem))
 }
 
 impl Request for SetConfig {

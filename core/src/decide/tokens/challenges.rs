@@ -96,7 +96,7 @@ impl CheckStatus {
         require_user(cx, &admin::CHECK_STATUS, &self.user, &user)?;
         let mut found = Vec::new();
         if let Some(user) = user.known()? {
-            for serial in tokens_of(cx, &user)? {
+            for serial in tokens_of(cx, &user) {
                 found.extend(of_serial(cx, &serial));
             }
         }

@@ -5,17 +5,14 @@ use crate::context::{Context, Request};
 use crate::decide::rights::selection::audit_tokens;
 use crate::decide::rights::{granted_realms, require_tokens};
 use crate::decide::stored::tokens::change_token;
-use crate::decision::required;
-use crate::decision::{Refusal, Stop};
+use crate::decision::{Stop, required};
 use crate::policy::catalogue::{Action, admin};
 use crate::user::Serial;
 
 /// The source and the target token.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CopyParams {
-    /// `from`.
     pub from: Option<String>,
-    /// `to`.
     pub to: Option<String>,
 }
 
@@ -35,10 +32,7 @@ impl CopyParams {
         let serials = [Serial::from(from), Serial::from(to)];
         require_tokens(cx, right, &serials)?;
         for serial in &serials {
-            if cx.view.token(serial).is_none() {
-                cx.audit.serial = serial.as_str().into();
-                return Err(Refusal::UnknownSerial(serial.to_string()).into());
-            }
+            cx.existing_token(serial)?;
         }
         audit_tokens(cx, &serials)?;
         Ok(serials)
@@ -84,6 +78,7 @@ impl Request for CopyUser {
 mod tests {
     use super::*;
     use crate::decide::sample::{add_policy, add_token, root};
+    use crate::decision::Refusal;
     use crate::secret::SecretText;
     use crate::test_state::TestState;
 

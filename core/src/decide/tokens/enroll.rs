@@ -9,8 +9,7 @@ use super::enrollment_policies::{
 };
 use super::verify_enrollment;
 use crate::context::{Context, Request, format_level};
-use crate::decide::directory::user::queue_key;
-use crate::decide::directory::user::{KnownUser, UserResolution, identify};
+use crate::decide::directory::user::{KnownUser, identify, queue_key};
 use crate::decide::pin::store_device_pin;
 use crate::decide::rights::{GrantedRealms, require_init};
 use crate::decide::usage::limits::scope_paths;
@@ -39,7 +38,7 @@ pub struct EnrolledToken {
 }
 
 /// Maximum description length in characters. Longer descriptions are truncated.
-const DESCRIPTION_MAX: usize = 80;
+pub(super) const DESCRIPTION_MAX: usize = 80;
 const ROLLOUT_SCOPE: &str = r#"{"path":["userservice"]}"#;
 
 impl Request for Init {
@@ -56,7 +55,7 @@ impl Request for Init {
         cx.audit.serial = serial.as_str().into();
         let existing = cx.view.token(&serial);
         let granted = require_init(cx, token_type, &self.user, &identified, existing.as_deref())?;
-        self.enroll(cx, (&serial, token_type), owner(identified)?.as_ref(), &granted)
+        self.enroll(cx, (&serial, token_type), identified.new_owner()?.as_ref(), &granted)
     }
 }
 
@@ -262,19 +261,6 @@ impl Init {
     }
 }
 
-/// Returns the token's new owner. Fails if the user is unknown or ambiguous.
-pub(super) fn owner(identified: UserResolution) -> Result<Option<KnownUser>, Stop> {
-    match identified {
-        UserResolution::NoUser => Ok(None),
-        UserResolution::Known(user) => Ok(Some(user)),
-        UserResolution::Unknown(user) => {
-            let realm = user.realm.map(|realm| realm.to_string()).unwrap_or_default();
-            Err(Refusal::UnknownOwner { login: user.login, realm }.into())
-        }
-        UserResolution::Ambiguous(user) => Err(Refusal::AmbiguousUser(user.login).into()),
-    }
-}
-
 /// Creates a draft of a new token with default settings.
 pub(crate) fn new_draft(
     serial: &Serial,
@@ -322,9 +308,7 @@ fn draft_of(serial: &Serial, token: TokenV1, usage: UsageV1) -> TokenDraft {
 pub(crate) fn store(cx: &mut Context<'_>, draft: TokenDraft) -> Result<Arc<TokenV1>, Stop> {
     let TokenDraft { serial, mut token, mut usage, seed, device_pin, .. } = draft;
     if let Some(seed) = seed {
-        let nonce = cx.random.bytes();
-        let sealed =
-            cx.facts.keyring.seal(Purpose::Seed, serial.as_str(), seed.expose().as_bytes(), nonce)?;
+        let sealed = cx.seal(Purpose::Seed, serial.as_str(), seed.expose().as_bytes())?;
         token.seed = Some(sealed);
         usage.next_counter = 0;
         lock::clear(&mut usage);

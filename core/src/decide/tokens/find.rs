@@ -9,8 +9,7 @@ use crate::context::{Context, Request};
 use crate::decide::directory::{UserLookup, user_by_id};
 use crate::decide::rights::selection::audit_tokens;
 use crate::decide::rights::{require_realm, require_tokens};
-use crate::decision::required;
-use crate::decision::{Refusal, Stop};
+use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
 use crate::record::{Key, Record, TokenType, TokenV1, UsageV1};
 use crate::secret::SecretText;
@@ -28,7 +27,6 @@ const LOOKUP_WINDOW_MAX: u64 = 31 * 86_400;
 /// `admin/getSerialByOtp`: finds the token that generates an OTP.
 #[derive(Clone, Debug, Default)]
 pub struct SerialByOtp {
-    /// `otp`.
     pub otp: Option<SecretText>,
     /// `type`: only tokens of this type.
     pub token_type: Option<String>,
@@ -136,9 +134,7 @@ impl SerialByOtp {
 /// `admin/totp_lookup`: finds the time at which a TOTP token generated an OTP.
 #[derive(Clone, Debug, Default)]
 pub struct TotpLookup {
-    /// `serial`.
     pub serial: Option<String>,
-    /// `otp`.
     pub otp: Option<SecretText>,
     /// `window`: how far to look back, a duration; a day if absent.
     pub window: Option<String>,
@@ -165,19 +161,13 @@ impl Request for TotpLookup {
         let otp = self.otp.as_ref().filter(|otp| !otp.expose().is_empty());
         let otp = otp.ok_or(Refusal::MissingParameter("otp"))?;
         let window = self.window.as_deref().filter(|window| !window.is_empty()).unwrap_or(LOOKUP_WINDOW);
-        let invalid = |problem: &str| Refusal::InvalidParameter {
-            name: "window".to_owned(),
-            problem: problem.to_owned(),
-        };
+        let invalid = |problem: &str| Refusal::invalid("window", problem);
         let window = parse_duration(window).ok_or_else(|| invalid("expected a duration such as 2h"))?;
         if window > LOOKUP_WINDOW_MAX {
             return Err(invalid("at most 31 days can be searched").into());
         }
         require_tokens(cx, &admin::TOTP_LOOKUP, std::slice::from_ref(&serial))?;
-        let Some(token) = cx.view.token(&serial) else {
-            cx.audit.serial = serial.as_str().into();
-            return Err(Refusal::UnknownSerial(serial.to_string()).into());
-        };
+        let token = cx.existing_token(&serial)?;
         audit_tokens(cx, std::slice::from_ref(&serial))?;
         let configuration = cx.view.configuration();
         let usage = cx.view.usage(&serial);

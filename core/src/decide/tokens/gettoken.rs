@@ -5,19 +5,17 @@
 //!
 //! LinOTP's `curTime` parameter is not supported, because it would turn a limit of one OTP into access to all of them.
 
-use crate::token::UpcomingOtps;
+use crate::token::{Attempt, TokenError, UpcomingOtps};
 use std::sync::Arc;
 
 use crate::context::{Context, Request};
 use crate::decide::policies::{PolicyTarget, value};
 use crate::decide::rights::selection::{Selection, audit_tokens};
 use crate::decide::rights::{require_selection, require_tokens};
-use crate::decision::required;
-use crate::decision::{Refusal, Stop};
+use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
 use crate::record::{Pin, TokenV1};
 use crate::secret::{Purpose, SecretText};
-use crate::token::{Attempt, TokenError};
 use crate::user::Serial;
 
 /// Maximum number of OTPs per request, regardless of policy.
@@ -112,10 +110,7 @@ impl Request for GetOtps {
         let requested = self.count.filter(|count| *count > 0);
         let requested = requested.ok_or_else(|| Refusal::Other("No count specified".to_owned()))?;
         require_tokens(cx, &admin::GETOTP, std::slice::from_ref(&serial))?;
-        let Some(token) = cx.view.token(&serial) else {
-            cx.audit.serial = serial.as_str().into();
-            return Err(Refusal::UnknownSerial(serial.to_string()).into());
-        };
+        let token = cx.existing_token(&serial)?;
         audit_tokens(cx, std::slice::from_ref(&serial))?;
         let allowed = u32::try_from(otp_limit(cx, &token)?.max(0)).unwrap_or(u32::MAX);
         let values = future_otps(cx, &serial, &token, requested.min(allowed))?;

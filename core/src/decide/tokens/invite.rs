@@ -63,7 +63,7 @@ impl Request for Invite {
         if !TYPES.contains(&token_type) {
             return Err(Refusal::Unsupported { operation: "invite", token_type: token_type.name() }.into());
         }
-        let user = super::enroll::owner(identified)?.ok_or(Refusal::MissingParameter("user"))?;
+        let user = identified.new_owner()?.ok_or(Refusal::MissingParameter("user"))?;
         pending::discard(
             cx,
             &user,

@@ -2,7 +2,7 @@
 
 use crate::decide::stored::quota::Quota;
 use crate::decide::stored::tokens::{change_token, clear_failures, remove_token};
-use crate::decision::required;
+use crate::decision::{Refusal, Stop, required};
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::enrollment_policies::{
@@ -12,12 +12,10 @@ use super::revocation::user::block;
 use super::revocation::{allow_pairing, revoke_inactive};
 use super::verify_enrollment::activate;
 use crate::context::{Context, Request};
-use crate::decide::directory::user::queue_key;
-use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify, tokens_of};
+use crate::decide::directory::user::{UserParams, UserResolution, identify, queue_key, tokens_of};
 use crate::decide::pin::store_device_pin;
 use crate::decide::rights::selection::{ChangeCount, ChangesTokens, Selection, audit_tokens};
 use crate::decide::rights::{granted_realms, require_card, require_selection, require_tokens, require_user};
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::{Action, admin};
 use crate::record::{Pin, TokenType, TokenV1};
 use crate::secret::SecretText;
@@ -95,7 +93,7 @@ impl Request for Remove {
         }
         let user = user.known()?;
         if let Some(user) = &user {
-            serials.extend(tokens_of(cx, user)?);
+            serials.extend(tokens_of(cx, user));
         }
         serials.sort_unstable();
         serials.dedup();
@@ -223,7 +221,7 @@ impl Request for Assign {
         if user != UserResolution::NoUser {
             require_user(cx, &admin::ASSIGN, &self.user, &user)?;
         }
-        let owner = new_owner(user)?;
+        let owner = user.new_owner()?;
         let serials = existing_serials(cx, &self.serials)?;
         audit_tokens(cx, &serials)?;
         let realms: Vec<RealmName> = owner.iter().map(|user| user.realm.clone()).collect();
@@ -288,19 +286,6 @@ pub(super) fn check_enable_limits(cx: &mut Context<'_>, serials: &[Serial]) -> R
         check_realm_limits(cx, &policy_scope, tokens, std::slice::from_ref(realm))?;
     }
     Ok(())
-}
-
-/// Returns the new owner, or `None` if no user was given. An unknown user is LinOTP error 1112.
-fn new_owner(identified: UserResolution) -> Result<Option<KnownUser>, Refusal> {
-    match identified {
-        UserResolution::NoUser => Ok(None),
-        UserResolution::Known(user) => Ok(Some(user)),
-        UserResolution::Ambiguous(user) => Err(Refusal::AmbiguousUser(user.login)),
-        UserResolution::Unknown(user) => Err(Refusal::UnknownOwner {
-            login: user.login,
-            realm: user.realm.map_or_else(String::new, |realm| realm.to_string()),
-        }),
-    }
 }
 
 impl Request for Unassign {

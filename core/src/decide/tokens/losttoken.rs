@@ -1,8 +1,7 @@
 //! `admin/losttoken`: issues a temporary replacement for a lost token.
 
-use crate::decide::messages::compose::Recipient;
-use crate::decide::messages::compose::providers;
-use crate::record::Channel;
+use crate::decide::messages::compose::{Recipient, providers};
+use crate::record::{Channel, InfoValue, Pin, TokenType, TokenV1};
 use std::sync::Arc;
 
 use super::enroll::store;
@@ -17,14 +16,12 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::policy::catalogue::enrollment::{LOST_TOKEN_PW_CONTENTS, LOST_TOKEN_PW_LEN, LOST_TOKEN_VALID};
 use crate::policy::value::IntOrDuration;
-use crate::random_text;
-use crate::record::{InfoValue, Pin, TokenType, TokenV1};
 use crate::secret::{Purpose, SecretText};
-use crate::serial;
 use crate::time::{DateTime, UnixMillis};
 use crate::token::init::{Init, SeedSource};
 use crate::user::{Serial, UserEntry};
 use crate::validity::format_validity;
+use crate::{random_text, serial};
 
 /// Replaces a lost token with a temporary password, or with OTPs sent by email or SMS.
 #[derive(Clone, Debug, Default)]
@@ -177,8 +174,7 @@ pub(crate) fn copy_pin(
         Pin::Hashed(hash) => Pin::Hashed(hash.clone()),
         Pin::Reversible(sealed) => {
             let pin = cx.facts.keyring.open(Purpose::UserPin, from.as_str(), sealed)?;
-            let nonce = cx.random.bytes();
-            Pin::Reversible(cx.facts.keyring.seal(Purpose::UserPin, to.as_str(), &pin, nonce)?)
+            Pin::Reversible(cx.seal(Purpose::UserPin, to.as_str(), &pin)?)
         }
     })
 }

@@ -13,7 +13,6 @@ use crate::user::Serial;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TokenOwner {
-    /// `serial`.
     pub serial: Option<String>,
 }
 
@@ -25,10 +24,7 @@ impl Request for TokenOwner {
         let serial = self.serial.as_deref().filter(|serial| !serial.is_empty());
         let serial = Serial::from(serial.ok_or_else(|| Refusal::Other("the serial is missing".to_owned()))?);
         require_tokens(cx, &admin::TOKEN_OWNER, std::slice::from_ref(&serial))?;
-        let Some(token) = cx.view.token(&serial) else {
-            cx.audit.serial = serial.as_str().into();
-            return Err(Refusal::UnknownSerial(serial.to_string()).into());
-        };
+        let token = cx.existing_token(&serial)?;
         audit_tokens(cx, std::slice::from_ref(&serial))?;
         let attributes = match &token.owner {
             None => BTreeMap::new(),

@@ -61,7 +61,7 @@ pub(crate) fn discard(
     user: &KnownUser,
     origins: &[EnrollmentOrigin],
 ) -> Result<(), Stop> {
-    for serial in tokens_of(cx, user)? {
+    for serial in tokens_of(cx, user) {
         if !cx
             .view
             .token(&serial)
@@ -100,7 +100,7 @@ pub(crate) fn mark_pending(
 pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> Result<(), Stop> {
     let Some(token) = cx.view.token(serial) else { return Ok(()) };
     if let Some(old) = token_info::text(&token.info, REPLACES).map(Serial::from)
-        && tokens_of(cx, user)?.contains(&old)
+        && tokens_of(cx, user).contains(&old)
     {
         remove_token(cx, &old);
         cx.note(&format!("replaces token {old}"));

@@ -1,5 +1,6 @@
 //! `admin/set`: changes individual token properties.
 
+use super::enroll::DESCRIPTION_MAX;
 use super::enrollment_policies::{EnrollmentScope, PinStorage, stored_pin};
 use crate::context::{Context, Request};
 use crate::decide::rights::require_selection;
@@ -11,9 +12,6 @@ use crate::record::{InfoValue, TokenV1, UsageV1};
 use crate::secret::SecretText;
 use crate::user::Serial;
 use crate::validity::parse_validity;
-
-/// Maximum description length. Longer descriptions are truncated.
-const DESCRIPTION_MAX: usize = 80;
 
 /// Maximum look-ahead and resync window. LinOTP has no limit, but each step costs one HMAC per wrong OTP.
 const WINDOW_MAX: u32 = 100_000;

@@ -56,9 +56,8 @@ impl Limit {
         if value.eq_ignore_ascii_case(UNLIMITED) {
             return Ok(Some(Self { key, value: None }));
         }
-        let invalid = |problem: &str| Refusal::InvalidParameter {
-            name: name.to_owned(),
-            problem: format!("'{value}' is neither {problem} nor '{UNLIMITED}'"),
+        let invalid = |problem: &str| {
+            Refusal::invalid(name, format!("'{value}' is neither {problem} nor '{UNLIMITED}'"))
         };
         let value = if key.starts_with("validity") {
             let instant = value.parse().map(UnixMillis::from_seconds).ok();

@@ -47,7 +47,6 @@ pub struct ShowTokens {
     pub user: UserParams,
     /// `viewrealm`, which overrides `realm` as the realm filter.
     pub view_realm: Option<String>,
-    /// `filter`.
     pub filter: Option<String>,
     /// `sortby`.
     pub sort_by: Option<String>,

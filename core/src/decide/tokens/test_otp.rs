@@ -43,10 +43,7 @@ impl Request for TestOtp {
     fn decide(&self, cx: &mut Context<'_>) -> Result<OtpTestResult, Stop> {
         let serial = &self.serial;
         require_tokens(cx, &admin::GET_SERIAL, std::slice::from_ref(serial))?;
-        let Some(token) = cx.view.token(serial) else {
-            cx.audit.serial = serial.as_str().into();
-            return Err(Refusal::UnknownSerial(serial.to_string()).into());
-        };
+        let token = cx.existing_token(serial)?;
         audit_tokens(cx, std::slice::from_ref(serial))?;
         if !token.token_type.rules().profile().supports_otp_lookup {
             return Err(

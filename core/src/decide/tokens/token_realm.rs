@@ -4,20 +4,17 @@ use std::collections::BTreeSet;
 
 use super::enrollment_policies::{EnrollmentScope, check_realm_limits};
 use crate::context::{Context, Request};
-use crate::decide::directory::user::UserParams;
-use crate::decide::directory::user::queue_key;
+use crate::decide::directory::user::{UserParams, queue_key};
 use crate::decide::rights::selection::audit_tokens;
 use crate::decide::rights::{denied, granted_realms, require_tokens};
 use crate::decide::stored::tokens::change_token;
-use crate::decision::required;
-use crate::decision::{Refusal, Stop};
+use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
 use crate::user::{RealmName, Serial};
 
 /// Replaces the realms of a token.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetTokenRealms {
-    /// `serial`.
     pub serial: Option<String>,
     /// `realms`, separated by commas; empty for none. Realms that do not exist are ignored.
     pub realms: Option<String>,
@@ -41,10 +38,7 @@ impl Request for SetTokenRealms {
         realms.sort_unstable();
         realms.dedup();
         require_tokens(cx, &admin::MANAGE_TOKEN, std::slice::from_ref(&serial))?;
-        let Some(token) = cx.view.token(&serial) else {
-            cx.audit.serial = serial.as_str().into();
-            return Err(Refusal::UnknownSerial(serial.to_string()).into());
-        };
+        let token = cx.existing_token(&serial)?;
         let granted = granted_realms(cx, &[admin::MANAGE_TOKEN.name])?;
         if let Some(realm) = token.realms.iter().chain(&realms).find(|realm| !granted.has_realm(realm)) {
             return Err(denied(admin::MANAGE_TOKEN.name, &format!("realm {realm}")));

@@ -61,10 +61,7 @@ impl Request for VerifyEnrollment {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
-        let Some(token) = cx.view.token(&serial) else {
-            cx.audit.serial = serial.as_str().into();
-            return Err(Refusal::UnknownSerial(serial.to_string()).into());
-        };
+        let token = cx.existing_token(&serial)?;
         // Permission to enroll this token type includes permission to verify it.
         let action = admin::init(token.token_type.name());
         if !granted_realms(cx, &[&action])?.has_token(&token) {

@@ -9,6 +9,7 @@ use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::facts::Question;
 use crate::policy::catalogue::access::SystemRight;
+use crate::resolver_failure::ResolverFailure;
 use crate::resolver_name::is_local_admins;
 use crate::user::{RealmName, ResolverSpec};
 
@@ -28,7 +29,7 @@ pub struct ResolverOverview {
     pub resolvers: Vec<(ResolverView, Vec<RealmName>)>,
     pub realms: Vec<RealmView>,
     /// The error from each unavailable resolver.
-    pub unavailable: BTreeMap<ResolverSpec, String>,
+    pub unavailable: BTreeMap<ResolverSpec, ResolverFailure>,
 }
 
 impl Request for GetResolverOverview {
@@ -54,7 +55,7 @@ impl Request for GetResolverOverview {
         let mut unavailable = BTreeMap::new();
         for (spec, question) in questions {
             if let Some(failure) = cx.ask(question)?.resolver_failure() {
-                unavailable.insert(spec, failure.message);
+                unavailable.insert(spec, failure);
             }
         }
         Ok(ResolverOverview { resolvers, realms, unavailable })
@@ -64,20 +65,19 @@ impl Request for GetResolverOverview {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::add_admins;
+    use crate::decide::sample::with_admins;
     use crate::test_state::TestState;
 
     #[test]
     fn reports_unavailable_resolvers_with_the_reason() {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
+        let mut state = with_admins();
         state.unavailable.insert(TestState::spec("guests"));
         let all = state.run(&GetResolverOverview::default()).unwrap();
         let names: Vec<&str> = all.resolvers.iter().map(|(view, _)| view.name.as_str()).collect();
         assert_eq!(names, ["LinOTP_local_admins", "guests", "staff"]);
         assert_eq!(all.realms.len(), 3);
         assert_eq!(all.unavailable.keys().collect::<Vec<_>>(), [&TestState::spec("guests")]);
-        assert!(all.unavailable[&TestState::spec("guests")].contains("does not answer"));
+        assert!(all.unavailable[&TestState::spec("guests")].message.contains("does not answer"));
         assert_eq!(state.max_concurrent_questions, 2, "resolvers are probed concurrently");
 
         let one = state.run(&GetResolverOverview { probe_only: Some("staff".to_owned()) }).unwrap();

@@ -1,6 +1,6 @@
 //! Realms and the default realm.
 
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admins, name_of, parse_spec, spec};
 use std::sync::Arc;
 
 use super::resolver::load;
@@ -9,19 +9,16 @@ use crate::context::{Context, Request};
 use crate::decide::rights::granted_realms;
 use crate::decide::stored::settings::{remove_setting, set_plain, stamp};
 use crate::decide::stored::tokens::change_token;
-use crate::decision::required;
-use crate::decision::{Refusal, Stop};
+use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::MANAGE_TOKEN;
 use crate::record::{IndexKey, Key, RealmV1, Record};
-use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, is_local_admins, name_of, parse_spec, spec};
 use crate::settings::DEFAULT_REALM;
 use crate::user::{RealmName, ResolverSpec};
 
 /// `system/getRealms`: returns one realm, or all realms if the name is missing or unknown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GetRealms {
-    /// `realm`.
     pub realm: Option<String>,
 }
 
@@ -32,7 +29,6 @@ pub struct GetDefaultRealm;
 /// `system/setRealm`: creates or replaces a realm.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetRealm {
-    /// `realm`.
     pub realm: Option<String>,
     /// Comma-separated resolver specs.
     pub resolvers: Option<String>,
@@ -41,14 +37,12 @@ pub struct SetRealm {
 /// `system/delRealm`: deletes a realm and removes it from its tokens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DelRealm {
-    /// `realm`.
     pub realm: Option<String>,
 }
 
 /// `system/setDefaultRealm`. An empty realm clears the default.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetDefaultRealm {
-    /// `realm`.
     pub realm: Option<String>,
 }
 
@@ -118,10 +112,7 @@ impl Request for SetRealm {
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let name = required(self.realm.as_deref(), "realm")?;
         let list = self.resolvers.as_deref().ok_or(Refusal::MissingParameter("resolvers"))?;
-        let name = RealmName::parse(name).map_err(|error| Refusal::InvalidParameter {
-            name: "realm".to_owned(),
-            problem: error.to_string(),
-        })?;
+        let name = RealmName::parse(name).map_err(|error| Refusal::invalid("realm", error.to_string()))?;
         cx.audit.realm = name.as_str().into();
         cx.audit.info = list.into();
         let configuration = cx.view.configuration();
@@ -243,7 +234,7 @@ impl Request for SetDefaultRealm {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_admins, add_token, root};
+    use crate::decide::sample::{add_token, as_root, root, with_admins};
     use crate::facts::Administrator;
     use crate::test_state::TestState;
 
@@ -265,8 +256,7 @@ mod tests {
     /// Unknown names list everything.
     #[test]
     fn realms_are_listed() {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
+        let mut state = with_admins();
         let one = RealmView {
             name: RealmName::from("corp"),
             entry: "linotp.useridresolver.group.corp".into(),
@@ -329,8 +319,7 @@ mod tests {
 
     #[test]
     fn the_first_ordinary_realm_becomes_the_default() {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
+        let mut state = with_admins();
         state.set("DefaultRealm", "");
         let admins = format!("{},{STAFF}", root().resolver);
         state.run(&set("linotp_admins", &admins)).unwrap();
@@ -342,9 +331,7 @@ mod tests {
 
     #[test]
     fn administrators_cannot_lock_themselves_out() {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
-        state.caller.administrator = Some(root());
+        let mut state = as_root();
         let text = state.run(&set("linotp_admins", STAFF)).unwrap_err().to_string();
         assert!(text.contains("lock yourself out"), "{text}");
         assert_eq!(state.run(&set("linotp_admins", &format!("{STAFF},{}", root().resolver))), Ok(()));
@@ -357,8 +344,7 @@ mod tests {
         let key = Administrator { realm: "api-keys".to_owned(), ..root() };
         let member = Administrator { resolver: TestState::spec("staff"), ..root() };
         for caller in [Some(member), Some(key), None] {
-            let mut state = TestState::with_users();
-            add_admins(&mut state);
+            let mut state = with_admins();
             let local = root().resolver;
             state.run(&set("linotp_admins", &format!("{STAFF},{local}"))).unwrap();
             state.caller.administrator = caller;
@@ -370,8 +356,7 @@ mod tests {
 
     #[test]
     fn deleting_a_realm_updates_tokens_and_the_default() {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
+        let mut state = with_admins();
         add_token(&mut state, "H1", Some(("staff", "u1")), &["corp", "lab"]);
         let delete = |realm: &str| DelRealm { realm: Some(realm.to_owned()) };
         assert_eq!(state.run(&delete("CORP")), Ok(true));

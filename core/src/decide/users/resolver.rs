@@ -13,8 +13,7 @@ use std::collections::BTreeMap;
 
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::stamp;
-use crate::decision::required;
-use crate::decision::{Refusal, Stop};
+use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Parameter, ResolverV1};
 use crate::user::{ResolverName, ResolverSpec};
@@ -39,14 +38,12 @@ pub struct GetResolvers;
 /// `system/getResolver`: one definition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GetResolver {
-    /// `resolver`.
     pub resolver: Option<String>,
 }
 
 /// `system/delResolver`: deletes a definition that no realm uses.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DelResolver {
-    /// `resolver`.
     pub resolver: Option<String>,
 }
 

@@ -90,7 +90,7 @@ impl Request for FindUsers {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_admins, add_policy, root};
+    use crate::decide::sample::{add_policy, as_root};
     use crate::test_state::TestState;
 
     fn search(state: &mut TestState, text: &str, realm: Option<&str>) -> (Vec<String>, Vec<String>) {
@@ -102,9 +102,7 @@ mod tests {
 
     #[test]
     fn searches_only_permitted_realms() {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
-        state.caller.administrator = Some(root());
+        let mut state = as_root();
         assert_eq!(search(&mut state, "", None).0, ["alice@corp", "bob@corp", "carol@lab"]);
         assert_eq!(search(&mut state, "", Some("LAB")).0, ["carol@lab"]);
         assert_eq!(search(&mut state, "", Some("nowhere")).0, Vec::<String>::new());

@@ -91,7 +91,7 @@ impl UserList {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::add_admins;
+    use crate::decide::sample::with_admins;
     use crate::facts::Question;
     use crate::record::Key;
     use crate::test_state::TestState;
@@ -121,8 +121,7 @@ mod tests {
             ("x", "", "", &["alice", "bob"]),
         ];
         for (user, realm, res_conf, expected) in table {
-            let mut state = TestState::with_users();
-            add_admins(&mut state);
+            let mut state = with_admins();
             // A resolver that is in no realm any more.
             state.add_realm("old", &["fresh"]);
             state.delete(Key::Realm(RealmName::from("old")));
@@ -175,8 +174,7 @@ mod tests {
             ("email", "*@example.com", 0),
             ("unknown", "x", 1),
         ] {
-            let mut state = TestState::with_users();
-            add_admins(&mut state);
+            let mut state = with_admins();
             let terms = vec![SearchTerm { field: field.into(), pattern: pattern.into() }];
             let request = UserList { terms, ..list("", "linotp_admins", "") };
             assert_eq!(state.run(&request).unwrap().len(), found, "{field}={pattern}");

@@ -3,10 +3,7 @@
 use super::AllowedValues::{ListOf, OneOf, Within};
 use super::actions;
 use crate::policy::scope::Scope::Authentication;
-use crate::policy::value::AuthCache;
-use crate::policy::value::LockDuration;
-use crate::policy::value::OtpPinMode;
-use crate::policy::value::WordList;
+use crate::policy::value::{AuthCache, LockDuration, OtpPinMode, WordList};
 
 type Text = Box<str>;
 

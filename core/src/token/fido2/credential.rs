@@ -2,11 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::base64url;
-use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
+use crate::record::{TokenV1, UsageV1};
 use crate::time::UnixMillis;
 use crate::token::TokenError;
-use crate::token_info;
+use crate::{base64url, token_info};
 
 /// LinOTP's token info keys.
 pub(super) const CREDENTIAL: &str = "fido2_credential";
@@ -65,10 +64,6 @@ const CORRUPT: TokenError = TokenError::Unusable("the stored passkey is corrupt"
 /// Returns the last accepted signature counter, or 0 if the authenticator has none.
 pub(super) fn counter(usage: &UsageV1) -> u64 {
     usage.next_counter.saturating_sub(1)
-}
-
-pub(super) fn set_text(info: &mut TokenInfo, key: &str, value: &str) {
-    info.insert(key.into(), InfoValue::Text(value.into()));
 }
 
 /// Formats a timestamp as LinOTP does. The strings sort chronologically.

@@ -11,7 +11,6 @@ use super::origins::Origins;
 use super::response::Assertion;
 use crate::algo::webauthn::{AuthenticatorStatus, Requirements};
 use crate::audit::reason::FailureReason;
-use crate::base64url;
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::policies::{PolicyTarget, merged_list, resolve_owner, value};
@@ -23,7 +22,7 @@ use crate::record::{InfoValue, TokenV1, transaction_root};
 use crate::secret::hmac_sha256;
 use crate::token::challenge::{Attribute, validity_seconds};
 use crate::token::{AnsweredChallenge, Attempt, InfoUpdate, NewChallenge, Proof, TokenError, Verification};
-use crate::token_info;
+use crate::{base64url, token_info};
 
 /// The user verification requirement when a passkey is the only factor.
 pub(crate) const FIRST_FACTOR: &str = "required";

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use serde_json::json;
 
 use super::credential::{
-    COUNTER, CREDENTIAL, PHASE, RP_ID, RP_NAME, StoredCredential, USER_HANDLE, format_timestamp, set_text,
+    COUNTER, CREDENTIAL, PHASE, RP_ID, RP_NAME, StoredCredential, USER_HANDLE, format_timestamp,
 };
 use super::login::{Fido2Challenge, is_allowed};
 use super::options::{
@@ -15,7 +15,6 @@ use super::options::{
 use super::origins::Origins;
 use super::response::Attestation;
 use crate::algo::webauthn::{Algorithm, Requirements, origin};
-use crate::base64url;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policies::{PolicyTarget, merged_list, resolve_owner, value};
@@ -30,7 +29,8 @@ use crate::record::{CREDENTIAL_ID, IndexKey, InfoValue, Key};
 use crate::token::TokenDraft;
 use crate::token::challenge::validity_seconds;
 use crate::token::init::EnrollmentDetail;
-use crate::token_info;
+use crate::token_info::set_text;
+use crate::{base64url, token_info};
 
 /// LinOTP's token info key for the pending challenge.
 const CHALLENGE_KEY: &str = "registration_challenge";
@@ -192,8 +192,7 @@ fn credentials_of(
 
 /// Verifies the browser's response and stores the credential.
 pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str) -> Result<(), Stop> {
-    let refuse =
-        |problem: String| Stop::from(Refusal::InvalidParameter { name: RESPONSE_PARAM.to_owned(), problem });
+    let refuse = |problem: String| Stop::from(Refusal::invalid(RESPONSE_PARAM, problem));
     let pending = token_info::text(&draft.token.info, CHALLENGE_KEY).and_then(Fido2Challenge::read);
     let pending = pending.ok_or_else(|| {
         let text = format!("no passkey registration is pending for token {}", draft.serial);

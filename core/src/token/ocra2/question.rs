@@ -23,7 +23,7 @@ pub(super) fn generate(
             fitting.chain(std::iter::repeat_n('0', ZEROS)).take(length).collect()
         }
         "hash" => return Ok(hashed(suite, input)),
-        _ => return Err(invalid("challenge_type", "expected raw, random or hash")),
+        _ => return Err(Refusal::invalid("challenge_type", "expected raw, random or hash")),
     };
     let alphabet = suite.format.alphabet().as_bytes();
     for _ in challenge.len()..length {
@@ -52,10 +52,6 @@ fn hashed(suite: &Suite, input: &str) -> String {
         ChallengeFormat::Alphanumeric | ChallengeFormat::Hexadecimal => head,
         ChallengeFormat::Numeric => hex_to_decimal(&head).chars().take(length).collect(),
     }
-}
-
-pub(super) fn invalid(name: &str, problem: &str) -> Refusal {
-    Refusal::InvalidParameter { name: name.to_owned(), problem: problem.to_owned() }
 }
 
 #[cfg(test)]

@@ -4,8 +4,7 @@
 use data_encoding::{BASE32_NOPAD, HEXLOWER};
 use zeroize::Zeroizing;
 
-use super::callback;
-use super::{SEED_BYTES, challenge_data, form_url, question, signature};
+use super::{SEED_BYTES, callback, challenge_data, form_url, question, signature};
 use crate::algo::ocra::Suite;
 use crate::algo::pbkdf2;
 use crate::context::Context;
@@ -13,16 +12,15 @@ use crate::decide::directory::user::{identify, tokens_of};
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::{QRTANURL, QRTANURL_INIT};
-use crate::record::{InfoValue, TokenInfo, TokenType, TokenV1};
+use crate::record::{TokenInfo, TokenType, TokenV1};
 use crate::secret::{Purpose, Sealed, SecretText};
-use crate::seed;
 use crate::settings::Settings;
-use crate::token::challenge;
 use crate::token::hmac::parse_seed;
 use crate::token::init::{EnrollmentDetail, Init};
-use crate::token::{NewChallenge, TokenDraft};
-use crate::token_info;
+use crate::token::{NewChallenge, TokenDraft, challenge};
+use crate::token_info::set_text;
 use crate::user::Serial;
+use crate::{seed, token_info};
 
 /// LinOTP's token info key for the rollout phase.
 const ROLLOUT: &str = "rollout";
@@ -82,7 +80,7 @@ pub(super) fn find(cx: &mut Context<'_>, request: &Init) -> Result<Serial, Stop>
         return Err(Refusal::MissingParameter("serial").into());
     };
     let mut found = Vec::new();
-    for serial in tokens_of(cx, &user)? {
+    for serial in tokens_of(cx, &user) {
         let rolling_out = cx
             .view
             .token(&serial)
@@ -112,7 +110,7 @@ pub(super) fn begin(
         Some(_) if request.seed.generate => return Err(Refusal::SeedGivenAndGenerated.into()),
         Some(input) => parse_seed(input)?,
         None if request.seed.generate => seed::generate(&mut cx.random, SEED_BYTES),
-        None => return Err(question::invalid("genkey", "the roll-out needs genkey=1, or an otpkey").into()),
+        None => return Err(Refusal::invalid("genkey", "the roll-out needs genkey=1, or an otpkey").into()),
     };
     let sealed = cx.facts.keyring.seal(
         Purpose::Seed,
@@ -207,7 +205,7 @@ fn derive_key(secret: &[u8], activation: &[u8], nonce: &[u8; NONCE_BYTES]) -> Ze
 /// Decodes an activation code: base32 followed by a two-digit hex XOR checksum. Users type it by hand, so `O` and `0`
 /// are corrected according to position.
 fn activation_bytes(code: &SecretText) -> Result<Zeroizing<Vec<u8>>, Refusal> {
-    let bad = |problem| question::invalid("activationcode", problem);
+    let bad = |problem: &str| Refusal::invalid("activationcode", problem);
     let input: Zeroizing<String> =
         Zeroizing::new(code.expose().chars().filter(|c| !matches!(c, '-' | ' ' | '=')).collect());
     let input = Zeroizing::new(input.to_ascii_uppercase());
@@ -234,10 +232,6 @@ fn shared_secret(cx: &Context<'_>, draft: &TokenDraft) -> Result<Zeroizing<Vec<u
     let text =
         cx.facts.keyring.open(Purpose::Seed, &shared_secret_context(draft.serial.as_str()), &sealed)?;
     seed::key_bytes(&text).map_err(|problem| refuse(&problem.to_string()))
-}
-
-fn set_text(info: &mut TokenInfo, key: &str, value: &str) {
-    info.insert(key.into(), InfoValue::Text(value.into()));
 }
 
 /// Returns the associated data for the encrypted shared secret.

@@ -7,7 +7,6 @@ use crate::algo::phone::{
     Decision, MESSAGE_MAX, Pairing, PairingResponse, PhoneTokenType, PushChallenge, PushContent,
     transaction_number, verify_decision,
 };
-use crate::base64url;
 use crate::context::Context;
 use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
 use crate::decision::{Refusal, Stop};
@@ -19,10 +18,10 @@ use crate::token::TokenDraft;
 use crate::token::init::EnrollmentDetail;
 use crate::token::phone::pairing::{self, partition_of, server_key};
 use crate::token::phone::{
-    CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, client_text, phone_refusal, scheme, set_state,
-    set_text, state,
+    CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, client_text, phone_refusal, scheme, set_state, state,
 };
-use crate::token_info;
+use crate::token_info::set_text;
+use crate::{base64url, token_info};
 
 /// LinOTP's token info keys.
 const PUBLIC_KEY: &str = "user_dsa_public_key";
@@ -120,8 +119,7 @@ pub(super) fn issue_challenge(
         (KEY_RECEIVED | CHALLENGE_SENT, _) => PushContent::Pairing(trigger.serial.as_str()),
         (_, Some((login, host))) if is_login => PushContent::Login { login, host },
         (_, None) if is_login => {
-            let problem = "a login is expected, such as alice@vpn.example.com".to_owned();
-            return Err(Refusal::InvalidParameter { name: "data".to_owned(), problem }.into());
+            return Err(Refusal::invalid("data", "a login is expected, such as alice@vpn.example.com").into());
         }
         _ => PushContent::Sign(&display),
     };

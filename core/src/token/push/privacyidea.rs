@@ -21,9 +21,10 @@ use crate::record::{InfoValue, TokenInfo, TokenType, TokenV1};
 use crate::secret::{Keyring, SecretText, constant_time_eq};
 use crate::time::UnixMillis;
 use crate::token::init::EnrollmentDetail;
-use crate::token::phone::{Callback, KEY_RECEIVED, set_state, set_text, state};
+use crate::token::phone::{Callback, KEY_RECEIVED, set_state, state};
 use crate::token::{Attempt, PhoneStatus, TokenDraft, TokenError};
 use crate::token_info;
+use crate::token_info::set_text;
 use crate::user::Serial;
 
 /// Tessera's token info keys.
@@ -188,8 +189,8 @@ impl PhoneEnrollment<'_> {
             return Ok(None);
         }
         if !PhoneKey::new(self.public_key).is_usable() {
-            let problem = "an RSA key of at least 2048 bits is expected, in base64".to_owned();
-            return Err(Refusal::InvalidParameter { name: "pubkey".to_owned(), problem }.into());
+            let problem = "an RSA key of at least 2048 bits is expected, in base64";
+            return Err(Refusal::invalid("pubkey", problem).into());
         }
         let server = signing_key(cx)?.public();
         let mut token = token.clone();

@@ -115,14 +115,14 @@ cases! {
     /// Covers new policies only. Stored ones are covered by the policy set's unit tests.
     active_accepts_boolean_words(site) {
         let request = |active: &str| SetPolicy { active: Some(active.to_owned()), ..p("otppin=2").request() };
-        let words = [("1", "755224", true), ("off", "287082", false), ("Yes", "287082", true), ("0", "359152", false)];
-        for (active, otp, accepts) in words {
+        let spellings = [("1", "755224", true), ("off", "287082", false), ("Yes", "287082", true), ("0", "359152", false)];
+        for (active, otp, accepts) in spellings {
             site.state.run(&request(active)).unwrap();
             site.check("hans", otp, accepts);
             assert_eq!(get(&mut site, &GetPolicy::default()).len(), usize::from(accepts), "{active}");
             assert_eq!(names(&get(&mut site, &all())), ["P"]);
         }
-        assert_rejected(site.state.run(&request("nein")), "neither yes nor no");
+        assert_rejected(site.state.run(&request("nein")), "is not a boolean");
     }
 
     /// The site's clock shows 20:30 on a Saturday.
@@ -132,9 +132,9 @@ cases! {
         assert_eq!(&*get(&mut site, &all())[0].fields.time, "* 20-23,0-6 * * 6,0 *");
         site.policy(p("otppin=2").time("* 21-6 * * * *"));
         site.check("hans", "287082", false);
-        assert_rejected(site.set(p("otppin=2").time("* 25 * * * *")), "time: there is no hour 25");
+        assert_rejected(site.set(p("otppin=2").time("* 25 * * * *")), "time: invalid hour 25");
         let file = "[a]\naction = otppin=2\nscope = authentication\ntime = * * 32 * * *\n";
-        assert_rejected(import(&mut site, file), "there is no day of the month 32");
+        assert_rejected(import(&mut site, file), "invalid day of the month 32");
     }
 
     /// Early versions stored windows like this. An upgrade must not activate them.
@@ -149,7 +149,7 @@ cases! {
         let (scope, action) = (some("authentication"), some("otppin"));
         let explained = site.state.run(&ExplainPolicy { scope, action, ..ExplainPolicy::default() }).unwrap();
         let Applicability::NeverMatches(reason) = &explained[0].applicability else { panic!("{explained:?}") };
-        assert!(reason.contains("it means '* 20-23,0-6 * * * *'"), "{reason}");
+        assert!(reason.contains("convert it to '* 20-23,0-6 * * * *'"), "{reason}");
     }
 
     policies_are_imported_from_a_file(site) {

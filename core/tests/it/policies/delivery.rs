@@ -284,8 +284,8 @@ cases! {
         assert_eq!(site.state.run(&request).unwrap().detail, None);
         site.policy(p("detail_on_fail").named("D").scope("authorization").user("hans"));
         site.state.now.0 += 600_000;
-        let told = Some(LoginDetail::Failure("challenge created".to_owned()));
-        assert_eq!(site.state.run(&request).unwrap().detail, told);
+        let failure_detail = Some(LoginDetail::Failure("challenge created".to_owned()));
+        assert_eq!(site.state.run(&request).unwrap().detail, failure_detail);
     }
 
     /// A retry with the same `Idempotency-Key` reflects the current delivery status.
@@ -296,9 +296,9 @@ cases! {
         assert_eq!(site.state.run(&once("untaken")).unwrap().challenge, None);
         assert_eq!(site.state.run(&once("untaken")).unwrap().challenge, None);
         site.state.failing_providers.clear();
-        let posed = site.state.run(&once("taken")).unwrap();
-        assert!(posed.challenge.is_some());
-        assert_eq!(site.state.run(&once("taken")).unwrap(), posed);
+        let issued = site.state.run(&once("taken")).unwrap();
+        assert!(issued.challenge.is_some());
+        assert_eq!(site.state.run(&once("taken")).unwrap(), issued);
 
         let first = site.state.decide(&once("on its way"));
         site.state.apply(first.txn);

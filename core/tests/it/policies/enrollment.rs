@@ -93,7 +93,7 @@ cases! {
             read(Format::OathCsv, &text, &Options::default(), random).unwrap().rows.into();
         let realm = Some("r2".into());
         let all = ImportBatch { rows, realm, enable: true, ..ImportBatch::default() };
-        let mut fates = |request: &ImportBatch| {
+        let mut outcomes = |request: &ImportBatch| {
             let BatchReport { rows, added: coming } = site.state.run(request).unwrap();
             let letter = |row: &RowReport| match &row.outcome {
                 ImportOutcome::Created => 'c',
@@ -106,15 +106,15 @@ cases! {
             (text, coming.active_in(&"r2".into()), coming)
         };
         let dry = ImportBatch { dry_run: true, ..all.clone() };
-        let (text, added, _) = fates(&dry);
+        let (text, added, _) = outcomes(&dry);
         assert_eq!((text.as_str(), added), ("cucf", 2));
         // The caller keeps track of earlier batches.
-        let (_, _, before) = fates(&ImportBatch { rows: all.rows[..2].into(), ..dry.clone() });
-        let behind = ImportBatch { rows: all.rows[2..].into(), before: Arc::new(before), ..dry };
-        assert_eq!(fates(&behind).0, "cf");
-        assert_eq!(fates(&ImportBatch { enable: false, dry_run: true, ..all.clone() }).0, "cucc");
-        assert_eq!(fates(&all).0, "cucf");
-        let (text, added, _) = fates(&all);
+        let (_, _, before) = outcomes(&ImportBatch { rows: all.rows[..2].into(), ..dry.clone() });
+        let next_batch = ImportBatch { rows: all.rows[2..].into(), before: Arc::new(before), ..dry };
+        assert_eq!(outcomes(&next_batch).0, "cf");
+        assert_eq!(outcomes(&ImportBatch { enable: false, dry_run: true, ..all.clone() }).0, "cucc");
+        assert_eq!(outcomes(&all).0, "cucf");
+        let (text, added, _) = outcomes(&all);
         assert_eq!((text.as_str(), added), ("uuuf", 0));
     }
 
@@ -128,12 +128,12 @@ cases! {
         let rows: Rows = read(Format::OathCsv, &text, &Options::default(), random).unwrap().rows.into();
         let all = ImportBatch { rows, enable: true, ..ImportBatch::default() };
         let before = site.state.run(&ImportBatch { rows: all.rows[..1].into(), dry_run: true, ..all.clone() }).unwrap().added;
-        let behind = ImportBatch { rows: all.rows[1..].into(), dry_run: true, before: Arc::new(before), ..all.clone() };
-        for (request, possible) in [(behind, 1), (all, 2)] {
+        let next_batch = ImportBatch { rows: all.rows[1..].into(), dry_run: true, before: Arc::new(before), ..all.clone() };
+        for (request, possible) in [(next_batch, 1), (all, 2)] {
             let reports = site.state.run(&request).unwrap().rows;
             let created = reports.iter().take_while(|row| row.outcome == ImportOutcome::Created).count();
             assert_eq!(created, possible);
-            assert!(matches!(&reports[created].outcome, ImportOutcome::Failed(why) if why.contains("hans may not have more tokens")));
+            assert!(matches!(&reports[created].outcome, ImportOutcome::Failed(why) if why.to_string().contains("hans has reached the token limit")));
         }
     }
 
@@ -145,7 +145,7 @@ cases! {
         let all = ImportBatch { rows, realm: Some("r1".into()), enable: true, ..ImportBatch::default() };
         site.policy(p("import").named("I").scope("admin").realm("r1").user("superadmin"));
         let reports = site.state.run(&all).unwrap().rows;
-        assert!(matches!(&reports[0].outcome, ImportOutcome::Failed(why) if why.contains("'assign' for user hans")), "{reports:?}");
+        assert!(matches!(&reports[0].outcome, ImportOutcome::Failed(why) if why.to_string().contains("'assign' for user hans")), "{reports:?}");
         assert_eq!(reports[1].outcome, ImportOutcome::Created);
         site.policy(p("import, assign").named("I").scope("admin").realm("r1").user("superadmin"));
         assert_eq!(site.state.run(&all).unwrap().rows[0].outcome, ImportOutcome::Created);
@@ -160,7 +160,7 @@ cases! {
         let before = site.state.token("H1");
         site.policy(p("import").named("I").scope("admin").realm("r2").user("superadmin"));
         let BatchReport { rows, .. } = site.state.run(&all).unwrap();
-        assert!(matches!(&rows[0].outcome, ImportOutcome::Failed(why) if why.contains("'import' for token H1")), "{rows:?}");
+        assert!(matches!(&rows[0].outcome, ImportOutcome::Failed(why) if why.to_string().contains("'import' for token H1")), "{rows:?}");
         assert_eq!((&rows[1].outcome, site.state.token("H1")), (&ImportOutcome::Created, before), "hans keeps his seed");
         assert_eq!(site.state.token("N1").realms, ["r2".into()], "defaults to one of the administrator's realms");
         assert!(site.state.last_audit().action_detail.starts_with("tokennum = "));

@@ -28,13 +28,13 @@ impl Node {
         let mut next = route.begin(&self.backoff, AT(seconds));
         let mut tried = Vec::new();
         while let NextStep::Try(provider) = next {
-            let handover = match provider.as_str() {
+            let delivery = match provider.as_str() {
                 name if self.down.contains(name) => SendOutcome::Unavailable,
                 name if self.refusing.contains(name) => SendOutcome::Refused,
                 _ => SendOutcome::Sent,
             };
             tried.push(provider.to_string());
-            next = route.report(handover, &mut self.backoff, AT(seconds));
+            next = route.report(delivery, &mut self.backoff, AT(seconds));
         }
         (tried.join(" "), next)
     }

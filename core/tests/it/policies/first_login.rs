@@ -65,11 +65,11 @@ cases! {
         for name in ["registerrequest", "signrequest"] {
             let verdict = site.verdict("hans", "pw-hans");
             let asked = &verdict.challenges()[0];
-            let (told, Attribute::Json(wished)) = &asked.attributes[0] else { panic!("{asked:?}") };
-            assert_eq!(told, name);
-            let wished = serde_json::from_str(wished).unwrap();
-            let made = if name == "signrequest" { key.get(&wished) } else { key.create(&wished) };
-            let (transaction_id, pass) = (Some(asked.transaction_id.to_string()), Some(made.as_str().into()));
+            let (attribute, Attribute::Json(public_key)) = &asked.attributes[0] else { panic!("{asked:?}") };
+            assert_eq!(attribute, name);
+            let public_key = serde_json::from_str(public_key).unwrap();
+            let created = if name == "signrequest" { key.get(&public_key) } else { key.create(&public_key) };
+            let (transaction_id, pass) = (Some(asked.transaction_id.to_string()), Some(created.as_str().into()));
             let check = CheckTransaction { transaction_id, pass, ..CheckTransaction::default() };
             for is_first in [true, false] {
                 let checked = site.state.run(&check).unwrap();
@@ -112,11 +112,11 @@ cases! {
     helpdesk_link_works_once_for_one_token(site) {
         prepare(&mut site, "maxtoken=2");
         site.enroll("H1", "1234", "hans", "");
-        let (former, made) = (invite(&mut site), invite(&mut site));
-        assert_eq!(made.sent_to.as_deref(), Some("hans@example.org"));
+        let (former, created) = (invite(&mut site), invite(&mut site));
+        assert_eq!(created.sent_to.as_deref(), Some("hans@example.org"));
         assert!(follow(&mut site, former.link.expose()).is_err());
-        let (session, new) = follow(&mut site, made.link.expose()).unwrap();
-        assert!(follow(&mut site, made.link.expose()).is_err());
+        let (session, new) = follow(&mut site, created.link.expose()).unwrap();
+        assert!(follow(&mut site, created.link.expose()).is_err());
         assert_eq!(site.run_action(&session, OpenHistory), Err(Refusal::NoSession));
         assert_eq!(site.begin(&session, "totp", None), Err(Refusal::NoSession));
         assert_eq!(site.finish(&session, &new, None), Ok(true));
@@ -129,12 +129,12 @@ cases! {
     link_is_invalid_after_expiry_or_token_deletion(site) {
         prepare(&mut site, "maxtoken=1");
         site.state.failing_providers.insert("mail");
-        let made = invite(&mut site);
-        assert_eq!((made.sent_to, site.has(made.serial.as_str())), (None, true));
+        let created = invite(&mut site);
+        assert_eq!((created.sent_to, site.has(created.serial.as_str())), (None, true));
         site.wait(72 * 3600);
-        assert!(follow(&mut site, made.link.expose()).is_err());
-        let made = invite(&mut site);
-        site.state.delete(Key::Token(made.serial));
-        assert!(follow(&mut site, made.link.expose()).is_err());
+        assert!(follow(&mut site, created.link.expose()).is_err());
+        let created = invite(&mut site);
+        site.state.delete(Key::Token(created.serial));
+        assert!(follow(&mut site, created.link.expose()).is_err());
     }
 }

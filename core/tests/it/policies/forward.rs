@@ -205,9 +205,9 @@ cases! {
         let challenged = RemoteReply::Challenged { state: "abc".to_owned(), message: "Enter code".to_owned() };
         answer(&mut site, &radius("h", "abc", login("hans", "x")), Answer::Remote(challenged));
         let verdict = site.verdict("hans", "x");
-        let Some(LoginDetail::Remote(told)) = verdict.detail else { panic!("{verdict:?}") };
+        let Some(LoginDetail::Remote(remote_detail)) = verdict.detail else { panic!("{verdict:?}") };
         assert!(!verdict.accepted);
-        assert_eq!(told, r#"{"message":"Enter code","transactionid":"abc"}"#);
+        assert_eq!(remote_detail, r#"{"message":"Enter code","transactionid":"abc"}"#);
         let mut second = login("hans", "code");
         second.transaction = Some("abc".to_owned());
         second.parameters.extend(["transactionid", "state"].map(|name| (name.to_owned(), "abc".to_owned())));
@@ -223,8 +223,8 @@ cases! {
             let body = format!(r#"{{"detail":{{"transactionid":"7"}},"result":{{"status":true,"value":{value}}}}}"#);
             answer(&mut site, &question, http_reply(&body));
             let verdict = site.verdict("hans", "x");
-            let told = Some(LoginDetail::Remote(r#"{"transactionid":"7"}"#.to_owned()));
-            assert_eq!((verdict.accepted, verdict.detail), (accepted, told));
+            let remote_detail = Some(LoginDetail::Remote(r#"{"transactionid":"7"}"#.to_owned()));
+            assert_eq!((verdict.accepted, verdict.detail), (accepted, remote_detail));
         }
         let mut second = login("hans", "y");
         second.transaction = Some("7".to_owned());

@@ -73,17 +73,17 @@ cases! {
     pin_is_returned_only_if_reversible(site) {
         site.state.set("linotpGetotp.active", "True");
         site.policy(g("max_count_hotp=1"));
-        let told = |otp: &str, pin: Option<&str>, pass: &str| {
+        let otp_reply = |otp: &str, pin: Option<&str>, pass: &str| {
             Ok(GetOtpReply::Otp { otp: otp.into(), pin: pin.map(SecretText::from), pass: pass.into() })
         };
-        assert_eq!(get_otp(&mut site, "H1"), told(O[0], None, O[0]), "only the PIN's hash is stored");
+        assert_eq!(get_otp(&mut site, "H1"), otp_reply(O[0], None, O[0]), "only the PIN's hash is stored");
         let mut request = init_request("E1", "geheim", "eva", "");
         request.encrypt_pin = true;
         site.init(&request).unwrap();
-        assert_eq!(get_otp(&mut site, "E1"), told(O[0], Some("geheim"), &format!("geheim{}", O[0])));
+        assert_eq!(get_otp(&mut site, "E1"), otp_reply(O[0], Some("geheim"), &format!("geheim{}", O[0])));
         site.state.set("PrependPin", "False");
         let of_eva = GetOtp { selection: Selection { user: UserParams::login("eva"), ..Selection::default() } };
-        assert_eq!(site.state.run(&of_eva), told(O[0], Some("geheim"), &format!("{}geheim", O[0])));
+        assert_eq!(site.state.run(&of_eva), otp_reply(O[0], Some("geheim"), &format!("{}geheim", O[0])));
         site.enroll("E2", "1234", "eva", "");
         assert_eq!(site.state.run(&of_eva), Ok(GetOtpReply::NotUnique(vec!["E1".into(), "E2".into()])));
     }

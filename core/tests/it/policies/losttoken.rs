@@ -22,15 +22,15 @@ fn password(site: &mut Site) -> String {
 cases! {
     passwords_follow_the_owners_policies(site) {
         site.policy(e("lostTokenPWLen=20, lostTokenPWContents=n").realm("r1"));
-        let made = password(&mut site);
-        assert!(made.len() == 20 && made.bytes().all(|byte| byte.is_ascii_digit()), "{made}");
-        site.check("hans", &format!("1234{made}"), true);
+        let generated = password(&mut site);
+        assert!(generated.len() == 20 && generated.bytes().all(|byte| byte.is_ascii_digit()), "{generated}");
+        site.check("hans", &format!("1234{generated}"), true);
         site.policy(e("lostTokenPWLen=20, lostTokenPWContents=n").realm("r2"));
-        let made = password(&mut site);
-        assert!(made.len() == 10 && made.bytes().any(|byte| byte.is_ascii_alphabetic()), "{made}");
+        let generated = password(&mut site);
+        assert!(generated.len() == 10 && generated.bytes().any(|byte| byte.is_ascii_alphabetic()), "{generated}");
         site.policy(e("lostTokenPWLen=7, lostTokenPWContents=C").user("hans"));
-        let made = password(&mut site);
-        assert!(made.len() == 7 && made.bytes().all(|byte| byte.is_ascii_uppercase()), "{made}");
+        let generated = password(&mut site);
+        assert!(generated.len() == 7 && generated.bytes().all(|byte| byte.is_ascii_uppercase()), "{generated}");
         site.policy(e("lostTokenPWLen=0"));
         assert_eq!(password(&mut site).len(), 10);
     }

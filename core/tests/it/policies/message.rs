@@ -12,8 +12,7 @@ use tessera_core::decide::messages::compose::{
 use tessera_core::decision::{Refusal, Stop};
 use tessera_core::message::Providers;
 use tessera_core::message::text::{Mail, MessageValues};
-use tessera_core::record::Channel;
-use tessera_core::record::Key;
+use tessera_core::record::{Channel, Key};
 use tessera_core::secret::SecretText;
 use tessera_core::user::{ProviderName, RealmName, Serial};
 
@@ -62,14 +61,14 @@ impl Request for Message<'_> {
             Err(stop) => return Err(stop),
         };
         let otp = SecretText::from(O[1]);
-        let carried = MessageValues { otp: &otp, serial: self.serial, transaction: "12345" };
+        let values = MessageValues { otp: &otp, serial: self.serial, transaction: "12345" };
         let options: BTreeMap<String, String> =
             self.options.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned())).collect();
         Ok(ComposedMessage {
             providers: chosen,
             to: address(cx, self.channel, &recipient, self.stored)?,
-            sms: sms_text(cx, &recipient, &options)?.fill(carried).expose().to_owned(),
-            mail: mail_text(cx, &recipient)?.fill(carried, None),
+            sms: sms_text(cx, &recipient, &options)?.fill(values).expose().to_owned(),
+            mail: mail_text(cx, &recipient)?.fill(values, None),
             may_be_triggered: may_trigger_sms(cx, &token)?,
             sends_next: sends_next_sms(cx, user.as_ref())?,
         })
@@ -195,13 +194,13 @@ cases! {
         let notify = p("enrollment=email::B").scope("notification").named("notify");
         site.policy(notify.user("*").client("*"));
         let policies = Configuration::load(&site.state).policies;
-        let naming = |channel, provider| {
+        let with_provider = |channel, provider| {
             let names = policies_using_provider(&policies, channel, provider);
             names.iter().map(ToString::to_string).collect::<Vec<_>>()
         };
-        assert_eq!(naming(Channel::Sms, "B"), ["list"]);
-        assert_eq!(naming(Channel::Email, "B"), ["mail", "notify"]);
-        assert!(naming(Channel::Voice, "B").is_empty() && naming(Channel::Sms, "C").is_empty());
+        assert_eq!(with_provider(Channel::Sms, "B"), ["list"]);
+        assert_eq!(with_provider(Channel::Email, "B"), ["mail", "notify"]);
+        assert!(with_provider(Channel::Voice, "B").is_empty() && with_provider(Channel::Sms, "C").is_empty());
     }
 
     an_unowned_token_follows_its_first_realm(site) {

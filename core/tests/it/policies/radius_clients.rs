@@ -72,7 +72,7 @@ cases! {
         for (request, told) in [
             (SetRadiusClient { is_new: Some(true), ..vpn() }, "vpn already"),
             (SetRadiusClient { name: "two".to_owned(), is_new: Some(false), ..vpn() }, "no RADIUS client two"),
-            (SetRadiusClient { name: "two".to_owned(), ..vpn() }, "vpn has it already"),
+            (SetRadiusClient { name: "two".to_owned(), ..vpn() }, "already used by RADIUS client vpn"),
             (SetRadiusClient { name: "a b".to_owned(), ..vpn() }, "letters, digits"),
             (SetRadiusClient { addresses: some("::1; vpn.example"), ..vpn() }, "'vpn.example' is neither"),
             (SetRadiusClient { addresses: some(" "), ..vpn() }, "1 to 32"),
@@ -97,9 +97,9 @@ cases! {
         site.policy(reply("radius_reply=Session-Timeout=60; Class={groups:vpn-*}").named("A"));
         site.policy(reply("radius_reply=Session-Timeout=5; Class=vpn-a").named("B").user("hans"));
         assert_eq!(*Configuration::load(&site.state).policies.attributes(), ["memberOf".into()]);
-        let wanted = [("Session-Timeout", "5"), ("Class", "vpn-a"), ("Class", "VPN-b")];
-        let wanted = wanted.map(|(name, value)| (name.to_owned(), value.to_owned()));
-        assert_eq!(site.radius(&login("hans", &pin(0))), RadiusAnswer::Accept(wanted.into()));
+        let expected = [("Session-Timeout", "5"), ("Class", "vpn-a"), ("Class", "VPN-b")];
+        let expected = expected.map(|(name, value)| (name.to_owned(), value.to_owned()));
+        assert_eq!(site.radius(&login("hans", &pin(0))), RadiusAnswer::Accept(expected.into()));
     }
 
     login_is_rejected_if_attributes_cannot_be_encoded(site) {

@@ -157,7 +157,7 @@ fn revoking_a_token_ends_the_sessions_of_its_owner_only() {
     for (name, change, survives) in CHANGES {
         let mut site = Site::new();
         site.open_portal();
-        let sessions = [SessionKind::Portal, SessionKind::Userservice].map(|door| site.sign_in(door, "hans"));
+        let sessions = [SessionKind::Portal, SessionKind::Userservice].map(|kind| site.sign_in(kind, "hans"));
         let (other, (link, _)) = (site.sign_in(SessionKind::Portal, "eva"), site.link("hans"));
         change(&mut site);
         assert_eq!(sessions.map(|session| site.is_open(&session)), [survives; 2], "{name}");
@@ -204,9 +204,9 @@ cases! {
     pending_token_of_an_ended_session_is_removed(site) {
         site.open_portal();
         let thief = site.fresh_session();
-        let begun = site.begin(&thief, "totp", None).unwrap();
+        let pending = site.begin(&thief, "totp", None).unwrap();
         site.report_lost("H1");
-        assert!(!site.has(begun.serial.as_str()));
+        assert!(!site.has(pending.serial.as_str()));
     }
 
     revoking_a_pending_token_ends_its_link_but_not_sessions(site) {

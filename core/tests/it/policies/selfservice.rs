@@ -310,8 +310,8 @@ cases! {
     paired_but_inactive_phone_is_not_a_second_factor(site) {
         site.allow(&format!("{ALL}, activate_QRToken"));
         site.policy(p("qrtoken_pairing_callback_sms=+491, qrtoken_challenge_callback_sms=+491"));
-        let made = site.state.run(&Init { token_type: Some("qr".into()), ..init_request("Q1", "1", "hans", "") }).unwrap();
-        let (_, EnrollmentDetail::Text(url)) = &made.detail[0] else { panic!() };
+        let enrolled = site.state.run(&Init { token_type: Some("qr".into()), ..init_request("Q1", "1", "hans", "") }).unwrap();
+        let (_, EnrollmentDetail::Text(url)) = &enrolled.detail[0] else { panic!() };
         site.state.run(&Pair { response: Some(QrPhone([1; 32]).pair(url.expose())) }).unwrap();
         let session = site.sign_in(SessionKind::Portal, "hans");
         let sign_in = VerifyFactor::new(VerifyPurpose::SignIn, VerifyStep::Challenge, Some("Q1".into()));
@@ -323,7 +323,7 @@ cases! {
     pins_follow_the_rules_of_linotps_manual(site) {
         site.allow("setOTPPIN");
         let session = site.sign_in(SessionKind::Userservice, "hans");
-        let fits = |site: &mut Site, pin: &str| site.change(&session, Change::Pin(Some(pin.into()))).is_ok();
+        let accepts = |site: &mut Site, pin: &str| site.change(&session, Change::Pin(Some(pin.into()))).is_ok();
         for (rule, right, wrong) in [
             ("minlength=4, otp_pin_maxlength=8", &["1234567", "äöüßäöüß"][..], &["bla", "12345678test"][..]),
             ("contents=c", &["ab3456"], &["123456"]),
@@ -333,9 +333,9 @@ cases! {
             ("contents=o", &["ä", "-"], &["a1!"]),
         ] {
             site.allow(&format!("setOTPPIN, otp_pin_{rule}"));
-            assert!(right.iter().all(|pin| fits(&mut site, pin)) && !wrong.iter().any(|pin| fits(&mut site, pin)), "{rule}");
+            assert!(right.iter().all(|pin| accepts(&mut site, pin)) && !wrong.iter().any(|pin| accepts(&mut site, pin)), "{rule}");
         }
         site.state.set("linotpPolicy.pin_c", "[a-zä]");
-        assert!(fits(&mut site, "ö") && !fits(&mut site, "ä"));
+        assert!(accepts(&mut site, "ö") && !accepts(&mut site, "ä"));
     }
 }

@@ -23,9 +23,9 @@ impl Site {
 
     fn admin_session(&mut self, login: &str, id: &str) -> AdminSession {
         let request = AdminLogin { login: login.to_owned(), password: format!("pw-{login}").as_str().into() };
-        let admitted = self.state.run(&request).unwrap().unwrap();
-        let owner = Owner { resolver: admitted.administrator.resolver, user_id: admitted.user_id };
-        AdminSession { id: id.to_owned(), owner, started_at: admitted.at }
+        let signed_in = self.state.run(&request).unwrap().unwrap();
+        let owner = Owner { resolver: signed_in.administrator.resolver, user_id: signed_in.user_id };
+        AdminSession { id: id.to_owned(), owner, started_at: signed_in.at }
     }
 
     fn signed_out<const N: usize>(&self, sessions: [&AdminSession; N]) -> [bool; N] {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::login::validate::{Check, CheckSerial, Verdict};
+use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::decide::system::policy::SetPolicy;
 use tessera_core::decide::system::provider::{ProviderParams, SetProvider};
 use tessera_core::decision::Refusal;
@@ -16,7 +16,7 @@ use tessera_core::token::init::Init;
 use tessera_core::user::{AdminLogin, ResolverName};
 
 use crate::state::TestState;
-use crate::tokens::{RFC_SEED, init};
+use crate::tokens::{RFC_SEED, init, serial_request};
 
 /// The OTPs of H1 (RFC 4226 appendix D, then `oathtool -c 10 -w 1`).
 pub(super) const O: [&str; 12] = [
@@ -227,11 +227,7 @@ impl Site {
     }
 
     pub(super) fn check_s(&mut self, serial: &str, pass: &str) -> Result<bool, Refusal> {
-        let request = CheckSerial(Check {
-            serial: Some(serial.to_owned()),
-            pass: Some(SecretText::from(pass)),
-            ..Check::default()
-        });
+        let request = serial_request(serial, pass);
         self.state.run(&request).map(|verdict| verdict.accepted)
     }
 

@@ -39,8 +39,8 @@ pub(super) fn creation_options(state: &mut TestState, serial: &str) -> Value {
 
 #[track_caller]
 fn register(state: &mut TestState, serial: &str, device: &mut Authenticator) {
-    let wished = creation_options(state, serial);
-    state.run(&request(serial, Some(device.create(&wished)))).unwrap();
+    let public_key = creation_options(state, serial);
+    state.run(&request(serial, Some(device.create(&public_key)))).unwrap();
 }
 
 /// Triggers a challenge and returns its transaction id and request options.
@@ -78,15 +78,15 @@ pub(super) fn log_in(state: &mut TestState, device: &mut Authenticator) -> bool 
 #[test]
 fn a_passkey_is_registered_and_used() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
-    let wished = creation_options(&mut state, "F1");
-    assert_eq!(wished["rp"], serde_json::json!({ "id": "example.org", "name": "LinOTP" }));
-    assert_eq!((&wished["user"]["name"], &wished["timeout"]), (&"alice".into(), &120_000.into()));
+    let public_key = creation_options(&mut state, "F1");
+    assert_eq!(public_key["rp"], serde_json::json!({ "id": "example.org", "name": "LinOTP" }));
+    assert_eq!((&public_key["user"]["name"], &public_key["timeout"]), (&"alice".into(), &120_000.into()));
     assert!(!state.token("F1").active, "inactive until registered");
-    state.run(&request("F1", Some(device.create(&wished)))).unwrap();
+    state.run(&request("F1", Some(device.create(&public_key)))).unwrap();
     assert!(state.token("F1").active);
 
-    let (transaction, wished) = challenge(&mut state);
-    let signed = device.get(&wished);
+    let (transaction, public_key) = challenge(&mut state);
+    let signed = device.get(&public_key);
     assert!(answer(&mut state, &transaction, &signed));
     assert!(!answer(&mut state, &transaction, &signed), "already answered");
     assert!(log_in(&mut state, &mut device));
@@ -113,15 +113,15 @@ fn invalid_assertions_are_rejected_with_an_audit_reason() {
         assert!(!log_in(state, device));
         assert!(state.last_audit().info.contains(reason), "{:?}", state.last_audit().info);
     };
-    expect(&mut state, &mut other, "another passkey has answered");
+    expect(&mut state, &mut other, "from a different passkey");
     device.origin = "https://example.net".to_owned();
-    expect(&mut state, &mut device, "the answer comes from another site");
+    expect(&mut state, &mut device, "an origin that is not allowed");
     add_policy(&mut state, "more", "enrollment", "fido2_origins=https://a.example https://example.net", "*");
     assert!(log_in(&mut state, &mut device), "a policy allows the origin");
     device.verifies = false;
     assert!(log_in(&mut state, &mut device));
     add_policy(&mut state, "uv", "authentication", "fido2_user_verification_requirement=required", "*");
-    expect(&mut state, &mut device, "has not verified its user");
+    expect(&mut state, &mut device, "did not verify the user");
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn cloned_key_disables_the_token_but_reordered_answers_do_not() {
     device.counter = counted - 1;
     assert!(!log_in(&mut state, &mut device));
     assert!(!state.token("F1").active);
-    assert!(state.last_audit().info.contains("it was copied"), "{:?}", state.last_audit().info);
+    assert!(state.last_audit().info.contains("was cloned"), "{:?}", state.last_audit().info);
 }
 
 #[test]
@@ -167,26 +167,26 @@ fn registration_excludes_existing_passkeys() {
     assert_eq!(second["user"]["id"], first["user"]["id"], "it is the same person");
     let answer = device.create(&second);
     let refused = state.run(&request("F2", Some(answer))).unwrap_err();
-    assert_eq!(refused.to_string(), "another token has this passkey already");
+    assert_eq!(refused.to_string(), "this passkey is already registered to another token");
 }
 
 #[test]
 fn the_second_step_leaves_owner_realms_and_pin_alone() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
     add_policy(&mut state, "pin", "enrollment", "otp_pin_random=8", "*");
-    let wished = creation_options(&mut state, "F1");
+    let public_key = creation_options(&mut state, "F1");
     let before = state.token("F1");
     let bare = Init {
         token_type: Some("fido2".to_owned()),
         serial: Some("F1".to_owned()),
-        attestation: Some(device.create(&wished)),
+        attestation: Some(device.create(&public_key)),
         ..Init::default()
     };
     state.run(&bare).unwrap();
     let after = state.token("F1");
     assert_eq!((&after.owner, &after.realms, &after.pin), (&before.owner, &before.realms, &before.pin));
     let again = state.run(&request("F1", None)).unwrap_err();
-    assert!(again.to_string().contains("has its passkey already"), "{again}");
+    assert!(again.to_string().contains("already has a passkey"), "{again}");
 }
 
 #[test]
@@ -210,7 +210,7 @@ fn errors_name_the_missing_prerequisite() {
         "a full URL is reduced to its domain"
     );
     let wrong = refused(&mut state, &request("F1", Some("{}".to_owned())));
-    assert!(wrong.to_string().contains("expected what the browser has returned"), "{wrong}");
+    assert!(wrong.to_string().contains("expected the browser's response"), "{wrong}");
     let early = refused(&mut state, &request("F2", Some("{}".to_owned())));
     assert!(early.to_string().contains("no registration"), "{early}");
 }

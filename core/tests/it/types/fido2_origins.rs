@@ -22,8 +22,8 @@ fn set_origins(state: &mut TestState, origins: &str) {
 fn register(state: &mut TestState, origin: &str) -> Option<Authenticator> {
     let mut device = Authenticator::new(1);
     origin.clone_into(&mut device.origin);
-    let wished = creation_options(state, "F1");
-    state.run(&request("F1", Some(device.create(&wished)))).ok().map(|_| device)
+    let public_key = creation_options(state, "F1");
+    state.run(&request("F1", Some(device.create(&public_key)))).ok().map(|_| device)
 }
 
 /// Logs in with and without a user name at each origin.

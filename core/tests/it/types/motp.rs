@@ -6,8 +6,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::secret::{Purpose, SecretText};
 use tessera_core::time::UnixMillis;
-use tessera_core::token::init::CardPins;
-use tessera_core::token::init::{Init, SeedSource};
+use tessera_core::token::init::{CardPins, Init, SeedSource};
 
 use super::{assert_locks, login, of_type, refused};
 use crate::state::TestState;

@@ -113,7 +113,7 @@ fn qr_token_activates_on_its_first_response() {
     assert_eq!(why(&mut state), "unconnected");
     pair(&mut state, phone.pair(&url)).unwrap();
     assert_eq!(why(&mut state), "ready");
-    assert!(pair(&mut state, phone.pair(&url)).unwrap_err().contains("has its phone already"));
+    assert!(pair(&mut state, phone.pair(&url)).unwrap_err().contains("is already paired"));
     let (transaction, message) = trigger(&mut state, &[]);
     let (shown, signature, code) = phone.read(&message, 8);
     assert_eq!(shown, "P1", "the first challenge shows the serial number");

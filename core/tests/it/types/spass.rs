@@ -5,8 +5,7 @@ use tessera_core::token::init::{Init, SeedSource};
 
 use super::{assert_locks, login, of_type};
 use crate::state::TestState;
-use crate::tokens::pin_policy;
-use crate::tokens::{SEED, check_request, enroll, init, run};
+use crate::tokens::{SEED, check_request, enroll, init, pin_policy, run};
 
 fn spass() -> Init {
     Init { seed: SeedSource::default(), ..of_type("spass", "") }

@@ -96,16 +96,16 @@ fn invalid_registrations_are_rejected() {
     };
     let response = key.register(&options);
     let other_pin = Init { pin: Some("nip".into()), ..step("registration2", Some(&response)) };
-    assert!(refused(&mut state, &other_pin).contains("not that of the first step"));
+    assert!(refused(&mut state, &other_pin).contains("does not match the PIN"));
     let late = step("registration2", Some(r#"{"errorCode": 5}"#));
-    assert!(refused(&mut state, &late).contains("nobody touched it in time"));
+    assert!(refused(&mut state, &late).contains("timeout waiting for the user"));
     let mut elsewhere = options.clone();
     elsewhere["appId"] = "https://portal.example.com".into();
     let forged = step("registration2", Some(&key.register(&elsewhere)));
-    assert!(refused(&mut state, &forged).contains("the signature is wrong"));
+    assert!(refused(&mut state, &forged).contains("invalid signature"));
     key.origin = "https://example.net".to_owned();
     let foreign = step("registration2", Some(&key.register(&options)));
-    assert!(refused(&mut state, &foreign).contains("the answer comes from another site"));
+    assert!(refused(&mut state, &foreign).contains("an origin that is not allowed"));
     state.run(&step("registration2", Some(&response))).unwrap();
 }
 
@@ -114,7 +114,7 @@ fn facets_policy_controls_allowed_origins() {
     let (mut state, mut key) = registered();
     key.origin = "https://vpn.example.org".to_owned();
     assert!(!log_in(&mut state, &mut key));
-    assert!(state.last_audit().info.contains("the answer comes from another site"));
+    assert!(state.last_audit().info.contains("an origin that is not allowed"));
     let facets = format!("u2f_valid_facets={APP_ID};https://vpn.example.org");
     add_policy(&mut state, "facets", "enrollment", &facets, "*");
     assert!(log_in(&mut state, &mut key));
@@ -132,7 +132,7 @@ fn cloned_key_disables_the_token_but_reordered_answers_do_not() {
     state.now = state.now.plus_seconds(5);
     key.counter = 1;
     assert!(!log_in(&mut state, &mut key));
-    assert!(state.last_audit().info.contains("it was copied, and is disabled"));
+    assert!(state.last_audit().info.contains("was cloned, so the token is disabled"));
     assert!(!state.token("U1").active);
 }
 

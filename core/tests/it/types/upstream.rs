@@ -7,19 +7,19 @@ use tessera_core::configuration::Configuration;
 use tessera_core::context::UPGRADES_LEVEL;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::decide;
-use tessera_core::decide::login::validate::{Check, CheckSerial};
+use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::tokens::show::ShowTokens;
 use tessera_core::decision::{Refusal, Step};
 use tessera_core::facts::{Answer, Facts, ForwardedLogin, Question, RemoteReply, RemoteServer};
 use tessera_core::record::{InfoValue, Key, Record};
-use tessera_core::secret::{Purpose, SecretText};
+use tessera_core::secret::Purpose;
 use tessera_core::token::init::{Init, SeedSource, UpstreamParams};
 use tessera_core::token::with_sealed_server;
 use tessera_core::user::Serial;
 
 use super::{login, of_type, refused};
 use crate::state::TestState;
-use crate::tokens::{RFC_OTPS, RFC_SEED, check_request, enroll, init};
+use crate::tokens::{RFC_OTPS, RFC_SEED, check_request, enroll, init, serial_request};
 
 const ACCEPTED: &str = r#"{"result": {"status": true, "value": true}, "detail": {"x": 1}}"#;
 const REFUSED: &str = r#"{"result": {"status": true, "value": false}}"#;
@@ -113,7 +113,7 @@ fn unavailable_server_does_not_count_as_a_failure() {
     for _ in 0..12 {
         login(&mut state, "pin123456", false);
     }
-    assert!(state.last_audit().info.contains("does not answer"), "{}", state.last_audit().info);
+    assert!(state.last_audit().info.contains("did not respond"), "{}", state.last_audit().info);
     assert_eq!(state.usage("A").fail_count, 0);
 }
 
@@ -247,11 +247,7 @@ fn radius_server_accepts_rejects_and_challenges() {
     enroll(&mut state, &radius(Some(true)));
     state.answers.push((packet("123456", None), Answer::Remote(RemoteReply::Accepted)));
     login(&mut state, "pin123456", true);
-    let by_serial = CheckSerial(Check {
-        serial: some("A"),
-        pass: Some(SecretText::from("pin123456")),
-        ..Check::default()
-    });
+    let by_serial = serial_request("A", "pin123456");
     assert!(state.run(&by_serial).unwrap().accepted, "it needs no user");
 }
 
@@ -305,7 +301,7 @@ fn the_password_of_a_server_is_never_shown() {
     let Err(refusal) = state.run(&server("https://me:********@one.example/")) else {
         panic!("a masked password was accepted")
     };
-    assert!(refusal.to_string().contains("given again"), "{refusal}");
+    assert!(refusal.to_string().contains("enter the real password again"), "{refusal}");
     enroll(&mut state, &server("https://one.example, https://two.example"));
     assert_eq!(state.token("A").seed, None, "the former password is gone");
 }
@@ -354,7 +350,7 @@ fn an_outage_counts_only_against_tokens_with_the_same_pin() {
     assert_eq!(["A", "B"].map(|serial| state.usage(serial).fail_count), [0, 0]);
     let AuditRowV1 { serial, action_detail, info, .. } = state.last_audit();
     assert_eq!((&**serial, &**action_detail), ("A", "no answer from the server that checks the OTP"));
-    assert!(info.contains("token A: the server that checks its OTPs does not answer"), "{info}");
+    assert!(info.contains("token A: the remote OTP server did not respond"), "{info}");
     enroll(&mut state, &init("C", RFC_SEED, "pin", "alice"));
     login(&mut state, "pin123456", false);
     login(&mut state, "guess123456", false);

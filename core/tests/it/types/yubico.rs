@@ -116,14 +116,14 @@ fn token_is_skipped_without_a_server_or_configuration() {
     let mut state = state("OK", OK);
     state.answers.clear();
     login(&mut state, &format!("pin{OTP}"), false);
-    assert!(state.last_audit().info.contains("no validation server"), "{}", state.last_audit().info);
+    assert!(state.last_audit().info.contains("no Yubico validation server"), "{}", state.last_audit().info);
     state.set("yubico.id", "");
     login(&mut state, &format!("pin{OTP}"), false);
     assert!(state.last_audit().info.contains("yubico.id and yubico.secret"));
     state.set("yubico.id", "87");
     state.set("yubico.url", "http://api.yubico.com/wsapi/verify");
     login(&mut state, &format!("pin{OTP}"), false);
-    assert!(state.last_audit().info.contains("https only"));
+    assert!(state.last_audit().info.contains("require https"));
     assert_eq!(state.usage("A").fail_count, 0);
 }
 

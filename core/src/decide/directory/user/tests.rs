@@ -1,6 +1,6 @@
 use super::*;
 use crate::context::Request;
-use crate::decide::sample::{add_admins, add_token, owner_of};
+use crate::decide::sample::{add_token, owner_of, with_admins};
 use crate::facts::{Answer, Question};
 use crate::test_state::TestState;
 
@@ -15,7 +15,7 @@ impl Request for Probe {
         let UserResolution::Known(user) = &identified else {
             return Ok((identified, Vec::new(), Vec::new()));
         };
-        let tokens = tokens_of(cx, user)?;
+        let tokens = tokens_of(cx, user);
         let realms = realms_of(cx, &user.owner);
         Ok((identified, tokens, realms))
     }
@@ -248,8 +248,7 @@ fn the_audit_row_names_the_user_of_the_request() {
 
 #[test]
 fn local_administrators_need_no_resolver_query() {
-    let mut state = TestState::with_users();
-    add_admins(&mut state);
+    let mut state = with_admins();
     check(&mut state, params("root", "linotp_admins", ""), "root@linotp_admins#root");
     check(&mut state, params("nobody", "linotp_admins", ""), "?nobody@linotp_admins");
     assert!(state.asked.is_empty());

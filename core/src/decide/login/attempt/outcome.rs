@@ -1,10 +1,9 @@
 //! Combines the per-token results into a verdict and writes the changes.
 
-use super::forward_target::update_target;
+use super::forward_target::{TargetUpdate, update_target};
 use super::phone::is_unconfirmed_push;
 use std::sync::Arc;
 
-use super::forward_target::TargetUpdate;
 use super::{CheckResult, CheckedToken, Context, LoginInput, TokenChecker};
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;

@@ -85,7 +85,7 @@ fn token_with_valid_link(cx: &mut Context<'_>, user: &KnownUser) -> Result<Optio
 }
 
 fn pending_token(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Serial>, Stop> {
-    let mut serials = tokens_of(cx, user)?.into_iter();
+    let mut serials = tokens_of(cx, user).into_iter();
     Ok(serials.find(|serial| {
         cx.view.token(serial).is_some_and(|token| EnrollmentOrigin::Login.is_origin_of(&token))
     }))

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use super::*;
-use crate::decide::sample::{add_admins, add_policy, add_token};
+use crate::decide::sample::{add_policy, add_token, with_admins};
 use crate::record::{
     InfoValue, Key, PolicyV1, RadiusClientV1, RadiusCredential, RealmV1, Record, ResolverKind, TokenType,
     TokenV1,
@@ -18,8 +18,7 @@ const SWITCHES: [&str; 3] =
 
 /// Returns a state with the secure defaults, the policy `admin_mfa`, and `root` owning the token `ROOT`.
 fn hardened() -> TestState {
-    let mut state = TestState::with_users();
-    add_admins(&mut state);
+    let mut state = with_admins();
     for key in SWITCHES {
         state.set(key, "True");
     }

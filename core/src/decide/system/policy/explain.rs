@@ -4,9 +4,9 @@
 use std::sync::Arc;
 
 use super::rename_legacy_actions;
-use super::show::{SubjectUser, identity, non_empty};
+use super::show::{SubjectUser, identity};
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{UserParams, UserResolution, identify};
+use crate::decide::directory::user::{UserParams, UserResolution, identify, non_empty};
 use crate::decide::policies::{local_time, parse_client};
 use crate::decide::rights::require;
 use crate::decision::{Refusal, Stop};
@@ -21,15 +21,12 @@ use crate::user_input::composed;
 /// compared.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExplainPolicy {
-    /// `scope`.
     pub scope: Option<String>,
-    /// `action`.
     pub action: Option<String>,
     /// A user, or an administrator in administrator scopes.
     pub user: Option<String>,
     /// The user's realm. In scope `admin`, the realm being acted on.
     pub realm: Option<String>,
-    /// `client`.
     pub client: Option<String>,
     /// Unsaved policies in the import file format, overlaid on the stored ones by name.
     ///
@@ -110,7 +107,7 @@ impl Request for ExplainPolicy {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_admins, add_policy, add_policy_for, exists, root};
+    use crate::decide::sample::{add_policy, add_policy_for, as_root, exists};
     use crate::policy::query::Column;
     use crate::record::Key;
     use crate::test_state::TestState;
@@ -130,9 +127,7 @@ mod tests {
     }
 
     fn state() -> TestState {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
-        state.caller.administrator = Some(root());
+        let mut state = as_root();
         add_policy(&mut state, "a", "authentication", "otppin=0", "*");
         state
     }

@@ -22,7 +22,7 @@ use crate::policy::items::{RawValue, parse_items};
 use crate::policy::query::Lookup;
 use crate::policy::{Identity, Policy, Scope, Subject};
 use crate::record::PolicyV1;
-use crate::resolver_name::{ADMIN_REALM, name_of};
+use crate::resolver_name::ADMIN_REALM;
 use crate::user::PolicyName;
 
 /// Evaluates a policy as if it were stored, without saving it.
@@ -176,13 +176,7 @@ impl PreviewUser {
     fn identity(&self) -> Option<Identity<'_>> {
         match &self.identified {
             UserResolution::NoUser => None,
-            UserResolution::Known(user) => Some(Identity {
-                login: &user.login,
-                lowercase_login: user.lowercase_login.as_deref(),
-                realm: Some(user.realm.as_str()),
-                resolver: Some(name_of(&user.owner.resolver)),
-                entry: Some(&user.entry),
-            }),
+            UserResolution::Known(user) => Some(user.identity()),
             UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => {
                 Some(Identity { login: &self.login, realm: self.realm.as_deref(), ..Identity::default() })
             }
@@ -316,7 +310,7 @@ fn affects_tokenless_users(policy: &Policy) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_admins, add_policy, add_policy_for, add_token, exists, root};
+    use crate::decide::sample::{add_policy, add_policy_for, add_token, as_root, exists};
     use crate::decision::Refusal;
     use crate::policy::query::Applicability;
     use crate::record::Key;
@@ -324,9 +318,7 @@ mod tests {
 
     /// H1 and H2 belong to alice, H3 to bob, G1 to carol of the realm `lab`.
     fn state() -> TestState {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
-        state.caller.administrator = Some(root());
+        let mut state = as_root();
         for (serial, owner, realms) in [
             ("H1", ("staff", "u1"), &["corp"][..]),
             ("H2", ("staff", "u1"), &["corp"]),

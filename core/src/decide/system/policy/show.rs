@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify, non_empty};
 use crate::decide::policies::{local_time, parse_client};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
@@ -13,7 +13,6 @@ use crate::policy::condition::Specificity;
 use crate::policy::query::{Lookup, Precedence};
 use crate::policy::{Identity, Policy, Scope, Subject};
 use crate::record::Key;
-use crate::resolver_name::name_of;
 use crate::user_input::composed;
 
 /// `system/getPolicy`: returns the policies that match all filters. Empty filters are ignored.
@@ -59,15 +58,10 @@ pub enum SortBy {
 /// may be empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CheckPolicy {
-    /// `user`.
     pub user: Option<String>,
-    /// `realm`.
     pub realm: Option<String>,
-    /// `scope`.
     pub scope: Option<String>,
-    /// `action`.
     pub action: Option<String>,
-    /// `client`.
     pub client: Option<String>,
 }
 
@@ -82,12 +76,7 @@ pub enum PolicyCheckResult {
 /// `system/getPolicyDef`: the actions of all scopes, or of one.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GetPolicyDef {
-    /// `scope`.
     pub scope: Option<String>,
-}
-
-pub(super) fn non_empty(text: Option<&str>) -> Option<&str> {
-    text.filter(|text| !text.is_empty())
 }
 
 impl GetPolicy {
@@ -151,8 +140,7 @@ impl SortBy {
             "client" => Self::Client,
             "time" => Self::Time,
             other => {
-                let problem = format!("policies cannot be sorted by '{other}'");
-                return Err(Refusal::InvalidParameter { name: "sortname".to_owned(), problem });
+                return Err(Refusal::invalid("sortname", format!("policies cannot be sorted by '{other}'")));
             }
         })
     }
@@ -265,13 +253,7 @@ pub(super) fn identity<'a>(
         return None;
     }
     Some(match known {
-        SubjectUser::User(known) => Identity {
-            login: &known.login,
-            lowercase_login: known.lowercase_login.as_deref(),
-            realm: Some(known.realm.as_str()),
-            resolver: Some(name_of(&known.owner.resolver)),
-            entry: Some(&known.entry),
-        },
+        SubjectUser::User(known) => known.identity(),
         SubjectUser::Administrator => Identity { login: user, realm, ..Identity::default() },
         SubjectUser::Unknown => match user.rsplit_once('@') {
             Some((login, suffix)) => Identity { login, realm: Some(suffix), ..Identity::default() },

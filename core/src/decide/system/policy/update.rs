@@ -84,17 +84,10 @@ fn check_lockout(cx: &mut Context<'_>, writer: &Writer) -> Result<(), Stop> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_admins, add_policy, add_policy_for, exists, root};
+    use crate::decide::sample::{add_policy, add_policy_for, as_root, exists};
     use crate::record::Key;
     use crate::state::StateRead as _;
     use crate::test_state::TestState;
-
-    fn state() -> TestState {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
-        state.caller.administrator = Some(root());
-        state
-    }
 
     fn policy(scope: &str, action: &str, user: &str) -> SetPolicy {
         let some = |text: &str| Some(text.to_owned());
@@ -123,7 +116,7 @@ mod tests {
 
     #[test]
     fn concurrent_update_returns_the_current_policy() {
-        let mut state = state();
+        let mut state = as_root();
         let first = policy("authentication", "otppin=1", "*");
         assert!(matches!(update(&mut state, "", Some(first.clone())), Ok(PolicyUpdateOutcome::Done)));
         let expected = stored(&state);
@@ -153,7 +146,7 @@ mod tests {
 
     #[test]
     fn update_cannot_lock_out_all_administrators() {
-        let mut state = state();
+        let mut state = as_root();
         let refused = update(&mut state, "", Some(policy("system", "*", "ghost"))).unwrap_err();
         assert!(refused.to_string().contains("currently allowed: every administrator"), "{refused}");
         assert!(!exists(&state, &Key::Policy(PolicyName::from("p"))));

@@ -91,7 +91,7 @@ fn may_write(cx: &mut Context<'_>, login: &str, folded: Option<&str>, resolver: 
 mod tests {
     use super::*;
     use crate::context::Request;
-    use crate::decide::sample::{add_admins, add_policy_for, root};
+    use crate::decide::sample::{add_policy_for, as_root, with_admins};
     use crate::record::{RealmV1, Record, ResolverKind};
     use crate::resolver_name::spec;
     use crate::test_state::TestState;
@@ -108,9 +108,7 @@ mod tests {
 
     #[test]
     fn lists_administrators_with_write_access() {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
-        state.caller.administrator = Some(root());
+        let mut state = as_root();
         assert!(state.run(&GetWriters).unwrap().unrestricted);
         for (users, local, caller) in [
             ("root", vec!["root"], true),
@@ -129,8 +127,7 @@ mod tests {
     /// Only the resolver knows whether such an administrator exists.
     #[test]
     fn unknown_names_may_match_external_administrators() {
-        let mut state = TestState::with_users();
-        add_admins(&mut state);
+        let mut state = with_admins();
         let resolvers = vec![spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER), TestState::spec("staff")];
         state.put(Key::Realm(RealmName::from(ADMIN_REALM)), Record::Realm(RealmV1 { resolvers }.into()));
         add_policy_for(&mut state, "s", "system", "write", "ghost");

@@ -86,7 +86,7 @@ impl Request for ChangeSettings {
                     "" => "another administrator removed this setting in the meantime".to_owned(),
                     _ => format!("another administrator changed it to '{current}' in the meantime"),
                 };
-                return Err(Refusal::InvalidParameter { name: key.clone(), problem }.into());
+                return Err(Refusal::invalid(key.clone(), problem).into());
             }
             let Some(value) = value else {
                 remove(cx, key)?;

@@ -85,7 +85,6 @@ fn shell_match(pattern: &str, text: &str) -> bool {
     // Where to continue after the last `*` if what follows it does not match here.
     let mut retry = None;
     loop {
-        let before = pattern.clone();
         match (pattern.next(), text.clone().next()) {
             (Some('*'), _) => retry = Some((pattern.clone(), text.clone())),
             (None, None) => return true,
@@ -93,7 +92,6 @@ fn shell_match(pattern: &str, text: &str) -> bool {
                 text.next();
             }
             (Some(_) | None, _) => {
-                drop(before);
                 let Some((after_star, mut skipped)) = retry.take() else { return false };
                 if skipped.next().is_none() {
                     return false;
@@ -253,10 +251,7 @@ impl OwnerFilter {
 /// Returns the tokens of a user in one realm, or in all realms with `realm=*`; nothing for an unknown user.
 fn user_tokens(cx: &mut Context<'_>, params: &UserParams) -> Result<Vec<Serial>, Stop> {
     if params.realm() != Some("*") {
-        return match identify(cx, params)?.known()? {
-            Some(user) => tokens_of(cx, &user),
-            None => Ok(Vec::new()),
-        };
+        return Ok(identify(cx, params)?.known()?.map(|user| tokens_of(cx, &user)).unwrap_or_default());
     }
     let configuration = cx.view.configuration();
     let mut users: Vec<KnownUser> = Vec::new();
@@ -271,7 +266,7 @@ fn user_tokens(cx: &mut Context<'_>, params: &UserParams) -> Result<Vec<Serial>,
     }
     let mut serials = BTreeSet::new();
     for user in &users {
-        serials.extend(tokens_of(cx, user)?);
+        serials.extend(tokens_of(cx, user));
     }
     Ok(serials.into_iter().collect())
 }

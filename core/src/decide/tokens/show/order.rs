@@ -53,8 +53,7 @@ impl SortBy {
             "LastAuthSuccess" => Self::LastSuccess,
             "State" => Self::State,
             other => {
-                let problem = format!("tokens cannot be sorted by '{other}'");
-                return Err(Refusal::InvalidParameter { name: "sortby".to_owned(), problem });
+                return Err(Refusal::invalid("sortby", format!("tokens cannot be sorted by '{other}'")));
             }
         })
     }

@@ -70,7 +70,7 @@ impl ShowTokens {
         let pages = tokens.div_ceil(size);
         if number > pages.max(1) && !self.any_page {
             let problem = format!("there is no page {number}, the list has {pages} pages");
-            return Err(Refusal::InvalidParameter { name: "page".to_owned(), problem });
+            return Err(Refusal::invalid("page", problem));
         }
         Ok(Page { number, size, pages, tokens })
     }

@@ -20,7 +20,6 @@ use crate::user::{ResolverName, ResolverSpec};
 /// `system/setResolver`: creates, updates or renames a definition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetResolver {
-    /// `name`.
     pub name: Option<String>,
     /// `type`.
     pub kind: Option<String>,
@@ -53,21 +52,11 @@ impl Request for SetResolver {
             return Ok(());
         }
         let spec = crate::resolver_name::spec(kind, name.as_str());
-        let resolver = ResolverRef {
-            spec: spec.clone(),
-            definition: definition.clone(),
-            max_age: None,
-            attributes: Arc::default(),
-        };
+        let resolver = ResolverRef::new(spec.clone(), definition.clone());
         load(cx, resolver.clone())?;
         if let Some((old_name, old)) = previous {
             let old_spec = crate::resolver_name::spec(kind, old_name.as_str());
-            let before = ResolverRef {
-                spec: old_spec.clone(),
-                definition: old.clone(),
-                max_age: None,
-                attributes: Arc::default(),
-            };
+            let before = ResolverRef::new(old_spec.clone(), old.clone());
             let ids = match changes_user_ids(kind, &old, &definition) {
                 true => Some(map_user_ids(cx, &before, &resolver)?),
                 false => None,
@@ -90,15 +79,12 @@ impl SetResolver {
     fn readonly(&self) -> Result<Option<bool>, Refusal> {
         let Some(text) = self.readonly.as_deref().filter(|text| !text.is_empty()) else { return Ok(None) };
         let problem = "expected a boolean such as 'true' or 'false'".to_owned();
-        parse_bool(text)
-            .map(Some)
-            .ok_or_else(|| Refusal::InvalidParameter { name: "readonly".to_owned(), problem })
+        parse_bool(text).map(Some).ok_or_else(|| Refusal::invalid("readonly", problem))
     }
 
     fn kind(&self, name: &ResolverName) -> Result<ResolverKind, Refusal> {
         if !is_valid_name(name.as_str()) {
-            let problem = "must be at least 4 letters, digits, '_' or '-'".to_owned();
-            return Err(Refusal::InvalidParameter { name: "name".to_owned(), problem });
+            return Err(Refusal::invalid("name", "must be at least 4 letters, digits, '_' or '-'"));
         }
         self.parse_kind()
     }

@@ -13,7 +13,6 @@ use crate::user::ResolverName;
 /// Tests a stored resolver.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TestResolver {
-    /// `name`.
     pub name: Option<String>,
 }
 

@@ -50,8 +50,7 @@ impl Request for TestResolverDraft {
         let name = ResolverName::from(NAME);
         let previous = self.0.previous(cx, &name, kind)?;
         let definition = self.0.definition(cx, &name, kind, None, previous.as_ref())?;
-        let resolver =
-            ResolverRef { spec: spec(kind, NAME), definition, max_age: None, attributes: Arc::default() };
+        let resolver = ResolverRef::new(spec(kind, NAME), definition);
         let result = cx.ask(Question::TestResolver { resolver: resolver.clone() })?.tested()?;
         let result = match result {
             Ok(result) => result,

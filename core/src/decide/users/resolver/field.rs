@@ -125,8 +125,7 @@ impl ResolverField {
                 return Ok(None);
             }
         }
-        let nonce = cx.random.bytes();
-        let sealed = cx.facts.keyring.seal(Purpose::Resolver, &place, value.as_bytes(), nonce)?;
+        let sealed = cx.seal(Purpose::Resolver, &place, value.as_bytes())?;
         Ok(Some(Parameter::Secret(sealed)))
     }
 
@@ -152,6 +151,6 @@ impl ResolverField {
 
     fn refusal(&self, problem: &str) -> Stop {
         let name = format!("{}.{}", self.parameter, self.name);
-        Refusal::InvalidParameter { name, problem: problem.to_owned() }.into()
+        Refusal::invalid(name, problem).into()
     }
 }

@@ -46,8 +46,8 @@ impl Request for ImportUsers {
             }
             Some(existing) => stored_users(existing, &self.resolver, cx.facts.keyring)?,
             None if !is_valid_name(self.resolver.as_str()) => {
-                let problem = "must be at least 4 letters, digits, '_' or '-'".to_owned();
-                return Err(Refusal::InvalidParameter { name: "resolver".to_owned(), problem }.into());
+                let problem = "must be at least 4 letters, digits, '_' or '-'";
+                return Err(Refusal::invalid("resolver", problem).into());
             }
             None => Vec::new(),
         };
@@ -70,13 +70,7 @@ impl Request for ImportUsers {
 impl ImportUsers {
     fn store(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let text = serialize_users(&self.users).map_err(|problem| Refusal::Other(problem.to_string()))?;
-        let nonce = cx.random.bytes();
-        let sealed = cx.facts.keyring.seal(
-            Purpose::Resolver,
-            &secret_identity(&self.resolver, USERS),
-            &text,
-            nonce,
-        )?;
+        let sealed = cx.seal(Purpose::Resolver, &secret_identity(&self.resolver, USERS), &text)?;
         let parameters = BTreeMap::from([(Box::from(USERS), Parameter::Secret(sealed))]);
         let definition = ResolverV1 { kind: ResolverKind::Sql, parameters, readonly: true };
         cx.view.put(Key::Resolver(self.resolver.clone()), Record::Resolver(Arc::new(definition)));

@@ -103,9 +103,7 @@ pub(super) fn map_user_ids(
 /// `tools/migrate_resolver`: reassigns tokens to the users with the same logins in another resolver.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MigrateResolver {
-    /// `from`.
     pub from: Option<String>,
-    /// `to`.
     pub to: Option<String>,
 }
 

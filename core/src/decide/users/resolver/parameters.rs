@@ -164,8 +164,7 @@ impl ParameterReader<'_> {
 }
 
 pub(super) fn plain(name: &str, value_type: FieldType, text: &str) -> Result<Parameter, Refusal> {
-    let invalid =
-        |problem: &str| Refusal::InvalidParameter { name: name.to_owned(), problem: problem.to_owned() };
+    let invalid = |problem: &str| Refusal::invalid(name, problem);
     if text.len() > TEXT_MAX {
         return Err(invalid("must not exceed 64 KiB"));
     }

@@ -1,19 +1,16 @@
 //! Tests for creating, updating, renaming and deleting resolvers.
 
 use super::*;
-use crate::decide::sample::{add_admins, add_token, owner_of};
+use crate::decide::sample::{add_admins, add_token, owner_of, with_admins};
 use crate::decide::system::settings::{DelConfig, SetConfig};
 use crate::decide::users::realm::{GetRealms, SetRealm};
-use crate::facts::ResolverRef;
-use crate::record::ResolverKind;
-use crate::resolver_name::KINDS;
-use crate::resolver_name::parse_spec;
+use crate::facts::{Answer, LongList, Question, ResolverRef, ResolverTest};
+use crate::record::{IndexKey, Record, ResolverKind};
+use crate::resolver_name::{KINDS, parse_spec};
 use std::sync::Arc;
 
 use crate::configuration::Configuration;
-use crate::facts::{Answer, LongList, Question, ResolverTest};
 use crate::managed_users::{ManagedUser, UserDiff};
-use crate::record::{IndexKey, Record};
 use crate::secret::Purpose;
 use crate::state::{Slot, StateRead};
 use crate::test_state::TestState;
@@ -68,8 +65,7 @@ fn a_passwd_resolver_is_created_updated_and_shown() {
 
 #[test]
 fn definitions_that_cannot_be_used_are_not_stored() {
-    let mut state = TestState::with_users();
-    add_admins(&mut state);
+    let mut state = with_admins();
     let base = || set("pwres", "", "/etc/otp-users");
     let of_type = |kind: &str| SetResolver { kind: Some(kind.to_owned()), ..base() };
     let table = [
@@ -256,8 +252,7 @@ fn rename_updates_realms_and_token_owners() {
 
 #[test]
 fn resolver_in_use_cannot_be_deleted() {
-    let mut state = TestState::with_users();
-    add_admins(&mut state);
+    let mut state = with_admins();
     let delete = |name: &str| DelResolver { resolver: Some(name.to_owned()) };
     state.run(&set("pwres", "", "/f")).unwrap();
     assert_eq!(state.run(&delete("pwres")), Ok(true));

@@ -51,15 +51,15 @@ impl Owner {
     }
 
     fn sign_in(&mut self, world: &mut World) {
-        let door = world.pick(&[SessionKind::Portal, SessionKind::Userservice]);
+        let kind = world.pick(&[SessionKind::Portal, SessionKind::Userservice]);
         let Some((mut session, _)) =
-            world.site.start_sign_in(door, &format!("hans@{}", world.home), "", false)
+            world.site.start_sign_in(kind, &format!("hans@{}", world.home), "", false)
         else {
             return;
         };
         let serial = world.pick(&world.tokens.clone());
         let asked = world.site.step(&mut session, VerifyStep::Challenge, Some(serial), None).prompt;
-        world.log(format!("owner asks for {serial} at {door:?}"));
+        world.log(format!("owner asks for {serial} at {kind:?}"));
         self.pending =
             asked.and_then(|asked| asked.challenge).map(|asked| PendingLogin::Session(session, asked));
     }
