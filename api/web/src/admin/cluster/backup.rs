@@ -4,7 +4,6 @@ use http::header::{CONTENT_DISPOSITION, HeaderValue};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_core::calendar::DateTime;
 use tessera_core::secret::{SecretText, constant_time_eq};
 use tessera_core::time::UnixMillis;
 use tessera_node::backup::container::PASSPHRASE_CHARACTERS_MIN;
@@ -58,10 +57,7 @@ pub(crate) async fn download(call: Call) -> Result<Reply, Failure> {
 
 /// Returns a `Content-Disposition` value with the same file name as the CLI uses.
 fn disposition(at: UnixMillis) -> String {
-    let DateTime { year, month, day, hour, minute, second } = DateTime::of(at);
-    format!(
-        "attachment; filename=\"tessera-{year:04}{month:02}{day:02}T{hour:02}{minute:02}{second:02}Z.backup\""
-    )
+    at.format("attachment; filename=\"tessera-%Y%m%dT%H%M%SZ.backup\"")
 }
 
 #[cfg(test)]

@@ -122,8 +122,6 @@ fn tolerance_headline(language: Language, tolerated: usize, is_healthy: bool) ->
     };
     match tolerated {
         1 => say!(language, "{begin} Tolerates 1 failure.", "{begin} Verkraftet 1 Ausfall."),
-        2 => say!(language, "{begin} Tolerates 2 failures.", "{begin} Verkraftet 2 Ausfälle."),
-        3 => say!(language, "{begin} Tolerates 3 failures.", "{begin} Verkraftet 3 Ausfälle."),
         _ => say!(
             language,
             "{begin} Tolerates {tolerated} failures.",
@@ -186,7 +184,7 @@ mod tests {
 
     #[test]
     fn summary_states_fault_tolerance() {
-        for (all, silent, tolerates, expected) in [
+        for (all, unreachable, tolerates, expected) in [
             (1, vec![], Some(0), (Tone::Info, "a single node")),
             (2, vec![], Some(0), (Tone::Warn, "Two nodes are no safer than one")),
             (3, vec![], Some(1), (Tone::Success, "Healthy. Tolerates 1 failure.")),
@@ -195,8 +193,8 @@ mod tests {
             (5, vec![], Some(2), (Tone::Success, "Tolerates 2 failures.")),
             (5, vec![4], Some(1), (Tone::Warn, "Running with warnings. Tolerates 1 failure.")),
         ] {
-            let (tone, text) = summary_text(all, &silent, tolerates);
-            assert!(tone == expected.0 && text.contains(expected.1), "{all} {silent:?}: {text}");
+            let (tone, text) = summary_text(all, &unreachable, tolerates);
+            assert!(tone == expected.0 && text.contains(expected.1), "{all} {unreachable:?}: {text}");
         }
     }
 

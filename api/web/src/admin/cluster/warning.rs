@@ -4,6 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::cluster::node_list;
+use tessera_node::ZoneWarning;
 
 use crate::components::{Note, Tone, button};
 
@@ -16,6 +17,7 @@ pub(crate) enum Warning {
         may_replace: bool,
     },
     Diverged([u64; 2]),
+    Zone(ZoneWarning),
     Disk {
         node: u64,
         /// Free space in bytes.
@@ -55,6 +57,16 @@ impl Warning {
                 language,
                 "Data differs between node {one} and node {other}",
                 "Knoten {one} und Knoten {other} haben verschiedene Daten"
+            ),
+            Self::Zone(ZoneWarning::CriticalZone { zone, voters, total }) => say!(
+                language,
+                "Zone {zone} has {voters} of {total} voters",
+                "Zone {zone} enthält {voters} von {total} stimmberechtigten Knoten"
+            ),
+            Self::Zone(ZoneWarning::NoVoterInLeaderZone { zone }) => say!(
+                language,
+                "The preferred leader zone {zone} has no voter",
+                "Die bevorzugte Leader-Zone {zone} hat keinen stimmberechtigten Knoten"
             ),
             Self::Disk { node, .. } => say!(
                 language,
@@ -97,6 +109,14 @@ impl Warning {
                 "Nehmen Sie den Knoten, der von allen anderen abweicht, aus dem Load-Balancer und ersetzen Sie ihn. \
                  Bewahren Sie sein Datenverzeichnis zur Analyse auf.",
             ),
+            Self::Zone(ZoneWarning::CriticalZone { .. }) => (
+                "If this zone fails, the cluster loses quorum. Spread the voters over three zones.",
+                "Fällt diese Zone aus, geht das Quorum verloren. Verteilen Sie die Knoten auf drei Zonen.",
+            ),
+            Self::Zone(ZoneWarning::NoVoterInLeaderZone { .. }) => (
+                "Check autopilot.leader_zone and node.zone in the nodes’ configuration.",
+                "Prüfen Sie autopilot.leader_zone und node.zone in der Konfiguration der Knoten.",
+            ),
             Self::Disk { free, .. } => {
                 let free = language.number(free / 1_000_000);
                 return say!(
@@ -109,8 +129,8 @@ impl Warning {
             Self::Clock { .. } => {
                 ("Synchronize the host’s clock with NTP.", "Synchronisieren Sie die Uhr des Hosts per NTP.")
             }
-            Self::RemovalBlocked { unreachable: silent, .. } => {
-                let others = node_list(language, silent);
+            Self::RemovalBlocked { unreachable, .. } => {
+                let others = node_list(language, unreachable);
                 return say!(
                     language,
                     "The remaining nodes would have no quorum. Restart {others} and the removal will complete \

@@ -122,10 +122,10 @@ mod tests {
     #[test]
     fn next_step_depends_on_key_distribution() {
         let (old, both): (&[_], &[_]) = (&[(1, "a")], &[(1, "a"), (2, "b")]);
-        let copy = |without: &[u64], silent: &[u64]| RotationStep::Copy {
+        let copy = |without: &[u64], unreachable: &[u64]| RotationStep::Copy {
             key: 2,
             missing: without.to_vec(),
-            unreachable: silent.to_vec(),
+            unreachable: unreachable.to_vec(),
         };
         assert_eq!(step(1, &[(1, 5)], &[Some(old), Some(old)]), RotationStep::Add);
         assert_eq!(step(1, &[(1, 5)], &[Some(both), Some(old), None]), copy(&[2], &[3]));

@@ -102,14 +102,14 @@ impl ClusterKeysPage<'_> {
                      jeden Knoten. Die Knoten laden sie automatisch, und diese Seite zeigt den nächsten Schritt.",
                 ).to_owned(),
             ),
-            RotationStep::Copy { key, missing: without, unreachable: silent } => {
-                let lacking = match without.is_empty() {
+            RotationStep::Copy { key, missing, unreachable } => {
+                let lacking = match missing.is_empty() {
                     true => String::new(),
-                    false => say!(language, "Copy cluster.key to {0}. ", "Kopieren Sie cluster.key auf {0}. ", node_list(language, without)),
+                    false => say!(language, "Copy cluster.key to {0}. ", "Kopieren Sie cluster.key auf {0}. ", node_list(language, missing)),
                 };
-                let starting = match silent.is_empty() {
+                let starting = match unreachable.is_empty() {
                     true => String::new(),
-                    false => say!(language, "Start {0}. ", "Starten Sie {0}. ", node_list(language, silent)),
+                    false => say!(language, "Start {0}. ", "Starten Sie {0}. ", node_list(language, unreachable)),
                 };
                 (
                     Tone::Warn,

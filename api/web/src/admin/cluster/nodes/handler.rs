@@ -82,6 +82,7 @@ impl ClusterView {
                 warnings.push(Warning::RemovalBlocked { node, unreachable });
             }
         }
+        warnings.extend(self.members.zone_warnings.iter().cloned().map(Warning::Zone));
         warnings
     }
 
@@ -90,6 +91,7 @@ impl ClusterView {
         all.map(|(node, condition)| view::Node {
             id: node.id,
             address: node.api_url.split_once("://").map_or(&*node.api_url, |(_, rest)| rest).to_owned(),
+            zone: node.zone.clone(),
             is_local: node.id == self.local.node_id,
             role: node_role(node, condition),
             state: state(node),

@@ -45,6 +45,7 @@ pub(crate) struct Node {
     pub(crate) id: u64,
     /// The API address, without the scheme.
     pub(crate) address: String,
+    pub(crate) zone: Option<String>,
     pub(crate) is_local: bool,
     pub(crate) role: NodeRole,
     pub(crate) state: State,
@@ -67,13 +68,13 @@ impl NodeRole {
 
 impl State {
     fn render(self, language: Language) -> Markup {
-        let (look, text) = match self {
+        let (style, text) = match self {
             Self::InSync => (StatusStyle::Healthy, language.say("In sync", "Synchron")),
             Self::CatchingUp => (StatusStyle::New, language.say("Catching up", "Holt auf")),
             Self::Diverged => (StatusStyle::Error, language.say("Diverged", "Abweichend")),
             Self::Unreachable => (StatusStyle::Error, language.say("Unreachable", "Nicht erreichbar")),
         };
-        look.badge(&text)
+        style.badge(&text)
     }
 }
 
@@ -100,38 +101,39 @@ pub(crate) fn table(language: Language, nodes: &[Node], csrf: &str) -> Markup {
 
 impl Node {
     fn row(&self, language: Language, csrf: &str) -> Markup {
-        let answers = self.state != State::Unreachable;
+        let is_reachable = self.state != State::Unreachable;
         html! {
             tr {
                 td {
                     b { (say!(language, "Node {0}", "Knoten {0}", self.id)) }
                     " " span.soft {
                         (self.address)
+                        @if let Some(zone) = &self.zone { (language.say(", zone ", ", Zone ")) (zone) }
                         @if self.is_local { (language.say(", this node", ", dieser Knoten")) }
                     }
                 }
                 td { (self.role.name(language)) }
                 td { (self.state.render(language)) }
-                td.end { @if answers { (language.number(self.lag)) } @else { "–" } }
-                td.soft { @if answers { (self.version) } @else { "–" } }
+                td.end { @if is_reachable { (language.number(self.lag)) } @else { "–" } }
+                td.soft { @if is_reachable { (self.version) } @else { "–" } }
                 td.end { (self.action_menu(language, csrf)) }
             }
         }
     }
 
     fn action_menu(&self, language: Language, csrf: &str) -> Markup {
-        let Menu { make_leader: lead, snapshot, removal } = &self.menu;
+        let Menu { make_leader, snapshot, removal } = &self.menu;
         let id = self.id.to_string();
         let act = |address: &str, text: &str| {
             let fields = html! { (hidden("node", &id)) button.button.bare { (text) } };
             Form { action: address, csrf }.wrap("", &fields)
         };
         html! {
-            @if *lead || *snapshot || removal.is_some() {
+            @if *make_leader || *snapshot || removal.is_some() {
                 details.more {
                     summary.button.round aria-label=(say!(language, "Actions for node {id}", "Aktionen für Knoten {id}")) { (Icon::More) }
                     div.card {
-                        @if *lead { (act("/manage/cluster/transfer", language.say("Make leader", "Zum Leader machen"))) }
+                        @if *make_leader { (act("/manage/cluster/transfer", language.say("Make leader", "Zum Leader machen"))) }
                         @if *snapshot { (act("/manage/cluster/snapshot", language.say("Take a snapshot", "Snapshot erstellen"))) }
                         @match removal {
                             Some(Removal::Possible) => {
@@ -157,12 +159,12 @@ impl Removal {
                     "Der einzige stimmberechtigte Knoten kann nicht entfernt werden.",
                 )
                 .to_owned(),
-            Self::LosesQuorum(silent) => {
-                let silent = node_list(language, silent);
+            Self::LosesQuorum(unreachable) => {
+                let unreachable = node_list(language, unreachable);
                 say!(
                     language,
-                    "Removing this node now would lose the quorum. Start {silent} first.",
-                    "Ohne diesen Knoten ginge das Quorum verloren. Starten Sie zuerst {silent}."
+                    "Removing this node now would lose the quorum. Start {unreachable} first.",
+                    "Ohne diesen Knoten ginge das Quorum verloren. Starten Sie zuerst {unreachable}."
                 )
             }
         }
