@@ -148,11 +148,11 @@ pub(crate) fn find(key: &str) -> Option<&'static SettingSpec> {
 const fn setting(
     key: &'static str,
     kind: SettingType,
-    without: &'static str,
+    fallback: &'static str,
     names: [&'static str; 2],
     help: [&'static str; 2],
 ) -> SettingSpec {
-    SettingSpec { key, kind, fallback: without, names, help }
+    SettingSpec { key, kind, fallback, names, help }
 }
 
 const COUNT: SettingType = SettingType::Number(0, i64::MAX);

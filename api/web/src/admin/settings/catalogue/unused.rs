@@ -1,8 +1,8 @@
 //! Settings kept for compatibility with the LinOTP web interface.
 
-use super::{COUNT, PIN_CHECK, POSITIVE, SettingSpec, SettingType, setting};
+use super::{COUNT, PIN_CHECK, SettingSpec, SettingType, setting};
 
-pub(crate) const LINOTP_COMPAT: [SettingSpec; 21] = [
+pub(crate) const LINOTP_COMPAT: [SettingSpec; 15] = [
     setting(
         "FailCounterIncOnFalsePin",
         SettingType::Switch,
@@ -61,42 +61,6 @@ pub(crate) const LINOTP_COMPAT: [SettingSpec; 21] = [
         SettingType::Text,
         "",
         ["OCRA2 challenge timeout", "Timeout für OCRA2-Challenges"],
-        ["", ""],
-    ),
-    setting(
-        "QRChallengeValidityTime",
-        POSITIVE,
-        "150",
-        ["QR challenge lifetime (seconds)", "QR-Token: Sekunden für die Antwort"],
-        ["", ""],
-    ),
-    setting(
-        "QRMaxChallenges",
-        POSITIVE,
-        "4",
-        ["Maximum open QR challenges", "QR-Token: offene Challenges"],
-        ["", ""],
-    ),
-    setting("QRTokenOtpLen", POSITIVE, "8", ["QR token code length", "QR-Token: Ziffern"], ["", ""]),
-    setting(
-        "PushChallengeValidityTime",
-        POSITIVE,
-        "150",
-        ["Push challenge lifetime (seconds)", "Push-Token: Sekunden für die Antwort"],
-        ["", ""],
-    ),
-    setting(
-        "PushMaxChallenges",
-        POSITIVE,
-        "4",
-        ["Maximum open push challenges", "Push-Token: offene Challenges"],
-        ["", ""],
-    ),
-    setting(
-        "FIDO2ChallengeValidityTime",
-        POSITIVE,
-        "120",
-        ["Passkey challenge lifetime (seconds)", "Passkeys: Sekunden für die Antwort"],
         ["", ""],
     ),
     setting(
