@@ -11,6 +11,7 @@ pub mod cluster;
 pub(crate) mod context;
 pub mod doctor;
 pub(crate) mod enroll;
+mod field_labels;
 mod flash;
 mod health;
 pub(crate) mod login;

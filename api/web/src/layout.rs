@@ -223,7 +223,7 @@ impl AdminLayout<'_> {
                 h2 { (language.say("Keyboard shortcuts", "Tastenkürzel")) }
                 dl.facts {
                     @for key in everywhere { (line(key)) }
-                    @for place in self.visible_sections { dt { kbd { "g" } " " kbd { (place.key()) } } dd { (place.name(language)) } }
+                    @for section in self.visible_sections { dt { kbd { "g" } " " kbd { (section.key()) } } dd { (section.name(language)) } }
                 }
                 h3 { (language.say("In lists", "In Listen")) }
                 dl.facts { @for key in in_lists { (line(key)) } }
@@ -247,16 +247,16 @@ impl AdminLayout<'_> {
 
     fn sidebar(&self) -> Markup {
         let language = self.language;
-        let links = |places: &[Section]| {
+        let links = |sections: &[Section]| {
             html! {
-                @for place in places.iter().filter(|place| self.visible_sections.contains(place)) {
-                    a href=(place.url()) data-key=(place.key()) aria-current=[(*place == self.section).then_some("page")] {
-                        (place.icon()) (place.name(language))
+                @for section in sections.iter().filter(|section| self.visible_sections.contains(section)) {
+                    a href=(section.url()) data-key=(section.key()) aria-current=[(*section == self.section).then_some("page")] {
+                        (section.icon()) (section.name(language))
                     }
                 }
             }
         };
-        let sets_up = Section::CONFIGURATION.iter().any(|place| self.visible_sections.contains(place));
+        let sets_up = Section::CONFIGURATION.iter().any(|section| self.visible_sections.contains(section));
         html! {
             header.side {
                 a.brand href="/manage/" { (logo()) "Tessera" }

@@ -2,8 +2,7 @@
 
 use tessera_api_http::call::Call;
 use tessera_core::audit::search::timestamp;
-use tessera_core::calendar::DateTime;
-use tessera_core::time::UnixMillis;
+use tessera_core::time::{DateTime, UnixMillis};
 use tessera_core::zone::Zone;
 
 use crate::components::Timestamp;
@@ -13,18 +12,18 @@ const DAY: u64 = 86_400;
 
 /// Converts `at` to local time, with its date relative to `now`.
 pub(crate) fn localize(zone: &Zone, now: UnixMillis, at: UnixMillis) -> Timestamp {
-    let (today, moment) = (zone.wall_time(now), zone.wall_time(at));
+    let (today, datetime) = (zone.wall_time(now), zone.wall_time(at));
     let yesterday = zone.wall_time(UnixMillis::from_seconds(now.seconds().saturating_sub(DAY)));
     let date = |of: &tessera_core::zone::WallTime| (of.year, of.month, of.day);
     let small = |number: u64| u8::try_from(number).unwrap_or_default();
-    let (month, day) = (small(moment.month), small(moment.day));
-    let seen = match date(&moment) {
+    let (month, day) = (small(datetime.month), small(datetime.day));
+    let seen = match date(&datetime) {
         same if same == date(&today) => Day::Today,
         before if before == date(&yesterday) => Day::Yesterday,
         (year, ..) if year == today.year => Day::ThisYear { month, day },
         (year, ..) => Day::Other { year: u16::try_from(year).unwrap_or(u16::MAX), month, day },
     };
-    Timestamp { exact: timestamp(at), day: seen, hour: small(moment.hour), minute: small(moment.minute) }
+    Timestamp { exact: timestamp(at), day: seen, hour: small(datetime.hour), minute: small(datetime.minute) }
 }
 
 /// Converts `at` using the node's clock and time zone.

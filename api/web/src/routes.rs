@@ -4,9 +4,8 @@ use tessera_api_http::endpoint::{Access, IN_HANDLER, Methods, SESSION, needs, ne
 use tessera_api_http::router::RouteTable;
 use tessera_core::policy::catalogue::{access, cluster};
 
-use crate::admin;
-use crate::assets;
-use crate::selfservice;
+use crate::admin::cluster::{actions, add, backup, keys};
+use crate::{admin, assets, selfservice};
 
 /// Adds the pages of the admin UI and of the self-service portal.
 pub fn routes(table: RouteTable) -> RouteTable {
@@ -46,45 +45,15 @@ fn admin(table: RouteTable) -> RouteTable {
         .add_page("/manage/radius", Any, IN_HANDLER, admin::radius_clients::handler::page)
         .add_page("/manage/doctor", Get, needs(&access::READ), admin::doctor::handler::page)
         .add_page("/manage/cluster", Get, needs_local(&cluster::READ), admin::cluster::handler::page)
-        .add_page(
-            "/manage/cluster/add",
-            Get,
-            needs_local(&cluster::MEMBERS),
-            admin::cluster::add::handler::page,
-        )
-        .add_page(
-            "/manage/cluster/token",
-            Post,
-            needs(&cluster::MEMBERS),
-            admin::cluster::add::handler::invite,
-        )
-        .add_page("/manage/cluster/remove", Post, needs(&cluster::MEMBERS), admin::cluster::actions::remove)
-        .add_page(
-            "/manage/cluster/transfer",
-            Post,
-            needs(&cluster::MEMBERS),
-            admin::cluster::actions::transfer,
-        )
-        .add_page(
-            "/manage/cluster/snapshot",
-            Post,
-            needs(&cluster::MAINTENANCE),
-            admin::cluster::actions::snapshot,
-        )
-        .add_page(
-            "/manage/cluster/compare",
-            Post,
-            needs(&cluster::MAINTENANCE),
-            admin::cluster::actions::compare,
-        )
-        .add_page("/manage/cluster/backup", Post, needs(&cluster::BACKUP), admin::cluster::backup::download)
-        .add_page("/manage/cluster/keys", Get, needs(&cluster::KEYS), admin::cluster::keys::handler::page)
-        .add_page(
-            "/manage/cluster/keys/rotate",
-            Post,
-            needs(&cluster::KEYS),
-            admin::cluster::keys::handler::rotate,
-        )
+        .add_page("/manage/cluster/add", Get, needs_local(&cluster::MEMBERS), add::handler::page)
+        .add_page("/manage/cluster/token", Post, needs(&cluster::MEMBERS), add::handler::invite)
+        .add_page("/manage/cluster/remove", Post, needs(&cluster::MEMBERS), actions::remove)
+        .add_page("/manage/cluster/transfer", Post, needs(&cluster::MEMBERS), actions::transfer)
+        .add_page("/manage/cluster/snapshot", Post, needs(&cluster::MAINTENANCE), actions::snapshot)
+        .add_page("/manage/cluster/compare", Post, needs(&cluster::MAINTENANCE), actions::compare)
+        .add_page("/manage/cluster/backup", Post, needs(&cluster::BACKUP), backup::download)
+        .add_page("/manage/cluster/keys", Get, needs(&cluster::KEYS), keys::handler::page)
+        .add_page("/manage/cluster/keys/rotate", Post, needs(&cluster::KEYS), keys::handler::rotate)
         .add_page("/manage/policies", Get, needs(&access::READ), admin::policies::handler::list)
         .add_page("/manage/policies/new", Any, IN_HANDLER, admin::policies::handler::new)
         .add_page("/manage/policies/import", Any, IN_HANDLER, admin::policies::import::handler::import)

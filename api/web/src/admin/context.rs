@@ -31,7 +31,7 @@ pub(crate) struct AdminContext {
 }
 
 impl AdminContext {
-    pub(crate) async fn open(call: &Call, place: Section) -> Result<Self, Failure> {
+    pub(crate) async fn open(call: &Call, section: Section) -> Result<Self, Failure> {
         // Local state is at least as recent as the state that validated the session. Using it lets pages with local
         // access work without a quorum.
         let rights = call.shared.node.rights_of(&call.caller).await?.map_err(Failure::Unaudited)?;
@@ -48,7 +48,7 @@ impl AdminContext {
             csrf: call.session.as_ref().map(|session| session.claims.csrf.clone()).unwrap_or_default(),
             rights,
             now: call.shared.node.store().now(),
-            section: place,
+            section,
             administrator: call
                 .caller
                 .administrator
@@ -72,7 +72,7 @@ impl AdminContext {
     }
 
     fn visible_sections(&self) -> Vec<Section> {
-        let needed = |place: &Section| match place {
+        let needed = |section: &Section| match section {
             Section::Tokens => "admin/show",
             Section::Users => "admin/userlist",
             Section::Audit => "audit/view",
@@ -80,7 +80,7 @@ impl AdminContext {
             Section::Cluster => "cluster/read",
         };
         let all = Section::PRIMARY.into_iter().chain(Section::CONFIGURATION);
-        all.filter(|place| self.may(needed(place))).collect()
+        all.filter(|section| self.may(needed(section))).collect()
     }
 
     pub(crate) fn page(&self, title: &str, content: &Markup, notice: Option<Notice<'_>>) -> Reply {
@@ -99,16 +99,14 @@ impl AdminContext {
 
     /// Renders the page with the flash message from the previous form, if any.
     pub(crate) fn page_with_flash(&self, call: &Call, title: &str, content: &Markup) -> Reply {
-        let (did, about) = (call.params.text("did"), call.params.text("about"));
-        match did.and_then(|what| {
-            flash::message(
-                self.language,
-                &self.csrf,
-                what,
-                about.unwrap_or_default(),
-                call.params.text("count"),
-            )
-        }) {
+        let param = |name| call.params.text(name).unwrap_or_default();
+        match flash::message(
+            self.language,
+            &self.csrf,
+            param("did"),
+            param("about"),
+            call.params.text("count"),
+        ) {
             Some((text, undo)) => {
                 self.page(title, content, Some(Notice { tone: Tone::Success, text: &text, undo }))
             }
@@ -136,7 +134,7 @@ impl AdminContext {
 pub(crate) async fn start(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
     match ctx.visible_sections().first() {
-        Some(place) => Ok(see_other(place.url())),
+        Some(section) => Ok(see_other(section.url())),
         None => Err(Refusal::NotAllowed("no policy grants you any permissions yet".to_owned()).into()),
     }
 }

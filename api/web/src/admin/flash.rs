@@ -41,17 +41,19 @@ impl Flash<'_> {
 pub(crate) fn message(
     language: Language,
     csrf: &str,
-    what: &str,
-    about: &str,
+    keyword: &str,
+    subject: &str,
     count: Option<&str>,
 ) -> Option<(String, Option<Markup>)> {
-    let (english, german, opposite) = match what {
+    let (english, german, opposite) = match keyword {
         "unlock" => ("unlocked", "entsperrt", ""),
         "enable" => ("enabled", "aktiviert", "disable"),
         "disable" => ("disabled", "deaktiviert", "enable"),
         "unassign" => ("unassigned", "nicht mehr zugewiesen", ""),
         "assign" => ("assigned", "zugewiesen", ""),
-        "block" => ("no longer has a usable token", "hat kein nutzbares Token mehr", "enable"),
+        // These apply to all of a user's tokens. The opposite action would not restore each token's previous state.
+        "unblock" => ("enabled", "aktiviert", ""),
+        "block" => ("no longer has a usable token", "hat kein nutzbares Token mehr", ""),
         "sign-out" => ("is signed out everywhere", "ist überall abgemeldet", ""),
         "remove" => ("deleted", "gelöscht", ""),
         "pin" => ("has a new PIN", "hat eine neue PIN", ""),
@@ -77,12 +79,26 @@ pub(crate) fn message(
     let label = language.say(english, german);
     let count = count.and_then(|count| count.parse::<u64>().ok()).unwrap_or(1);
     let text = match count {
-        1 => format!("{about} {label}"),
+        1 => format!("{subject} {label}"),
         _ => say!(language, "{count} tokens {label}", "{count} Token {label}"),
     };
-    let undo = (!opposite.is_empty() && !about.is_empty()).then(|| {
-        let action = token_url(about);
+    let undo = (!opposite.is_empty() && !subject.is_empty()).then(|| {
+        let action = token_url(subject);
         Form { action: &action, csrf }.button("bare", "action", opposite, language.say("Undo", "Rückgängig"))
     });
     Some((text, undo))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn offers_undo_only_for_a_single_token() {
+        for (action, expected) in [("enable", true), ("disable", true), ("block", false), ("unblock", false)]
+        {
+            let (_, undo) = message(Language::English, "c", action, "x", None).unwrap();
+            assert_eq!(undo.is_some(), expected, "{action}");
+        }
+    }
 }

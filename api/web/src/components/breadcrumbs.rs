@@ -6,8 +6,8 @@ use maud::{Markup, html};
 pub(crate) fn breadcrumbs(above: &[(&str, &str)], beside: &str) -> Markup {
     html! {
         p.path {
-            @for (place, (address, name)) in above.iter().enumerate() {
-                @if place > 0 { " / " }
+            @for (index, (address, name)) in above.iter().enumerate() {
+                @if index > 0 { " / " }
                 a href=(address) { (name) }
             }
             @if !beside.is_empty() { span.soft { " / " (beside) } }

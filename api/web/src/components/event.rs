@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_ops::audit::labels;
+use tessera_core::audit::reason::FailureReason;
 
 use super::Timestamp;
 use super::status::StatusStyle;
@@ -20,9 +21,8 @@ pub(crate) struct Event {
 pub(crate) enum EventKind {
     LoggedIn,
     Challenged,
-    WrongCode,
-    WrongPin,
-    /// Any other rejection, with the server's reason.
+    Failed(FailureReason),
+    /// A rejection that has no reason code, with the detail from the audit log.
     Refused(String),
     /// An API call other than a login.
     Call {
@@ -37,21 +37,19 @@ impl EventKind {
         match self {
             Self::LoggedIn => StatusStyle::Healthy,
             Self::Challenged | Self::Call { success: true, .. } => StatusStyle::Off,
-            Self::WrongCode | Self::WrongPin | Self::Refused(_) | Self::Call { success: false, .. } => {
-                StatusStyle::Error
-            }
+            Self::Failed(_) | Self::Refused(_) | Self::Call { success: false, .. } => StatusStyle::Error,
         }
     }
 
     /// Returns the label, followed by the administrator's name if there is one.
     pub(crate) fn text(&self, language: Language) -> String {
-        let words = self.label(language);
+        let label = self.label(language);
         if let Self::Call { administrator: by, .. } = self
             && !by.is_empty()
         {
-            return format!("{words} ({by})");
+            return format!("{label} ({by})");
         }
-        words
+        label
     }
 
     pub(crate) fn label(&self, language: Language) -> String {
@@ -59,11 +57,8 @@ impl EventKind {
         let (english, german) = match self {
             Self::LoggedIn => ("Logged in", "Angemeldet"),
             Self::Challenged => ("Code requested", "Code angefordert"),
-            Self::WrongCode => ("Wrong code", "Falscher Code"),
-            Self::WrongPin => ("Wrong PIN or password", "Falsche PIN oder falsches Passwort"),
-            Self::Refused(detail) => {
-                return labels::reason_label(language, detail).map_or_else(|| refused(detail), str::to_owned);
-            }
+            Self::Failed(reason) => return labels::reason_label(language, *reason).to_owned(),
+            Self::Refused(detail) => return refused(detail),
             Self::Call { path, success, .. } => {
                 let label = labels::action_label(language, path).map_or_else(|| path.clone(), str::to_owned);
                 return if *success { label } else { refused(&label) };

@@ -131,3 +131,23 @@ pub(crate) fn grouped_secret(url: &str) -> String {
 pub(crate) fn token_url(serial: &str) -> String {
     format!("/manage/tokens/{}", url_encode(serial))
 }
+
+/// Renders hidden error messages. The script reveals the one that matches the browser's error.
+pub(crate) fn passkey_errors(language: Language, duplicate: &str, wrong_domain: &str) -> Markup {
+    let cancelled = language.say(
+        "The request timed out or was cancelled. Try again.",
+        "Die Anfrage ist abgelaufen oder wurde abgebrochen. Versuchen Sie es noch einmal.",
+    );
+    let unsupported =
+        language.say("This browser does not support passkeys.", "Dieser Browser unterstützt keine Passkeys.");
+    let errors = [
+        ("InvalidStateError", duplicate),
+        ("SecurityError", wrong_domain),
+        ("NotAllowedError", cancelled),
+        ("", unsupported),
+    ];
+    html! {
+        @for (name, text) in errors { p.problem role="alert" hidden data-problem=(name) { (text) } }
+        noscript { p.soft.small { (language.say("Passkeys need JavaScript.", "Passkeys brauchen JavaScript.")) } }
+    }
+}

@@ -33,6 +33,12 @@ pub(crate) fn refusal_page(page_request: &PageRequest, refusal: &Refusal) -> Rep
         | Refusal::NoRelyingParty
         | Refusal::Unsupported { .. }
         | Refusal::KeyReused(_)
+        | Refusal::ResolverExists(_)
+        | Refusal::ResolverFailed(_)
+        | Refusal::TokenInOtherRealm
+        | Refusal::TokenAlreadyAssigned
+        | Refusal::AuditSearchFailed(_)
+        | Refusal::InvalidSeed(_)
         | Refusal::Other(_)
         | Refusal::TooManyTokens(_)
         | Refusal::TooManyTokensOfType(_)

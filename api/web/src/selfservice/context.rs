@@ -91,9 +91,9 @@ pub(super) async fn public_page(
     call: &Call,
     content: &(dyn Fn(Viewer<'_>, &LoginPageInfo) -> PortalPage + Sync),
 ) -> Result<Reply, Failure> {
-    let (entrance, reader) =
+    let (entrance, viewer) =
         (call.run(GetLoginPageInfo).await?, Viewer { language: call.page_request.language, csrf: "" });
-    Ok(web_page(portal_layout(call, &entrance).page(reader, &content(reader, &entrance))))
+    Ok(web_page(portal_layout(call, &entrance).page(viewer, &content(viewer, &entrance))))
 }
 
 /// Returns the submitted action, or an empty string unless the request is a POST.

@@ -16,10 +16,10 @@ use super::{enroll, recovery, second_factor};
 /// `ANY /selfservice/try/{serial}`.
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open_at_stage(&call, SessionStage::Invited).await?;
-    let (token, wanted) = (portal.token(call.path_param("serial"))?, form_action(&call));
+    let (token, action) = (portal.token(call.path_param("serial"))?, form_action(&call));
     let serial = Some(token.row.serial.to_string());
     let lacks_passkey = token.token_type == TokenType::Fido2 && !token.is_finished();
-    let problem = match wanted.as_str() {
+    let problem = match action.as_str() {
         "register" => {
             let (made, pin) = (call.params.owned("attestationResponse"), call.params.take_secret("pin"));
             match call
@@ -35,7 +35,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
         }
         "renew" => None,
         "ask" if lacks_passkey => None,
-        _ => return continue_setup(&mut call, &portal, token, &wanted).await,
+        _ => return continue_setup(&mut call, &portal, token, &action).await,
     };
     let enrolled = call.run_in_session("enroll", EnrollmentStep::Renew(serial)).await?;
     enroll::handler::setup_page(&mut call, &enrolled, problem).await

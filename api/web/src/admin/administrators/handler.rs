@@ -115,13 +115,13 @@ async fn render_page(
     let ctx = AdminContext::open(call, Section::Settings).await?;
     // Any administrator may change their own password.
     let sees_all = ask != Dialog::OwnPassword || ctx.may("system/read");
-    let (locals, stores) = match sees_all {
+    let (locals, resolvers) = match sees_all {
         true => (local_admins(call).await?, admin_resolvers(call, &ctx).await?),
         false => (Vec::new(), Vec::new()),
     };
     let page = AdministratorsPage {
         locals: &locals,
-        resolvers: &stores,
+        resolvers: &resolvers,
         dialog: ask,
         username: about,
         problem: problem.as_deref(),
@@ -212,11 +212,11 @@ fn admin_resolver(spec: &ResolverSpec, found: Option<&UserSearchResult>) -> Admi
     let Some(found) = found else {
         return AdminResolver { name, is_reachable: true, users: Vec::new(), total: None };
     };
-    let people = found.users.iter().filter(|person| person.owner.resolver == *spec);
-    let total = u64::try_from(people.clone().count()).unwrap_or(u64::MAX);
-    let named = people.take(MAX_LISTED_USERS).map(|person| {
-        let field = |name: &str| person.entry.attributes.get(name).map_or("", String::as_str);
-        let login = person.entry.login.clone();
+    let user_count = found.users.iter().filter(|user| user.owner.resolver == *spec);
+    let total = u64::try_from(user_count.clone().count()).unwrap_or(u64::MAX);
+    let named = user_count.take(MAX_LISTED_USERS).map(|user| {
+        let field = |name: &str| user.entry.attributes.get(name).map_or("", String::as_str);
+        let login = user.entry.login.clone();
         (full_name(field("givenname"), field("surname"), &login), login)
     });
     AdminResolver {

@@ -4,6 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
+use crate::admin::resolvers::view::user_count;
 use crate::admin::settings::view::Tab;
 use crate::components::form::url_encode;
 use crate::components::status::StatusStyle;
@@ -210,7 +211,7 @@ impl AdministratorsPage<'_> {
                         span.code { "linotp_admins" } "."
                     }
                 } @else {
-                    ul.card.items.lines { @for store in self.resolvers { (store.render(language)) } }
+                    ul.card.items.lines { @for resolver in self.resolvers { (resolver.render(language)) } }
                     p.soft.small {
                         (language.say("The resolver checks their passwords. Their permissions are set by ",
                             "Der Resolver prüft ihre Passwörter. Ihre Berechtigungen ergeben sich aus ")) (policies(language)) "."
@@ -317,13 +318,6 @@ impl AdminResolver {
                 }
             }
         }
-    }
-}
-
-fn user_count(language: Language, total: u64) -> String {
-    match total {
-        1 => language.say("1 user", "1 Benutzer").to_owned(),
-        _ => say!(language, "{0} users", "{0} Benutzer", language.number(total)),
     }
 }
 

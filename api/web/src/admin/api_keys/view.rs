@@ -162,7 +162,7 @@ impl ApiKeysPage<'_> {
 
     fn create(&self, language: Language, draft: &Draft) -> Markup {
         let say = |[english, german]: [&'static str; 2]| language.say(english, german);
-        let lifetimes = LIFETIMES.map(|(days, words)| (days, say(words)));
+        let lifetimes = LIFETIMES.map(|(days, text)| (days, say(text)));
         let name = html! {
             input.input name="name" id="name" value=(draft.name) autocomplete="off" autocapitalize="none" spellcheck="false" autofocus;
         };
@@ -173,10 +173,10 @@ impl ApiKeysPage<'_> {
                 "Bezeichnet die Anwendung in Richtlinien und im Audit-Log."), None, &name))
             fieldset.scopes {
                 legend.label { (language.say("Scopes", "Bereiche")) }
-                @for (scope, words) in SCOPES {
+                @for (scope, text) in SCOPES {
                     label.tick {
                         input type="checkbox" name="scope[]" value=(scope) checked[draft.scopes.iter().any(|known| known == scope)];
-                        span { (say(words)) " " span.code.soft { (scope) } }
+                        span { (say(text)) " " span.code.soft { (scope) } }
                     }
                 }
             }
@@ -212,14 +212,14 @@ impl Key {
         let Some(ends) = &self.expires_at else {
             return html! { span.soft { (language.say("Never expires", "Unbefristet")) } };
         };
-        let (look, before) = match self.expiry {
+        let (style, before) = match self.expiry {
             Expiry::Distant => {
                 return html! { span.soft { (language.say("Until ", "Bis ")) (ends.short(language)) } };
             }
             Expiry::Soon => (StatusStyle::Warn, language.say("Expires ", "Gültig bis ")),
             Expiry::Expired => (StatusStyle::Error, language.say("Expired ", "Abgelaufen ")),
         };
-        look.badge(&html! { (before) (ends.short(language)) })
+        style.badge(&html! { (before) (ends.short(language)) })
     }
 }
 

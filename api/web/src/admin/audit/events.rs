@@ -5,7 +5,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_ops::audit::last_login::LOGINS;
 use tessera_api_ops::audit::{patterns, search_failure};
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
-use tessera_core::audit::{HistoryRow, LoginLabels};
+use tessera_core::audit::{CHALLENGE_CREATED, HistoryRow, LoginLabels};
 use tessera_core::decide::selfservice::sign_in::SECOND_FACTOR_NEEDED;
 use tessera_node::audit::AuditLogRow;
 
@@ -70,7 +70,7 @@ fn classify(row: HistoryRow) -> EventKind {
     let is_login = !matches!(&row, HistoryRow::Audit(row) if NON_LOGIN_ACTIONS.contains(&&*row.action));
     let login = LoginLabels::from_history(std::slice::from_ref(&row)).filter(|_| is_login);
     let HistoryRow::Audit(row) = row else { return EventKind::Refused(String::new()) };
-    if matches!(&*row.action_detail, SECOND_FACTOR_NEEDED | "challenge created")
+    if matches!(&*row.action_detail, SECOND_FACTOR_NEEDED | CHALLENGE_CREATED)
         && row.action.starts_with("userservice/")
     {
         return EventKind::Challenged;
@@ -82,15 +82,12 @@ fn classify(row: HistoryRow) -> EventKind {
             success: row.success,
         };
     };
-    let detail = &*row.action_detail;
     match login.result {
         "accepted" => EventKind::LoggedIn,
         "challenged" => EventKind::Challenged,
-        _ if detail.ends_with("wrong otp value") => EventKind::WrongCode,
-        _ if detail.ends_with("wrong otp pin -1") || detail.ends_with("wrong user password -1") => {
-            EventKind::WrongPin
-        }
-        _ => EventKind::Refused(detail.to_owned()),
+        _ => row
+            .failure_reason()
+            .map_or_else(|| EventKind::Refused(row.action_detail.to_string()), EventKind::Failed),
     }
 }
 

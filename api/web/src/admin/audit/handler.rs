@@ -13,8 +13,7 @@ use super::events;
 use super::view::{AuditPage, Row};
 use crate::admin::context::AdminContext;
 use crate::components::event::EventKind;
-use crate::components::pager::Pager;
-use crate::components::pager::page_number;
+use crate::components::pager::{Pager, page_number};
 use crate::layout::Section;
 
 /// Entries per page, counted before repeats are collapsed.
@@ -35,8 +34,8 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     // Viewing the log appends an entry, so later pages are pinned to the time of the first page.
     let until = call.params.number::<u64>("until")?.filter(|_| page > 1);
     query.time_range.end = query.time_range.end.min(UnixMillis(until.unwrap_or(u64::MAX)));
-    let (trail, found, _turns) = find(&call, query).await?;
-    let rows = trail.rows(found.numbers).await.map_err(search_failure)?;
+    let (audit_log, found, _turns) = find(&call, query).await?;
+    let rows = audit_log.rows(found.numbers).await.map_err(search_failure)?;
     let newest = rows.first().map_or(0, |row| row.row.at.0.saturating_add(1));
     let rows: Vec<Row> = rows.into_iter().map(|row| to_row(&call, row)).collect();
     let content = AuditPage {

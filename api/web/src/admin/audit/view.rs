@@ -95,7 +95,7 @@ impl AuditPage<'_> {
     }
 
     fn form(&self, language: Language) -> Markup {
-        let Search { text, time, from, to, include_reads: looked, .. } = self.search;
+        let Search { text, time, from, to, include_reads, .. } = self.search;
         let times = TimeFilter::ALL.map(|time| (time.code(), time.label(language)));
         let day = |name: &str, label: &str, value: &str| {
             html! { label { (label) input.input type="date" name=(name) value=(value); } }
@@ -118,7 +118,7 @@ impl AuditPage<'_> {
                     (day("to", language.say("to", "bis"), to))
                 }
                 label.tick {
-                    input type="checkbox" name="looked" value="true" checked[*looked];
+                    input type="checkbox" name="looked" value="true" checked[*include_reads];
                     span { (language.say("Include read-only events", "Lesezugriffe einbeziehen")) }
                 }
                 noscript { button.button { (language.say("Search", "Suchen")) } }
@@ -198,13 +198,13 @@ fn day_section(language: Language, rows: &[Row]) -> Markup {
 
 /// Renders the summary line of an entry. `times` describes how often it was repeated.
 fn line(language: Language, row: &Row, times: Option<&str>) -> Markup {
-    let words = row.kind.label(language);
+    let label = row.kind.label(language);
     html! {
         summary {
             (row.clock())
             span.who { (row.actor) }
             span.what {
-                (row.kind.style().badge(&words))
+                (row.kind.style().badge(&label))
                 @if let Some(times) = times { " " span.soft { (times) } }
                 @if !row.is_verified { " " (StatusStyle::Error.badge(&language.say("not signed", "nicht signiert"))) }
             }
@@ -294,6 +294,8 @@ fn columns(language: Language, row: &Row) -> Markup {
 
 #[cfg(test)]
 mod tests {
+    use tessera_core::audit::reason::FailureReason;
+
     use super::*;
 
     fn row(at: u64, what: EventKind, serial: &str) -> Row {
@@ -319,7 +321,7 @@ mod tests {
 
     #[test]
     fn collapses_repeated_entries() {
-        let wrong = |at| row(at, EventKind::WrongCode, "T1");
+        let wrong = |at| row(at, EventKind::Failed(FailureReason::WrongOtp), "T1");
         let rows = [wrong(41), wrong(20), wrong(1), row(0, EventKind::LoggedIn, "T1")];
         let english = page(&rows, Language::English);
         assert!(english.contains("3 times in 40 seconds"), "{english}");
@@ -327,7 +329,7 @@ mod tests {
         assert!(page(&rows, Language::German).contains("3-mal in 40 Sekunden"));
         for others in [
             [wrong(5000), wrong(1)],
-            [wrong(2), row(1, EventKind::WrongCode, "T2")],
+            [wrong(2), row(1, EventKind::Failed(FailureReason::WrongOtp), "T2")],
             [wrong(2), Row { actor: "bob".to_owned(), ..wrong(1) }],
             [wrong(2), Row { is_verified: false, ..wrong(1) }],
         ] {

@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-use crate::components::token::code_list;
+use crate::components::token::{code_list, passkey_errors};
 use crate::components::{Icon, Timestamp, hidden};
 
 #[derive(Clone, Copy, Debug)]
@@ -57,45 +57,18 @@ pub(crate) struct Passkey<'a> {
 }
 
 impl Passkey<'_> {
-    /// Renders the page, including hidden error messages that the script reveals as needed.
     pub(crate) fn render(&self, language: Language) -> Markup {
-        let elsewhere = say!(
+        let wrong_domain = say!(
             language,
             "This page is not served from {0}. Open it under that domain, or have the user register in the \
              self-service portal.",
             "Die Adresse dieser Seite gehört nicht zu {0}. Öffnen Sie sie unter einem Namen dieser Domain, oder lassen Sie die Person sich in Ihrem Portal registrieren.",
             self.domain
         );
-        let problems = [
-            (
-                "InvalidStateError",
-                language
-                    .say(
-                        "This device already has a passkey for this user.",
-                        "Dieses Gerät hat bereits einen Passkey für diesen Benutzer.",
-                    )
-                    .to_owned(),
-            ),
-            ("SecurityError", elsewhere),
-            (
-                "NotAllowedError",
-                language
-                    .say(
-                        "The request timed out or was cancelled.",
-                        "Die Anfrage ist abgelaufen oder wurde abgebrochen.",
-                    )
-                    .to_owned(),
-            ),
-            (
-                "",
-                language
-                    .say(
-                        "This browser does not support passkeys.",
-                        "Dieser Browser unterstützt keine Passkeys.",
-                    )
-                    .to_owned(),
-            ),
-        ];
+        let duplicate = language.say(
+            "This device already has a passkey for this user.",
+            "Dieses Gerät hat bereits einen Passkey für diesen Benutzer.",
+        );
         html! {
             div.work.person {
                 header.head { h1 { (language.say("Register the security key", "Schlüssel registrieren")) } }
@@ -108,9 +81,8 @@ impl Passkey<'_> {
                     (hidden("action", "register"))
                     (hidden("attestationResponse", ""))
                     @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
-                    @for (name, text) in &problems { p.problem role="alert" hidden data-problem=(name) { (text) } }
+                    (passkey_errors(language, duplicate, &wrong_domain))
                     p { (language.say("Insert the key, select Register, then touch the key.", "Stecken Sie den Schlüssel ein, wählen Sie „Registrieren“ und berühren Sie ihn.")) }
-                    noscript { p { (language.say("This step needs JavaScript.", "Dieser Schritt braucht JavaScript.")) } }
                     div.buttons { button.button.main { (Icon::Fingerprint) (language.say("Register", "Registrieren")) } }
                 }
             }

@@ -26,8 +26,7 @@ use super::view::{EnrollForm, EnrollMethod, FirstCodeForm, ScanPage, shown_once}
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::tokens::row::{full_name, user_url};
-use crate::components::token::grouped_secret;
-use crate::components::token::token_url;
+use crate::components::token::{grouped_secret, token_url};
 use crate::layout::Section;
 
 /// Maximum number of unassigned tokens to suggest. Any other serial can be typed in.
@@ -76,22 +75,23 @@ async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
     }
     let method = EnrollMethod::parse(call.params.text("type").unwrap_or_default());
     let (login, realm) = owner(call);
-    let person = Contact::find(call, &ctx, &login, &realm).await?;
+    let contact = Contact::find(call, &ctx, &login, &realm).await?;
     let serial = match call.params.non_empty("serial") {
         Some(sent) => sent.to_owned(),
         None => next_serial(call, method).await?,
     };
-    let stock = if method == EnrollMethod::Hardware { unassigned_serials(call).await? } else { Vec::new() };
+    let unassigned =
+        if method == EnrollMethod::Hardware { unassigned_serials(call).await? } else { Vec::new() };
     let realms: Vec<String> = ctx.realms().map(ToString::to_string).collect();
     let content = EnrollForm {
         method,
-        name: &person.name,
-        login: if problem.is_some() && person.name.is_empty() { "" } else { &login },
+        name: &contact.name,
+        login: if problem.is_some() && contact.name.is_empty() { "" } else { &login },
         realm: &realm,
         realms: &realms,
         serial: &serial,
-        target: if method == EnrollMethod::Email { &person.email } else { &person.mobile },
-        unassigned: &stock,
+        target: if method == EnrollMethod::Email { &contact.email } else { &contact.mobile },
+        unassigned: &unassigned,
         problem,
         csrf: &ctx.csrf,
     };
@@ -179,10 +179,10 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
         return Ok(ctx.page(language.say("New token", "Neues Token"), &confirm.page(language), None));
     }
     if let (true, Some(url)) = (method.has_code(), &enrolled.otpauth_url) {
-        let person = Contact::find(call, &ctx, &login, &realm).await?;
+        let contact = Contact::find(call, &ctx, &login, &realm).await?;
         let scan = ScanPage {
             serial,
-            name: &person.name,
+            name: &contact.name,
             image: &svg_uri(url.expose()),
             url: url.expose(),
             key: &grouped_secret(url.expose()),
@@ -222,12 +222,12 @@ fn device_page(
     ctx: &AdminContext,
 ) -> Option<Markup> {
     let (serial, language) = (enrolled.serial.as_str(), ctx.language);
-    enrolled.detail.iter().find_map(|(name, shown)| match (*name, shown) {
+    enrolled.detail.iter().find_map(|(name, detail)| match (*name, detail) {
         ("lse_qr_url", EnrollmentDetail::Pairing(_, _, url)) => {
             Some(Pairing { serial, image: &svg_uri(url), url, return_url: back }.render(language))
         }
-        ("registerrequest", EnrollmentDetail::Json(wished)) => {
-            Some(passkey(serial, wished, owner, None, ctx))
+        ("registerrequest", EnrollmentDetail::Json(options)) => {
+            Some(passkey(serial, options, owner, None, ctx))
         }
         ("codes", EnrollmentDetail::Json(list)) => {
             let list: Vec<String> = serde_json::from_str(list).ok()?;
@@ -265,7 +265,7 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
     };
     let enrolled = call.run_as("admin/init", again).await?;
     let ctx = AdminContext::open(call, Section::Tokens).await?;
-    let creation_options = enrolled.detail.iter().find_map(|(_, shown)| match shown {
+    let creation_options = enrolled.detail.iter().find_map(|(_, detail)| match detail {
         EnrollmentDetail::Json(creation_options) => Some(creation_options.as_str()),
         EnrollmentDetail::Text(_) | EnrollmentDetail::Code(_) | EnrollmentDetail::Pairing(..) => None,
     });
@@ -276,8 +276,8 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
 
 /// Returns the enrollment details that are shown only once.
 fn one_time_details(enrolled: &EnrolledToken) -> Vec<(String, String)> {
-    let shown = enroll::detail_pairs(enrolled);
-    shown
+    let detail = enroll::detail_pairs(enrolled);
+    detail
         .into_iter()
         .filter(|(name, text)| name != "serial" && name != "googleurl" && !text.is_empty())
         .collect()

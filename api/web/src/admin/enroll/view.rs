@@ -155,14 +155,14 @@ impl EnrollForm<'_> {
                         @for method in EnrollMethod::OTHERS { (self.method_link(language, method)) }
                     }
                 }
-                (Form { action: "/manage/tokens/new", csrf: self.csrf }.wrap("card door enrol", &self.fields(language)))
+                (Form { action: "/manage/tokens/new", csrf: self.csrf }.wrap("card door enroll", &self.fields(language)))
             }
         }
     }
 
-    fn method_link(&self, language: Language, way: EnrollMethod) -> Markup {
-        let address = format!("/manage/tokens/new?type={}&user={}", way.code(), url_encode(&self.user()));
-        html! { a.chip href=(address) aria-current=[(way == self.method).then_some("true")] { (way.name(language)) } }
+    fn method_link(&self, language: Language, method: EnrollMethod) -> Markup {
+        let address = format!("/manage/tokens/new?type={}&user={}", method.code(), url_encode(&self.user()));
+        html! { a.chip href=(address) aria-current=[(method == self.method).then_some("true")] { (method.name(language)) } }
     }
 
     fn fields(&self, language: Language) -> Markup {

@@ -3,8 +3,7 @@
 use std::net::IpAddr;
 
 use tessera_api_http::params::Params;
-use tessera_core::decide::system::policy::PolicyField;
-use tessera_core::decide::system::policy::{PreviewPolicy, SetPolicy};
+use tessera_core::decide::system::policy::{PolicyField, PreviewPolicy, SetPolicy};
 use tessera_core::policy::catalogue::{self, AllowedValues};
 use tessera_core::policy::form::{Entry, entries, to_action_string};
 use tessera_core::policy::import_export::export;
@@ -87,8 +86,8 @@ impl Draft {
         let action = sent.text("action", |shown| match to_action_string(known, &shown, &sent.actions()) {
             Ok(column) => column,
             Err(problem) => {
-                let place = Some(PolicyField::Action(problem.0.as_str().into()));
-                errors.push(FieldError { field: place, reason: problem.to_string() });
+                let position = Some(PolicyField::Action(problem.0.as_str().into()));
+                errors.push(FieldError { field: position, reason: problem.to_string() });
                 shown
             }
         });
@@ -149,10 +148,10 @@ impl FormFields<'_> {
     /// Returns the raw field if it was edited, and otherwise applies `sentence` to its original value.
     fn text(&self, name: &str, sentence: impl FnOnce(String) -> String) -> String {
         let read = |prefix: &str| self.0.text(&format!("{prefix}.{name}")).map(normalize_newlines);
-        let shown = read("s").unwrap_or_default();
+        let original = read("s").unwrap_or_default();
         match read("t") {
-            Some(typed) if typed != shown => typed,
-            Some(_) | None => sentence(shown),
+            Some(typed) if typed != original => typed,
+            Some(_) | None => sentence(original),
         }
     }
 
@@ -165,16 +164,16 @@ impl FormFields<'_> {
 
     /// Returns the actions after applying the add or remove button.
     fn actions(&self) -> Vec<Entry> {
-        let dropped = self.0.text("drop").and_then(|place| place.parse().ok());
+        let dropped = self.0.text("drop").and_then(|position| position.parse().ok());
         let fields = self.0.iter().filter_map(|(name, value)| {
-            let (place, key) = name.strip_prefix("do.")?.split_once('.')?;
+            let (position, key) = name.strip_prefix("do.")?.split_once('.')?;
             Some((
-                place.parse::<usize>().ok()?,
+                position.parse::<usize>().ok()?,
                 Entry { key: key.to_owned(), value: normalize_newlines(value) },
             ))
         });
-        let mut fields: Vec<_> = fields.filter(|(place, _)| Some(*place) != dropped).collect();
-        fields.sort_by_key(|(place, _)| *place);
+        let mut fields: Vec<_> = fields.filter(|(position, _)| Some(*position) != dropped).collect();
+        fields.sort_by_key(|(position, _)| *position);
         let scope = self.0.text("s.scope").and_then(Scope::find);
         let added =
             self.0.text("add").map(|key| Entry { key: key.to_owned(), value: initial_value(scope, key) });
@@ -205,8 +204,7 @@ pub(crate) fn actions_of(scope: Option<Scope>, text: &str) -> Vec<Entry> {
 
 #[cfg(test)]
 mod tests {
-    use tessera_api_http::params::BodyKind;
-    use tessera_api_http::params::decode;
+    use tessera_api_http::params::{BodyKind, decode};
 
     use super::*;
 

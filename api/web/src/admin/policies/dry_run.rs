@@ -38,7 +38,7 @@ impl DryRun<'_> {
                     "Geben Sie einen Benutzer ein, um die wirksamen Richtlinien zu sehen.")) }
             } @else {
                 (self.user_note(language))
-                @for (place, effect) in self.result.effects.iter().enumerate() { (self.effect(language, policy, place, effect)) }
+                @for (index, effect) in self.result.effects.iter().enumerate() { (self.effect(language, policy, index, effect)) }
             }
             @if let Some(writers) = &self.result.writers { (writers_note(language, writers)) }
             @if let Some(reach) = self.result.impact { (impact_note(language, reach, policy)) }
@@ -63,7 +63,7 @@ impl DryRun<'_> {
         html! { p.soft { (text) } }
     }
 
-    fn effect(&self, language: Language, policy: &Policy, place: usize, effect: &ActionEffect) -> Markup {
+    fn effect(&self, language: Language, policy: &Policy, index: usize, effect: &ActionEffect) -> Markup {
         let ActionEffect { action, before, after, explanations: explained } = effect;
         let text = |written| value(self.result.policy.scope, action, written);
         let (before, after) = (&before.as_ref().map(text), &after.as_ref().map(text));
@@ -73,8 +73,8 @@ impl DryRun<'_> {
             match (granted(language, &policy.scope, action, is_on), value) {
                 (Some(right), _) => format!("{user} {right}"),
                 (None, Some(value)) => {
-                    let words = action_sentence(language, &policy.scope, action, value);
-                    say!(language, "For {user}: {words}", "Für {user}: {words}")
+                    let label = action_sentence(language, &policy.scope, action, value);
+                    say!(language, "For {user}: {label}", "Für {user}: {label}")
                 }
                 (None, None) => say!(
                     language,
@@ -93,15 +93,15 @@ impl DryRun<'_> {
                     @else { (language.say("Currently: ", "Bisher: ")) (say(before)) "." }
                 }
             }
-            @if place == 0 { (reasons) } @else {
-                details id={ "why-" (place) } { summary { (language.say("Why", "Warum")) } (reasons) }
+            @if index == 0 { (reasons) } @else {
+                details id={ "why-" (index) } { summary { (language.say("Why", "Warum")) } (reasons) }
             }
         }
     }
 
     fn reason(&self, language: Language, found: &PolicyExplanation, draft: &Policy) -> Markup {
         let (policy, verdict) = (&found.policy, &found.applicability);
-        let (look, state) = match verdict {
+        let (style, state) = match verdict {
             Applicability::Applies => (StatusStyle::Healthy, language.say("Applies", "Gilt")),
             Applicability::Broken(_) => (StatusStyle::Error, language.say("Invalid", "Ungültig")),
             Applicability::Overridden(_)
@@ -115,7 +115,7 @@ impl DryRun<'_> {
             reason = if reason.is_empty() { this.to_owned() } else { format!("{this}: {reason}") };
         }
         html! {
-            li { (look.badge(&state)) span.code { (policy.name) } span.soft { (reason) } }
+            li { (style.badge(&state)) span.code { (policy.name) } span.soft { (reason) } }
         }
     }
 
@@ -167,8 +167,8 @@ const fn precedence_reason(language: Language, column: Column) -> &'static str {
 }
 
 /// Returns the field label that prefixes an error. Action errors already name the action.
-fn error_prefix(language: Language, place: Option<&PolicyField>) -> &'static str {
-    match place {
+fn error_prefix(language: Language, index: Option<&PolicyField>) -> &'static str {
+    match index {
         Some(PolicyField::Name) => language.say("Name: ", "Name: "),
         Some(PolicyField::Active) => "active: ",
         Some(PolicyField::Scope) => "scope: ",
@@ -183,7 +183,7 @@ fn error_prefix(language: Language, place: Option<&PolicyField>) -> &'static str
 }
 
 fn impact_note(language: Language, reach: PolicyImpact, policy: &Policy) -> Markup {
-    let people = match reach.owners {
+    let users = match reach.owners {
         1 => language.say("1 user", "1 Benutzer").to_owned(),
         many => say!(language, "{0} users", "{0} Benutzer", language.number(many as u64)),
     };
@@ -193,15 +193,15 @@ fn impact_note(language: Language, reach: PolicyImpact, policy: &Policy) -> Mark
     };
     let title = match (reach.applies_to_all, reach.affects_tokenless_users) {
         (true, false) => {
-            say!(language, "Affects {people} with tokens{there}", "Betrifft {people} mit Token{there}")
+            say!(language, "Affects {users} with tokens{there}", "Betrifft {users} mit Token{there}")
         }
         (true, true) => {
-            say!(language, "Affects at least {people}{there}", "Betrifft mindestens {people}{there}")
+            say!(language, "Affects at least {users}{there}", "Betrifft mindestens {users}{there}")
         }
         (false, _) => say!(
             language,
-            "Affects up to {people} with tokens{there}",
-            "Betrifft höchstens {people} mit Token{there}"
+            "Affects up to {users} with tokens{there}",
+            "Betrifft höchstens {users} mit Token{there}"
         ),
     };
     let (english, german) = match (reach.applies_to_all, reach.affects_tokenless_users) {

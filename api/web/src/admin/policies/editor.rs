@@ -74,11 +74,11 @@ pub(crate) struct Editor<'a> {
 }
 
 pub(crate) fn state(language: Language, active: bool) -> Markup {
-    let (look, text) = match active {
+    let (style, text) = match active {
         true => (StatusStyle::Healthy, language.say("Enabled", "Aktiviert")),
         false => (StatusStyle::Off, language.say("Disabled", "Deaktiviert")),
     };
-    look.badge(&text)
+    style.badge(&text)
 }
 
 impl Editor<'_> {
@@ -98,8 +98,8 @@ impl Editor<'_> {
                 @if let Some(version) = self.conflict { (self.versions(language, version)) }
                 div {
                     (self.condition_inputs(language))
-                    ul.sentences { @for (place, action) in self.actions.iter().enumerate() {
-                        (self.sentence(language, place, action)) } }
+                    ul.sentences { @for (index, action) in self.actions.iter().enumerate() {
+                        (self.sentence(language, index, action)) } }
                     (self.available_actions(language))
                 }
                 (self.dry_run_panel(language))
@@ -130,9 +130,9 @@ impl Editor<'_> {
         }
     }
 
-    fn field_errors(&self, place: &PolicyField, label: &str) -> Markup {
+    fn field_errors(&self, index: &PolicyField, label: &str) -> Markup {
         html! {
-            @for error in self.errors.iter().filter(|error| error.field.as_ref() == Some(place)) {
+            @for error in self.errors.iter().filter(|error| error.field.as_ref() == Some(index)) {
                 p.problem { @if !label.is_empty() { (label) ": " } (error.reason) }
             }
         }
@@ -188,9 +188,9 @@ impl Editor<'_> {
         menu_or_text(["when", "whens"], &options, (time, other), (language.say("Time", "Zeit"), hint))
     }
 
-    fn sentence(&self, language: Language, place: usize, action: &Action) -> Markup {
-        let Action { name, value, description: about, .. } = action;
-        let id = format!("do.{place}.{name}");
+    fn sentence(&self, language: Language, index: usize, action: &Action) -> Markup {
+        let Action { name, value, description, .. } = action;
+        let id = format!("do.{index}.{name}");
         let sentence = Sentence::of(language, &self.policy.scope, name, value);
         let has_labels = sentence.as_ref().is_some_and(|sentence| !sentence.values.is_empty());
         let Sentence { before, after, values } = sentence.unwrap_or_else(|| Sentence {
@@ -201,14 +201,14 @@ impl Editor<'_> {
         html! {
             li {
                 p.sentence {
-                    (before) (value_input(language, &id, action, &values, self.added == Some(place))) (after) "."
-                    button.button.round name="drop" value=(place) data-draft="rule"
+                    (before) (value_input(language, &id, action, &values, self.added == Some(index))) (after) "."
+                    button.button.round name="drop" value=(index) data-draft="rule"
                         aria-label=(say!(language, "Remove {name}", "{name} entfernen")) { (Icon::Cross) }
                 }
                 (self.field_errors(&PolicyField::Action(name.as_str().into()), ""))
                 p.soft.small {
                     span.code { (name) }
-                    @if !has_labels { " · " span lang="en" { (about) } }
+                    @if !has_labels { " · " span lang="en" { (description) } }
                     (required_feature_note(language, action))
                 }
             }
@@ -216,18 +216,19 @@ impl Editor<'_> {
     }
 
     fn matches_query(&self, language: Language, action: &Action) -> bool {
-        let Action { name, value, description: about, .. } = action;
-        let text = format!("{name} {about} {}", action_sentence(language, &self.policy.scope, name, value))
-            .to_lowercase();
+        let Action { name, value, description, .. } = action;
+        let text =
+            format!("{name} {description} {}", action_sentence(language, &self.policy.scope, name, value))
+                .to_lowercase();
         self.action_query.to_lowercase().split_whitespace().all(|word| text.contains(word))
     }
 
     /// Renders the scope's remaining actions, starting with those that have a sentence template.
     fn available_actions(&self, language: Language) -> Markup {
-        let has_words =
+        let has_label =
             |offer: &&Action| Sentence::of(language, &self.policy.scope, &offer.name, &offer.value).is_some();
         let matching = self.available_actions.iter().filter(|offer| self.matches_query(language, offer));
-        let (mut offers, others): (Vec<&Action>, Vec<&Action>) = matching.partition(has_words);
+        let (mut offers, others): (Vec<&Action>, Vec<&Action>) = matching.partition(has_label);
         offers.extend(others);
         html! {
             details.offers #more open[self.actions.is_empty() || !self.action_query.is_empty()] {
@@ -244,16 +245,16 @@ impl Editor<'_> {
     }
 
     fn action_option(&self, language: Language, action: &Action) -> Markup {
-        let Action { name, value, description: about, .. } = action;
-        let words =
+        let Action { name, value, description, .. } = action;
+        let label =
             action_sentence(language, &self.policy.scope, name, if value.is_empty() { OTHER } else { value });
-        let has_words = Sentence::of(language, &self.policy.scope, name, value).is_some();
+        let has_label = Sentence::of(language, &self.policy.scope, name, value).is_some();
         html! {
             li {
                 button.plain name="add" value=(name) data-draft="rule" {
-                    @if has_words { b { (words) } " " span.code.soft { (name) } } @else { b.code { (name) } }
+                    @if has_label { b { (label) } " " span.code.soft { (name) } } @else { b.code { (name) } }
                 }
-                @if !has_words { span.soft lang="en" { (about) } }
+                @if !has_label { span.soft lang="en" { (description) } }
                 (required_feature_note(language, action))
             }
         }
@@ -284,8 +285,8 @@ impl Editor<'_> {
         let say = |english, german| language.say(english, german);
         let scopes: Vec<(&str, &str)> = self.scopes.iter().map(|scope| (*scope, *scope)).collect();
         let active = if *active { "True" } else { "False" };
-        let one = |name: &str, help: &str, place: &PolicyField, value: &str| {
-            let reason = self.errors.iter().find(|error| error.field.as_ref() == Some(place));
+        let one = |name: &str, help: &str, index: &PolicyField, value: &str| {
+            let reason = self.errors.iter().find(|error| error.field.as_ref() == Some(index));
             let id = format!("t.{name}");
             field(&id, name, help, reason.map(|error| error.reason.as_str()), &text(&id, "text", value))
         };

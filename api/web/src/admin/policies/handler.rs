@@ -8,8 +8,7 @@ use tessera_api_http::csrf::has_valid_token;
 use tessera_api_http::error::{Failure, message};
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_http::say;
-use tessera_core::decide::system::policy::PolicyFieldError;
-use tessera_core::decide::system::policy::{GetPolicy, PolicyUpdateOutcome, UpdatePolicy};
+use tessera_core::decide::system::policy::{GetPolicy, PolicyFieldError, PolicyUpdateOutcome, UpdatePolicy};
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::definitions;
 use tessera_core::policy::import_export::export;
@@ -18,8 +17,7 @@ use tessera_core::resolver_name::ADMIN_REALM;
 
 use super::draft::Draft;
 use super::dry_run::DryRun;
-use super::editor::FieldError;
-use super::editor::{EditConflict, Editor};
+use super::editor::{EditConflict, Editor, FieldError};
 use super::templates::template_picker;
 use super::view::{self, Policies, confirm_removal, read_only_view, undo, url};
 use super::{convert, templates};
@@ -165,8 +163,8 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
         _ => return redisplay_form(call, draft, SaveError::default()).await,
     }
     let language = call.page_request.language;
-    let trial = call.run_as("system/explainPolicy", draft.dry_run()).await?;
-    if !trial.problems.is_empty() || !draft.errors.is_empty() {
+    let dry_run = call.run_as("system/explainPolicy", draft.dry_run()).await?;
+    if !dry_run.problems.is_empty() || !draft.errors.is_empty() {
         let problem = language.say(
             "The policy was not saved. Fix the marked fields.",
             "Die Richtlinie wurde nicht gespeichert. Korrigieren Sie die markierten Felder.",
@@ -189,7 +187,7 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
     {
         Ok(PolicyUpdateOutcome::Done) => Ok(Flash { action, subject: "", count: 1 }.redirect_to(&url(&name))),
         Ok(PolicyUpdateOutcome::Conflict(now)) => {
-            let texts = now.as_ref().map(|now| convert::differences(&now.fields, &trial.policy.fields));
+            let texts = now.as_ref().map(|now| convert::differences(&now.fields, &dry_run.policy.fields));
             let version = EditConflict { is_deleted: now.is_none(), differences: texts.unwrap_or_default() };
             draft.original = now.map_or_else(String::new, |now| export([now.as_ref()]));
             redisplay_form(call, draft, SaveError { conflict: Some(version), ..SaveError::default() }).await
@@ -224,19 +222,19 @@ async fn form(
     draft: Draft,
     save_error: SaveError,
 ) -> Result<Reply, Failure> {
-    let trial = call.run_as("system/explainPolicy", draft.dry_run()).await?;
+    let dry_run = call.run_as("system/explainPolicy", draft.dry_run()).await?;
     let configuration = call.shared.node.configuration();
     let realms = configuration.realms.keys().map(ToString::to_string);
     let realms: Vec<String> = realms.filter(|realm| realm != ADMIN_REALM).collect();
-    let PolicyFields { scope, action, .. } = &trial.policy.fields;
+    let PolicyFields { scope, action, .. } = &dry_run.policy.fields;
     let scope = Scope::find(scope);
     let (actions, offers) = (convert::actions(scope, action), convert::available_actions(scope, action));
     let error = |problem: &PolicyFieldError| FieldError {
         field: Some(problem.field.clone()),
         reason: problem.reason.clone(),
     };
-    let errors: Vec<_> = trial.problems.iter().map(error).chain(draft.errors.iter().cloned()).collect();
-    let policy = convert::policy(&trial.policy);
+    let errors: Vec<_> = dry_run.problems.iter().map(error).chain(draft.errors.iter().cloned()).collect();
+    let policy = convert::policy(&dry_run.policy);
     let editor = Editor {
         policy: &policy,
         raw_actions: action,
@@ -250,7 +248,7 @@ async fn form(
         errors: &errors,
         problem: save_error.problem.as_deref(),
         conflict: save_error.conflict.as_ref(),
-        dry_run: &DryRun { user: &draft.user, client: &draft.client, result: &trial },
+        dry_run: &DryRun { user: &draft.user, client: &draft.client, result: &dry_run },
         added: draft.is_added.then(|| actions.len().saturating_sub(1)),
         csrf: &ctx.csrf,
     };
@@ -265,7 +263,7 @@ async fn form(
         policy.title(ctx.language)
     };
     let is_stored = !draft.is_new && !has_valid_token(call);
-    Ok(page_with_flash(call, ctx, &title, &content, is_stored.then_some(&*trial.policy)))
+    Ok(page_with_flash(call, ctx, &title, &content, is_stored.then_some(&*dry_run.policy)))
 }
 
 pub(super) fn page_with_flash(
@@ -344,7 +342,7 @@ impl PolicySearch {
     }
 
     pub(super) fn index<'a>(&'a self, here: &'a str, open: &'a str) -> Policies<'a> {
-        let Self { matching: fitting, query, may_write, .. } = self;
-        Policies { list: fitting, query, current_url: here, open, may_write: *may_write }
+        let Self { matching, query, may_write, .. } = self;
+        Policies { list: matching, query, current_url: here, open, may_write: *may_write }
     }
 }

@@ -112,8 +112,8 @@ const TOPICS: [([&str; 2], &[Template]); 4] = [
 pub(crate) fn template_picker(language: Language, scopes: &[Scope], is_page: bool) -> Markup {
     let title = language.say("Choose a template", "Vorlage wählen");
     let say = |[english, german]: [&'static str; 2]| language.say(english, german);
-    let words = |(scope, action, words): &Template| match words {
-        Some(words) => say(*words).to_owned(),
+    let label = |(scope, action, label): &Template| match label {
+        Some(label) => say(*label).to_owned(),
         None => {
             let (name, value) = action.split_once('=').unwrap_or((action, "true"));
             action_sentence(language, scope, name, value)
@@ -129,7 +129,7 @@ pub(crate) fn template_picker(language: Language, scopes: &[Scope], is_page: boo
                         ul.card.lines {
                             @for template in beginnings {
                                 li { a href={ (NEW) "?scope=" (template.0) "&do=" (url_encode(template.1)) } {
-                                    (words(template)) } }
+                                    (label(template)) } }
                             }
                         }
                     }

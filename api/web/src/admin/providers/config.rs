@@ -3,12 +3,12 @@
 use serde_json::{Map, Value, json};
 use tessera_api_http::params::{Params, invalid};
 use tessera_core::decision::Refusal;
+use tessera_core::fields::{Field, FieldType, Role};
 use tessera_core::message::class::ProviderClass;
 use tessera_core::message::mask::{is_secret, mask};
 use tessera_core::url::SECRET_MASK;
 
-use super::fields::fields_of;
-use super::fields::{Field, Input};
+use super::fields::{ENCRYPTION, fields_of, key_of};
 use super::form::{self, FormValues};
 
 pub(crate) fn initial(kind: ProviderClass) -> Value {
@@ -40,20 +40,20 @@ impl Draft {
     /// Reads a submitted form. The raw JSON takes precedence over the fields if it was edited.
     pub(crate) fn read(kind: ProviderClass, params: &Params) -> Self {
         let sent = params.text("config").unwrap_or_default();
-        let seen = params.text("seen").and_then(|seen| serde_json::from_str(seen).ok());
-        let seen: Value = seen.unwrap_or_else(|| json!({}));
+        let original = params.text("seen").and_then(|original| serde_json::from_str(original).ok());
+        let original: Value = original.unwrap_or_else(|| json!({}));
         let text: Option<Value> = serde_json::from_str(sent).ok();
-        let is_text = text.as_ref() != Some(&seen) && !sent.trim().is_empty();
-        let (config, shown, problem) = match text {
+        let is_text = text.as_ref() != Some(&original) && !sent.trim().is_empty();
+        let (config, displayed, problem) = match text {
             Some(text) if is_text => (text.to_string(), text, None),
             // Pass invalid JSON on, so that the request reports the error and its position.
-            None if is_text => (sent.to_owned(), seen, None),
+            None if is_text => (sent.to_owned(), original, None),
             Some(_) | None => {
-                let (filled, problem) = fill(kind, seen, params);
+                let (filled, problem) = fill(kind, original, params);
                 (filled.to_string(), filled, problem)
             }
         };
-        let mut filled = form(kind, &without_passwords(&shown));
+        let mut filled = form(kind, &without_passwords(&displayed));
         let readable = serde_json::from_str(sent).map(|text: Value| pretty(&without_passwords(&text)));
         filled.json = readable.unwrap_or_else(|_| without_secret_lines(sent));
         filled.timeout = params.text("timeout").unwrap_or_default().to_owned();
@@ -70,16 +70,16 @@ impl Draft {
 
 pub(crate) fn form(kind: ProviderClass, config: &Value) -> FormValues {
     let value = |field: &Field| {
-        let text = text(config, field);
-        match (matches!(field.input, Input::Secret(_)), text.as_str()) {
+        let text = text(kind, config, field);
+        match (field.is_secret(), text.as_str()) {
             (false, _) => form::Value::Text(text),
-            (true, "") if find(config, field.name).is_some() => form::Value::MustReenter,
+            (true, "") if find(config, field.key).is_some() => form::Value::MustReenter,
             (true, "") => form::Value::Text(text),
             (true, _) => form::Value::Stored,
         }
     };
     FormValues {
-        values: fields_of(kind).iter().map(|field| (field.name, value(field))).collect(),
+        values: fields_of(kind).map(|field| (field.key, value(&field))).collect(),
         json: pretty(config),
         original: config.to_string(),
         ..FormValues::default()
@@ -92,7 +92,7 @@ fn pretty(config: &Value) -> String {
 
 /// Looks up a value by its dot-separated path.
 fn find<'c>(config: &'c Value, name: &str) -> Option<&'c Value> {
-    name.split('.').try_fold(config, |place, part| place.get(part)).filter(|value| !value.is_null())
+    name.split('.').try_fold(config, |parent, part| parent.get(part)).filter(|value| !value.is_null())
 }
 
 fn is_on(config: &Value, name: &str) -> bool {
@@ -107,29 +107,29 @@ fn plain(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
-fn text(config: &Value, field: &Field) -> String {
-    let found = find(config, field.name);
-    match (field.input, found) {
-        (Input::Encryption([start, whole]), _) => match (is_on(config, whole), is_on(config, start)) {
+fn text(kind: ProviderClass, config: &Value, field: &Field) -> String {
+    let uses = |role| is_on(config, key_of(kind, role));
+    match (field.value_type, find(config, field.key)) {
+        _ if field.key == ENCRYPTION => match (uses(Role::ImplicitTls), uses(Role::StartTls)) {
             (true, _) => "tls".to_owned(),
             (false, true) => "starttls".to_owned(),
             (false, false) => "none".to_owned(),
         },
-        (Input::Checkbox, _) => is_on(config, field.name).to_string(),
+        (FieldType::Switch, _) => is_on(config, field.key).to_string(),
         // HTTP methods and authentication schemes are case-insensitive.
-        (Input::Choice(all), Some(value)) => {
+        (FieldType::Choice(all), Some(value)) => {
             let value = plain(value);
-            let known = all.iter().find(|(known, _)| known.eq_ignore_ascii_case(&value));
-            known.map_or(value, |(known, _)| (*known).to_owned())
+            let known = all.iter().find(|known| known.eq_ignore_ascii_case(&value));
+            known.map_or(value, |known| (*known).to_owned())
         }
-        (Input::Choice(all), None) => all.first().map_or("", |(usual, _)| usual).to_owned(),
+        (FieldType::Choice(_), None) => field.default_value().to_owned(),
         (_, None) => String::new(),
-        (Input::Pairs, Some(Value::Object(members))) => {
+        (FieldType::Mapping, Some(Value::Object(members))) => {
             let lines: Vec<String> =
                 members.iter().map(|(name, value)| format!("{name}: {}", plain(value))).collect();
             lines.join("\n")
         }
-        (Input::Json, Some(value)) if !value.is_string() => pretty(value),
+        (FieldType::Json, Some(value)) if !value.is_string() => pretty(value),
         (_, Some(value)) => plain(value),
     }
 }
@@ -138,32 +138,33 @@ fn text(config: &Value, field: &Field) -> String {
 fn fill(kind: ProviderClass, mut config: Value, params: &Params) -> (Value, Option<Refusal>) {
     let mut problem = None;
     for field in fields_of(kind) {
-        let is_tick = field.input == Input::Checkbox;
-        let Some(sent) = params.text(field.name).or(is_tick.then_some("false")) else { continue };
+        let is_switch = field.value_type == FieldType::Switch;
+        let Some(sent) = params.text(field.key).or(is_switch.then_some("false")) else { continue };
         let sent = sent.replace("\r\n", "\n");
         let sent = sent.trim();
-        if let Input::Secret(account) = field.input {
-            let has_account = params.text(account).is_none_or(|account| !account.trim().is_empty());
+        if field.is_secret() {
+            let has_account =
+                params.text(key_of(kind, Role::Account)).is_none_or(|account| !account.trim().is_empty());
             match (sent, has_account) {
                 ("", true) => {}
-                ("", false) => put(&mut config, field.name, None),
-                _ => put(&mut config, field.name, Some(Value::from(sent))),
+                ("", false) => put(&mut config, field.key, None),
+                _ => put(&mut config, field.key, Some(Value::from(sent))),
             }
             continue;
         }
-        if sent == text(&config, field).trim() {
+        if sent == text(kind, &config, &field).trim() {
             continue;
         }
-        if let Input::Encryption([start, whole]) = field.input {
-            put(&mut config, start, (sent == "starttls").then_some(Value::Bool(true)));
-            put(&mut config, whole, (sent == "tls").then_some(Value::Bool(true)));
+        if field.key == ENCRYPTION {
+            put(&mut config, key_of(kind, Role::StartTls), (sent == "starttls").then_some(Value::Bool(true)));
+            put(&mut config, key_of(kind, Role::ImplicitTls), (sent == "tls").then_some(Value::Bool(true)));
             continue;
         }
-        let value = read(field, sent, find(&config, field.name)).unwrap_or_else(|refusal| {
+        let value = read(&field, sent, find(&config, field.key)).unwrap_or_else(|refusal| {
             problem.get_or_insert(refusal);
             Some(Value::String(without_secret_lines(sent)))
         });
-        put(&mut config, field.name, value);
+        put(&mut config, field.key, value);
     }
     (config, problem)
 }
@@ -173,28 +174,28 @@ fn read(field: &Field, sent: &str, before: Option<&Value>) -> Result<Option<Valu
     if sent.is_empty() {
         return Ok(None);
     }
-    Ok(Some(match field.input {
-        Input::Checkbox => Value::Bool(sent == "true"),
-        Input::Number => {
-            Value::from(sent.parse::<u16>().map_err(|_| invalid(field.name, "expected a whole number"))?)
+    Ok(Some(match field.value_type {
+        FieldType::Switch => Value::Bool(sent == "true"),
+        FieldType::Number => {
+            Value::from(sent.parse::<u16>().map_err(|_| invalid(field.key, "expected a whole number"))?)
         }
-        Input::Pairs => {
+        FieldType::Mapping => {
             let mut members = Map::new();
             for line in sent.lines().filter(|line| !line.trim().is_empty()) {
                 let (name, value) = line
                     .split_once(':')
-                    .ok_or_else(|| invalid(field.name, "each line needs a name, a colon and a value"))?;
+                    .ok_or_else(|| invalid(field.key, "each line needs a name, a colon and a value"))?;
                 let (name, value) = (name.trim(), value.trim());
                 let same = before.and_then(|before| before.get(name)).filter(|same| plain(same) == value);
                 members.insert(name.to_owned(), same.cloned().unwrap_or_else(|| Value::from(value)));
             }
             Value::Object(members)
         }
-        Input::Json => serde_json::from_str(sent).map_err(|error| {
+        FieldType::Json => serde_json::from_str(sent).map_err(|error| {
             let (line, column) = (error.line(), error.column());
-            invalid(field.name, &format!("invalid JSON (line {line}, column {column})"))
+            invalid(field.key, &format!("invalid JSON (line {line}, column {column})"))
         })?,
-        Input::Line | Input::Lines | Input::Choice(_) | Input::Secret(_) | Input::Encryption(_) => {
+        FieldType::Text | FieldType::Multiline | FieldType::Choice(_) | FieldType::Secret => {
             Value::from(sent)
         }
     }))
@@ -202,14 +203,14 @@ fn read(field: &Field, sent: &str, before: Option<&Value>) -> Result<Option<Valu
 
 /// Sets or removes the value at a dot-separated path.
 fn put(config: &mut Value, name: &str, value: Option<Value>) {
-    let (place, name) = match name.split_once('.') {
+    let (parent, name) = match name.split_once('.') {
         Some((object, member)) => {
             let Some(config) = config.as_object_mut() else { return };
             (config.entry(object).or_insert_with(|| json!({})), member)
         }
         None => (config, name),
     };
-    let Some(members) = place.as_object_mut() else { return };
+    let Some(members) = parent.as_object_mut() else { return };
     match value {
         Some(value) => drop(members.insert(name.to_owned(), value)),
         None => drop(members.remove(name)),
@@ -218,25 +219,25 @@ fn put(config: &mut Value, name: &str, value: Option<Value>) {
 
 /// Clears newly entered passwords, which must not be sent back to the browser. Masked values are kept.
 fn without_passwords(config: &Value) -> Value {
-    let mut shown = config.clone();
-    mask(&mut shown);
-    clear_masked(config, shown)
+    let mut displayed = config.clone();
+    mask(&mut displayed);
+    clear_masked(config, displayed)
 }
 
-fn clear_masked(sent: &Value, shown: Value) -> Value {
-    match (sent, shown) {
-        (Value::Object(sent), Value::Object(shown)) => {
-            let member = |(name, shown): (String, Value)| {
-                let member = sent.get(&name).map_or(Value::Null, |sent| clear_masked(sent, shown));
+fn clear_masked(sent: &Value, displayed: Value) -> Value {
+    match (sent, displayed) {
+        (Value::Object(sent), Value::Object(displayed)) => {
+            let member = |(name, displayed): (String, Value)| {
+                let member = sent.get(&name).map_or(Value::Null, |sent| clear_masked(sent, displayed));
                 (name, member)
             };
-            Value::Object(shown.into_iter().map(member).collect())
+            Value::Object(displayed.into_iter().map(member).collect())
         }
-        (Value::Array(sent), Value::Array(shown)) => {
-            sent.iter().zip(shown).map(|(sent, shown)| clear_masked(sent, shown)).collect()
+        (Value::Array(sent), Value::Array(displayed)) => {
+            sent.iter().zip(displayed).map(|(sent, displayed)| clear_masked(sent, displayed)).collect()
         }
-        (sent, shown) if *sent != shown && shown == SECRET_MASK => Value::from(""),
-        (_, shown) => shown,
+        (sent, displayed) if *sent != displayed && displayed == SECRET_MASK => Value::from(""),
+        (_, displayed) => displayed,
     }
 }
 
@@ -251,15 +252,14 @@ fn without_secret_lines(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use tessera_api_http::params::BodyKind;
-    use tessera_api_http::params::decode;
+    use tessera_api_http::params::{BodyKind, decode};
 
     use super::*;
 
-    fn submit(kind: ProviderClass, seen: &Value, fields: &[(&str, &str)]) -> Draft {
-        let config = pretty(seen).replace('\n', "\r\n");
+    fn submit(kind: ProviderClass, original: &Value, fields: &[(&str, &str)]) -> Draft {
+        let config = pretty(original).replace('\n', "\r\n");
         let mut body = form_urlencoded::Serializer::new(String::new());
-        body.append_pair("seen", &seen.to_string());
+        body.append_pair("seen", &original.to_string());
         if fields.iter().all(|(name, _)| *name != "config") {
             body.append_pair("config", &config);
         }
@@ -273,11 +273,11 @@ mod tests {
 
     #[test]
     fn unedited_form_changes_nothing() {
-        let seen = json!({
+        let original = json!({
             "URL": "https://gw.example/", "USERNAME": "otp", "PASSWORD": SECRET_MASK, "MSISDN": "True", "HTTP_Method": "get",
             "PARAMETER": {"a": 1, "b": "x: y"}, "HEADERS": {"Authorization": SECRET_MASK}, "SERVER_CERTIFICATE": false, "own": [1],
         });
-        let form = form(ProviderClass::HttpSms, &seen);
+        let form = form(ProviderClass::HttpSms, &original);
         let fields: Vec<(&str, &str)> = form
             .values
             .iter()
@@ -286,13 +286,13 @@ mod tests {
                 form::Value::Stored | form::Value::MustReenter => (*name, ""),
             })
             .collect();
-        let draft = submit(ProviderClass::HttpSms, &seen, &fields);
-        assert_eq!((config(&draft), draft.problem), (seen, None));
+        let draft = submit(ProviderClass::HttpSms, &original, &fields);
+        assert_eq!((config(&draft), draft.problem), (original, None));
     }
 
     #[test]
     fn edited_json_overrides_fields() {
-        let seen =
+        let original =
             json!({"START_TLS": true, "SMTP_USER": "otp", "SMTP_PASSWORD": SECRET_MASK, "SMTP_PORT": 25});
         let fields = [
             ("SMTP_SERVER", " mail.example "),
@@ -304,12 +304,15 @@ mod tests {
         let expected = json!({
             "SMTP_SERVER": "mail.example", "USE_SSL": true, "SMTP_PORT": 465, "SMTP_USER": "otp", "SMTP_PASSWORD": SECRET_MASK,
         });
-        assert_eq!(config(&submit(ProviderClass::SmtpEmail, &seen, &fields)), expected);
+        assert_eq!(config(&submit(ProviderClass::SmtpEmail, &original, &fields)), expected);
         let without_account = [("SMTP_USER", ""), ("SMTP_PASSWORD", "")];
         let open = json!({"START_TLS": true, "SMTP_PORT": 25});
-        assert_eq!(config(&submit(ProviderClass::SmtpEmail, &seen, &without_account)), open);
+        assert_eq!(config(&submit(ProviderClass::SmtpEmail, &original, &without_account)), open);
         let text = [("SMTP_PORT", "465"), ("config", r#"{"SMTP_SERVER": "other"}"#)];
-        assert_eq!(config(&submit(ProviderClass::SmtpEmail, &seen, &text)), json!({"SMTP_SERVER": "other"}));
+        assert_eq!(
+            config(&submit(ProviderClass::SmtpEmail, &original, &text)),
+            json!({"SMTP_SERVER": "other"})
+        );
     }
 
     #[test]
@@ -321,7 +324,7 @@ mod tests {
 
     #[test]
     fn never_echoes_passwords() {
-        let seen = json!({"URL": "https://gw.example/", "USERNAME": "me"});
+        let original = json!({"URL": "https://gw.example/", "USERNAME": "me"});
         for fields in [
             vec![("USERNAME", "me"), ("PASSWORD", "geheim")],
             vec![("HEADERS", "X-Token: geheim\nX-Id: 7"), ("URL", "https://me:geheim@gw.example/")],
@@ -329,10 +332,10 @@ mod tests {
             vec![("config", r#"{"PASSWORD": "geheim"}"#)],
             vec![("config", "{\n\"PASSWORD\": \"geheim\",\n\"URL\"")],
         ] {
-            let draft = submit(ProviderClass::HttpSms, &seen, &fields);
+            let draft = submit(ProviderClass::HttpSms, &original, &fields);
             assert!(!format!("{:?}", draft.values).contains("geheim"), "{fields:?}: {:?}", draft.values);
         }
-        let typed = submit(ProviderClass::HttpSms, &seen, &[("USERNAME", "me"), ("PASSWORD", "geheim")]);
+        let typed = submit(ProviderClass::HttpSms, &original, &[("USERNAME", "me"), ("PASSWORD", "geheim")]);
         assert_eq!(typed.values.values.get("PASSWORD"), Some(&form::Value::MustReenter));
         assert!(typed.config.contains("geheim"));
     }

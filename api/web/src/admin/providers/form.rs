@@ -6,18 +6,15 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::provider::ProviderUsage;
+use tessera_core::fields::{Field, FieldType};
 use tessera_core::message::class::ProviderClass;
 use tessera_core::record::Channel;
 
-use super::fields::channel_label;
-use super::fields::class_label;
-use super::fields::class_name;
-use super::fields::classes;
-use super::fields::fields_of;
-use super::fields::has_timeout_setting;
-use super::fields::recipient;
-use super::fields::{ENCRYPTION, Field, Input, TIMEOUT, TIMEOUT_HELP};
+use super::fields::{
+    channel_label, class_label, class_name, classes, fields_of, has_timeout_setting, recipient,
+};
 use super::view::url;
+use crate::admin::field_labels;
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::{checkbox, dropdown, text, url_encode};
 use crate::components::status::StatusStyle;
@@ -173,13 +170,15 @@ impl Provider<'_> {
     }
 
     fn fields(&self, language: Language, form: &FormValues) -> Markup {
-        let show = |is_rare: bool| {
-            let fields = fields_of(self.kind).iter().filter(move |field| field.is_advanced == is_rare);
-            html! { @for setting in fields { (entry(language, setting, form.values.get(setting.name))) } }
+        let show = |is_advanced: bool| {
+            let fields = fields_of(self.kind).filter(move |field| field.is_advanced == is_advanced);
+            html! { @for setting in fields { (entry(language, self.kind, &setting, form.values.get(setting.key))) } }
         };
         let again = form.values.values().any(|value| *value == Value::MustReenter);
-        let [seconds, seconds_german] = TIMEOUT;
-        let [help, help_german] = TIMEOUT_HELP;
+        let timeout_help = language.say(
+            "For example 5, or 3,30 for separate connect and read timeouts",
+            "Etwa 5, oder 3,30 für Verbindung und Antwort getrennt",
+        );
         html! {
             (hidden("seen", &form.original))
             @if again {
@@ -199,7 +198,7 @@ impl Provider<'_> {
                     @if has_timeout_setting(self.kind) {
                         (hidden("timeout", &form.timeout))
                     } @else {
-                        (field("timeout", language.say(seconds, seconds_german), language.say(help, help_german), None, &text("timeout", "text", &form.timeout)))
+                        (field("timeout", language.say("Timeout (seconds)", "Timeout (Sekunden)"), timeout_help, None, &text("timeout", "text", &form.timeout)))
                     }
                     (show(true))
                 }
@@ -252,9 +251,9 @@ impl Provider<'_> {
             @if !self.used_by.is_empty() {
                 p.soft {
                     (language.say("This provider cannot be deleted because these policies use it: ", "Dieser Anbieter kann nicht gelöscht werden, weil diese Richtlinien ihn verwenden: "))
-                    @for (place, need) in self.used_by.iter().enumerate() {
-                        @if place > 0 { ", " }
-                        a href={ "/manage/policies/" (url_encode(need.policy.as_str())) } { (need.policy) }
+                    @for (index, usage) in self.used_by.iter().enumerate() {
+                        @if index > 0 { ", " }
+                        a href={ "/manage/policies/" (url_encode(usage.policy.as_str())) } { (usage.policy) }
                     }
                     "."
                 }
@@ -325,7 +324,7 @@ impl TestResult {
             (Some(_), false) => language.say("Connection test failed", "Test fehlgeschlagen"),
         };
         let tone = if self.problem.is_some() { Tone::Error } else { Tone::Success };
-        let said = html! {
+        let response = html! {
             details {
                 summary { (language.say("Server response", "Antwort des Servers")) }
                 pre.said { (self.server_response) }
@@ -335,7 +334,7 @@ impl TestResult {
             tone,
             title,
             text: self.problem.as_deref().unwrap_or_default(),
-            buttons: (!self.server_response.is_empty()).then_some(said),
+            buttons: (!self.server_response.is_empty()).then_some(response),
         }
         .inline()
     }
@@ -349,40 +348,52 @@ fn text_area(name: &str, value: &str, is_code: bool) -> Markup {
     }
 }
 
-fn entry(language: Language, setting: &Field, value: Option<&Value>) -> Markup {
-    let (label, help) = setting.label_and_help(language);
-    let name = setting.name;
+fn entry(language: Language, kind: ProviderClass, setting: &Field, value: Option<&Value>) -> Markup {
+    let (label, help) = field_labels::provider(language, kind, setting);
+    let name = setting.key;
     let shown = match value {
         Some(Value::Text(text)) => text.as_str(),
         Some(Value::Stored | Value::MustReenter) | None => "",
     };
-    let options = |all: &[(&'static str, [&'static str; 2])]| {
-        let options: Vec<(&str, &str)> =
-            all.iter().map(|(value, [english, german])| (*value, language.say(english, german))).collect();
-        dropdown(name, &options, shown)
-    };
-    let input = match setting.input {
-        Input::Checkbox => return checkbox(name, "true", shown == "true", label),
-        Input::Line => {
-            html! { input.input name=(name) id=(name) value=(shown) autocomplete="off" autocapitalize="none" spellcheck="false"; }
+    let default = Some(setting.default_value()).filter(|default| !default.is_empty());
+    let input = match setting.value_type {
+        FieldType::Switch => return checkbox(name, "true", shown == "true", label),
+        FieldType::Text => {
+            html! { input.input name=(name) id=(name) value=(shown) placeholder=[default] autocomplete="off" autocapitalize="none" spellcheck="false"; }
         }
-        Input::Number => {
-            html! { input.input name=(name) id=(name) value=(shown) inputmode="numeric" autocomplete="off"; }
+        FieldType::Number => {
+            html! { input.input name=(name) id=(name) value=(shown) placeholder=[default] inputmode="numeric" autocomplete="off"; }
         }
-        Input::Secret(_) => secret(language, name, value),
-        Input::Pairs | Input::Json => text_area(name, shown, true),
-        Input::Lines => text_area(name, shown, false),
-        Input::Choice(all) => options(all),
-        Input::Encryption(_) => options(ENCRYPTION),
+        FieldType::Secret => secret(language, name, value),
+        FieldType::Mapping | FieldType::Json => text_area(name, shown, true),
+        FieldType::Multiline => text_area(name, shown, false),
+        FieldType::Choice(all) => {
+            let options: Vec<_> = all.iter().map(|value| (*value, option_label(language, value))).collect();
+            dropdown(name, &options, shown)
+        }
     };
     let help = match value {
         Some(Value::Stored) => language.say(
             "Leave empty to keep the stored password",
             "Leer lassen, um das gespeicherte Passwort zu behalten",
         ),
+        _ if setting.value_type == FieldType::Mapping => {
+            language.say("One per line, such as customer: 17", "Einer pro Zeile, etwa kunde: 17")
+        }
         _ => help,
     };
     field(name, label, help, None, &input)
+}
+
+fn option_label(language: Language, value: &str) -> &str {
+    match value {
+        "starttls" => "STARTTLS",
+        "tls" => language.say("Implicit TLS", "Implizites TLS"),
+        "none" => language.say("None", "Keine"),
+        "basic" => "Basic",
+        "digest" => "Digest",
+        _ => value,
+    }
 }
 
 fn secret(language: Language, name: &str, value: Option<&Value>) -> Markup {
@@ -449,7 +460,7 @@ mod tests {
             for kind in classes(channel) {
                 let page = page(&Provider { channel, kind: *kind, ..provider(Some(&form)) });
                 for field in fields_of(*kind) {
-                    assert!(page.contains(&format!(r#"name="{}""#, field.name)), "{kind:?}: {}", field.name);
+                    assert!(page.contains(&format!(r#"name="{}""#, field.key)), "{kind:?}: {}", field.key);
                 }
             }
         }

@@ -16,9 +16,7 @@ use tessera_core::record::Channel;
 use tessera_core::secret::SecretText;
 
 use super::config::{self, Draft};
-use super::fields::class_name;
-use super::fields::classes;
-use super::fields::fields_of;
+use super::fields::{class_name, classes, fields_of};
 use super::form::{FormValues, Problem, Provider, TestResult};
 use super::view::{ProvidersPage, Row, url};
 use crate::admin::context::AdminContext;
@@ -99,10 +97,10 @@ fn row(provider: &ListedProvider) -> Row {
 
 /// Returns the provider's host or path, taken from its first setting. URLs are reduced to host and port.
 fn location(kind: ProviderClass, config: &Value) -> String {
-    let first = fields_of(kind).first().and_then(|field| config.get(field.name)?.as_str());
+    let first = fields_of(kind).next().and_then(|field| config.get(field.key)?.as_str());
     let first = first.unwrap_or_default();
-    let Some((_, behind)) = first.split_once("://") else { return first.to_owned() };
-    let host = behind.split(['/', '?']).next().unwrap_or_default();
+    let Some((_, rest)) = first.split_once("://") else { return first.to_owned() };
+    let host = rest.split(['/', '?']).next().unwrap_or_default();
     host.rsplit('@').next().unwrap_or_default().to_owned()
 }
 
@@ -189,7 +187,7 @@ impl ProviderContext {
             ("test", draft) => {
                 let to = call.params.owned("to").filter(|to| !to.trim().is_empty());
                 let with_message = to.is_some();
-                let ProviderTest { problem, response: said } = match draft {
+                let ProviderTest { problem, response } = match draft {
                     Some(draft) => {
                         call.run_as(
                             "system/testProvider",
@@ -201,7 +199,7 @@ impl ProviderContext {
                         call.run_as("system/testProvider", TestProvider { params: self.named(), to }).await?
                     }
                 };
-                Ok(ActionOutcome::Tested(TestResult { problem, server_response: said, with_message }))
+                Ok(ActionOutcome::Tested(TestResult { problem, server_response: response, with_message }))
             }
             ("default", _) => {
                 require_changed(

@@ -7,10 +7,7 @@ use tessera_core::decide::system::provider::ProviderUsage;
 use tessera_core::message::class::ProviderClass;
 use tessera_core::record::Channel;
 
-use super::fields::channel_label;
-use super::fields::class_label;
-use super::fields::icon;
-use super::fields::purpose;
+use super::fields::{channel_label, class_label, icon, purpose};
 use crate::components::form::url_encode;
 use crate::components::status::StatusStyle;
 use crate::components::{Icon, button};
@@ -88,8 +85,8 @@ fn item(language: Language, row: &Row) -> Markup {
                     @if let Some(kind) = row.kind { (class_label(kind, language)) }
                     @if !row.location.is_empty() { ", " (row.location) }
                 }
-                @for need in &row.used_by {
-                    p.soft.small { (language.say("Policy ", "Richtlinie ")) (need.policy) (condition(language, need)) }
+                @for usage in &row.used_by {
+                    p.soft.small { (language.say("Policy ", "Richtlinie ")) (usage.policy) (condition(language, usage)) }
                 }
             }
             (row.usage_badge(language))
@@ -98,10 +95,10 @@ fn item(language: Language, row: &Row) -> Markup {
 }
 
 /// Describes when a policy falls back to this provider.
-fn condition(language: Language, need: &ProviderUsage) -> String {
+fn condition(language: Language, usage: &ProviderUsage) -> String {
     let text =
         |after| say!(language, ", if {after} cannot be reached", ", falls {after} nicht erreichbar ist");
-    need.after.as_ref().map(text).unwrap_or_default()
+    usage.after.as_ref().map(text).unwrap_or_default()
 }
 
 #[cfg(test)]

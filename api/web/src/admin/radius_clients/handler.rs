@@ -66,7 +66,7 @@ fn read_form(params: &Params) -> RadiusClientRow {
     }
 }
 
-async fn render_page(call: &Call, trial: TestResult, problem: Option<&str>) -> Result<Reply, Failure> {
+async fn render_page(call: &Call, test_result: TestResult, problem: Option<&str>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
     let listed = call.run_as("system/getRadiusClients", ListRadiusClients).await?.into_iter().map(|client| {
         RadiusClientRow {
@@ -77,19 +77,19 @@ async fn render_page(call: &Call, trial: TestResult, problem: Option<&str>) -> R
             allows_unsigned: client.record.allows_unsigned,
         }
     });
-    let (gateways, params, node) = (listed.collect::<Vec<_>>(), &call.params, &call.shared.node);
-    let stored = gateways.iter().find(|client| Some(client.name.as_str()) == params.text("about"));
+    let (clients, params, node) = (listed.collect::<Vec<_>>(), &call.params, &call.shared.node);
+    let stored = clients.iter().find(|client| Some(client.name.as_str()) == params.text("about"));
     let selected = if params.has("action") { Some(read_form(params)) } else { stored.cloned() };
     let ask = match (params.text("action").or(params.text("ask")), selected) {
         (Some("create"), selected) => Dialog::Create(selected.unwrap_or_default()),
         (Some("edit"), Some(selected)) => Dialog::Edit(selected),
         (Some("remove"), Some(selected)) => Dialog::Remove(selected.name),
-        (Some("try"), Some(selected)) => Dialog::Test(selected.name, trial),
+        (Some("try"), Some(selected)) => Dialog::Test(selected.name, test_result),
         _ => Dialog::Closed,
     };
     let dropped = call.shared.metrics.drops.recent(ctx.now).into_iter();
     let page = RadiusClientsPage {
-        clients: gateways,
+        clients,
         realms: node.configuration().realms.keys().map(ToString::to_string).collect(),
         node: node.name(),
         listening: node.config().radius.describe_listeners(),

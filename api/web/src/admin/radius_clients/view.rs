@@ -133,9 +133,9 @@ impl RadiusClientsPage<'_> {
                 save,
             ),
             Dialog::Edit(known) => (known.name.clone(), self.fields(language, known, false), "edit", save),
-            Dialog::Test(name, trial) => {
+            Dialog::Test(name, test_result) => {
                 let title = say!(language, "Test a login via {name}", "Anmeldung über {name} testen");
-                (title, trial.fields(language, name), "try", language.say("Log in", "Anmelden"))
+                (title, test_result.fields(language, name), "try", language.say("Log in", "Anmelden"))
             }
             Dialog::Remove(name) => {
                 let warning = language.say(

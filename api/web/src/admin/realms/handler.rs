@@ -101,8 +101,8 @@ async fn run_action(
             "no-default"
         }
         _ => {
-            let store = call.params.text("store").unwrap_or_default();
-            let specs = rearranged(action, store, realm, all);
+            let resolver = call.params.text("store").unwrap_or_default();
+            let specs = rearranged(action, resolver, realm, all);
             set_realm(call, name, &specs).await?;
             "save"
         }
@@ -113,20 +113,20 @@ async fn run_action(
 /// Returns the realm's resolvers after moving one up, removing one or adding one.
 fn rearranged<'a>(
     action: &str,
-    store: &str,
+    resolver: &str,
     realm: &'a RealmView,
     all: &'a ResolverOverview,
 ) -> Vec<&'a ResolverSpec> {
     let mut specs: Vec<&ResolverSpec> = realm.resolvers.iter().collect();
-    let place = specs.iter().position(|spec| name_of(spec) == store);
-    match (action, place) {
-        ("up", Some(place)) if place > 0 => specs.swap(place, place - 1),
-        ("out", Some(place)) => {
-            specs.remove(place);
+    let index = specs.iter().position(|spec| name_of(spec) == resolver);
+    match (action, index) {
+        ("up", Some(index)) if index > 0 => specs.swap(index, index - 1),
+        ("out", Some(index)) => {
+            specs.remove(index);
         }
         ("add", None) => {
             let views = all.resolvers.iter().map(|(view, _)| view);
-            specs.extend(views.filter(|view| view.name == store).map(|view| &view.spec));
+            specs.extend(views.filter(|view| view.name == resolver).map(|view| &view.spec));
         }
         _ => {}
     }
@@ -151,8 +151,8 @@ mod tests {
             admin: false,
         };
         let all = ResolverOverview::default();
-        let names = |action: &str, store: &str| {
-            rearranged(action, store, &realm, &all).iter().map(|spec| name_of(spec)).collect::<Vec<_>>()
+        let names = |action: &str, resolver: &str| {
+            rearranged(action, resolver, &realm, &all).iter().map(|spec| name_of(spec)).collect::<Vec<_>>()
         };
         assert_eq!(names("up", "three"), ["one", "three", "two"]);
         assert_eq!(names("up", "one"), ["one", "two", "three"]);

@@ -94,19 +94,19 @@ impl RealmPage<'_> {
             section {
                 div.head { h2 { (language.say("Resolvers, in lookup order", "Reihenfolge der Resolver")) } }
                 ol.card.items.stores.members {
-                    @for (place, member) in self.members.iter().enumerate() { (self.member(language, place, member)) }
+                    @for (index, member) in self.members.iter().enumerate() { (self.member(language, index, member)) }
                 }
                 @if self.may_change && !self.others.is_empty() { (self.add_form(language)) }
             }
         }
     }
 
-    fn member(&self, language: Language, place: usize, member: &Member) -> Markup {
+    fn member(&self, language: Language, index: usize, member: &Member) -> Markup {
         let name = member.name.as_str();
         let up = say!(language, "Move {name} up", "{name} nach oben");
         html! {
             li {
-                span.soft { (place + 1) }
+                span.soft { (index + 1) }
                 div {
                     h3 { a href=(resolver_url(name)) { (name) } }
                     p.soft.small { (member.kind.name(language)) }
@@ -115,7 +115,7 @@ impl RealmPage<'_> {
                 @if self.may_change && self.members.len() > 1 {
                     (self.form("buttons", &html! {
                         (hidden("store", name))
-                        @if place > 0 { button.button.round name="action" value="up" aria-label=(up) title=(up) { (Icon::Up) } }
+                        @if index > 0 { button.button.round name="action" value="up" aria-label=(up) title=(up) { (Icon::Up) } }
                         button.button name="action" value="out" { (language.say("Remove", "Entfernen")) }
                     }))
                 } @else { span {} }

@@ -7,12 +7,11 @@ use tessera_api_http::error::{Failure, message};
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::reporting::trend::{Steps, delete_old, trends};
-use tessera_core::calendar::DateTime;
 use tessera_core::decide::reports::count::{Counts, TokenStatus};
 use tessera_core::decide::reports::reporting::ReportedStatuses;
 use tessera_core::decide::system::monitoring::{CountTokens, CountUsers};
 use tessera_core::policy::NO_REALM;
-use tessera_core::time::UnixMillis;
+use tessera_core::time::{DateTime, UnixMillis};
 use tessera_core::user::RealmName;
 
 use super::view::{RealmCounts, Reports, TrendChart, TrendSection};
@@ -92,13 +91,13 @@ async fn current_counts(
     if call.params.text("people") == Some("yes") && ctx.may("monitoring/userinfo") {
         // A resolver can be in several realms. Count its users only once.
         let mut different = BTreeMap::new();
-        for (realm, stores) in
+        for (realm, resolvers) in
             call.run_as("monitoring/userinfo", CountUsers { realms: ALL_REALMS.to_owned() }).await?
         {
             if let Some((_, numbers)) = rows.iter_mut().find(|(name, _)| *name == realm.as_str()) {
-                numbers.users = Some(stores.values().sum());
+                numbers.users = Some(resolvers.values().sum());
             }
-            different.extend(stores);
+            different.extend(resolvers);
         }
         all.users = Some(different.values().sum());
     }
@@ -175,8 +174,7 @@ impl TrendData {
 
 /// Formats a date as `YYYY-MM-DD`.
 fn iso(at: UnixMillis) -> String {
-    let DateTime { year, month, day, .. } = DateTime::of(at);
-    format!("{year:04}-{month:02}-{day:02}")
+    at.format("%F")
 }
 
 /// Returns a report date. Reports use UTC days, so they never say "today" or "yesterday".

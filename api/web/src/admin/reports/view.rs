@@ -100,13 +100,13 @@ impl Reports<'_> {
     fn today(&self, language: Language, rows: &[(String, RealmCounts)]) -> Markup {
         let counted = self.all.users.is_some();
         let line = |name: &str, numbers: &RealmCounts| {
-            let RealmCounts { tokens, enabled, assigned, owners, users: people } = *numbers;
-            let (disabled, stock) = (tokens.saturating_sub(enabled), tokens.saturating_sub(assigned));
+            let RealmCounts { tokens, enabled, assigned, owners, users } = *numbers;
+            let (disabled, unassigned) = (tokens.saturating_sub(enabled), tokens.saturating_sub(assigned));
             html! {
                 tr {
                     th scope="row" { (name) }
-                    @for count in [tokens, enabled, disabled, assigned, stock, owners] { td.end { (language.number(count)) } }
-                    @if counted { td.end { (number(language, people)) } }
+                    @for count in [tokens, enabled, disabled, assigned, unassigned, owners] { td.end { (language.number(count)) } }
+                    @if counted { td.end { (number(language, users)) } }
                 }
             }
         };
@@ -239,10 +239,10 @@ impl TrendSection<'_> {
                             }
                         }
                         tbody {
-                            @for (place, begin) in self.step_starts.iter().enumerate() {
+                            @for (index, begin) in self.step_starts.iter().enumerate() {
                                 tr {
                                     th scope="row" { (begin.short(language)) }
-                                    @for trend in &shown { td.end { (number(language, trend.steps.get(place).copied().flatten())) } }
+                                    @for trend in &shown { td.end { (number(language, trend.steps.get(index).copied().flatten())) } }
                                 }
                             }
                         }
@@ -296,11 +296,11 @@ const HEIGHT: u64 = 100;
 fn chart(language: Language, steps: &[Option<u64>], top: u64) -> Markup {
     let mut path = String::new();
     let mut is_drawn = false;
-    for (place, count) in steps.iter().enumerate() {
+    for (index, count) in steps.iter().enumerate() {
         if let Some(count) = count {
             let height = HEIGHT - (count.saturating_mul(HEIGHT) / top.max(1)).min(HEIGHT);
-            let begin = if is_drawn { format!("V{height}") } else { format!("M{place} {height}") };
-            path += &format!("{begin}H{}", place + 1);
+            let begin = if is_drawn { format!("V{height}") } else { format!("M{index} {height}") };
+            path += &format!("{begin}H{}", index + 1);
         }
         is_drawn = count.is_some();
     }

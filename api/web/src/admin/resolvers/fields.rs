@@ -5,16 +5,16 @@ use std::collections::BTreeMap;
 use tessera_api_http::params::{Params, invalid};
 use tessera_core::decide::users::resolver::ResolverView;
 use tessera_core::decision::Refusal;
+use tessera_core::fields::{Field, FieldType, resolver};
+use tessera_core::record::ResolverKind;
 
-use super::edit::view::Values;
 use super::view::ResolverType;
 
-/// Parameters that are never displayed. They keep their stored value unless submitted.
-const SECRETS: [&str; 4] = ["BINDPW", "Password", "content", "Users"];
-/// JSON object parameters, which the form shows as lines such as `email = mail`.
-const MAPPINGS: [&str; 2] = ["USERINFO", "Map"];
+/// Field values, keyed by LinOTP parameter name.
+pub(crate) type Values = BTreeMap<String, String>;
 
-const LDAP_DEFAULTS: [(&str, &str); 11] = [
+/// Initial values of a new LDAP resolver, where they differ from the API's defaults.
+const LDAP_DEFAULTS: [(&str, &str); 6] = [
     ("LOGINNAMEATTRIBUTE", "uid"),
     ("LDAPSEARCHFILTER", "(uid=*)(objectClass=inetOrgPerson)"),
     ("LDAPFILTER", "(&(uid=%s)(objectClass=inetOrgPerson))"),
@@ -24,11 +24,6 @@ const LDAP_DEFAULTS: [(&str, &str); 11] = [
         "username = uid\nsurname = sn\ngivenname = givenName\nemail = mail\nphone = telephoneNumber\nmobile = mobile",
     ),
     ("TIMEOUT", "5"),
-    ("SIZELIMIT", "500"),
-    ("EnforceTLS", "True"),
-    ("only_trusted_certs", "True"),
-    ("PROXY", "False"),
-    ("CACERTIFICATE", ""),
 ];
 /// Overrides of the LDAP defaults for Active Directory.
 const ACTIVE_DIRECTORY: [(&str, &str); 5] = [
@@ -50,6 +45,30 @@ const SQL_DEFAULTS: [(&str, &str); 4] = [
     ),
     ("Limit", "0"),
 ];
+
+/// Returns the fields of the form. Imported users and administrators have none.
+pub(crate) const fn fields_of(kind: ResolverType) -> &'static [Field] {
+    match kind {
+        ResolverType::ActiveDirectory | ResolverType::Directory => resolver::fields(ResolverKind::Ldap),
+        ResolverType::Database => resolver::fields(ResolverKind::Sql),
+        ResolverType::File => resolver::fields(ResolverKind::Passwd),
+        ResolverType::Imported | ResolverType::Administrators => &[],
+    }
+}
+
+fn keys_of_type(value_type: FieldType) -> impl Iterator<Item = &'static str> {
+    let all = ResolverType::CREATABLE.into_iter().flat_map(fields_of);
+    all.filter(move |field| field.value_type == value_type).map(|field| field.key)
+}
+
+/// Secrets and imported users are never displayed. They keep their stored value unless submitted.
+pub(crate) fn is_secret(name: &str) -> bool {
+    name == "Users" || keys_of_type(FieldType::Secret).any(|key| key == name)
+}
+
+fn is_mapping(name: &str) -> bool {
+    keys_of_type(FieldType::Mapping).any(|key| key == name)
+}
 
 /// Returns the `type` parameter for `system/setResolver`.
 pub(crate) const fn type_name(kind: ResolverType) -> &'static str {
@@ -99,15 +118,15 @@ pub(crate) fn preset(kind: ResolverType) -> Values {
 
 pub(crate) fn stored(view: &ResolverView) -> Values {
     let shown = |(name, text): (&String, &String)| {
-        let text = if MAPPINGS.contains(&name.as_str()) { format_mapping(text) } else { text.clone() };
+        let text = if is_mapping(name) { format_mapping(text) } else { text.clone() };
         (name.clone(), text)
     };
-    view.data.iter().filter(|(name, _)| !SECRETS.contains(&name.as_str())).map(shown).collect()
+    view.data.iter().filter(|(name, _)| !is_secret(name)).map(shown).collect()
 }
 
 /// Overlays the submitted values, except for secrets.
 pub(crate) fn with_submitted(mut values: Values, params: &Params) -> Values {
-    let sent = params.iter().filter(|(name, _)| !SECRETS.contains(name));
+    let sent = params.iter().filter(|(name, _)| !is_secret(name));
     values.extend(sent.map(|(name, text)| (name.to_owned(), text.to_owned())));
     values
 }
@@ -115,15 +134,13 @@ pub(crate) fn with_submitted(mut values: Values, params: &Params) -> Values {
 /// Builds the parameters for `system/setResolver`, preserving those that the form does not show.
 pub(crate) fn to_parameters(before: &Values, params: &Params) -> Result<BTreeMap<String, String>, Refusal> {
     let mut all = with_submitted(before.clone(), params);
-    for name in MAPPINGS {
-        if let Some(text) = all.get_mut(name) {
-            *text = parse_mapping(name, text)?;
-        }
+    for (name, text) in all.iter_mut().filter(|(name, _)| is_mapping(name)) {
+        *text = parse_mapping(name, text)?;
     }
     if let Some(servers) = all.get_mut("LDAPURI") {
         *servers = ldap_urls(servers);
     }
-    let secrets = params.iter().filter(|(name, _)| SECRETS.contains(name));
+    let secrets = params.iter().filter(|(name, _)| is_secret(name));
     all.extend(secrets.map(|(name, text)| (name.to_owned(), text.to_owned())));
     Ok(all)
 }
@@ -168,8 +185,7 @@ fn parse_mapping(name: &str, text: &str) -> Result<String, Refusal> {
 
 #[cfg(test)]
 mod tests {
-    use tessera_api_http::params::BodyKind;
-    use tessera_api_http::params::decode;
+    use tessera_api_http::params::{BodyKind, decode};
 
     use super::*;
 

@@ -73,9 +73,9 @@ pub(crate) async fn selected_realm(call: &Call) -> Result<Option<RealmName>, Fai
 }
 
 /// Appends a resolver to a realm, creating the realm if necessary.
-pub(crate) async fn add_to_realm(call: &Call, realm: &RealmName, store: &str) -> Result<(), Failure> {
-    let view = call.run_as("system/getResolver", GetResolver { resolver: Some(store.to_owned()) }).await?;
-    let view = view.ok_or_else(|| Refusal::UnknownResolver(store.to_owned()))?;
+pub(crate) async fn add_to_realm(call: &Call, realm: &RealmName, resolver: &str) -> Result<(), Failure> {
+    let view = call.run_as("system/getResolver", GetResolver { resolver: Some(resolver.to_owned()) }).await?;
+    let view = view.ok_or_else(|| Refusal::UnknownResolver(resolver.to_owned()))?;
     let realms = call.run_as("system/getRealms", GetRealms::default()).await?;
     let known = realms.iter().find(|known| known.name == *realm);
     let mut specs: Vec<_> = known.map_or_else(Vec::new, |known| known.resolvers.iter().collect());
@@ -88,5 +88,5 @@ pub(crate) fn is_placement_error(refusal: &Refusal) -> bool {
     if let Refusal::InvalidParameter { name, .. } = refusal {
         return matches!(name.as_str(), "name" | "new_realm" | "resolver");
     }
-    *refusal == Refusal::MissingParameter("name") || refusal.to_string().ends_with("exists already")
+    matches!(refusal, Refusal::MissingParameter("name") | Refusal::ResolverExists(_))
 }

@@ -3,9 +3,11 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::decision::Refusal;
+use tessera_core::resolver_failure::ResolverFailure;
 
-use super::diagnosis::view::ResolverProblem;
 use super::view::{ResolverType, user_count};
+use super::{diagnosis, fields};
 use crate::components::form::{dropdown, text};
 use crate::components::{Note, Tone, field};
 
@@ -27,10 +29,21 @@ pub(crate) enum TestResult {
         note: String,
         is_unencrypted: bool,
     },
-    Failure {
-        cause: ResolverProblem,
-        message: String,
-    },
+    Failure(ResolverFailure),
+    /// The server or account changed, so the stored password must not be reused.
+    PasswordRequired,
+}
+
+impl From<&Refusal> for TestResult {
+    fn from(refusal: &Refusal) -> Self {
+        if matches!(refusal, Refusal::MissingParameter(name) if fields::is_secret(name)) {
+            return Self::PasswordRequired;
+        }
+        if let Refusal::ResolverFailed(error) = refusal {
+            return Self::Failure(error.clone());
+        }
+        Self::Failure(ResolverFailure::other(refusal.to_string()))
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -78,14 +91,24 @@ impl TestResult {
     pub(crate) const fn may_be_saved(&self, kind: ResolverType) -> bool {
         match self {
             Self::Success { .. } => true,
-            Self::Failure { cause: ResolverProblem::PasswordRequired, .. } => false,
-            Self::Failure { .. } => matches!(kind, ResolverType::ActiveDirectory | ResolverType::Directory),
+            Self::PasswordRequired => false,
+            Self::Failure(_) => matches!(kind, ResolverType::ActiveDirectory | ResolverType::Directory),
         }
     }
 
     pub(crate) fn render(&self, language: Language) -> Markup {
         match self {
-            Self::Failure { cause: trouble, message: words } => failure(language, trouble, words),
+            Self::Failure(error) => failure(language, error),
+            Self::PasswordRequired => error_note(
+                language.say("Enter the password again", "Passwort erneut eingeben"),
+                language.say(
+                    "The server or account has changed, so the stored password is not reused. \
+                     Enter it under “Service account”.",
+                    "Server oder Konto wurden geändert, daher wird das gespeicherte Passwort nicht \
+                     verwendet. Geben Sie es unter „Dienstkonto“ ein.",
+                ),
+                "",
+            ),
             Self::Success { count: 0, .. } => Note {
                 tone: Tone::Warn,
                 title: language
@@ -97,7 +120,7 @@ impl TestResult {
                 buttons: None,
             }
             .inline(),
-            Self::Success { sample: first, count, note, is_unencrypted: is_open } => {
+            Self::Success { sample, count, note, is_unencrypted } => {
                 let found = user_count(language, *count);
                 html! {
                     (Note {
@@ -106,23 +129,26 @@ impl TestResult {
                         text: language.say("Check that these entries look correct.", "Prüfen Sie, ob diese Einträge stimmen."),
                         buttons: None,
                     }.inline())
-                    (table(language, first))
+                    (table(language, sample))
                     @if !note.is_empty() { (incomplete(language, note)) }
-                    @if *is_open { (unencrypted_warning(language)) }
+                    @if *is_unencrypted { (unencrypted_warning(language)) }
                 }
             }
         }
     }
 }
 
-pub(crate) fn failure(language: Language, cause: &ResolverProblem, words: &str) -> Markup {
-    let (title, help) = cause.advice(language);
+pub(crate) fn failure(language: Language, ResolverFailure { cause, message }: &ResolverFailure) -> Markup {
+    error_note(diagnosis::title(language, cause), &diagnosis::advice(language, cause), message)
+}
+
+fn error_note(title: &str, help: &str, details: &str) -> Markup {
     html! {
         div.note.stop role="alert" {
             (Tone::Warn.icon())
             h3 { (title) }
             p { (help) }
-            @if !words.is_empty() { p.soft.small.words lang="en" { (words) } }
+            @if !details.is_empty() { p.soft.small lang="en" { (details) } }
         }
     }
 }
@@ -150,7 +176,7 @@ fn unencrypted_warning(language: Language) -> Markup {
     .inline()
 }
 
-pub(crate) fn table(language: Language, first: &[SampleUser]) -> Markup {
+pub(crate) fn table(language: Language, sample: &[SampleUser]) -> Markup {
     html! {
         table.table.nodes.sample {
             thead {
@@ -162,12 +188,12 @@ pub(crate) fn table(language: Language, first: &[SampleUser]) -> Markup {
                 }
             }
             tbody {
-                @for person in first {
+                @for user in sample {
                     tr {
-                        td { b { (or_dash(&person.name)) } }
-                        td { (person.login) }
-                        td { (or_dash(&person.email)) }
-                        td { (or_dash(&person.phone)) }
+                        td { b { (or_dash(&user.name)) } }
+                        td { (user.login) }
+                        td { (or_dash(&user.email)) }
+                        td { (or_dash(&user.phone)) }
                     }
                 }
             }

@@ -129,8 +129,8 @@ pub(crate) fn realm_url(name: &str) -> String {
 
 pub(super) fn links(names: &[String], address: fn(&str) -> String) -> Markup {
     html! {
-        @for (place, name) in names.iter().enumerate() {
-            @if place > 0 { ", " }
+        @for (index, name) in names.iter().enumerate() {
+            @if index > 0 { ", " }
             a href=(address(name)) { (name) }
         }
     }
@@ -155,7 +155,7 @@ pub(crate) fn type_picker(language: Language, kinds: &[ResolverType]) -> Markup 
 impl ResolversPage<'_> {
     /// Returns all resolvers except the one for local administrators.
     fn user_resolvers(&self) -> impl Iterator<Item = &ResolverRow> {
-        self.resolvers.iter().filter(|store| store.kind != ResolverType::Administrators)
+        self.resolvers.iter().filter(|resolver| resolver.kind != ResolverType::Administrators)
     }
 
     pub(crate) fn render(&self, language: Language) -> Markup {
@@ -210,18 +210,18 @@ impl ResolversPage<'_> {
         html! {
             section aria-label=(language.say("Resolvers", "Resolver")) {
                 ul.card.items.stores {
-                    @for store in self.resolvers {
+                    @for resolver in self.resolvers {
                         li {
-                            (store.kind.icon())
+                            (resolver.kind.icon())
                             div {
-                                h2 { a href=(resolver_url(&store.name)) { (store.name) } }
-                                p.soft.small { (store.kind.name(language)) @if !store.location.is_empty() { " · " (store.location) } }
+                                h2 { a href=(resolver_url(&resolver.name)) { (resolver.name) } }
+                                p.soft.small { (resolver.kind.name(language)) @if !resolver.location.is_empty() { " · " (resolver.location) } }
                             }
                             p.small.soft.users-of {
-                                @if store.realms.is_empty() { (language.say("not in any realm", "in keinem Realm")) }
-                                @else { (language.say("in ", "in ")) (links(&store.realms, realm_url)) }
+                                @if resolver.realms.is_empty() { (language.say("not in any realm", "in keinem Realm")) }
+                                @else { (language.say("in ", "in ")) (links(&resolver.realms, realm_url)) }
                             }
-                            (reachability_badge(language, store.is_reachable))
+                            (reachability_badge(language, resolver.is_reachable))
                         }
                     }
                 }
@@ -266,8 +266,8 @@ impl ResolversPage<'_> {
                 given.problem.as_deref(), &text("realm", "text", &given.name)))
             fieldset {
                 legend.label { (language.say("Resolvers", "Resolver")) }
-                @for store in self.user_resolvers() {
-                    (checkbox("stores[]", &store.name, only || given.resolvers.contains(&store.name), &store.name))
+                @for resolver in self.user_resolvers() {
+                    (checkbox("stores[]", &resolver.name, only || given.resolvers.contains(&resolver.name), &resolver.name))
                 }
             }
             div.buttons {
@@ -300,7 +300,7 @@ pub(crate) fn type_page(language: Language, all: &[ResolverType]) -> Markup {
     }
 }
 
-pub(super) fn user_count(language: Language, count: u64) -> String {
+pub(crate) fn user_count(language: Language, count: u64) -> String {
     let number = language.number(count);
     match count {
         1 => language.say("1 user", "1 Benutzer").to_owned(),
@@ -332,7 +332,7 @@ mod tests {
             is_default: false,
             is_admin: name == "linotp_admins",
         };
-        let store = ResolverRow {
+        let resolver = ResolverRow {
             name: "corp".to_owned(),
             kind: ResolverType::Directory,
             location: "ldap://a".to_owned(),
@@ -341,11 +341,11 @@ mod tests {
         };
         let offers = |page: &str| ["kind=ad", "value=\"realm\"", "ask=realm"].map(|part| page.contains(part));
         assert_eq!(offers(&page(&[], &[admins("linotp_admins")], true)), [true, false, false]);
-        assert_eq!(offers(&page(std::slice::from_ref(&store), &[], true)), [false, true, false]);
+        assert_eq!(offers(&page(std::slice::from_ref(&resolver), &[], true)), [false, true, false]);
         assert_eq!(
-            offers(&page(std::slice::from_ref(&store), &[admins("office")], true)),
+            offers(&page(std::slice::from_ref(&resolver), &[admins("office")], true)),
             [false, false, true]
         );
-        assert_eq!(offers(&page(&[store], &[admins("office")], false)), [false, false, false]);
+        assert_eq!(offers(&page(&[resolver], &[admins("office")], false)), [false, false, false]);
     }
 }

@@ -14,7 +14,7 @@ use tessera_core::decide::rejected::RejectedRequest;
 use tessera_core::decision::Refusal;
 use tessera_core::import::detect::detect_format;
 use tessera_core::import::format::Format;
-use tessera_core::import::{ImportError, SkippedRow};
+use tessera_core::import::{ImportError, ImportProblem, SkippedRow};
 use tessera_core::secret::SecretText;
 use tessera_core::user::RealmName;
 use tessera_node::{ImportJobError, Node, RunError};
@@ -190,11 +190,11 @@ fn first_realm(call: &Call, ctx: &AdminContext) -> String {
 }
 
 /// Returns the skipped and invalid lines, sorted by line number.
-fn skipped_lines(skipped: &[SkippedRow], failed: &[ImportError]) -> Vec<(usize, String)> {
-    let skipped = skipped.iter().map(|skipped| (skipped.line_number, skipped.reason.to_owned()));
+fn skipped_lines(skipped: &[SkippedRow], failed: &[ImportError]) -> Vec<(usize, ImportProblem)> {
+    let skipped = skipped.iter().map(|skipped| (skipped.line_number, skipped.reason.clone()));
     let mut all: Vec<_> =
         skipped.chain(failed.iter().map(|error| (error.line_number, error.problem.clone()))).collect();
-    all.sort();
+    all.sort_by_key(|(line, _)| *line);
     all
 }
 

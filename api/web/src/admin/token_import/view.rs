@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::import::ImportProblem;
 
 use crate::components::form::{dropdown, text};
 use crate::components::token::TokenTypeLabel;
@@ -19,31 +20,6 @@ const FORMATS: [(&str, [&str; 2]); 7] = [
     ("feitian", ["Feitian (XML)", "Feitian (XML)"]),
     ("dat", ["eToken or SafeWord (DAT)", "eToken oder SafeWord (DAT)"]),
     ("dpw", ["Daily passwords", "Tagespasswörter"]),
-];
-
-/// German translations of the parser's error messages.
-const REASONS: [(&str, &str); 12] = [
-    ("no key", "kein Schlüssel"),
-    ("no serial number", "keine Seriennummer"),
-    ("no serial or no seed", "keine Seriennummer oder kein Schlüssel"),
-    ("fewer than six columns", "weniger als sechs Spalten"),
-    ("static passwords cannot be imported", "ein festes Passwort ist kein Token"),
-    ("the otp length is not a number", "die Länge der Codes ist keine Zahl"),
-    ("the time step is not a number", "der Zeitschritt ist keine Zahl"),
-    (
-        "unknown token type; expected hotp, totp or ocra2",
-        "unbekannter Token-Typ; erwartet wird hotp, totp oder ocra2",
-    ),
-    (
-        "unknown hash algorithm; expected sha1, sha256 or sha512",
-        "unbekannter Hash-Algorithmus; erwartet wird sha1, sha256 oder sha512",
-    ),
-    (
-        "The provided token seed contains non-hexadecimal characters",
-        "der Schlüssel besteht nicht aus Hexadezimalziffern",
-    ),
-    ("a later line overwrites the same slot", "eine spätere Zeile überschreibt denselben Slot"),
-    ("the row has more columns than the header", "die Zeile hat mehr Spalten als die Kopfzeile"),
 ];
 
 #[derive(Clone, Debug, Default)]
@@ -75,7 +51,7 @@ pub(crate) struct Preview {
     /// Existing tokens whose seed would be replaced.
     pub(crate) replaced: u64,
     pub(crate) unchanged: u64,
-    pub(crate) line_errors: Vec<(usize, String)>,
+    pub(crate) line_errors: Vec<(usize, ImportProblem)>,
     pub(crate) sample: Vec<Sample>,
     pub(crate) has_owners: bool,
     /// Fingerprint of the file and options, which ensures that the import matches the preview.
@@ -121,7 +97,7 @@ impl Import<'_> {
 
     fn result(&self, language: Language) -> Markup {
         html! {
-            @if let Some(problem) = self.problem { p.problem role="alert" { (reason(language, problem)) } }
+            @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
             @if self.must_reselect_file && !self.file.is_empty() {
                 p { (language.say("Select the same file again to continue.",
                     "Wählen Sie dieselbe Datei erneut aus, um fortzufahren.")) }
@@ -140,9 +116,9 @@ impl Import<'_> {
     }
 
     fn summary(&self, language: Language, preview: &Preview) -> Markup {
-        let Preview { created: fresh, replaced, unchanged, line_errors: troubles, fingerprint: seen, .. } =
+        let Preview { created: fresh, replaced, unchanged, line_errors: errors, fingerprint: seen, .. } =
             preview;
-        let (coming, left_out) = (fresh + replaced, count(troubles.len()));
+        let (coming, left_out) = (fresh + replaced, count(errors.len()));
         let number = |count: u64| language.number(count);
         let parts = [
             (*fresh, say!(language, "{0} new", "{0} neu", number(*fresh))),
@@ -289,23 +265,36 @@ fn details(language: Language) -> Markup {
 }
 
 /// Translates a parser error, falling back to English.
-fn reason(language: Language, text: &str) -> Markup {
-    let german = REASONS.iter().find(|(english, _)| *english == text).map(|(_, german)| *german);
-    match (language, german) {
-        (Language::German, Some(german)) => html! { (german) },
-        (Language::German, None) => html! { span lang="en" { (text) } },
-        (Language::English, _) => html! { (text) },
+fn reason(language: Language, problem: &ImportProblem) -> Markup {
+    if language == Language::English {
+        return html! { (problem) };
     }
+    let german = match problem {
+        ImportProblem::NoKey => "kein Schlüssel",
+        ImportProblem::NoSerial => "keine Seriennummer",
+        ImportProblem::NoSerialOrSeed => "keine Seriennummer oder kein Schlüssel",
+        ImportProblem::TooFewColumns => "weniger als sechs Spalten",
+        ImportProblem::StaticPassword => "ein festes Passwort ist kein Token",
+        ImportProblem::InvalidOtpLength => "die Länge der Codes ist keine Zahl",
+        ImportProblem::InvalidTimeStep => "der Zeitschritt ist keine Zahl",
+        ImportProblem::UnknownTokenType => "unbekannter Token-Typ; erwartet wird hotp, totp oder ocra2",
+        ImportProblem::UnknownHash => "unbekannter Hash-Algorithmus; erwartet wird sha1, sha256 oder sha512",
+        ImportProblem::SeedNotHex => "der Schlüssel besteht nicht aus Hexadezimalziffern",
+        ImportProblem::SlotOverwritten => "eine spätere Zeile überschreibt denselben Slot",
+        ImportProblem::TooManyColumns => "die Zeile hat mehr Spalten als die Kopfzeile",
+        ImportProblem::Other(text) => return html! { span lang="en" { (text) } },
+    };
+    html! { (german) }
 }
 
-fn line_errors(language: Language, troubles: &[(usize, String)]) -> Markup {
-    let more = troubles.len().saturating_sub(MAX_LISTED_ERRORS);
+fn line_errors(language: Language, errors: &[(usize, ImportProblem)]) -> Markup {
+    let more = errors.len().saturating_sub(MAX_LISTED_ERRORS);
     html! {
-        @if !troubles.is_empty() {
+        @if !errors.is_empty() {
             section {
                 h2 { (language.say("Invalid lines", "Ungültige Zeilen")) }
                 ul.lines.card {
-                    @for (line, problem) in troubles.iter().take(MAX_LISTED_ERRORS) {
+                    @for (line, problem) in errors.iter().take(MAX_LISTED_ERRORS) {
                         li { (say!(language, "Line {line}: ", "Zeile {line}: ")) (reason(language, problem)) }
                     }
                     @if more > 0 { li.soft { (say!(language, "and {more} more", "und {more} weitere")) } }
@@ -449,7 +438,7 @@ mod tests {
         let preview = Preview {
             created: 1487,
             unchanged: 11,
-            line_errors: vec![(17, "no key".to_owned()), (230, "odd".to_owned())],
+            line_errors: vec![(17, ImportProblem::NoKey), (230, "odd".into())],
             ..Preview::default()
         };
         let english = page(Language::English, &preview);

@@ -228,16 +228,8 @@ impl TokenDetail<'_> {
     }
 
     fn properties(&self, language: Language) -> Markup {
-        let Settings {
-            description,
-            realms,
-            digits,
-            max_fail_count: fails_max,
-            step,
-            target,
-            valid_until: ends,
-            ..
-        } = self.settings;
+        let Settings { description, realms, digits, max_fail_count, step, target, valid_until: ends, .. } =
+            self.settings;
         let codes = match step {
             Some(step) => say!(
                 language,
@@ -257,7 +249,7 @@ impl TokenDetail<'_> {
                     (fact(language.say("Codes", "Codes"), &codes))
                     @if let Some((_, target)) = target { (fact(language.say("Sent to", "Gesendet an"), target)) }
                     (fact(language.say("Valid until", "Gültig bis"), &ends.replace('T', " ")))
-                    (fact(language.say("Locks after", "Sperrt nach"), &say!(language, "{fails_max} failed attempts", "{fails_max} Fehlversuchen")))
+                    (fact(language.say("Locks after", "Sperrt nach"), &say!(language, "{max_fail_count} failed attempts", "{max_fail_count} Fehlversuchen")))
                     dt { (language.say("Created", "Angelegt")) } dd { (self.created.long(language)) }
                 }
             }
@@ -365,7 +357,7 @@ impl TokenDetail<'_> {
         let number = |name: &str, label: &str, help: &str, value: &str| {
             field(name, label, help, None, &text(name, "number", value))
         };
-        let moment = |name: &str, label: &str, value: &str| {
+        let datetime = |name: &str, label: &str, value: &str| {
             field(name, label, "", None, &text(name, "datetime-local", value))
         };
         let chosen: Vec<&str> = settings.realms.split(',').map(str::trim).collect();
@@ -375,12 +367,13 @@ impl TokenDetail<'_> {
                 legend.label { "Realms" }
                 @for realm in self.realms { (checkbox("realms[]", realm, chosen.contains(&realm.as_str()), realm)) }
             }
-            @if let Some((name, target)) = &settings.target {
+            // `admin/set` can change a phone number, but not an email address.
+            @if let Some((name, target)) = settings.target.as_ref().filter(|(name, _)| name == "phone") {
                 (field(name, language.say("Send codes to", "Codes senden an"), "", None, &text(name, "text", target)))
             }
             div.pair {
-                (moment("starts", language.say("Valid from (UTC)", "Gültig ab (UTC)"), &settings.valid_from))
-                (moment("ends", language.say("Valid until (UTC)", "Gültig bis (UTC)"), &settings.valid_until))
+                (datetime("starts", language.say("Valid from (UTC)", "Gültig ab (UTC)"), &settings.valid_from))
+                (datetime("ends", language.say("Valid until (UTC)", "Gültig bis (UTC)"), &settings.valid_until))
             }
             details {
                 summary { (language.say("Limits and windows", "Limits und Fenster")) }

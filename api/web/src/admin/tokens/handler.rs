@@ -9,7 +9,7 @@ use tessera_api_http::page::local_redirect;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::audit::search::Column;
 use tessera_core::decide::tokens::find::SerialByOtp;
-use tessera_core::decide::tokens::show::{GroupCounts, ShowTokens, TokenGroup, TokenPage, TokenRow};
+use tessera_core::decide::tokens::show::{GroupCounts, ShowTokens, TokenPage, TokenRow};
 use tessera_core::decide::users::search::{FindUsers, UserSearchHit, UserSearchResult};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
@@ -23,8 +23,7 @@ use super::{actions, bulk};
 use crate::admin::audit::events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::pager::Pager;
-use crate::components::pager::page_number;
+use crate::components::pager::{Pager, page_number};
 use crate::components::token::token_url;
 use crate::layout::Section;
 
@@ -189,7 +188,7 @@ impl Search {
         let params = &call.params;
         // Forms on a token's page may not include the search fields.
         let query = params.text("q").unwrap_or_default().trim().to_owned();
-        let filter = params.text("show").map(Filter::parse).unwrap_or_default();
+        let filter = Filter::parse(params.text("show"));
         let by_code = by_code(call, ctx, &query).await?;
         let searches_users = query.chars().count() >= MIN_USER_QUERY_LEN && ctx.may("admin/userlist");
         let finding = async {
@@ -202,12 +201,12 @@ impl Search {
             true => tokio::time::timeout(USER_SEARCH_TIMEOUT, finding).await.ok().transpose()?,
             false => Some(finding.await?),
         };
-        let (is_early, people) = (found.is_none(), found.unwrap_or_default());
+        let (users_pending, users) = (found.is_none(), found.unwrap_or_default());
         let show = ShowTokens {
             serial: by_code.as_ref().map(ToString::to_string),
             filter: Some(query.clone()).filter(|_| by_code.is_none()),
-            matching_owners: people.users.iter().map(|person| person.owner.clone()).collect(),
-            groups: Some(groups(filter)),
+            matching_owners: users.users.iter().map(|user| user.owner.clone()).collect(),
+            groups: Some(filter.group.into_iter().collect()),
             sort_by: Some("State".to_owned()),
             page: Some(page.to_string()),
             page_size: Some(size.to_string()),
@@ -216,7 +215,7 @@ impl Search {
             ..ShowTokens::default()
         };
         let page = call.run_as("admin/show", show).await?;
-        Ok(Self { query, filter, users: people, users_pending: is_early, page, by_code })
+        Ok(Self { query, filter, users, users_pending, page, by_code })
     }
 
     /// Returns the URL of the only matching user or token. Live searches never redirect.
@@ -227,15 +226,15 @@ impl Search {
         if let Some(serial) = &self.by_code {
             return Some(token_url(serial.as_str()));
         }
-        let is_exact_match = |person: &&UserSearchHit| person.entry.login.eq_ignore_ascii_case(&self.query);
-        let person = match self.users.users.as_slice() {
+        let is_exact_match = |user: &&UserSearchHit| user.entry.login.eq_ignore_ascii_case(&self.query);
+        let user = match self.users.users.as_slice() {
             [only] => Some(only),
             several => Some(several.iter().filter(is_exact_match).collect::<Vec<_>>())
                 .filter(|selected| selected.len() == 1)
                 .and_then(|selected| selected.first().copied()),
         };
-        if let Some(person) = person {
-            return Some(user_url(person.realm.as_str(), &person.entry.login));
+        if let Some(user) = user {
+            return Some(user_url(user.realm.as_str(), &user.entry.login));
         }
         match self.page.rows.as_slice() {
             [only] if self.users.users.is_empty() => Some(token_url(only.serial.as_str())),
@@ -246,12 +245,13 @@ impl Search {
     fn page(&self, call: &Call, ctx: &AdminContext, pane: Option<&Markup>, open: &str) -> Reply {
         let language = ctx.language;
         let rows: Vec<_> = self.page.rows.iter().map(|token| row::row(call, ctx, token)).collect();
-        let people: Vec<UserMatch> = self.users.users.iter().take(MAX_LISTED_USERS).map(user_match).collect();
+        let user_count: Vec<UserMatch> =
+            self.users.users.iter().take(MAX_LISTED_USERS).map(user_match).collect();
         let content = TokensPage {
             query: &self.query,
             filter: self.filter,
             counts: counts(self.page.groups),
-            users: &people,
+            users: &user_count,
             unreachable: &self.users.unavailable,
             users_pending: self.users_pending,
             rows: &rows,
@@ -288,34 +288,16 @@ async fn by_code(call: &Call, ctx: &AdminContext, query: &str) -> Result<Option<
     }
 }
 
-pub(crate) fn user_match(person: &UserSearchHit) -> UserMatch {
-    let entry = &person.entry;
+pub(crate) fn user_match(user: &UserSearchHit) -> UserMatch {
+    let entry = &user.entry;
     let field = |name: &str| entry.attributes.get(name).map_or("", String::as_str);
     UserMatch {
         name: full_name(field("givenname"), field("surname"), &entry.login),
-        login: format!("{}@{}", entry.login, person.realm),
-        address: user_url(person.realm.as_str(), &entry.login),
-    }
-}
-
-fn groups(filter: Filter) -> Vec<TokenGroup> {
-    match filter {
-        Filter::All => Vec::new(),
-        Filter::Locked => vec![TokenGroup::Locked],
-        Filter::Disabled => vec![TokenGroup::Disabled],
-        Filter::Expiring => vec![TokenGroup::Expiring],
-        Filter::Unused => vec![TokenGroup::Unused],
-        Filter::Unassigned => vec![TokenGroup::Unassigned],
+        login: format!("{}@{}", entry.login, user.realm),
+        address: user_url(user.realm.as_str(), &entry.login),
     }
 }
 
 fn counts(groups: GroupCounts) -> [u64; 6] {
-    Filter::ALL.map(|filter| match groups_of(filter) {
-        None => groups.sum(),
-        Some(group) => groups.of(group),
-    })
-}
-
-fn groups_of(filter: Filter) -> Option<TokenGroup> {
-    groups(filter).first().copied()
+    Filter::ALL.map(|filter| filter.group.map_or_else(|| groups.sum(), |group| groups.of(group)))
 }

@@ -1,18 +1,17 @@
 //! Converts tokens into page data.
 
 use tessera_api_http::call::Call;
-use tessera_core::calendar::{DateTime, parse_validity};
 use tessera_core::decide::tokens::show::{TokenGroup, TokenRow};
 use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::resolver_name::ADMIN_REALM;
 use tessera_core::time::UnixMillis;
+use tessera_core::validity::parse_validity;
 
 use super::detail::Settings;
 use super::view::{Owner, Row};
 use crate::admin::context::AdminContext;
 use crate::components::form::url_encode;
-use crate::components::token::token_url;
-use crate::components::token::{State, TokenTypeLabel};
+use crate::components::token::{State, TokenTypeLabel, token_url};
 
 pub(crate) const OWNER_FIELDS: [&str; 2] = ["givenname", "surname"];
 
@@ -91,9 +90,7 @@ fn number(token: &TokenRow, key: &str) -> Option<String> {
 
 /// Formats a validity bound for a `datetime-local` input.
 fn datetime_value(token: &TokenRow, key: &str) -> String {
-    let Some(at) = text(token, key).and_then(parse_validity) else { return String::new() };
-    let DateTime { year, month, day, hour, minute, .. } = DateTime::of(at);
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}")
+    text(token, key).and_then(parse_validity).map(|at| at.format("%FT%H:%M")).unwrap_or_default()
 }
 
 pub(crate) fn settings(token: &TokenRow) -> Settings {

@@ -3,52 +3,38 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::decide::tokens::show::TokenGroup;
 
 use crate::components::pager::Pager;
 use crate::components::token::{State, TokenTypeLabel};
 use crate::components::{Icon, Timestamp, button, form, hidden};
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Filter {
-    #[default]
-    All,
-    Locked,
-    Disabled,
-    /// Expired or about to expire.
-    Expiring,
-    Unused,
-    Unassigned,
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Filter {
+    /// `None` selects all tokens.
+    pub(crate) group: Option<TokenGroup>,
+    /// The value used in URLs.
+    code: &'static str,
+    label: [&'static str; 2],
 }
 
 impl Filter {
-    pub(crate) const ALL: [Self; 6] =
-        [Self::All, Self::Locked, Self::Disabled, Self::Expiring, Self::Unused, Self::Unassigned];
+    pub(crate) const ALL: [Self; 6] = [
+        Self { group: None, code: "", label: ["All", "Alle"] },
+        Self { group: Some(TokenGroup::Locked), code: "locked", label: ["Locked", "Gesperrt"] },
+        Self { group: Some(TokenGroup::Disabled), code: "disabled", label: ["Disabled", "Deaktiviert"] },
+        Self { group: Some(TokenGroup::Expiring), code: "ending", label: ["Expiring", "Läuft ab"] },
+        Self { group: Some(TokenGroup::Unused), code: "unused", label: ["Never used", "Nie benutzt"] },
+        Self {
+            group: Some(TokenGroup::Unassigned),
+            code: "stock",
+            label: ["Unassigned", "Nicht zugewiesen"],
+        },
+    ];
 
-    /// Returns the value used in URLs.
-    pub(crate) const fn code(self) -> &'static str {
-        match self {
-            Self::All => "",
-            Self::Locked => "locked",
-            Self::Disabled => "disabled",
-            Self::Expiring => "ending",
-            Self::Unused => "unused",
-            Self::Unassigned => "stock",
-        }
-    }
-
-    pub(crate) fn parse(code: &str) -> Self {
-        Self::ALL.into_iter().find(|filter| filter.code() == code).unwrap_or_default()
-    }
-
-    const fn name(self, language: Language) -> &'static str {
-        match self {
-            Self::All => language.say("All", "Alle"),
-            Self::Locked => language.say("Locked", "Gesperrt"),
-            Self::Disabled => language.say("Disabled", "Deaktiviert"),
-            Self::Expiring => language.say("Expiring", "Läuft ab"),
-            Self::Unused => language.say("Never used", "Nie benutzt"),
-            Self::Unassigned => language.say("Unassigned", "Nicht zugewiesen"),
-        }
+    pub(crate) fn parse(code: Option<&str>) -> Self {
+        let [unfiltered, ..] = Self::ALL;
+        Self::ALL.into_iter().find(|filter| Some(filter.code) == code).unwrap_or(unfiltered)
     }
 }
 
@@ -119,10 +105,10 @@ pub(crate) struct TokensPage<'a> {
 
 pub(crate) fn unreachable_note(language: Language, resolvers: &[String]) -> Markup {
     html! {
-        @for store in resolvers {
+        @for resolver in resolvers {
             p.soft.small {
-                (say!(language, "The resolver {store} is unreachable, so its users are not shown.",
-                    "Der Resolver {store} ist nicht erreichbar. Seine Benutzer werden nicht angezeigt."))
+                (say!(language, "The resolver {resolver} is unreachable, so its users are not shown.",
+                    "Der Resolver {resolver} ist nicht erreichbar. Seine Benutzer werden nicht angezeigt."))
             }
         }
     }
@@ -139,7 +125,7 @@ pub(crate) fn first_step(language: Language) -> Markup {
 impl TokensPage<'_> {
     fn url(&self, filter: Filter) -> String {
         let query = form::url_encode(self.query);
-        format!("/manage/tokens?q={query}&show={}", filter.code())
+        format!("/manage/tokens?q={query}&show={}", filter.code)
     }
 
     pub(crate) fn render(&self, language: Language, pane: Option<&Markup>) -> Markup {
@@ -173,9 +159,9 @@ impl TokensPage<'_> {
             nav.chips aria-label=(language.say("Filter", "Filter")) {
                 @for (filter, count) in Filter::ALL.into_iter().zip(self.counts) {
                     @let current = filter == self.filter;
-                    @if current || count > 0 || filter == Filter::All {
+                    @if current || count > 0 || filter.group.is_none() {
                         a.chip href=(self.url(filter)) aria-current=[current.then_some("true")] data-part="found" {
-                            (filter.name(language)) " " span { (language.number(count)) }
+                            (language.say(filter.label[0], filter.label[1])) " " span { (language.number(count)) }
                         }
                     }
                 }
@@ -187,8 +173,8 @@ impl TokensPage<'_> {
         html! {
             @if !self.users.is_empty() {
                 ul.people aria-label=(language.say("Users", "Benutzer")) {
-                    @for person in self.users {
-                        li { a href=(person.address) { (Icon::People) b { (person.name) } " " span.soft { (person.login) } } }
+                    @for user in self.users {
+                        li { a href=(user.address) { (Icon::People) b { (user.name) } " " span.soft { (user.login) } } }
                     }
                 }
             }
@@ -209,7 +195,7 @@ impl TokensPage<'_> {
                 (hidden("csrf_token", self.csrf))
                 (hidden("back", &self.url(self.filter)))
                 (hidden("q", self.query))
-                (hidden("show", self.filter.code()))
+                (hidden("show", self.filter.code))
                 @if self.rows.is_empty() { (self.empty_state(language)) } @else { (self.table(language)) }
                 footer.under.soft.small {
                     (self.pager.links(language, &format!("{}&page=", self.url(self.filter))))
@@ -242,7 +228,7 @@ impl TokensPage<'_> {
     fn empty_state(&self, language: Language) -> Markup {
         html! {
             div.empty {
-                @if self.query.is_empty() && self.filter == Filter::All {
+                @if self.query.is_empty() && self.filter.group.is_none() {
                     h2 { (language.say("No tokens yet", "Noch keine Token")) }
                     @if self.needs_resolver { (first_step(language)) }
                     @else {

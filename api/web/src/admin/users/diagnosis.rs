@@ -56,30 +56,25 @@ impl UserPage<'_> {
 
     fn explanation(&self, language: Language) -> String {
         let several = self.tokens.len() > 1;
-        let of = |one: &'static str, many: &'static str| if several { many } else { one };
         let (english, german) = match self.reason {
             DiagnosisReason::Ready => return self.last_login(language),
+            DiagnosisReason::Locked if several => (
+                "No token is usable; one is locked after too many wrong codes.",
+                "Kein Token ist nutzbar; eines ist nach zu vielen falschen Codes gesperrt.",
+            ),
             DiagnosisReason::Locked => (
-                of(
-                    "The only token is locked after too many wrong codes.",
-                    "No token is usable; one is locked after too many wrong codes.",
-                ),
-                of(
-                    "Das einzige Token ist nach zu vielen falschen Codes gesperrt.",
-                    "Kein Token ist nutzbar; eines ist nach zu vielen falschen Codes gesperrt.",
-                ),
+                "The only token is locked after too many wrong codes.",
+                "Das einzige Token ist nach zu vielen falschen Codes gesperrt.",
             ),
             DiagnosisReason::UsedUp => {
                 ("The token has reached its usage limit.", "Das Token hat sein Nutzungslimit erreicht.")
             }
             DiagnosisReason::Expired => ("The token has expired.", "Das Token ist abgelaufen."),
-            DiagnosisReason::NotYetValid => {
-                ("The token is not valid yet.", "Das Token ist noch nicht gültig.")
+            DiagnosisReason::NotYetValid => ("The token is not valid yet.", "Das Token gilt noch nicht."),
+            DiagnosisReason::Disabled if several => {
+                ("All tokens are disabled.", "Alle Token sind deaktiviert.")
             }
-            DiagnosisReason::Disabled => (
-                of("The only token is disabled.", "All tokens are disabled."),
-                of("Das einzige Token ist deaktiviert.", "Alle Token sind deaktiviert."),
-            ),
+            DiagnosisReason::Disabled => ("The only token is disabled.", "Das Token ist deaktiviert."),
             DiagnosisReason::Unconfirmed => (
                 "The new token has not been confirmed with a valid code. If it was never added to the phone, enroll \
                  another one.",

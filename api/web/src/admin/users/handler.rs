@@ -5,6 +5,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::users::paginate;
+use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::Column;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::diagnosis::{Diagnose, Diagnosis, DiagnosisReason};
@@ -28,10 +29,8 @@ use crate::admin::tokens::handler::{needs_resolver, token_permissions, user_matc
 use crate::admin::tokens::row::{self, full_name, user_url};
 use crate::admin::tokens::view::UserMatch;
 use crate::components::event::{Event, EventKind};
-use crate::components::pager::Pager;
-use crate::components::pager::page_number;
-use crate::components::token::token_url;
-use crate::components::token::{State, TokenTypeLabel};
+use crate::components::pager::{Pager, page_number};
+use crate::components::token::{State, TokenTypeLabel, token_url};
 use crate::layout::Section;
 
 const ROWS: u64 = 20;
@@ -44,20 +43,21 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     // With a single realm there is nothing to choose.
     let only = || ctx.realms().next().filter(|_| ctx.realms().count() == 1).map(ToString::to_string);
     let realm = params.owned("realm").or_else(only);
-    let people = match query.is_empty() && realm.is_none() {
+    let user_count = match query.is_empty() && realm.is_none() {
         true => UserSearchResult::default(),
         false => {
             call.run_as("admin/userlist", FindUsers { text: query.clone(), realm: realm.clone() }).await?
         }
     };
-    if let ([only], false, false) = (people.users.as_slice(), call.page_request.is_fragment, query.is_empty())
+    if let ([only], false, false) =
+        (user_count.users.as_slice(), call.page_request.is_fragment, query.is_empty())
     {
         return Ok(reply::see_other(&user_url(only.realm.as_str(), &only.entry.login)));
     }
     let page = page_number(params);
-    let total = u64::try_from(people.users.len()).unwrap_or(u64::MAX);
-    let mut all: Vec<UserMatch> = people.users.iter().map(user_match).collect();
-    all.sort_by_cached_key(|person| person.name.to_lowercase());
+    let total = u64::try_from(user_count.users.len()).unwrap_or(u64::MAX);
+    let mut all: Vec<UserMatch> = user_count.users.iter().map(user_match).collect();
+    all.sort_by_cached_key(|user| user.name.to_lowercase());
     let first = usize::try_from((page - 1).saturating_mul(ROWS)).unwrap_or(usize::MAX);
     let shown: Vec<UserMatch> =
         all.into_iter().skip(first).take(usize::try_from(ROWS).unwrap_or_default()).collect();
@@ -67,7 +67,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         realm: realm.as_deref().unwrap_or_default(),
         realms: &realms,
         users: &shown,
-        unreachable: &people.unavailable,
+        unreachable: &user_count.unavailable,
         needs_resolver: needs_resolver(&ctx),
         pager: Pager { page, size: ROWS, total },
     };
@@ -144,6 +144,7 @@ async fn run_action(call: &Call, user: &UserParams, action: &str, page: &str) ->
         }
         _ => return Err(Refusal::Other(format!("unknown action '{action}'")).into()),
     }
+    let action = if action == "enable" { "unblock" } else { action };
     Ok(Flash { action, subject: &user.user, count: 1 }.redirect_to(page))
 }
 
@@ -205,8 +206,10 @@ fn last_login(events: Option<&[Event]>) -> LastLogin {
     match logins.map(|event| &event.kind).next() {
         None | Some(EventKind::Call { .. }) => LastLogin::Unknown,
         Some(EventKind::LoggedIn) => LastLogin::Accepted,
-        Some(EventKind::WrongCode) => LastLogin::WrongCode,
-        Some(EventKind::WrongPin) => LastLogin::WrongPin,
-        Some(EventKind::Challenged | EventKind::Refused(_)) => LastLogin::Other,
+        Some(EventKind::Failed(FailureReason::WrongOtp)) => LastLogin::WrongCode,
+        Some(EventKind::Failed(FailureReason::WrongPin | FailureReason::WrongPassword)) => {
+            LastLogin::WrongPin
+        }
+        Some(EventKind::Challenged | EventKind::Failed(_) | EventKind::Refused(_)) => LastLogin::Other,
     }
 }

@@ -67,10 +67,10 @@ impl UsersPage<'_> {
             table.table.roll {
                 thead { tr { th { (language.say("Name", "Name")) } th { (language.say("Username", "Benutzername")) } } }
                 tbody {
-                    @for person in self.users {
+                    @for user in self.users {
                         tr {
-                            td { a.whole href=(person.address) { (person.name) } }
-                            td.soft { (person.login) }
+                            td { a.whole href=(user.address) { (user.name) } }
+                            td.soft { (user.login) }
                         }
                     }
                 }

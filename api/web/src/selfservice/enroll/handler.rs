@@ -108,21 +108,21 @@ pub(crate) async fn setup_page(
     problem: Option<FormError>,
 ) -> Result<Reply, Failure> {
     let portal = PortalContext::open_at_stage(call, SessionStage::Invited).await?;
-    let (token, reader) = (portal.token(enrolled.serial.as_str())?, portal.viewer());
+    let (token, viewer) = (portal.token(enrolled.serial.as_str())?, portal.viewer());
     let mut question = portal.factor_form(call, token, None, problem);
     let mut url =
         enrolled.otpauth_url.as_ref().map(SecretText::expose).filter(|_| recovery::handler::can_drift(token));
-    for (name, shown) in &enrolled.detail {
-        match (*name, shown) {
+    for (name, detail) in &enrolled.detail {
+        match (*name, detail) {
             ("lse_qr_url", EnrollmentDetail::Pairing(_, _, text)) => url = Some(text),
             ("codes", EnrollmentDetail::Json(list)) => {
                 let codes: Vec<String> = serde_json::from_str(list).unwrap_or_default();
-                return Ok(portal.page(call, &view::recovery_codes(reader, &codes)));
+                return Ok(portal.page(call, &view::recovery_codes(viewer, &codes)));
             }
-            ("registerrequest", EnrollmentDetail::Json(wished)) => {
-                question.input = FactorInput::NewPasskey(wished.clone());
+            ("registerrequest", EnrollmentDetail::Json(options)) => {
+                question.input = FactorInput::NewPasskey(options.clone());
                 return Ok(
-                    portal.page(call, &portal.token_card(call, token).verify_page(reader, &question, false))
+                    portal.page(call, &portal.token_card(call, token).verify_page(viewer, &question, false))
                 );
             }
             _ => {}
@@ -137,7 +137,7 @@ pub(crate) async fn setup_page(
         replaces: call.params.non_empty("replaces").is_some(),
         factor_form: &question,
     };
-    Ok(portal.page(call, &page.render(reader)))
+    Ok(portal.page(call, &page.render(viewer)))
 }
 
 /// Claims an unassigned token by its serial or current code.
@@ -155,9 +155,10 @@ async fn claim_token(mut call: Call) -> Result<Reply, Failure> {
     let serial = Some(serial.map_or(typed, |serial| serial.to_string()));
     let problem = match call.run_in_session("assign", ClaimToken { serial, description: None, pin }).await {
         Ok(()) => return Ok(redirect_home("add")),
-        Err(Failure::Refused { refusal: Refusal::UnknownSerial(_) | Refusal::Other(_), .. }) => {
-            FormError::TokenUnavailable
-        }
+        Err(Failure::Refused {
+            refusal: Refusal::UnknownSerial(_) | Refusal::TokenInOtherRealm | Refusal::TokenAlreadyAssigned,
+            ..
+        }) => FormError::TokenUnavailable,
         Err(failure) => form_error(failure)?,
     };
     form(&call, "stock", Some(problem)).await

@@ -84,8 +84,8 @@ pub(crate) fn type_list(viewer: Viewer<'_>, codes: &[&str]) -> Markup {
         @if !codes.is_empty() {
             ul.offers.block {
                 @for code in codes {
-                    @let (icon, words) = type_label(viewer, code);
-                    (viewer.menu_item(&format!("/selfservice/new/{code}"), needs_no_input(code).then_some("begin"), icon, words))
+                    @let (icon, label) = type_label(viewer, code);
+                    (viewer.menu_item(&format!("/selfservice/new/{code}"), needs_no_input(code).then_some("begin"), icon, label))
                 }
             }
         }

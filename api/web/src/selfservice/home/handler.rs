@@ -10,15 +10,15 @@ use crate::selfservice::context::PortalContext;
 
 pub(crate) async fn home(call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open(&call).await?;
-    let (account, ways) = (&portal.account, portal.token_cards(&call, &|_| true));
+    let (account, methods) = (&portal.account, portal.token_cards(&call, &|_| true));
     let page = Home {
         name: portal.name(),
-        methods: &ways,
+        methods: &methods,
         enrollable_types: &portal.enrollable_types(),
         may_block: account.may(&DISABLE) && account.tokens.iter().any(|token| token.row.active),
         phones: &portal.phones(&call),
         may_resync: portal.may_resync(),
-        may_set_pin: account.pin_rule.is_some() && !ways.is_empty(),
+        may_set_pin: account.pin_rule.is_some() && !methods.is_empty(),
         has_history: account.may(&HISTORY),
     };
     Ok(portal.page(&call, &page.render(portal.viewer())))

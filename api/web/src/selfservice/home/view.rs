@@ -97,26 +97,26 @@ impl Home<'_> {
     }
 
     fn help_links(&self, viewer: Viewer<'_>) -> Markup {
-        let words = |name: [&'static str; 2], hint: [&'static str; 2]| {
+        let label = |name: [&'static str; 2], hint: [&'static str; 2]| {
             (viewer.say(name[0], name[1]), viewer.say(hint[0], hint[1]))
         };
-        let lost = words(
+        let lost = label(
             ["I lost my phone", "Mein Handy ist weg"],
             ["Disable it and set up a replacement", "Deaktivieren und ersetzen"],
         );
-        let moved = words(
+        let moved = label(
             ["I have a new phone", "Ich habe ein neues Handy"],
             ["Move your codes in a minute", "In einer Minute umziehen"],
         );
-        let refused = words(
+        let refused = label(
             ["My codes don’t work", "Meine Codes werden abgelehnt"],
             ["Resync your app or token", "App oder Token synchronisieren"],
         );
-        let pin = words(
+        let pin = label(
             ["Change my PIN", "Meine PIN ändern"],
             ["The PIN you enter before the code", "Was Sie vor dem Code eingeben"],
         );
-        let history = words(
+        let history = label(
             ["Recent activity", "Letzte Aktivitäten"],
             ["Review your sign-ins and changes", "Ihre letzten Anmeldungen"],
         );

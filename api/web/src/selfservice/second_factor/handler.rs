@@ -62,15 +62,15 @@ pub(crate) async fn step(
         _ => return Ok(Step::Prompt(None, None)),
     };
     if let Some(step) = step {
-        let mut errand =
+        let mut verification =
             VerifyFactor { pin, transaction: transaction.clone(), ..VerifyFactor::new(aim, step, None) };
         // Accept any of the user's passkeys. The browser picks the one that is available.
         if is_passkey && aim == VerifyPurpose::SignIn {
-            errand.effective_type = Some(TokenType::Fido2);
+            verification.effective_type = Some(TokenType::Fido2);
         } else {
-            errand.serial = token.map(|token| token.row.serial.to_string());
+            verification.serial = token.map(|token| token.row.serial.to_string());
         }
-        match call.run_in_session(name, errand).await {
+        match call.run_in_session(name, verification).await {
             Ok(VerifyOutcome { accepted: true, new_session: issued, .. }) => {
                 return Ok(Step::Accepted(issued));
             }
@@ -101,8 +101,8 @@ pub(crate) async fn step(
 impl OpenChallenge {
     fn of(challenge: &ChallengeReply) -> Self {
         let requests =
-            challenge.tokens().iter().flat_map(|token| &token.attributes).filter_map(|(name, told)| {
-                let ("signrequest", Attribute::Json(text)) = (name.as_str(), told) else { return None };
+            challenge.tokens().iter().flat_map(|token| &token.attributes).filter_map(|(name, attribute)| {
+                let ("signrequest", Attribute::Json(text)) = (name.as_str(), attribute) else { return None };
                 serde_json::from_str::<Value>(text).ok()
             });
         let request = requests.reduce(|mut all, other| {

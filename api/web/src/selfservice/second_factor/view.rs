@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_core::decide::selfservice::pin_rule::PinRule;
 
 use crate::components::form::url_encode;
-use crate::components::{field, hidden};
+use crate::components::{field, hidden, token};
 use crate::selfservice::layout::{FormError, Viewer, error_note};
 use crate::selfservice::pin;
 
@@ -48,15 +48,15 @@ pub(crate) struct FactorForm {
 
 impl FactorForm {
     pub(crate) fn render(&self, viewer: Viewer<'_>, button: &str) -> Markup {
-        let (mut wait, mut sign, mut make, mut does) = (None, None, None, "answer");
+        let (mut wait, mut sign, mut make, mut action) = (None, None, None, "answer");
         match &self.input {
             FactorInput::Phone { .. } => wait = Some("/selfservice/waiting".to_owned()),
             FactorInput::Pairing(serial) => {
-                (wait, does) = (Some(format!("/selfservice/waiting?serial={}", url_encode(serial))), "ask");
+                (wait, action) = (Some(format!("/selfservice/waiting?serial={}", url_encode(serial))), "ask");
             }
             FactorInput::Passkey(request) => sign = Some(request),
-            FactorInput::NewPasskey(wished) => (make, does) = (Some(wished), "register"),
-            FactorInput::Challenge => does = "ask",
+            FactorInput::NewPasskey(options) => (make, action) = (Some(options), "register"),
+            FactorInput::Challenge => action = "ask",
             FactorInput::Code(_) | FactorInput::Text => {}
         }
         let stays = self.completes_enrollment && matches!(self.input, FactorInput::Code(_));
@@ -64,7 +64,7 @@ impl FactorForm {
         html! {
             form.question #confirm method="post" action=(self.address) data-part=[stays.then_some("confirm")]
                 data-wait=[wait] data-sign=[sign] data-passkey=[make] data-at-once[begins] {
-                (hidden("csrf_token", viewer.csrf)) (hidden("do", does))
+                (hidden("csrf_token", viewer.csrf)) (hidden("do", action))
                 (hidden("serial", &self.serial)) (hidden("transaction", &self.transaction))
                 (error_note(viewer, self.error.as_ref()))
                 @if let Some(rule) = &self.pin { (pin::input(rule, viewer, viewer.say("Choose a PIN", "Wählen Sie eine PIN"), false)) }
@@ -129,37 +129,12 @@ impl FactorForm {
     }
 }
 
-/// Renders hidden error messages that the script reveals as needed.
 pub(crate) fn passkey_errors(viewer: Viewer<'_>) -> Markup {
-    let errors = [
-        (
-            "InvalidStateError",
-            viewer.say("This device already has your passkey.", "Dieses Gerät hat Ihren Passkey schon."),
-        ),
-        (
-            "SecurityError",
-            viewer.say(
-                "Passkeys do not work at this address. Contact your helpdesk.",
-                "Unter dieser Adresse funktionieren keine Passkeys. Sagen Sie es Ihrem Helpdesk.",
-            ),
-        ),
-        (
-            "NotAllowedError",
-            viewer.say(
-                "The request timed out or was cancelled. Try again.",
-                "Es wurde abgebrochen oder hat zu lange gedauert. Versuchen Sie es noch einmal.",
-            ),
-        ),
-        (
-            "",
-            viewer.say(
-                "This browser does not support passkeys.",
-                "Dieser Browser kann keine Passkeys verwenden.",
-            ),
-        ),
-    ];
-    html! {
-        @for (name, text) in errors { p.problem role="alert" hidden data-problem=(name) { (text) } }
-        noscript { p.soft.small { (viewer.say("Passkeys need JavaScript.", "Passkeys brauchen JavaScript.")) } }
-    }
+    let wrong_domain = viewer.say(
+        "Passkeys do not work at this address. Contact your helpdesk.",
+        "Unter dieser Adresse funktionieren keine Passkeys. Sagen Sie es Ihrem Helpdesk.",
+    );
+    let duplicate =
+        viewer.say("This device already has your passkey.", "Dieses Gerät hat Ihren Passkey schon.");
+    token::passkey_errors(viewer.language, duplicate, wrong_domain)
 }

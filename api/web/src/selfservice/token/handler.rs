@@ -52,8 +52,8 @@ impl PortalContext {
     }
 
     /// Returns the user's matching tokens, excluding pending enrollments.
-    pub(crate) fn token_cards(&self, call: &Call, is_wanted: &dyn Fn(&OwnToken) -> bool) -> Vec<TokenCard> {
-        let tokens = self.account.tokens.iter().filter(|token| !token.is_pending && is_wanted(token));
+    pub(crate) fn token_cards(&self, call: &Call, is_selected: &dyn Fn(&OwnToken) -> bool) -> Vec<TokenCard> {
+        let tokens = self.account.tokens.iter().filter(|token| !token.is_pending && is_selected(token));
         tokens.map(|token| self.token_card(call, token)).collect()
     }
 }
@@ -71,8 +71,8 @@ fn mask_target(target: &str) -> String {
 
 /// `ANY /selfservice/tokens/{serial}`.
 pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
-    let (serial, wanted) = (call.path_param("serial").to_owned(), form_action(&call));
-    let change = match wanted.as_str() {
+    let (serial, action) = (call.path_param("serial").to_owned(), form_action(&call));
+    let change = match action.as_str() {
         "rename" => Some((
             "setdescription",
             Change::Description(call.params.text("description").map(|text| text.trim().to_owned())),
@@ -89,7 +89,7 @@ pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
     let mut problem = None;
     if let Some((name, change)) = change {
         match call.run_in_session(name, ChangeToken { serial: Some(serial.clone()), change }).await {
-            Ok(_) => return Ok(redirect_home(&wanted)),
+            Ok(_) => return Ok(redirect_home(&action)),
             Err(failure) => problem = Some(form_error(failure)?),
         }
     }

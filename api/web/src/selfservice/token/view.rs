@@ -45,7 +45,7 @@ impl TokenCard {
 
     pub(crate) fn button_label(&self, viewer: Viewer<'_>) -> String {
         let (language, name, target) = (viewer.language, self.name(viewer.language), &self.target);
-        let words = match self.token_type {
+        let label = match self.token_type {
             "sms" | "email" if !target.is_empty() => {
                 return say!(language, "Send a code to {target}", "Code an {target} senden");
             }
@@ -55,7 +55,7 @@ impl TokenCard {
             "push" | "qr" => viewer.say("Confirm on my phone", "Am Handy bestätigen"),
             _ => return say!(language, "Use “{name}”", "„{name}“ verwenden"),
         };
-        if self.description.is_empty() { words.to_owned() } else { format!("{words} ({name})") }
+        if self.description.is_empty() { label.to_owned() } else { format!("{label} ({name})") }
     }
 
     pub(crate) fn list_item(&self, viewer: Viewer<'_>, buttons: &Markup) -> Markup {
@@ -121,17 +121,17 @@ pub(crate) struct TokenPage<'a> {
 
 impl TokenPage<'_> {
     pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
-        let (way, address) = (self.card, self.card.url());
+        let (method, address) = (self.card, self.card.url());
         let may = |what: &str| self.allowed_actions.contains(&what);
         let ask = |what: &str, class: &str, text: &str| html! { @if may(what) { a.button.(class) href={ (address) "?ask=" (what) } { (text) "…" } } };
         let body = html! {
             div.block.question {
                 (error_note(viewer, self.error))
-                p { (way.state.render(viewer.language)) }
+                p { (method.state.render(viewer.language)) }
                 @if may("rename") {
                     (viewer.form(&address, "rename", "card door", &html! {
                         (field("description", "Name", viewer.say("For example: Work phone", "Zum Beispiel: Diensthandy"), None,
-                            &html! { input.input #description name="description" value=(way.description) maxlength="80" aria-describedby="description-help"; }))
+                            &html! { input.input #description name="description" value=(method.description) maxlength="80" aria-describedby="description-help"; }))
                         div.buttons { button.button.main { (viewer.say("Save", "Speichern")) } }
                     }))
                 }
@@ -151,8 +151,8 @@ impl TokenPage<'_> {
                 }
             }
         };
-        let lead = format!("{} · {}", way.kind().name(viewer.language), way.serial);
-        PortalPage::new(Layout::Task, way.name(viewer.language), &lead, body)
+        let lead = format!("{} · {}", method.kind().name(viewer.language), method.serial);
+        PortalPage::new(Layout::Task, method.name(viewer.language), &lead, body)
     }
 
     /// Renders the confirmation for `disable`, `unassign` or `delete`.

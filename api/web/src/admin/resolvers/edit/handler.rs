@@ -15,16 +15,18 @@ use tessera_core::decide::users::resolver::{
 };
 use tessera_core::decision::Refusal;
 use tessera_core::facts::ResolverTest;
+use tessera_core::fields::{Role, by_role};
 use tessera_core::user::UserEntry;
 
-use super::view::{ResolverForm, Values};
+use super::view::ResolverForm;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::resolvers::detail::{self, Dialog, ResolverPage};
+use crate::admin::resolvers::fields::Values;
 use crate::admin::resolvers::handler::refusal;
 use crate::admin::resolvers::test_result::{SampleUser, TestResult, failure};
 use crate::admin::resolvers::view::{ResolverType, resolver_url, type_page};
-use crate::admin::resolvers::{self, diagnosis, fields, import, placement};
+use crate::admin::resolvers::{self, fields, import, placement};
 use crate::components::Tone;
 use crate::layout::{Notice, Section};
 
@@ -89,7 +91,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let problem = match acted {
         Ok(Some(reply)) => return Ok(reply),
         Ok(None) => None,
-        Err(failure) => Some(diagnosis::handler::diagnose_refusal(&refusal(failure)?).render(ctx.language)),
+        Err(failure) => Some(TestResult::from(&refusal(failure)?).render(ctx.language)),
     };
     let all =
         call.run_as("system/getResolvers", GetResolverOverview { probe_only: Some(name.clone()) }).await?;
@@ -114,8 +116,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
             }
         }
     };
-    let unreachable =
-        all.unavailable.get(&view.spec).map(|text| diagnosis::handler::diagnose(text).render(ctx.language));
+    let unreachable = all.unavailable.get(&view.spec).map(|error| failure(ctx.language, error));
     let page = ResolverPage {
         name: &name,
         kind,
@@ -194,16 +195,15 @@ pub(crate) enum FormOutcome {
 
 impl EditPage {
     fn of(view: &ResolverView, kind: ResolverType, has_realm: bool, ctx: &AdminContext) -> Self {
-        let accounts = ["BINDDN", "User"];
+        let account =
+            by_role(fields::fields_of(kind), Role::Account).and_then(|field| view.data.get(field.key));
         Self {
             kind,
             stored: Some(view.name.clone()),
             has_realm,
             is_read_only: view.readonly || !ctx.may("system/write"),
             values: fields::stored(view),
-            has_password: accounts
-                .iter()
-                .any(|name| view.data.get(*name).is_some_and(|text| !text.is_empty())),
+            has_password: account.is_some_and(|name| !name.is_empty()),
             address: resolver_url(&view.name),
         }
     }
@@ -218,18 +218,19 @@ impl EditPage {
                 Err(failure) => {
                     let refusal = refusal(failure)?;
                     placement.problem = placement::is_placement_error(&refusal).then(|| refusal.to_string());
-                    placement.problem.is_none().then(|| diagnosis::handler::diagnose_refusal(&refusal))
+                    placement.problem.is_none().then(|| TestResult::from(&refusal))
                 }
             },
             _ => None,
         };
-        let was_typed = |name: &&str| call.params.non_empty(name).is_some();
+        let password = by_role(fields::fields_of(self.kind), Role::Password)
+            .and_then(|field| call.params.non_empty(field.key));
         let form = ResolverForm {
             kind: self.kind,
             address: &self.address,
             values: &fields::with_submitted(self.values.clone(), &call.params),
             has_password: self.has_password,
-            wants_password: !call.page_request.is_fragment && ["BINDPW", "Password"].iter().any(was_typed),
+            wants_password: !call.page_request.is_fragment && password.is_some(),
             is_stored: stored.is_some(),
             is_read_only: self.is_read_only,
             test_result: test_result.as_ref(),
@@ -252,7 +253,7 @@ impl EditPage {
     async fn test(&self, call: &Call) -> Result<TestResult, Failure> {
         let definition = match self.definition(&call.params) {
             Ok(definition) => definition,
-            Err(refusal) => return Ok(diagnosis::handler::diagnose_refusal(&refusal)),
+            Err(refusal) => return Ok(TestResult::from(&refusal)),
         };
         let is_open = is_unencrypted(&definition);
         Ok(match call.run_as("admin/testresolver", TestResolverDraft(definition)).await {
@@ -262,8 +263,8 @@ impl EditPage {
                 note: sample.problem,
                 is_unencrypted: is_open,
             },
-            Ok(Err(text)) => diagnosis::handler::diagnose(&text),
-            Err(failure) => diagnosis::handler::diagnose_refusal(&refusal(failure)?),
+            Ok(Err(error)) => TestResult::Failure(error),
+            Err(failure) => TestResult::from(&refusal(failure)?),
         })
     }
 
@@ -287,21 +288,13 @@ impl EditPage {
 
 /// Reports that the resolver was saved but not added to the realm, usually because another of its resolvers is down.
 pub(crate) fn saved_without_realm(ctx: &AdminContext, name: &str, refusal: &Refusal) -> Reply {
-    let TestResult::Failure { cause: trouble, message: words } =
-        diagnosis::handler::diagnose_refusal(refusal)
-    else {
-        return Reply::unavailable();
-    };
+    let problem = TestResult::from(refusal).render(ctx.language);
     let title = say!(
         ctx.language,
         "{name} was saved but not added to a realm",
         "{name} ist gespeichert, aber in keinem Realm"
     );
-    ctx.page(
-        &title,
-        &detail::saved_without_realm(ctx.language, name, &failure(ctx.language, &trouble, &words)),
-        None,
-    )
+    ctx.page(&title, &detail::saved_without_realm(ctx.language, name, &problem), None)
 }
 
 /// Returns true if passwords would be sent to the directory unencrypted.

@@ -120,17 +120,17 @@ async fn import(call: &Call, ctx: &AdminContext, name: &str, is_new: bool) -> Re
 
 /// Parses the uploaded users and hashes any plain-text passwords.
 async fn uploaded_users(call: &Call, name: &str, dry_run: bool) -> Result<Vec<ManagedUser>, Failure> {
-    let said = |problem: String| Failure::from(Refusal::Other(problem));
+    let to_failure = |problem: String| Failure::from(Refusal::Other(problem));
     let is_plain = call.params.is_set("passwords_in_plaintext");
     let File { users, form } = read(call)?;
     if is_plain || form != UserFileFormat::Passwd {
-        check_passwords(&users, is_plain).map_err(|problem| said(problem.to_string()))?;
+        check_passwords(&users, is_plain).map_err(|problem| to_failure(problem.to_string()))?;
     }
     if !is_plain {
         return Ok(users);
     }
     let hashing = call.shared.node.hash_passwords(&ResolverName::from(name), users, dry_run).await;
-    hashing.map_err(|problem| said(problem.to_string()))
+    hashing.map_err(|problem| to_failure(problem.to_string()))
 }
 
 fn read(call: &Call) -> Result<File, Refusal> {
@@ -148,7 +148,7 @@ fn read(call: &Call) -> Result<File, Refusal> {
 fn is_passwd(text: &str) -> bool {
     let mut lines = text.lines().filter(|line| !line.trim().is_empty() && !line.starts_with('#'));
     lines.next().is_some_and(|line| {
-        let mark = line.find([':', ',', ';', '\t']).and_then(|place| line.get(place..));
+        let mark = line.find([':', ',', ';', '\t']).and_then(|index| line.get(index..));
         mark.is_some_and(|rest| rest.starts_with(':')) && line.split(':').count() >= PASSWD_FIELDS
     })
 }

@@ -3,8 +3,8 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::resolver_failure::ResolverFailure;
 
-use crate::admin::resolvers::diagnosis::view::ResolverProblem;
 use crate::admin::resolvers::test_result::{Placement, SampleUser, failure, table};
 use crate::admin::resolvers::view::user_count;
 use crate::components::field;
@@ -86,7 +86,7 @@ impl Import<'_> {
                             p.problem { (language.say("Select the file again to import it.", "Wählen Sie oben die Datei noch einmal, um sie zu importieren.")) }
                         }
                     }
-                    Some(ImportPreview::Invalid(words)) => { (failure(language, &ResolverProblem::Other, words)) }
+                    Some(ImportPreview::Invalid(message)) => { (failure(language, &ResolverFailure::other(message))) }
                     None => {}
                 }
                 div.buttons {

@@ -53,7 +53,7 @@ impl Deletion<'_> {
         html! {
             div.work.person {
                 h1 { (say!(language, "Delete {number} tokens?", "{number} Token löschen?")) }
-                (Form { action: "/manage/tokens", csrf: self.csrf }.wrap("card door enrol", &content))
+                (Form { action: "/manage/tokens", csrf: self.csrf }.wrap("card door enroll", &content))
             }
         }
     }
