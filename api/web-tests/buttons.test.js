@@ -87,10 +87,10 @@ test("test a resolver, add it to a realm and delete it", async () => {
   const file = join(cluster.dir, "staff");
   writeFileSync(file, "erna:x:1:1:Erna Ernst,,,,erna@example.com:/:/\n");
   await openAndPress("/manage/stores", "New resolver", "File in passwd format");
-  await admin.fill("File path", join(cluster.dir, "nothing"));
+  await admin.fill(/^File$/, join(cluster.dir, "nothing"));
   await admin.press("Test");
   await admin.expectText("File not found on this node");
-  await admin.fill("File path", file);
+  await admin.fill(/^File$/, file);
   await admin.press("Test");
   await admin.expectText("Connected. 1 user found");
   await page.getByLabel("Realm", { exact: true }).selectOption({ label: "New realm" });
@@ -176,7 +176,7 @@ test("add, edit, test and remove a RADIUS client", async () => {
   await admin.press("Save");
   await admin.expectText("vpn changed");
   await openAndPress("/manage/radius", "Test");
-  await admin.fill(/^User-?name$/i, "alice");
+  await admin.fill("User-Name", "alice");
   for (const reply of ["Access-Accept", "Access-Reject"]) {
     await admin.fill("PIN and code", PIN + codeAt(seed, 0));
     await admin.press("Log in");

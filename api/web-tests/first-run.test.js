@@ -34,12 +34,12 @@ test("from an empty cluster to the first login", async () => {
 
   await admin.press("Add a resolver");
   await admin.press("LDAP directory");
-  await admin.fill("Server", directory.address);
+  await admin.fill("Servers", directory.address);
   await admin.fill("Base DN", BASE);
   await admin.fill("Bind DN", ACCOUNT.name);
   await admin.fill("Bind password", ACCOUNT.password);
   await admin.press("Encryption");
-  await page.getByLabel("Require TLS").selectOption({ label: "No (passwords are sent in plain text)" });
+  await page.getByLabel("Use STARTTLS").selectOption({ label: "No (passwords are sent in plain text)" });
   await admin.press("Test");
   await admin.expectText("Connected. 3 users found");
   await admin.expectText("alice@corp.example");
