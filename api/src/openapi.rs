@@ -6,8 +6,8 @@ use schemars::SchemaGenerator;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, Param, ParamLocation, ParamType, bare};
-use tessera_api_http::endpoint::{Access, Methods, RequestClass};
+use tessera_api_http::describe::{Content, Doc, Param, ParamLocation, ParamType, RequestClass, bare};
+use tessera_api_http::endpoint::{Access, Methods};
 use tessera_api_http::error::Failure;
 use tessera_api_http::rate_limit;
 use tessera_api_http::reply::{self, Reply};
@@ -154,7 +154,7 @@ fn body(route: &RouteSpec) -> Value {
         insert(&mut schema, "additionalProperties", text);
     }
     let media = json!({ "schema": schema });
-    let content = if route.class == RequestClass::File {
+    let content = if route.doc.class == RequestClass::File {
         json!({ "multipart/form-data": media })
     } else {
         json!({ "application/x-www-form-urlencoded": media, "application/json": media })
@@ -302,7 +302,9 @@ fn envelope(result: &Value, detail: Option<Value>) -> Value {
 }
 
 fn failure() -> Value {
-    let error = object(&json!({ "code": { "type": "integer" }, "message": { "type": "string" } }), &[]);
+    let cause = json!({ "type": "string", "description": "stable code, if a resolver failed" });
+    let error = json!({ "code": { "type": "integer" }, "message": { "type": "string" }, "cause": cause });
+    let error = object(&error, &["cause"]);
     envelope(&object(&json!({ "status": { "const": false }, "error": error }), &[]), None)
 }
 
@@ -320,7 +322,7 @@ mod tests {
     ]);
 
     fn described(access: Access, path: &'static str) -> Value {
-        let line = RouteSpec { path, methods: Methods::Any, access, class: RequestClass::Form, doc: &DOC };
+        let line = RouteSpec { path, methods: Methods::Any, access, doc: &DOC };
         document(&[line])["paths"][path].clone()
     }
 

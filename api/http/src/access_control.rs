@@ -193,7 +193,7 @@ pub(crate) async fn deny(call: &Call, denied: Denied, errors: HttpErrors<'_>) ->
     match call.run(RejectedRequest { refusal: refusal.clone(), serial, user: call.audited_user() }).await {
         Err(Failure::Run(error)) => error::run_error(&error),
         Ok(_) | Err(Failure::Unaudited(_) | Failure::Refused { .. } | Failure::Status { .. }) => {
-            errors.reply(error::code(&refusal), &error::message(&refusal), 1, Some(status))
+            errors.reply(&refusal, 1, Some(status))
         }
     }
 }

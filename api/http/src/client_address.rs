@@ -85,9 +85,8 @@ impl<'a> AddressSources<'a> {
         if !proxies.iter().any(|network| network.contains(self.peer)) {
             return None;
         }
-        let x_forwarded_for = self.settings.flag("client.X_FORWARDED_FOR", false);
-        let forwarded = self.settings.flag("client.FORWARDED", false);
-        let standard = if forwarded { self.forwarded(&proxies) } else { None };
+        let x_forwarded_for = self.settings.trusts_x_forwarded_for();
+        let standard = if self.settings.trusts_forwarded() { self.forwarded(&proxies) } else { None };
         standard.or_else(|| if x_forwarded_for { self.forwarded_for(&proxies) } else { None })
     }
 

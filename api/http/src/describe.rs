@@ -10,6 +10,8 @@
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
+pub use self::ParamType::{File, Flag, List, Number, OneOf, Secret, Text};
+
 pub type SchemaOf = fn(&mut SchemaGenerator) -> Schema;
 
 /// An endpoint's summary, parameters and replies.
@@ -29,6 +31,18 @@ pub struct Doc {
     pub statuses: &'static [(u16, &'static str)],
     /// Whether the endpoint supports `Idempotency-Key`.
     pub idempotent: bool,
+    pub class: RequestClass,
+}
+
+/// Determines an endpoint's body size limit and timeout.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RequestClass {
+    /// An ordinary request.
+    Form,
+    /// A file upload from an authenticated client.
+    File,
+    /// An ordinary request that may make resolvers list all their users.
+    Listing,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -98,42 +112,50 @@ impl Doc {
             replies,
             statuses: &[],
             idempotent: false,
+            class: RequestClass::Form,
         }
     }
 
     /// Adds groups of parameters.
     #[must_use]
-    pub const fn takes(mut self, params: &'static [&'static [Param]]) -> Self {
-        self.params = params;
-        self
+    pub const fn takes(self, params: &'static [&'static [Param]]) -> Self {
+        Self { params, ..self }
     }
 
     /// Accepts parameters of any other name.
     #[must_use]
-    pub const fn extra_params(mut self, description: &'static str) -> Self {
-        self.extra_params = Some(description);
-        self
+    pub const fn extra_params(self, description: &'static str) -> Self {
+        Self { extra_params: Some(description), ..self }
     }
 
     /// Adds notes to the summary.
     #[must_use]
-    pub const fn notes(mut self, notes: &'static str) -> Self {
-        self.notes = notes;
-        self
+    pub const fn notes(self, notes: &'static str) -> Self {
+        Self { notes, ..self }
     }
 
     /// Adds endpoint-specific statuses as (code, description).
     #[must_use]
-    pub const fn statuses(mut self, statuses: &'static [(u16, &'static str)]) -> Self {
-        self.statuses = statuses;
-        self
+    pub const fn statuses(self, statuses: &'static [(u16, &'static str)]) -> Self {
+        Self { statuses, ..self }
     }
 
     /// Accepts an `Idempotency-Key`.
     #[must_use]
-    pub const fn idempotent(mut self) -> Self {
-        self.idempotent = true;
-        self
+    pub const fn idempotent(self) -> Self {
+        Self { idempotent: true, ..self }
+    }
+
+    /// Accepts file uploads.
+    #[must_use]
+    pub const fn upload(self) -> Self {
+        Self { class: RequestClass::File, ..self }
+    }
+
+    /// Allows time to list all users of a resolver or to wait for a list permit.
+    #[must_use]
+    pub const fn listing(self) -> Self {
+        Self { class: RequestClass::Listing, ..self }
     }
 
     pub fn all_params(&self) -> impl Iterator<Item = &'static Param> {
@@ -156,7 +178,7 @@ pub const fn optional(name: &'static str, kind: ParamType, description: &'static
 
 /// Describes the path parameter `{name}`.
 pub const fn path_param(name: &'static str, description: &'static str) -> Param {
-    Param { name, kind: ParamType::Text, location: ParamLocation::Path, required: true, description }
+    Param { name, kind: Text, location: ParamLocation::Path, required: true, description }
 }
 
 /// Describes an envelope with `T` as `result.value`.
@@ -189,36 +211,35 @@ pub const fn bare_as<T: JsonSchema>(media: &'static str) -> Content {
 
 /// Selects a user.
 pub const USER: &[Param] = &[
-    optional("user", ParamType::Text, "username; `name@realm` is split unless `realm` is given"),
-    optional("realm", ParamType::Text, "the user's realm; the default realm if omitted"),
-    optional("resConf", ParamType::Text, "only this resolver of the realm"),
+    optional("user", Text, "username; `name@realm` is split unless `realm` is given"),
+    optional("realm", Text, "the user's realm; the default realm if omitted"),
+    optional("resConf", Text, "only this resolver of the realm"),
 ];
 
 /// Selects tokens together with [`USER`].
-pub const SERIAL: &[Param] =
-    &[optional("serial", ParamType::Text, "serial number of a token; `*` is a wildcard")];
+pub const SERIAL: &[Param] = &[optional("serial", Text, "serial number of a token; `*` is a wildcard")];
 
 /// Selects one token.
-pub const ONE_SERIAL: &[Param] = &[required("serial", ParamType::Text, "serial number of the token")];
+pub const ONE_SERIAL: &[Param] = &[required("serial", Text, "serial number of the token")];
 
 /// Selects a challenge.
 pub const TRANSACTION: &[Param] = &[
-    optional("transactionid", ParamType::Text, "transaction ID of the challenge"),
-    optional("state", ParamType::Text, "alias of `transactionid`; takes precedence"),
-    optional("transaction_id", ParamType::Text, "alias of `transactionid`; lowest precedence"),
+    optional("transactionid", Text, "transaction ID of the challenge"),
+    optional("state", Text, "alias of `transactionid`; takes precedence"),
+    optional("transaction_id", Text, "alias of `transactionid`; lowest precedence"),
 ];
 
 /// Pagination for streamed lists.
 pub const PAGE: &[Param] = &[
-    optional("page", ParamType::Number, "page number, starting at 0; omit for all records"),
-    optional("rp", ParamType::Number, "records per page (default: 16)"),
+    optional("page", Number, "page number, starting at 0; omit for all records"),
+    optional("rp", Number, "records per page (default: 16)"),
 ];
 
 /// Requests the reply as a QR code.
 pub const QR: &[Param] = &[
-    optional("qr", ParamType::Text, "`png` for an image; `html`, `img` or `embed` for HTML that contains it"),
-    optional("width", ParamType::Number, "width of the image in HTML"),
-    optional("alt", ParamType::Text, "alternative text of the image in HTML"),
+    optional("qr", Text, "`png` for an image; `html`, `img` or `embed` for HTML that contains it"),
+    optional("width", Number, "width of the image in HTML"),
+    optional("alt", Text, "alternative text of the image in HTML"),
 ];
 
 /// A value without a fixed schema.

@@ -7,7 +7,7 @@ use tessera_core::decide::rights::Right;
 use tessera_core::policy::catalogue::Action;
 use tessera_core::policy::catalogue::access::SystemRight;
 
-use crate::describe::Doc;
+use crate::describe::{Doc, RequestClass};
 use crate::metrics::EndpointMetrics;
 
 /// The timeout for uploads.
@@ -92,7 +92,6 @@ impl Access {
 pub struct Endpoint {
     pub methods: Methods,
     pub access: Access,
-    pub class: RequestClass,
     pub doc: &'static Doc,
     /// Whether repeated failures are rate limited.
     pub guarded: bool,
@@ -101,17 +100,6 @@ pub struct Endpoint {
     /// Whether the path has parameters such as `{serial}`.
     pub(crate) has_pattern: bool,
     pub metrics: EndpointMetrics,
-}
-
-/// Determines an endpoint's body size limit and timeout.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RequestClass {
-    /// An ordinary request.
-    Form,
-    /// A file upload from an authenticated client.
-    File,
-    /// An ordinary request that may make resolvers list all their users.
-    Listing,
 }
 
 impl RequestClass {

@@ -20,6 +20,12 @@ pub const fn code(refusal: &Refusal) -> i32 {
         | Refusal::UnknownResolver(_)
         | Refusal::NoSession
         | Refusal::InvalidPin(_)
+        | Refusal::ResolverExists(_)
+        | Refusal::ResolverFailed(_)
+        | Refusal::TokenInOtherRealm
+        | Refusal::TokenAlreadyAssigned
+        | Refusal::AuditSearchFailed(_)
+        | Refusal::InvalidSeed(_)
         | Refusal::Other(_) => GENERIC_CODE,
         Refusal::TokenTypeMismatch { .. } => 10,
         Refusal::Usage(_) => 77,
@@ -142,16 +148,23 @@ impl HttpErrors<'_> {
 
     /// Renders an error as the envelope, or as a page if the client requested one. `forced` overrides the requested
     /// status.
-    pub fn reply(self, code: i32, message: &str, id: u64, forced: Option<StatusCode>) -> Reply {
+    pub fn reply(self, refusal: &Refusal, id: u64, forced: Option<StatusCode>) -> Reply {
+        let (code, message) = (code(refusal), &message(refusal));
+        let cause =
+            if let Refusal::ResolverFailed(failure) = refusal { Some(failure.cause.code()) } else { None };
         match self.status(code) {
             Some(requested) => error_page(forced.unwrap_or(requested), requested, code, message),
-            None => reply::failure(code, message, id).status(forced.unwrap_or(StatusCode::OK)),
+            None => {
+                reply::failure_with_cause(code, message, cause, id).status(forced.unwrap_or(StatusCode::OK))
+            }
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use tessera_core::resolver_failure::ResolverFailure;
+
     use super::*;
 
     #[test]
@@ -191,6 +204,22 @@ mod tests {
     }
 
     #[test]
+    fn only_resolver_failures_have_a_cause() {
+        let cause = |refusal| {
+            let body = HttpErrors::default().reply(&refusal, 1, None).body;
+            serde_json::from_slice::<serde_json::Value>(&body)
+                .unwrap()
+                .pointer("/result/error/cause")
+                .cloned()
+        };
+        assert_eq!(
+            cause(Refusal::ResolverFailed(ResolverFailure::no_response("down"))).unwrap(),
+            "no_response"
+        );
+        assert_eq!(cause(Refusal::NoSelection), None);
+    }
+
+    #[test]
     fn httperror_table() {
         let status = |wanted, limited_to, code| {
             HttpErrors { requested: wanted, limited_to }.status(code).map(|s| s.as_u16())
@@ -217,10 +246,10 @@ mod tests {
     fn forced_status_overrides_httperror() {
         let unauthorized = Some(StatusCode::UNAUTHORIZED);
         let errors = HttpErrors { requested: Some("403"), limited_to: None };
-        let page = errors.reply(-311, "Not authenticated", 1, unauthorized);
+        let page = errors.reply(&Refusal::NoSession, 1, unauthorized);
         assert_eq!(page.status, StatusCode::UNAUTHORIZED);
         assert!(String::from_utf8_lossy(&page.body).contains("403 403 Forbidden"));
-        let json = HttpErrors::default().reply(-311, "Not authenticated", 1, unauthorized);
+        let json = HttpErrors::default().reply(&Refusal::NoSession, 1, unauthorized);
         assert_eq!(json.status, StatusCode::UNAUTHORIZED);
         assert!(json.body.starts_with(b"{"));
     }

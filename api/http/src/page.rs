@@ -3,7 +3,7 @@
 use axum::body::Body;
 use http::header::{ACCEPT_ENCODING, ACCEPT_LANGUAGE, REFERER};
 use http::{HeaderMap, Method, Request, Uri};
-use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use tessera_core::decision::Refusal;
 
 use crate::auth::cookie;
@@ -47,19 +47,19 @@ pub struct PageRequest {
 
 impl PageRequest {
     pub fn from_request(request: &Request<Body>, id: &RequestId) -> Self {
-        let (headers, posts) = (request.headers(), *request.method() == Method::POST);
+        let (headers, is_post) = (request.headers(), *request.method() == Method::POST);
         let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
         let chosen = cookie::read(headers, LANGUAGE_COOKIE).and_then(Language::from_code);
         let accepted = || text(ACCEPT_LANGUAGE.as_str()).and_then(Language::from_accept_language);
         Self {
             language: chosen.or_else(accepted).unwrap_or_default(),
-            address: if posts { referring_page(headers) } else { path_and_query(request.uri()) },
+            address: if is_post { referring_page(headers) } else { path_and_query(request.uri()) },
             request_id: id.0.clone(),
-            is_cross_site: posts && text("sec-fetch-site").is_some_and(|site| site != "same-origin"),
+            is_cross_site: is_post && text("sec-fetch-site").is_some_and(|site| site != "same-origin"),
             accepts_gzip: text(ACCEPT_ENCODING.as_str()).is_some_and(|accepted| accepted.contains("gzip")),
             was_signed_in: cookie::common_csrf(headers).is_some(),
             is_fragment: headers.contains_key("tessera-part"),
-            is_post: posts,
+            is_post,
             is_in_portal: request.uri().path().starts_with(PORTAL),
         }
     }
@@ -108,16 +108,8 @@ fn under_prefix<'a>(home: &str, address: &'a str) -> Option<&'a str> {
 /// Percent-encodes a URL component.
 #[must_use]
 pub fn url_encode(text: &str) -> String {
-    let mut safe = String::with_capacity(text.len());
-    for byte in text.bytes() {
-        match byte {
-            b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' | b'-' | b'.' | b'_' | b'~' => {
-                safe.push(char::from(byte));
-            }
-            other => safe.push_str(&format!("%{other:02X}")),
-        }
-    }
-    safe
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    utf8_percent_encode(text, RESERVED).to_string()
 }
 
 #[cfg(test)]

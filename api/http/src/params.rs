@@ -241,7 +241,7 @@ impl Params {
 
 /// Builds an invalid-parameter error. Never echoes the value, which may be a secret.
 pub fn invalid(name: &str, problem: &str) -> Refusal {
-    Refusal::InvalidParameter { name: name.to_owned(), problem: problem.to_owned() }
+    Refusal::invalid(name, problem)
 }
 
 /// Reads the user selection, accepting lowercased names too.

@@ -74,7 +74,7 @@ async fn handle_with_timeout(route: &Route, peer: IpAddr, request: Request<Body>
     let Route { shared, endpoint, .. } = route;
     let page_request = endpoint.is_page.then(|| PageRequest::from_request(&request, &id));
     let (begin, _in_flight) = (Instant::now(), shared.metrics.track_in_flight());
-    let limit = endpoint.class.timeout(shared.settings.request_timeout);
+    let limit = endpoint.doc.class.timeout(shared.settings.request_timeout);
     let timeout = Arc::<RequestTimeout>::default();
     let incoming = (request, peer, id, page_request.clone().unwrap_or_default());
     let answered = pin!(handle(route, incoming, &timeout));
@@ -197,7 +197,13 @@ async fn prepare(call: &mut Call, endpoint: &Endpoint) -> Result<(), Failure> {
 fn idempotency_key(parts: &Parts) -> Result<Option<String>, ()> {
     let Some(value) = parts.headers.get(&IDEMPOTENCY_KEY) else { return Ok(None) };
     let key = value.to_str().map_err(drop)?;
-    if (1..=IDEMPOTENCY_KEY_MAX).contains(&key.len()) { Ok(Some(key.to_owned())) } else { Err(()) }
+    // Keys with a space are reserved for internal use.
+    let is_visible = key.bytes().all(|byte| byte.is_ascii_graphic());
+    if is_visible && (1..=IDEMPOTENCY_KEY_MAX).contains(&key.len()) {
+        Ok(Some(key.to_owned()))
+    } else {
+        Err(())
+    }
 }
 
 fn caller(

@@ -164,8 +164,8 @@ pub(crate) fn subject_key(subject: &LoginSubject) -> LimitKey {
 
 impl FailureLimiter {
     pub fn new(limits: Limits) -> Self {
-        let (free_at, recognised) = (Mutex::default(), Mutex::default());
-        Self { limits, started: Instant::now(), free_at, aliases: recognised, refunds: Refunds::default() }
+        let (free_at, aliases) = (Mutex::default(), Mutex::default());
+        Self { limits, started: Instant::now(), free_at, aliases, refunds: Refunds::default() }
     }
 
     /// Returns the keys for a client's address and networks, or none if the client is trusted.
@@ -198,8 +198,8 @@ impl FailureLimiter {
             && let Some(name) = request_key(path, params, user, settings)
         {
             keys.push(name);
-            let recognised = self.aliases.lock().unwrap_or_else(PoisonError::into_inner);
-            keys.extend(recognised.get(&name));
+            let aliases = self.aliases.lock().unwrap_or_else(PoisonError::into_inner);
+            keys.extend(aliases.get(&name));
         }
         keys
     }
@@ -216,11 +216,11 @@ impl FailureLimiter {
     /// lookup.
     pub(crate) fn record_alias(&self, keys: &[LimitKey], user: LimitKey) {
         let Some(name) = keys.iter().find(|key| matches!(key, LimitKey::Name(_))) else { return };
-        let mut recognised = self.aliases.lock().unwrap_or_else(PoisonError::into_inner);
-        if recognised.len() >= TRACKED_MAX {
-            recognised.clear();
+        let mut aliases = self.aliases.lock().unwrap_or_else(PoisonError::into_inner);
+        if aliases.len() >= TRACKED_MAX {
+            aliases.clear();
         }
-        recognised.insert(*name, user);
+        aliases.insert(*name, user);
     }
 
     /// Returns the cost of one failure in microseconds, or `None` if there is no limit.

@@ -44,6 +44,9 @@ pub const PRODUCT: &str = concat!("LinOTP 4.0.0 (Tessera ", env!("CARGO_PKG_VERS
 /// The LinOTP API version that Tessera implements.
 pub const VERSION_NUMBER: &str = "4.0.0";
 
+/// The width in pixels of the QR code for an enrollment or challenge URL.
+pub const URL_WIDTH: u32 = 250;
+
 pub const API_VERSION: &str = "2.0802";
 const JSON: HeaderValue = HeaderValue::from_static("application/json");
 const JSON_LINES: HeaderValue = HeaderValue::from_static("application/x-ndjson");
@@ -148,8 +151,8 @@ impl Reply {
         Self::new(JSON, one_line(value))
     }
 
-    pub fn empty(status: StatusCode, ending: ReplyOutcome) -> Self {
-        Self { status, headers: HeaderMap::new(), body: Bytes::new(), outcome: ending, stream: None }
+    pub fn empty(status: StatusCode, outcome: ReplyOutcome) -> Self {
+        Self { status, headers: HeaderMap::new(), body: Bytes::new(), outcome, stream: None }
     }
 
     /// Returns an empty 503: the request failed or its outcome is unknown. It must never look like a rejection.
@@ -162,10 +165,6 @@ impl Reply {
         Self::unavailable().header(RETRY_AFTER, HeaderValue::from_static("1"))
     }
 
-    pub(crate) fn has_status(&self, status: StatusCode) -> bool {
-        self.status == status
-    }
-
     #[must_use]
     pub const fn status(mut self, status: StatusCode) -> Self {
         self.status = status;
@@ -173,8 +172,8 @@ impl Reply {
     }
 
     #[must_use]
-    pub const fn outcome(mut self, ending: ReplyOutcome) -> Self {
-        self.outcome = ending;
+    pub const fn outcome(mut self, outcome: ReplyOutcome) -> Self {
+        self.outcome = outcome;
         self
     }
 
@@ -227,6 +226,8 @@ struct Failed<'a> {
 struct ErrorBody<'a> {
     code: i32,
     message: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cause: Option<&'a str>,
 }
 
 /// A typed `None` for replies without a detail.
@@ -268,8 +269,24 @@ pub fn list<V: Serialize + Send + 'static>(is_long: bool, value: V) -> Reply {
 }
 
 pub fn failure(code: i32, message: &str, id: u64) -> Reply {
-    envelope(Failed { status: false, error: ErrorBody { code, message } }, id, NO_DETAIL)
+    failure_with_cause(code, message, None, id)
+}
+
+pub(crate) fn failure_with_cause(code: i32, message: &str, cause: Option<&str>, id: u64) -> Reply {
+    envelope(Failed { status: false, error: ErrorBody { code, message, cause } }, id, NO_DETAIL)
         .outcome(ReplyOutcome::Refused)
+}
+
+/// A `detail` object with a single message.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct Message {
+    message: String,
+}
+
+impl Message {
+    pub fn new(text: impl Into<String>) -> Self {
+        Self { message: text.into() }
+    }
 }
 
 /// A JSON object that preserves field order.

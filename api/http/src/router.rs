@@ -1,7 +1,6 @@
 //! The route table, and the router that is built from it.
 
 use std::convert::Infallible;
-use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,6 +9,7 @@ use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{any, any_service};
 use futures::FutureExt as _;
+use futures::future::BoxFuture;
 use http::header::{HeaderValue, LOCATION};
 use http::{Request, StatusCode, Uri};
 use tower::service_fn;
@@ -18,7 +18,7 @@ use crate::call::Call;
 use crate::csrf;
 use crate::describe::{Content, Doc};
 use crate::dispatch::{Routes, serve_route};
-use crate::endpoint::{Access, Endpoint, Methods, RequestClass};
+use crate::endpoint::{Access, Endpoint, Methods};
 use crate::error::Failure;
 use crate::pipeline::{Handler, Route};
 use crate::rate_limit;
@@ -26,13 +26,32 @@ use crate::reply::{Reply, ReplyOutcome, plain_page};
 use crate::request_id::{self, RequestId};
 use crate::state::SharedState;
 
-/// Erases the handler's type, so that the pipeline is compiled once rather than per endpoint.
-fn boxed<H, F>(handler: H) -> Handler
+/// Adds one endpoint per line to a [`RouteTable`]: `METHODS PATH, ACCESS => module::{handler, DOC};`.
+#[macro_export]
+macro_rules! routes {
+    ($table:ident; $($methods:ident $path:literal, $access:expr => $($module:ident::)+{$handler:ident, $doc:ident};)+) => {
+        $table$(.add($path, $crate::endpoint::Methods::$methods, $access, $($module::)+$handler, &$($module::)+$doc))+
+    };
+}
+
+/// An `async fn` that handles a call.
+pub trait HandlerFn: Copy + Send + Sync + 'static {
+    /// Erases the future's type, so that the pipeline is compiled once rather than per endpoint.
+    fn handle(self, call: Call) -> BoxFuture<'static, Result<Reply, Failure>>;
+}
+
+impl<H, F> HandlerFn for H
 where
     H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
     F: Future<Output = Result<Reply, Failure>> + Send + 'static,
 {
-    Box::new(move |call| Box::pin(handler(call)))
+    fn handle(self, call: Call) -> BoxFuture<'static, Result<Reply, Failure>> {
+        Box::pin(self(call))
+    }
+}
+
+fn page_handler(handler: impl HandlerFn) -> Handler {
+    Box::new(move |call| handler.handle(csrf::strip_forged_action(call)))
 }
 
 /// A route table under construction.
@@ -47,100 +66,48 @@ impl RouteTable {
         Self { shared: shared.clone(), router: Router::new(), specs: Vec::new() }
     }
 
-    pub fn add<H, F>(
+    pub fn add(
         self,
         path: &'static str,
         methods: Methods,
         access: Access,
-        handler: H,
+        handler: impl HandlerFn,
         doc: &'static Doc,
-    ) -> Self
-    where
-        H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
-        F: Future<Output = Result<Reply, Failure>> + Send + 'static,
-    {
-        self.add_route(
-            RouteSpec { path, methods, access, class: RequestClass::Form, doc },
-            boxed(handler),
-            false,
-        )
-    }
-
-    /// Adds an endpoint that accepts files.
-    pub fn add_upload<H, F>(
-        self,
-        path: &'static str,
-        methods: Methods,
-        access: Access,
-        handler: H,
-        doc: &'static Doc,
-    ) -> Self
-    where
-        H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
-        F: Future<Output = Result<Reply, Failure>> + Send + 'static,
-    {
-        self.add_route(
-            RouteSpec { path, methods, access, class: RequestClass::File, doc },
-            boxed(handler),
-            false,
-        )
-    }
-
-    /// Adds an endpoint that may list all users of a resolver or wait for a list permit.
-    pub fn add_listing<H, F>(
-        self,
-        path: &'static str,
-        methods: Methods,
-        access: Access,
-        handler: H,
-        doc: &'static Doc,
-    ) -> Self
-    where
-        H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
-        F: Future<Output = Result<Reply, Failure>> + Send + 'static,
-    {
-        self.add_route(
-            RouteSpec { path, methods, access, class: RequestClass::Listing, doc },
-            boxed(handler),
-            false,
-        )
+    ) -> Self {
+        let spec = RouteSpec { path, methods, access, doc };
+        self.add_route(spec, Box::new(move |call| handler.handle(call)), false)
     }
 
     /// Adds a UI page. Pages are omitted from `/openapi.json`.
-    pub fn add_page<H, F>(self, path: &'static str, methods: Methods, access: Access, handler: H) -> Self
-    where
-        H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
-        F: Future<Output = Result<Reply, Failure>> + Send + 'static,
-    {
-        let spec = RouteSpec { path, methods, access, class: RequestClass::Listing, doc: &PAGE };
-        self.add_route(spec, boxed(move |call| handler(csrf::strip_forged_action(call))), true)
-    }
-
-    /// Adds a UI page that accepts files.
-    pub fn add_upload_page<H, F>(
+    pub fn add_page(
         self,
         path: &'static str,
         methods: Methods,
         access: Access,
-        handler: H,
-    ) -> Self
-    where
-        H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
-        F: Future<Output = Result<Reply, Failure>> + Send + 'static,
-    {
-        let spec = RouteSpec { path, methods, access, class: RequestClass::File, doc: &PAGE };
-        self.add_route(spec, boxed(move |call| handler(csrf::strip_forged_action(call))), true)
+        page: impl HandlerFn,
+    ) -> Self {
+        self.add_route(RouteSpec { path, methods, access, doc: &PAGE }, page_handler(page), true)
+    }
+
+    /// Adds a UI page that accepts files.
+    pub fn add_upload_page(
+        self,
+        path: &'static str,
+        methods: Methods,
+        access: Access,
+        page: impl HandlerFn,
+    ) -> Self {
+        self.add_route(RouteSpec { path, methods, access, doc: &UPLOAD_PAGE }, page_handler(page), true)
     }
 
     fn add_route(mut self, spec: RouteSpec, handler: Handler, is_page: bool) -> Self {
-        let RouteSpec { path, methods, access, class: takes, doc } = spec;
+        let RouteSpec { path, methods, access, doc } = spec;
         if self.shared.settings.is_disabled(path) {
             return self;
         }
         let metrics = self.shared.metrics.endpoint(path);
         let (guarded, has_pattern) = (rate_limit::allows_guessing(path), path.contains('{'));
-        let endpoint =
-            Endpoint { methods, access, class: takes, doc, guarded, is_page, has_pattern, metrics };
+        let endpoint = Endpoint { methods, access, doc, guarded, is_page, has_pattern, metrics };
         let route = Arc::new(Route { shared: self.shared.clone(), endpoint, handler });
         let service = service_fn(move |request| serve_route(route.clone(), request).map(Ok::<_, Infallible>));
         self.router = self.router.route(path, any_service(service));
@@ -189,10 +156,10 @@ pub struct RouteSpec {
     pub path: &'static str,
     pub methods: Methods,
     pub access: Access,
-    pub class: RequestClass,
     pub doc: &'static Doc,
 }
 
 /// The placeholder description for pages, which accept any form field.
-pub(crate) const PAGE: Doc =
-    Doc::new("A web page.", &[Content::Other("text/html")]).extra_params("form fields");
+const PAGE: Doc =
+    Doc::new("A web page.", &[Content::Other("text/html")]).extra_params("form fields").listing();
+const UPLOAD_PAGE: Doc = PAGE.upload();

@@ -35,13 +35,13 @@ pub async fn find(call: &Call, query: Query) -> Result<(AuditLogReader, SearchRe
         Err(SearchError::Run(error)) => return Err(Failure::Run(error)),
         Err(SearchError::History(error)) => {
             tracing::warn!(error = %error, "failed to search the audit log");
-            (Default::default(), Some(format!("audit/search failed: {error}")))
+            (Default::default(), Some(error.to_string()))
         }
     };
     match call.run(ViewAudit { problem }).await {
         Ok(()) => Ok((audit_log, found, permits)),
-        Err(Failure::Refused { refusal: refusal @ Refusal::Other(_), .. }) => {
-            Err(Failure::Refused { refusal, id: 0 })
+        Err(failure @ Failure::Refused { refusal: Refusal::AuditSearchFailed(_), .. }) => {
+            Err(failure.with_id_0())
         }
         Err(failure) => Err(failure),
     }
@@ -51,8 +51,7 @@ pub fn search_failure(error: SearchError) -> Failure {
     match error {
         SearchError::Run(error) => Failure::Run(error),
         SearchError::History(error) => {
-            let refusal = Refusal::Other(format!("audit/search failed: {error}"));
-            Failure::Refused { refusal, id: 0 }
+            Failure::Refused { refusal: Refusal::AuditSearchFailed(error.to_string()), id: 0 }
         }
     }
 }

@@ -9,7 +9,6 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid};
 use tessera_core::audit::ReportRowV1;
-use tessera_core::calendar::DateTime;
 use tessera_core::decide::reports::count::TokenStatus;
 use tessera_core::decide::reports::reporting::{DeleteReports, DeletionWatermarks, ViewReports};
 use tessera_core::decision::Refusal;
@@ -18,6 +17,7 @@ use tessera_core::time::UnixMillis;
 use tessera_core::user::RealmName;
 
 use self::stored::Reports;
+use crate::audit::filter::parse_date;
 
 pub const DAY_MS: u64 = 86_400_000;
 
@@ -28,15 +28,7 @@ fn realms(params: &Params) -> String {
 /// Parses a `YYYY-MM-DD` parameter as midnight UTC.
 pub fn date_param(params: &Params, name: &str) -> Result<Option<UnixMillis>, Refusal> {
     let Some(text) = params.non_empty(name) else { return Ok(None) };
-    let mut parts = text.trim().splitn(3, '-').map(|part| part.parse().ok());
-    let mut next = || parts.next().flatten();
-    let date = match (next(), next(), next()) {
-        (Some(year), Some(month), Some(day)) => {
-            DateTime { year, month, day, hour: 0, minute: 0, second: 0 }.instant()
-        }
-        _ => None,
-    };
-    date.map(Some).ok_or_else(|| invalid(name, "expected a date such as 2026-11-21"))
+    parse_date(text.trim()).map(Some).ok_or_else(|| invalid(name, "expected a date such as 2026-11-21"))
 }
 
 /// Returns the realms that the caller may see and their undeleted reports.

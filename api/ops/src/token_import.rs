@@ -17,7 +17,7 @@ use tessera_core::import::{ImportError, ParsedTokens, SkippedRow, etoken};
 use tessera_core::secret::SecretText;
 use tessera_core::text_file::decode_text;
 use tessera_core::user::RealmName;
-use tessera_node::{ImportJob, ImportJobError, Node, TokenFile};
+use tessera_node::{ImportJob, ImportJobError, Node, RunError, TokenFile};
 use tokio::sync::OwnedSemaphorePermit;
 
 /// The maximum number of failed rows listed in the summary.
@@ -98,10 +98,26 @@ pub fn stream_progress(
         let end = import.run(&mut |reports| sender.send(&json!({ "rows": rows_of(&reports) }))).await;
         sender.send(&match end {
             Ok(()) => json!({ "done": true }),
-            Err(stopped) => json!({ "done": false, "error": stopped.to_string() }),
+            Err(stopped) => stop_line(&stopped),
         });
     });
     Reply::lines(lines)
+}
+
+/// Returns the last line of an interrupted import. It has a `stop_code` if a retry can help.
+fn stop_line(error: &ImportJobError) -> Value {
+    // Released clients match on these messages to decide whether to retry.
+    let (code, message) = match error {
+        ImportJobError::Run(RunError::Unavailable) => ("unavailable", "the cluster is not available"),
+        ImportJobError::Run(RunError::OutcomeUnknown) => {
+            ("outcome_unknown", "the outcome of the request is not known")
+        }
+        ImportJobError::Run(RunError::Busy) => ("busy", "the node is busy"),
+        ImportJobError::Run(RunError::Defect(_)) | ImportJobError::Refused(_) => {
+            return json!({ "done": false, "error": error.to_string() });
+        }
+    };
+    json!({ "done": false, "error": message, "stop_code": code })
 }
 
 /// An import that can run on its own task.
@@ -181,7 +197,8 @@ fn protection(params: &mut Params) -> Result<Protection, ReadError> {
     let kind = params.text("pskc_type").map(str::to_owned);
     let password = params.take_secret("pskc_password");
     let key = params.take_secret("pskc_preshared");
-    let missing = |name: &str| ReadError::Json(Refusal::Other(format!("Missing parameter: '{name}'")));
+    // Reported with the generic error code, not 905.
+    let missing = |name| ReadError::Json(Refusal::Other(Refusal::MissingParameter(name).to_string()));
     let kind = kind.ok_or_else(|| missing("pskc_type"))?;
     let password = password.ok_or_else(|| missing("pskc_password"))?;
     let key = key.ok_or_else(|| missing("pskc_preshared"))?;
@@ -208,8 +225,8 @@ pub struct Summary {
 
 impl Summary {
     pub fn add(&mut self, reports: Vec<RowReport>) {
-        for RowReport { line: place, outcome: fate, .. } in reports {
-            match fate {
+        for RowReport { line: line_number, outcome, .. } in reports {
+            match outcome {
                 ImportOutcome::Created => self.imported += 1,
                 ImportOutcome::Replaced => {
                     self.imported += 1;
@@ -220,7 +237,7 @@ impl Summary {
                     self.unchanged += 1;
                 }
                 ImportOutcome::Failed(problem) => {
-                    self.failed.push(ImportError { line_number: place, problem })
+                    self.failed.push(ImportError { line_number, problem });
                 }
             }
         }
@@ -269,9 +286,26 @@ fn rows_of(reports: &[RowReport]) -> Vec<Value> {
         };
         let mut row = json!({ "line": report.line, "serial": report.serial, "outcome": outcome });
         if let (Some(members), Some(reason)) = (row.as_object_mut(), reason) {
-            members.insert("reason".to_owned(), reason.as_str().into());
+            members.insert("reason".to_owned(), reason.to_string().into());
         }
         row
     };
     reports.iter().map(row).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_retryable_interruptions_have_a_code_and_they_keep_their_released_message() {
+        for (error, code, message) in [
+            (RunError::Unavailable, "unavailable", "the cluster is not available"),
+            (RunError::OutcomeUnknown, "outcome_unknown", "the outcome of the request is not known"),
+            (RunError::Busy, "busy", "the node is busy"),
+        ] {
+            assert_eq!(stop_line(&error.into()), json!({"done": false, "error": message, "stop_code": code}));
+        }
+        assert_eq!(stop_line(&ImportJobError::Refused(Refusal::NoSession)).get("stop_code"), None);
+    }
 }

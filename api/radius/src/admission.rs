@@ -100,7 +100,7 @@ impl Server {
         if !matches!(packet.code, ACCESS_REQUEST | STATUS_SERVER) {
             return Err(DropReason::UnsupportedCode);
         }
-        let secret = client.secret(&self.shared.node.keyring()).map_err(|_| DropReason::Busy)?;
+        let secret = client.secret(&self.shared.node.keyring()).map_err(|_| DropReason::UnreadableSecret)?;
         match packet.signature(&packet.authenticator, &secret) {
             Signature::Valid => {}
             Signature::Absent if may_be_unsigned(client, &packet) => {}

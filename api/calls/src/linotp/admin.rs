@@ -21,18 +21,3 @@ pub(crate) mod testresolver;
 pub(crate) mod unpair;
 pub(crate) mod userlist;
 pub(crate) mod why;
-
-use schemars::JsonSchema;
-use serde::Serialize;
-
-/// A `detail` object with a single message.
-#[derive(Serialize, JsonSchema)]
-struct Message {
-    message: String,
-}
-
-impl Message {
-    fn new(text: impl Into<String>) -> Self {
-        Self { message: text.into() }
-    }
-}

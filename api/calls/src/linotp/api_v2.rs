@@ -6,7 +6,7 @@ pub(crate) mod tokens;
 
 use schemars::JsonSchema;
 use serde::Serialize;
-use tessera_api_http::describe::{Param, ParamType, optional};
+use tessera_api_http::describe::{Number, OneOf, Param, optional};
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::LazyList;
 use tessera_core::decide::users::userlist::ListedUser;
@@ -90,9 +90,9 @@ impl User {
 
 /// Pagination parameters for lists that are not streamed.
 const PAGING: &[Param] = &[
-    optional("page", ParamType::Number, "page number, starting at 0"),
-    optional("pageSize", ParamType::Number, "records per page; 0 for all"),
-    optional("sortOrder", ParamType::OneOf(&["asc", "desc"]), "sort direction"),
+    optional("page", Number, "page number, starting at 0"),
+    optional("pageSize", Number, "records per page; 0 for all"),
+    optional("sortOrder", OneOf(&["asc", "desc"]), "sort direction"),
 ];
 
 /// Describes the free-form search parameters of user lists.

@@ -52,19 +52,27 @@ struct RowFormat {
     prefix: String,
     separator: &'static str,
     suffix: String,
-    row: fn(&AuditLogRow, bool) -> Vec<u8>,
-    /// Whether each row includes the column names.
-    named: bool,
+    row: fn(&AuditLogRow) -> Vec<u8>,
 }
 
 impl RowFormat {
+    fn json(prefix: String, row: fn(&AuditLogRow) -> Vec<u8>, suffix: String) -> Self {
+        Self {
+            content_type: HeaderValue::from_static("application/json"),
+            prefix,
+            separator: ", ",
+            suffix,
+            row,
+        }
+    }
+
     fn rows(&self, rows: &[AuditLogRow], first: bool) -> Vec<u8> {
         let mut text = Vec::new();
         for (count, row) in rows.iter().enumerate() {
             if count > 0 || !first {
                 text.extend_from_slice(self.separator.as_bytes());
             }
-            text.extend((self.row)(row, self.named));
+            text.extend((self.row)(row));
         }
         text
     }

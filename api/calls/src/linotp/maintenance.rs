@@ -4,7 +4,7 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, optional, value, value_with};
+use tessera_api_http::describe::{Doc, Number, Text, optional, value, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::{self, Reply, ReplyOutcome};
@@ -13,8 +13,8 @@ use tessera_core::decide::system::maintenance::SetLogLevel;
 pub(crate) const SET_LOG_LEVEL: Doc = Doc::new("Sets the log level of all nodes.", &[value::<bool>()])
     .notes("Uses Python's levels: 10 debug, 20 info, 30 warning, 40 error, 50 off. 0 clears the setting.")
     .takes(&[&[
-        optional("loggerName", ParamType::Text, "log target, such as `tessera_raft`; all targets if omitted"),
-        optional("level", ParamType::Number, "the level (default: 0)"),
+        optional("loggerName", Text, "log target, such as `tessera_raft`; all targets if omitted"),
+        optional("level", Number, "the level (default: 0)"),
     ]]);
 
 pub(crate) async fn set_log_level(call: Call) -> Result<Reply, Failure> {

@@ -6,7 +6,7 @@ pub(crate) mod users;
 
 use schemars::JsonSchema;
 use serde::Serialize;
-use tessera_api_http::describe::{Param, ParamType, optional};
+use tessera_api_http::describe::{Number, OneOf, Param, Text, optional};
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::LazyList;
 use tessera_core::decision::Refusal;
@@ -43,12 +43,12 @@ struct GridQuery {
 }
 
 const GRID_PARAMS: &[Param] = &[
-    optional("page", ParamType::Number, "page number, starting at 1"),
-    optional("rp", ParamType::Number, "rows per page (default: 20)"),
-    optional("sortname", ParamType::Text, "column to sort by"),
-    optional("sortorder", ParamType::OneOf(&["asc", "desc"]), "sort direction"),
-    optional("query", ParamType::Text, "search pattern; `*` is a wildcard"),
-    optional("qtype", ParamType::Text, "field to search"),
+    optional("page", Number, "page number, starting at 1"),
+    optional("rp", Number, "rows per page (default: 20)"),
+    optional("sortname", Text, "column to sort by"),
+    optional("sortorder", OneOf(&["asc", "desc"]), "sort direction"),
+    optional("query", Text, "search pattern; `*` is a wildcard"),
+    optional("qtype", Text, "field to search"),
 ];
 
 impl GridQuery {

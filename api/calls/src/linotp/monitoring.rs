@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Doc, Param, ParamType, optional, value};
+use tessera_api_http::describe::{AnyJson, Doc, Param, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::audit::search::timestamp;
@@ -20,7 +20,7 @@ use tessera_core::licence::Volume;
 
 pub(crate) const REALMS: &[Param] = &[optional(
     "realms",
-    ParamType::Text,
+    Text,
     "comma-separated realms; all if omitted; `*` also includes tokens without a realm",
 )];
 
@@ -49,7 +49,7 @@ pub(crate) const TOKENS: Doc = Doc::new("Counts tokens by state and realm.", &[v
     REALMS,
     &[optional(
         "status",
-        ParamType::Text,
+        Text,
         "comma-separated states: `active`, `inactive`, `assigned`, `unassigned`, or two of them joined by `&`; \
          `total` and `total users` are always counted",
     )],

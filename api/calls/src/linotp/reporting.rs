@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Param, ParamType, optional, required, value};
+use tessera_api_http::describe::{Doc, Param, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid};
 use tessera_api_http::reply::{self, Members, Reply};
@@ -25,11 +25,10 @@ use tessera_core::user::RealmName;
 
 const REALMS: Param = optional(
     "realms",
-    ParamType::Text,
+    Text,
     "comma-separated realms; the default, `*`, means all realms plus tokens without a realm",
 );
-const STATUS: Param =
-    optional("status", ParamType::Text, "comma-separated states, or `*` for all (default: `total`)");
+const STATUS: Param = optional("status", Text, "comma-separated states, or `*` for all (default: `total`)");
 
 fn requested_statuses(params: &Params, default: &str) -> Result<BTreeSet<TokenStatus>, Refusal> {
     match params.non_empty("status").unwrap_or(default).trim() {
@@ -92,8 +91,8 @@ pub(crate) const PERIOD_DOC: Doc =
     Doc::new("Shows the highest number of tokens in a period.", &[value::<Period>()]).takes(&[&[
         REALMS,
         STATUS,
-        optional("from", ParamType::Text, "first day, `YYYY-MM-DD` (default: 1970-01-01)"),
-        optional("to", ParamType::Text, "end date, exclusive (default: tomorrow)"),
+        optional("from", Text, "first day, `YYYY-MM-DD` (default: 1970-01-01)"),
+        optional("to", Text, "end date, exclusive (default: tomorrow)"),
     ]]);
 
 pub(crate) async fn period(call: Call) -> Result<Reply, Failure> {
@@ -133,11 +132,7 @@ pub(crate) async fn delete_all(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const DELETE_BEFORE_DOC: Doc = Doc::new("Deletes reports older than a date.", &[value::<u64>()])
-    .takes(&[&[
-        required("date", ParamType::Text, "the first day that is kept, `YYYY-MM-DD`"),
-        REALMS,
-        STATUS,
-    ]]);
+    .takes(&[&[required("date", Text, "the first day that is kept, `YYYY-MM-DD`"), REALMS, STATUS]]);
 
 pub(crate) async fn delete_before(call: Call) -> Result<Reply, Failure> {
     let before = date_param(&call.params, "date")?
@@ -167,8 +162,7 @@ async fn delete(call: &Call, action: &'static Action<bool>, before: UnixMillis) 
 
 #[cfg(test)]
 mod tests {
-    use tessera_api_http::params::BodyKind;
-    use tessera_api_http::params::decode;
+    use tessera_api_http::params::{BodyKind, decode};
 
     use super::*;
 

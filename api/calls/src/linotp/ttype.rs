@@ -6,25 +6,25 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Content, Doc, Param, ParamType, optional, value_with};
+use tessera_api_http::describe::{AnyJson, Content, Doc, Param, Secret, Text, optional, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, NO_DETAIL, Reply, ReplyOutcome};
 use tessera_core::decide::login::phone::{EnrollPhone, Poll, PrivacyideaPushResponse, UpdatePushAddress};
 use tessera_core::decision::Refusal;
 
 const PARAMS: &[Param] = &[
-    optional("serial", ParamType::Text, "the token"),
-    optional("timestamp", ParamType::Text, "request time in UTC"),
-    optional("signature", ParamType::Text, "the phone's signature"),
-    optional("enrollment_credential", ParamType::Secret, "pairing: the secret in the QR code"),
-    optional("pubkey", ParamType::Text, "pairing: the phone's key"),
-    optional("fbtoken", ParamType::Text, "pairing: push service token; ignored"),
-    optional("capabilities", ParamType::Text, "app capabilities; ignored"),
-    optional("nonce", ParamType::Text, "response: nonce of the login request"),
-    optional("presence_answer", ParamType::Text, "response: the button that was pressed"),
-    optional("decline", ParamType::Text, "response: if present, the login is declined"),
-    optional("decline_reason", ParamType::Text, "response: reason for declining"),
-    optional("new_fb_token", ParamType::Text, "new push service token; ignored"),
+    optional("serial", Text, "the token"),
+    optional("timestamp", Text, "request time in UTC"),
+    optional("signature", Text, "the phone's signature"),
+    optional("enrollment_credential", Secret, "pairing: the secret in the QR code"),
+    optional("pubkey", Text, "pairing: the phone's key"),
+    optional("fbtoken", Text, "pairing: push service token; ignored"),
+    optional("capabilities", Text, "app capabilities; ignored"),
+    optional("nonce", Text, "response: nonce of the login request"),
+    optional("presence_answer", Text, "response: the button that was pressed"),
+    optional("decline", Text, "response: if present, the login is declined"),
+    optional("decline_reason", Text, "response: reason for declining"),
+    optional("new_fb_token", Text, "new push service token; ignored"),
 ];
 
 pub(crate) const PUSH: Doc = Doc::new(

@@ -9,11 +9,8 @@ mod response;
 pub(crate) mod routes;
 mod verify;
 
-use tessera_api_http::describe::{Param, ParamType, optional};
+use tessera_api_http::describe::{Param, Secret, optional};
 
 /// The parameter shared by all calls that require a session.
-const SESSION: &[Param] = &[optional(
-    "session",
-    ParamType::Secret,
-    "the value of the cookie `user_selfservice` or `userauthcookie`",
-)];
+const SESSION: &[Param] =
+    &[optional("session", Secret, "the value of the cookie `user_selfservice` or `userauthcookie`")];

@@ -4,7 +4,7 @@ use http::StatusCode;
 use http::header::{ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue};
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Param, ParamType, TRANSACTION, USER, optional};
+use tessera_api_http::describe::{Doc, Param, Secret, TRANSACTION, Text, USER, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, ReplyOutcome};
@@ -25,13 +25,14 @@ use crate::linotp::validate::wait::{self, PhoneConfirmation};
 const OFFLINE_PLUGINS: [&str; 4] = ["privacyidea-cp", "privacyidea-pam", "pam-privacyidea", "PAM"];
 
 pub(super) const TOKEN: &[Param] = &[
-    optional("serial", ParamType::Text, "only this token"),
-    optional("type", ParamType::Text, "only tokens of this type"),
+    optional("serial", Text, "only this token"),
+    optional("type", Text, "only tokens of this type"),
     CALLING_STATION_ID,
 ];
 
 pub(crate) const CHECK: Doc = Doc::new("Checks a login and replies in privacyIDEA's format.", ENVELOPE)
-    .takes(&[USER, TOKEN, TRANSACTION, &[optional("pass", ParamType::Secret, "the PIN, OTP or both")]])
+    .notes("With the `detail_on_fail` policy, `detail.reason` is a stable code for `detail.message`.")
+    .takes(&[USER, TOKEN, TRANSACTION, &[optional("pass", Secret, "the PIN, OTP or both")]])
     .extra_params("a field of the passkey assertion");
 
 pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
@@ -42,7 +43,10 @@ pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
     let PluginVerdict { verdict, accepted, offline: supply } = run(&call, request).await?;
     if !verdict.accepted {
         let (authentication, detail) = match (challenge::entries(&verdict).as_slice(), &verdict.detail) {
-            ([], Some(LoginDetail::Failure(reason))) => ("REJECT", json!({ "message": reason })),
+            ([], Some(failure @ LoginDetail::Failure(sentence))) => match failure.failure_reason() {
+                Some(reason) => ("REJECT", json!({ "message": sentence, "reason": reason.code() })),
+                None => ("REJECT", json!({ "message": sentence })),
+            },
             ([], _) => ("REJECT", json!({ "message": "Authentication failed." })),
             (entries, _) => ("CHALLENGE", challenge::detail(entries)),
         };
@@ -71,7 +75,7 @@ pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const RADIUSCHECK: Doc =
-    Doc { summary: "Checks a login and replies with only an HTTP status.", ..CHECK }
+    Doc { summary: "Checks a login and replies with only an HTTP status.", notes: "", ..CHECK }
         .statuses(&[(204, "Accepted."), (400, "Not accepted.")]);
 
 pub(crate) async fn radiuscheck(call: Call) -> Result<Reply, Failure> {

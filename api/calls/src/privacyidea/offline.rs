@@ -4,7 +4,7 @@ use data_encoding::{BASE64_NOPAD, HEXLOWER};
 use http::StatusCode;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ONE_SERIAL, ParamType, optional, required};
+use tessera_api_http::describe::{Doc, ONE_SERIAL, Secret, optional, required};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::algo::pbkdf2;
@@ -23,8 +23,8 @@ pub(crate) const REFILL: Doc = Doc::new("Replaces the codes that a device has us
     .takes(&[
         ONE_SERIAL,
         &[
-            required("refilltoken", ParamType::Secret, "refill token from the previous offline data"),
-            optional("pass", ParamType::Secret, "the last PIN and code that the device accepted"),
+            required("refilltoken", Secret, "refill token from the previous offline data"),
+            optional("pass", Secret, "the last PIN and code that the device accepted"),
         ],
     ])
     .statuses(&[(400, "The refill was rejected.")]);

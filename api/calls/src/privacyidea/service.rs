@@ -4,7 +4,7 @@ use http::StatusCode;
 use serde_json::{Value, json};
 use tessera_api_http::auth::session::ScopedToken;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, SERIAL, USER, optional, required};
+use tessera_api_http::describe::{Doc, Number, SERIAL, Secret, Text, USER, optional, required};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, png_uri};
 use tessera_core::decide::login::privacyidea::TriggerChallenge;
@@ -29,8 +29,8 @@ fn success(call: &Call, value: &Value, detail: &Value) -> Reply {
 pub(crate) const AUTH: Doc = Doc::new("Issues a one-hour token for a plugin's service account.", ENVELOPE)
     .notes("Send it in the `Authorization` header without a scheme. It is valid only under `/privacyidea`.")
     .takes(&[&[
-        required("username", ParamType::Text, "administrator username"),
-        required("password", ParamType::Secret, "password"),
+        required("username", Text, "administrator username"),
+        required("password", Secret, "password"),
     ]])
     .statuses(&[(401, "The username or password is wrong, or the account requires a second factor.")]);
 
@@ -40,7 +40,7 @@ pub(crate) async fn auth(call: Call) -> Result<Reply, Failure> {
     let admitted =
         match sign_in(&call, call.params.text("username").unwrap_or_default(), password, None).await? {
             Ok(admitted) => admitted,
-            Err(why) => return Ok(error(&call, 4031, why).status(StatusCode::UNAUTHORIZED)),
+            Err(why) => return Ok(error(&call, 4031, why.message).status(StatusCode::UNAUTHORIZED)),
         };
     let node = &call.shared.node;
     let Ok(token) =
@@ -64,11 +64,9 @@ pub(crate) async fn trigger(call: Call) -> Result<Reply, Failure> {
     Ok(answer(&call, entries.len(), authentication, &challenge::detail(&entries)))
 }
 
-pub(crate) const LIST: Doc = Doc::new("Lists the tokens of a user.", ENVELOPE).takes(&[
-    USER,
-    SERIAL,
-    &[optional("page", ParamType::Number, "page number, starting at 1; 100 tokens per page")],
-]);
+pub(crate) const LIST: Doc = Doc::new("Lists the tokens of a user.", ENVELOPE)
+    .takes(&[USER, SERIAL, &[optional("page", Number, "page number, starting at 1; 100 tokens per page")]])
+    .listing();
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let call = normalize(call, "admin/show");
@@ -109,10 +107,10 @@ fn token_json(row: &TokenRow) -> Value {
 pub(crate) const INIT: Doc = Doc::new("Enrolls a token with a new seed.", ENVELOPE).takes(&[
     USER,
     &[
-        optional("type", ParamType::Text, "token type (default: `hotp`)"),
-        optional("description", ParamType::Text, "description"),
-        optional("pin", ParamType::Secret, "the PIN entered before the OTP"),
-        optional("otpkey", ParamType::Secret, "the seed in hex; generated if omitted"),
+        optional("type", Text, "token type (default: `hotp`)"),
+        optional("description", Text, "description"),
+        optional("pin", Secret, "the PIN entered before the OTP"),
+        optional("otpkey", Secret, "the seed in hex; generated if omitted"),
     ],
 ]);
 

@@ -7,13 +7,13 @@ pub(crate) mod keys;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Param, ParamType, required, value};
+use tessera_api_http::describe::{Doc, Param, Secret, Text, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::admins::accounts::{AddAdmin, ListAdmins, RemoveAdmin, SetAdminPassword};
 
-const LOGIN: Param = required("username", ParamType::Text, "username");
-const PASSWORD: Param = required("password", ParamType::Secret, "at least 8 characters");
+const LOGIN: Param = required("username", Text, "username");
+const PASSWORD: Param = required("password", Secret, "at least 8 characters");
 
 #[derive(Serialize, JsonSchema)]
 struct Admin {

@@ -11,6 +11,6 @@ pub(crate) mod status;
 pub(crate) mod token;
 pub(crate) mod transfer;
 
-use tessera_api_http::describe::{Param, ParamType, required};
+use tessera_api_http::describe::{Number, Param, required};
 
-const NODE: Param = required("node", ParamType::Number, "node ID");
+const NODE: Param = required("node", Number, "node ID");

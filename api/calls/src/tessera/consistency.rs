@@ -7,7 +7,7 @@ use data_encoding::HEXLOWER;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, optional, value};
+use tessera_api_http::describe::{Doc, Number, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::{self, Reply};
@@ -57,7 +57,7 @@ pub(crate) async fn states(call: Call) -> Result<Reply, Failure> {
 }
 
 #[derive(Serialize, JsonSchema)]
-struct Compared {
+struct NodeComparison {
     id: u64,
     /// `null` when the node did not answer in time.
     index: Option<u64>,
@@ -72,11 +72,11 @@ struct Comparison {
     equal: bool,
     /// Whether all nodes answered.
     complete: bool,
-    nodes: Vec<Compared>,
+    nodes: Vec<NodeComparison>,
 }
 
 pub(crate) const COMPARE: Doc = Doc::new("Compares the states of all nodes.", &[value::<Comparison>()])
-    .takes(&[&[optional("limit", ParamType::Number, "seconds to wait for slow nodes")]]);
+    .takes(&[&[optional("limit", Number, "seconds to wait for slow nodes")]]);
 
 /// Creates a checkpoint and compares all nodes' states at it, waiting up to `limit` seconds.
 pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
@@ -84,9 +84,9 @@ pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
     let limit = number(&call, "limit")?.unwrap_or(LIMIT_DEFAULT);
     let limit = Duration::from_secs(limit.clamp(*LIMIT_SECONDS.start(), *LIMIT_SECONDS.end()));
     let states = store.compare_states(limit).await.map_err(RunError::from)?;
-    let nodes: Vec<Compared> = states
+    let nodes: Vec<NodeComparison> = states
         .into_iter()
-        .map(|state| Compared {
+        .map(|state| NodeComparison {
             id: state.node,
             index: state.checkpoint.map(|checkpoint| checkpoint.index),
             digest: state.checkpoint.map(|checkpoint| HEXLOWER.encode(&checkpoint.digest)),
@@ -141,8 +141,8 @@ struct Row {
 pub(crate) const HISTORY: Doc =
     Doc::new("Verifies a batch of this node's audit log.", &[value::<History>(), value::<Row>()]).takes(&[
         &[
-            optional("from", ParamType::Number, "first row to verify"),
-            optional("row", ParamType::Number, "only return the hash of this row"),
+            optional("from", Number, "first row to verify"),
+            optional("row", Number, "only return the hash of this row"),
         ],
     ]);
 
@@ -206,15 +206,5 @@ fn number(call: &Call, name: &str) -> Result<Option<u64>, Failure> {
     match text.parse() {
         Ok(number) if number > 0 => Ok(Some(number)),
         _ => Err(invalid(name, "expected a positive integer").into()),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn bytes_are_shown_in_hexadecimal() {
-        assert_eq!(HEXLOWER.encode(&[0, 0x0a, 0xff]), "000aff");
     }
 }

@@ -30,7 +30,7 @@ struct DoctorReport {
 }
 
 pub(crate) const DOCTOR: Doc =
-    Doc::new("Checks the configuration and the cluster for problems.", &[value::<DoctorReport>()]);
+    Doc::new("Checks the configuration and the cluster for problems.", &[value::<DoctorReport>()]).listing();
 
 pub(crate) async fn doctor(call: Call) -> Result<Reply, Failure> {
     let findings = call.shared.extension::<DoctorCache>().check(&call).await?;

@@ -19,10 +19,12 @@ pub enum DropReason {
     Busy,
     /// An identical packet is already being processed.
     Duplicate,
+    /// The stored shared secret cannot be decrypted.
+    UnreadableSecret,
 }
 
 impl DropReason {
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::UnknownClient,
         Self::WrongSecret,
         Self::Unsigned,
@@ -31,6 +33,7 @@ impl DropReason {
         Self::Handshake,
         Self::Busy,
         Self::Duplicate,
+        Self::UnreadableSecret,
     ];
 
     /// Returns the metric label.
@@ -45,6 +48,7 @@ impl DropReason {
             Self::Handshake => "handshake",
             Self::Busy => "busy",
             Self::Duplicate => "duplicate",
+            Self::UnreadableSecret => "unreadable_secret",
         }
     }
 
@@ -75,6 +79,10 @@ impl DropReason {
             Self::Duplicate => {
                 ("an identical packet is already being processed", "dasselbe Paket wird gerade beantwortet")
             }
+            Self::UnreadableSecret => (
+                "failed to decrypt the stored shared secret; check this node's cluster key",
+                "das Shared Secret lässt sich nicht entschlüsseln; prüfen Sie den Cluster-Schlüssel",
+            ),
         };
         language.say(english, german)
     }

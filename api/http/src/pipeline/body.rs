@@ -8,7 +8,8 @@ use http::request::Parts;
 use http_body_util::BodyExt as _;
 
 use crate::access_control;
-use crate::endpoint::{Endpoint, RequestClass};
+use crate::describe::RequestClass;
+use crate::endpoint::Endpoint;
 use crate::error;
 use crate::metrics::Limit;
 use crate::params::decode;
@@ -31,7 +32,7 @@ pub(super) async fn read(
     let path = path_params(endpoint, parts).await?;
     // Clients without a session get the small body limit.
     let class =
-        if endpoint.class == RequestClass::File && access_control::has_admin_credentials(shared, parts) {
+        if endpoint.doc.class == RequestClass::File && access_control::has_admin_credentials(shared, parts) {
             RequestClass::File
         } else {
             RequestClass::Form
@@ -39,7 +40,7 @@ pub(super) async fn read(
     let bytes_max = if class == RequestClass::File { shared.uploads.file_max() } else { BODY_BYTES_MAX };
     let mut reservation = shared.uploads.reserve();
     let body = collect(body, &parts.headers, bytes_max, &mut reservation).await.inspect_err(|page| {
-        if page.has_status(StatusCode::PAYLOAD_TOO_LARGE) {
+        if page.status == StatusCode::PAYLOAD_TOO_LARGE {
             shared.metrics.rate_limited(Limit::Size);
         }
     })?;

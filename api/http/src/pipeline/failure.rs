@@ -1,5 +1,6 @@
 //! Renders handler errors and audits rejections that never reached the node.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use http::StatusCode;
@@ -19,30 +20,27 @@ use crate::state::SharedState;
 /// The data needed to audit a rejection after the handler has consumed the call.
 pub(super) struct FailureContext {
     limit_state: Arc<LimitState>,
-    caller: Caller,
-    serial: String,
-    user: UserParams,
-    /// `/api/v2` returns 403 for a missing permission.
-    is_api_v2: bool,
+    path: &'static str,
+    requester: Requester,
+}
+
+#[derive(Clone)]
+enum Requester {
+    /// Endpoints without a session are the hot path, so nothing is allocated for them.
+    Anonymous(Option<IpAddr>),
+    /// The caller, and the token and user that the request names.
+    Session(Box<(Caller, String, UserParams)>),
 }
 
 impl FailureContext {
-    /// Captures the context. Skips the copies for endpoints without a session, which are the hot path.
     pub(super) fn capture(call: &Call, endpoint: &Endpoint) -> Self {
-        let limit_state = Arc::clone(&call.limit_state);
-        if !endpoint.access.needs_session() {
-            let (caller, serial, user) = Default::default();
-            return Self { limit_state, caller, serial, user, is_api_v2: false };
-        }
-        let serial = call.params.text("serial").unwrap_or_default().to_owned();
-        let modern = endpoint.metrics.path.starts_with("/api/v2/");
-        Self {
-            limit_state,
-            caller: call.caller.clone(),
-            serial,
-            user: call.audited_user(),
-            is_api_v2: modern,
-        }
+        let requester = if endpoint.access.needs_session() {
+            let serial = call.params.text("serial").unwrap_or_default().to_owned();
+            Requester::Session(Box::new((call.caller.clone(), serial, call.audited_user())))
+        } else {
+            Requester::Anonymous(call.caller.client.parse().ok())
+        };
+        Self { limit_state: Arc::clone(&call.limit_state), path: endpoint.metrics.path, requester }
     }
 
     /// Returns the refusal with its reply `id` and status, auditing it first if it never reached the node. Other
@@ -57,9 +55,20 @@ impl FailureContext {
             Failure::Refused { refusal, id } => Ok((refusal, id, None)),
             Failure::Status { refusal, status } => Ok((refusal, 1, Some(status))),
             Failure::Unaudited(refusal) => {
-                let (serial, user) = (self.serial.clone(), self.user.clone());
+                let (caller, serial, user) = match self.requester.clone() {
+                    Requester::Session(named) => *named,
+                    Requester::Anonymous(client) => {
+                        let caller = Caller {
+                            client: client.map(|client| client.to_string()).unwrap_or_default(),
+                            server: shared.node.name().to_owned(),
+                            action: self.path.trim_start_matches('/').to_owned(),
+                            ..Caller::default()
+                        };
+                        (caller, String::new(), UserParams::default())
+                    }
+                };
                 let rejected = RejectedRequest { refusal: refusal.clone(), serial, user };
-                let audited = guarded::run(shared, &self.limit_state, rejected, &self.caller).await;
+                let audited = guarded::run(shared, &self.limit_state, rejected, &caller).await;
                 audited.map_err(|error| error::run_error(&error)).map(|_| (refusal, 1, None))
             }
         }
@@ -87,9 +96,9 @@ impl FailureContext {
             Ok(refused) => refused,
             Err(reply) => return reply,
         };
-        let forbidden = self.is_api_v2 && matches!(refusal, Refusal::NotAllowed(_));
+        let forbidden = self.path.starts_with("/api/v2/") && matches!(refusal, Refusal::NotAllowed(_));
         let status = status.or(forbidden.then_some(StatusCode::FORBIDDEN));
         let status = status.or((refusal == Refusal::NoSession).then_some(StatusCode::UNAUTHORIZED));
-        errors.reply(error::code(&refusal), &error::message(&refusal), id, status)
+        errors.reply(&refusal, id, status)
     }
 }

@@ -5,6 +5,7 @@ use std::io;
 
 use serde::Serialize;
 use serde_json::ser::{Formatter, PrettyFormatter, Serializer};
+use tessera_core::json::escape_non_ascii;
 
 pub(super) fn pretty<T: Serialize>(value: &T) -> Vec<u8> {
     write(value, Ascii(PrettyFormatter::with_indent(b"   ")), 512)
@@ -50,21 +51,7 @@ struct Ascii<F>(F);
 
 impl<F: Formatter> Formatter for Ascii<F> {
     fn write_string_fragment<W: io::Write + ?Sized>(&mut self, out: &mut W, text: &str) -> io::Result<()> {
-        let plain = |byte: u8| byte.is_ascii() && byte != 0x7f;
-        if text.bytes().all(plain) {
-            return out.write_all(text.as_bytes());
-        }
-        let mut units = [0; 2];
-        for character in text.chars() {
-            if character.is_ascii() && character != '\u{7f}' {
-                write!(out, "{character}")?;
-            } else {
-                for unit in character.encode_utf16(&mut units) {
-                    write!(out, "\\u{unit:04x}")?;
-                }
-            }
-        }
-        Ok(())
+        out.write_all(escape_non_ascii(text).as_bytes())
     }
 
     fn begin_array<W: io::Write + ?Sized>(&mut self, out: &mut W) -> io::Result<()> {

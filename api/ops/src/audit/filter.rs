@@ -1,12 +1,12 @@
 //! Audit log filters: free text, event type and date range. The audit page and `/audit/search` take the same
 //! parameters, so that the page can be exported.
 
-use tessera_api_http::describe::{Param, ParamType, optional};
+use tessera_api_http::describe::{Flag, OneOf, Param, Text, optional};
 use tessera_api_http::params::{Params, invalid};
+use tessera_core::audit::CHALLENGE_CREATED;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
-use tessera_core::calendar::DateTime;
 use tessera_core::decision::Refusal;
-use tessera_core::time::UnixMillis;
+use tessera_core::time::{DateTime, UnixMillis};
 use tessera_core::zone::{WallTime, Zone};
 use tessera_node::Node;
 
@@ -19,22 +19,22 @@ const DAY: u64 = 86_400;
 pub const PARAMS: &[Param] = &[
     optional(
         "q",
-        ParamType::Text,
+        Text,
         "Tessera extension: searches user, serial, address, action and details; `*` is a wildcard",
     ),
-    optional("show", ParamType::OneOf(&["refused", "changes", "logins"]), "Tessera extension: event type"),
+    optional("show", OneOf(&["refused", "changes", "logins"]), "Tessera extension: event type"),
     optional(
         "time",
-        ParamType::OneOf(&["today", "7", "30", "days"]),
-        "Tessera extension: only today, or the last 7 or 30 days",
+        OneOf(&["today", "7", "30", "days"]),
+        "Tessera extension: today, the last 7 or 30 days, or `days` for the range `from` to `to`",
     ),
     optional(
         "from",
-        ParamType::Text,
-        "Tessera extension: first day, in the site's time zone, such as `2026-11-21`",
+        Text,
+        "Tessera extension: first day with `time=days`, in the site's time zone, such as `2026-11-21`",
     ),
-    optional("to", ParamType::Text, "Tessera extension: last day"),
-    optional("looked", ParamType::Flag, "Tessera extension: `false` omits read-only events"),
+    optional("to", Text, "Tessera extension: last day with `time=days`"),
+    optional("looked", Flag, "Tessera extension: `false` omits read-only events"),
 ];
 
 /// Actions that change nothing and reveal no secrets.
@@ -86,7 +86,7 @@ pub fn read(params: &Params, include_reads: bool) -> Result<Search, Refusal> {
     let unknown = |name| invalid(name, "unknown value");
     let (from, to) = (text("from"), text("to"));
     for (name, day) in [("from", &from), ("to", &to)] {
-        if !day.is_empty() && date(day).is_none() {
+        if !day.is_empty() && parse_date(day).is_none() {
             return Err(invalid(name, "expected a date such as 2026-11-21"));
         }
     }
@@ -122,7 +122,7 @@ fn filter(search: &Search) -> Filter {
         EventFilter::Refused => {
             all.push(succeeded(false));
             // Issuing a challenge is not a rejection.
-            all.push(Filter::except(globs(Column::ActionDetail, &["*challenge created"])));
+            all.push(Filter::except(globs(Column::ActionDetail, &[&format!("*{CHALLENGE_CREATED}")])));
             all.push(Filter::except(globs(Column::Action, &["validate/check_status"])));
         }
         EventFilter::Changes => {
@@ -166,12 +166,8 @@ fn free_text(text: &str) -> Filter {
     if let Some((login, realm)) = text.rsplit_once('@') {
         any.push(Filter::All(vec![anywhere(Column::User, login), anywhere(Column::Realm, realm)]));
     }
-    let any_glob = |column, matches: Vec<String>| {
-        let matches: Vec<&str> = matches.iter().map(String::as_str).collect();
-        globs(column, &matches)
-    };
-    any.push(any_glob(Column::Action, actions_matching(text)));
-    any.push(any_glob(Column::ActionDetail, reasons_matching(text)));
+    any.push(globs(Column::Action, &actions_matching(text)));
+    any.push(globs(Column::ActionDetail, &reasons_matching(text)));
     Filter::Any(any)
 }
 
@@ -179,8 +175,8 @@ fn succeeded(success: bool) -> Filter {
     Filter::is(Column::Success, vec![Pattern::exactly(if success { "1" } else { "0" })])
 }
 
-fn globs(column: Column, texts: &[&str]) -> Filter {
-    Filter::is(column, texts.iter().map(|text| Pattern::glob(text)).collect())
+fn globs(column: Column, texts: &[impl AsRef<str>]) -> Filter {
+    Filter::is(column, texts.iter().map(|text| Pattern::glob(text.as_ref())).collect())
 }
 
 fn time_range(search: &Search, zone: &Zone, now: UnixMillis) -> std::ops::Range<UnixMillis> {
@@ -189,48 +185,44 @@ fn time_range(search: &Search, zone: &Zone, now: UnixMillis) -> std::ops::Range<
     let begin = match search.time {
         TimeFilter::Any => UnixMillis(0),
         TimeFilter::Today => {
-            let WallTime { year, month, day, .. } = zone.wall_time(now);
-            midnight(zone, DateTime { year, month, day, hour: 0, minute: 0, second: 0 })
+            midnight(zone, UnixMillis::from_seconds(local_seconds(zone, now.seconds()) / DAY * DAY))
         }
         TimeFilter::Week => ago(7),
         TimeFilter::Month => ago(30),
         TimeFilter::Custom => {
-            let first = date(&search.from).map_or(UnixMillis(0), |day| midnight(zone, day));
-            let end = date(&search.to).and_then(next_day).map_or(unbounded, |day| midnight(zone, day));
+            let first = parse_date(&search.from).map_or(UnixMillis(0), |day| midnight(zone, day));
+            let end = parse_date(&search.to).map_or(unbounded, |day| midnight(zone, day.plus_seconds(DAY)));
             return first..end;
         }
     };
     begin..unbounded
 }
 
-/// Parses `YYYY-MM-DD`, as sent by date inputs.
-fn date(text: &str) -> Option<DateTime> {
+/// Parses `YYYY-MM-DD` as midnight UTC.
+pub(crate) fn parse_date(text: &str) -> Option<UnixMillis> {
     let mut parts = text.split('-').map(|part| part.parse().ok());
     let (year, month, day) = (parts.next()??, parts.next()??, parts.next()??);
     let day = DateTime { year, month, day, hour: 0, minute: 0, second: 0 };
-    day.instant().filter(|_| parts.next().is_none()).map(|_| day)
+    day.instant().filter(|_| parts.next().is_none())
 }
 
-fn next_day(day: DateTime) -> Option<DateTime> {
-    Some(DateTime::of(UnixMillis::from_seconds(day.instant()?.seconds() + DAY)))
+/// Returns the local wall-clock time at `at`, as if it were UTC.
+fn local_seconds(zone: &Zone, at: u64) -> u64 {
+    let WallTime { year, month, day, hour, minute, .. } = zone.wall_time(UnixMillis::from_seconds(at));
+    DateTime { year, month, day, hour, minute, second: 0 }.instant().map_or(0, UnixMillis::seconds)
 }
 
-/// Returns the start of a day in the site's time zone.
-fn midnight(zone: &Zone, day: DateTime) -> UnixMillis {
-    let target = day.instant().unwrap_or(UnixMillis(0)).seconds();
-    let local_seconds = |at: u64| {
-        let WallTime { year, month, day, hour, minute, .. } = zone.wall_time(UnixMillis::from_seconds(at));
-        DateTime { year, month, day, hour, minute, second: 0 }.instant().unwrap_or(UnixMillis(0)).seconds()
-    };
+/// Converts midnight UTC to the start of the same date in the site's time zone.
+fn midnight(zone: &Zone, day: UnixMillis) -> UnixMillis {
+    let target = day.seconds();
     // The second step handles a DST change between local midnight and UTC midnight.
-    let step = |at: u64| (at + target).saturating_sub(local_seconds(at));
+    let step = |at: u64| (at + target).saturating_sub(local_seconds(zone, at));
     UnixMillis::from_seconds(step(step(target)))
 }
 
 #[cfg(test)]
 mod tests {
-    use tessera_api_http::params::BodyKind;
-    use tessera_api_http::params::decode;
+    use tessera_api_http::params::{BodyKind, decode};
 
     use super::*;
 

@@ -3,6 +3,7 @@
 //! Actions are named by API path. Pages use the path of the equivalent API call.
 
 use tessera_api_http::language::Language;
+use tessera_core::audit::reason::FailureReason;
 
 /// Lowercase action paths with English and German labels. A trailing `*` matches any suffix.
 const ACTIONS: &[(&str, &str, &str)] = &[
@@ -168,38 +169,6 @@ const ACTIONS: &[(&str, &str, &str)] = &[
     ("janitor", "Expired records removed", "Abgelaufene Einträge entfernt"),
 ];
 
-/// Lowercase suffixes of a failed login's action detail, with English and German labels.
-const REASONS: &[(&str, &str, &str)] = &[
-    ("wrong otp value", "Wrong code", "Falscher Code"),
-    ("wrong otp pin -1", "Wrong PIN or code", "Falsche PIN oder falscher Code"),
-    ("wrong user password -1", "Wrong password or code", "Falsches Passwort oder falscher Code"),
-    ("failcounter exceeded", "Locked after too many wrong codes", "Gesperrt nach zu vielen falschen Codes"),
-    ("token inactive", "Token is disabled", "Token ist deaktiviert"),
-    ("authentication validity period mismatch!", "Token is not valid yet", "Token ist noch nicht gültig"),
-    ("authentication validity period exceeded", "Token has expired", "Token ist abgelaufen"),
-    ("authentication counter exceeded", "Token is used up", "Token ist aufgebraucht"),
-    ("authentication sucess counter exceeded", "Token is used up", "Token ist aufgebraucht"),
-    ("realm mismatch for token and user", "Token belongs to another realm", "Token eines anderen Realms"),
-    ("user has no tokens assigned", "No token", "Kein Token"),
-    ("no token found!", "No matching token", "Kein passendes Token"),
-    ("user not found", "Unknown user", "Unbekannter Benutzer"),
-    ("the account is disabled in the directory", "Account is disabled", "Konto ist deaktiviert"),
-    ("the account has expired in the directory", "Account has expired", "Konto ist abgelaufen"),
-    ("multiple valid tokens found!", "Code matches several tokens", "Code passt zu mehreren Token"),
-    ("no answer from the user store", "No response from the resolver", "Keine Antwort vom Resolver"),
-    (
-        "no answer from the server that checks the otp",
-        "No response from the validation server",
-        "Keine Antwort vom Validierungsserver",
-    ),
-    (
-        "the user is not authorized to log in from this client",
-        "Not allowed from this address",
-        "Von dieser Adresse nicht erlaubt",
-    ),
-    ("forwarded, result false", "Rejected by another server", "Von einem anderen Server abgelehnt"),
-];
-
 /// The minimum query length for label searches. Shorter queries would match nearly every login.
 const QUERY_CHARS_MIN: usize = 3;
 
@@ -215,12 +184,56 @@ pub fn action_label(language: Language, action: &str) -> Option<&'static str> {
     Some(language.say(english, german))
 }
 
-/// Returns the label for a login failure, if it has one.
+/// Returns the label for a login failure.
 #[must_use]
-pub fn reason_label(language: Language, detail: &str) -> Option<&'static str> {
-    let detail = detail.to_ascii_lowercase();
-    let (_, english, german) = REASONS.iter().find(|(known, ..)| detail.ends_with(known))?;
-    Some(language.say(english, german))
+pub const fn reason_label(language: Language, reason: FailureReason) -> &'static str {
+    use FailureReason as R;
+    let (english, german) = match reason {
+        R::WrongOtp => ("Wrong code", "Falscher Code"),
+        R::WrongPin => ("Wrong PIN or code", "Falsche PIN oder falscher Code"),
+        R::WrongPassword => ("Wrong password or code", "Falsches Passwort oder falscher Code"),
+        R::SeveralTokensMatch => ("Code matches several tokens", "Code passt zu mehreren Token"),
+        R::UnreadableInput | R::NotForwarded => ("Wrong character encoding", "Falsche Zeichenkodierung"),
+        R::MissingPass => ("PIN and code are missing", "PIN und Code fehlen"),
+        R::TokenLocked => ("Locked after too many wrong codes", "Gesperrt nach zu vielen falschen Codes"),
+        R::TokenDisabled => ("Token is disabled", "Token ist deaktiviert"),
+        R::TokenNotYetValid => ("Token is not valid yet", "Token ist noch nicht gültig"),
+        R::TokenExpired => ("Token has expired", "Token ist abgelaufen"),
+        R::TokenUseLimit | R::TokenSuccessLimit => ("Token is used up", "Token ist aufgebraucht"),
+        R::TokenRealmMismatch => ("Token belongs to another realm", "Token eines anderen Realms"),
+        R::TokenNotSetUp => ("Token is not set up yet", "Token ist noch nicht eingerichtet"),
+        R::NoMatchingToken => ("No matching token", "Kein passendes Token"),
+        R::UserHasNoToken => ("No token", "Kein Token"),
+        R::NoEnrollmentAddress => ("No phone number or email address", "Keine Telefonnummer oder E-Mail"),
+        R::UnknownUser => ("Unknown user", "Unbekannter Benutzer"),
+        R::AccountDisabled => ("Account is disabled", "Konto ist deaktiviert"),
+        R::AccountExpired => ("Account has expired", "Konto ist abgelaufen"),
+        R::ClientNotAuthorized => ("Not allowed from this address", "Von dieser Adresse nicht erlaubt"),
+        R::TokenTypeNotAuthorized => ("Token type is not allowed", "Token-Typ ist nicht erlaubt"),
+        R::SerialNotAuthorized => ("Token is not allowed", "Token ist nicht erlaubt"),
+        R::ResolverUnavailable => ("No response from the resolver", "Keine Antwort vom Resolver"),
+        R::OtpServerUnavailable => {
+            ("No response from the validation server", "Keine Antwort vom Validierungsserver")
+        }
+        R::ForwardRejected => ("Rejected by another server", "Von einem anderen Server abgelehnt"),
+        R::ForwardUnavailable => ("No response from the other server", "Keine Antwort vom anderen Server"),
+        R::ForwardMisconfigured => ("Forwarding is misconfigured", "Weiterleitung ist falsch konfiguriert"),
+        R::UnknownTransaction | R::PushUnknownRequest => ("Unknown request", "Unbekannte Anfrage"),
+        R::ChallengeExpired => ("Request has expired", "Anfrage ist abgelaufen"),
+        R::ChallengeAlreadyAnswered | R::PushAlreadyAnswered => ("Already answered", "Bereits beantwortet"),
+        R::ChallengeNotVisible => ("No access to this request", "Kein Zugriff auf diese Anfrage"),
+        R::MessageNotSent => ("Failed to send the code", "Code konnte nicht gesendet werden"),
+        R::PushNotConfirmed => ("Not confirmed on the phone", "Nicht am Handy bestätigt"),
+        R::PushWrongButton => ("Wrong choice on the phone", "Falsche Auswahl am Handy"),
+        R::PasskeyMalformed => ("Invalid passkey response", "Ungültige Passkey-Antwort"),
+        R::PasskeyUnknown => ("Unknown passkey", "Passkey ist unbekannt"),
+        R::PasskeyOwnerUnknown => ("Passkey owner not found", "Besitzer des Passkeys nicht gefunden"),
+        R::RefillTokenUnknown => ("Unknown offline refill token", "Unbekanntes Offline-Refill-Token"),
+        R::OfflineNotAllowed => ("Offline use is not allowed", "Offline-Nutzung ist nicht erlaubt"),
+        R::RadiusPapRequired => ("RADIUS client must use PAP", "RADIUS-Client muss PAP verwenden"),
+        R::RadiusReplyInvalid => ("Invalid RADIUS reply attributes", "Ungültige RADIUS-Antwortattribute"),
+    };
+    language.say(english, german)
 }
 
 /// Returns glob patterns for the actions whose label matches `text` in either language.
@@ -234,9 +247,12 @@ pub fn actions_matching(text: &str) -> Vec<String> {
 /// Returns glob patterns for the failure reasons whose label matches `text` in either language.
 #[must_use]
 pub fn reasons_matching(text: &str) -> Vec<String> {
-    let matching =
-        REASONS.iter().filter(|(_, english, german)| starts_word(text, english) || starts_word(text, german));
-    matching.map(|(detail, ..)| format!("*{detail}")).collect()
+    let matches = |language, reason| starts_word(text, reason_label(language, reason));
+    FailureReason::ALL
+        .iter()
+        .filter(|reason| matches(Language::English, **reason) || matches(Language::German, **reason))
+        .map(|reason| reason.search_pattern())
+        .collect()
 }
 
 /// Returns true if `text` occurs at the start of a word in `label`.
@@ -267,17 +283,16 @@ mod tests {
     }
 
     #[test]
-    fn reasons_match_by_suffix() {
-        let detail = "Failed to connect to: ldap. wrong otp value";
-        assert_eq!(reason_label(Language::German, detail), Some("Falscher Code"));
-        assert_eq!(reason_label(Language::English, "something else"), None);
+    fn reasons_have_labels_in_both_languages() {
+        assert_eq!(reason_label(Language::English, FailureReason::WrongOtp), "Wrong code");
+        assert_eq!(reason_label(Language::German, FailureReason::WrongOtp), "Falscher Code");
     }
 
     #[test]
     fn label_search_finds_actions() {
         assert_eq!(actions_matching("Token disabled"), ["admin/disable", "userservice/disable"]);
         assert!(actions_matching("entsperrt").contains(&"admin/reset".to_owned()));
-        assert_eq!(reasons_matching("unbekannter"), ["*user not found"]);
+        assert_eq!(reasons_matching("unbekannter"), ["*User not found"]);
         for text in ["ab", "isabled", "alice", ""] {
             assert!(actions_matching(text).is_empty() && reasons_matching(text).is_empty(), "{text}");
         }

@@ -125,12 +125,11 @@ pub(crate) fn mfa_overridden(
             "Policy {policy} overrides mfa_login for administrators: {listed}.",
             "Die Richtlinie {policy} hebt mfa_login für Administratoren auf: {listed}."
         ),
-        fix: language
-            .say(
-                "Turn mfa_login on in that policy, or delete the policy.",
-                "Schalten Sie mfa_login in dieser Richtlinie ein, oder löschen Sie die Richtlinie.",
-            )
-            .to_owned(),
+        fix: say!(
+            language,
+            "Turn mfa_login on in that policy, or delete the policy.",
+            "Schalten Sie mfa_login in dieser Richtlinie ein, oder löschen Sie die Richtlinie."
+        ),
         command: None,
     }
 }
@@ -198,12 +197,11 @@ pub(crate) fn unsigned_radius(language: Language, client: &RadiusClientName) -> 
             "Der RADIUS-Client {client} darf Anfragen ohne Message-Authenticator senden; ein Angreifer im Netz kann daher \
              ein Access-Accept fälschen (Blast-RADIUS)."
         ),
-        fix: language
-            .say(
-                "Enable the Message-Authenticator on the device, then require it.",
-                "Schalten Sie den Message-Authenticator im Gerät ein, und verlangen Sie ihn dann.",
-            )
-            .to_owned(),
+        fix: say!(
+            language,
+            "Enable the Message-Authenticator on the device, then require it.",
+            "Schalten Sie den Message-Authenticator im Gerät ein, und verlangen Sie ihn dann."
+        ),
         command: Some(format!(
             "tessera radius client set {} --allow-unsigned=false",
             shell_quote(client.as_str())

@@ -2,7 +2,6 @@
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::calendar::DateTime;
 use tessera_core::decide::system::doctor::{BACKUP_DAYS_MAX, Certificate};
 use tessera_core::time::UnixMillis;
 
@@ -11,11 +10,6 @@ use crate::cluster::node_list;
 
 fn node_finding(nodes: &[u64], message: String, fix: &str) -> Description {
     Description { object: Object::Node, names: names(nodes), message, fix: fix.to_owned(), command: None }
-}
-
-fn date(at: UnixMillis) -> String {
-    let DateTime { year, month, day, .. } = DateTime::of(at);
-    format!("{year:04}-{month:02}-{day:02}")
 }
 
 pub(crate) fn plain_http(language: Language, nodes: &[u64]) -> Description {
@@ -67,7 +61,7 @@ pub(crate) fn certificate(
             ),
         ),
     };
-    let (listed, date) = (node_list(language, nodes), date(expires_at));
+    let (listed, date) = (node_list(language, nodes), expires_at.format("%F"));
     let message = match has_expired {
         true => say!(
             language,
@@ -86,7 +80,7 @@ pub(crate) fn certificate(
 }
 
 pub(crate) fn backup(language: Language, last: Option<UnixMillis>) -> Description {
-    let message = match last.map(date) {
+    let message = match last.map(|at| at.format("%F")) {
         Some(date) => say!(
             language,
             "The last backup was taken on {date}, more than {BACKUP_DAYS_MAX} days ago.",

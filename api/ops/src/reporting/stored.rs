@@ -20,7 +20,7 @@ type Filter = Box<dyn Fn(u64, &ReportRowV1) -> bool + Send + Sync>;
 
 /// A set of reports, oldest first.
 pub struct Reports {
-    trail: AuditLogReader,
+    audit_log: AuditLogReader,
     numbers: Vec<u64>,
     filter: Filter,
     permits: ListPermits,
@@ -38,10 +38,10 @@ impl Reports {
     pub async fn find(call: &Call, statuses: &BTreeSet<TokenStatus>) -> Result<Self, Failure> {
         let any_of = statuses.iter().map(|status| Pattern::exactly(status.name())).collect();
         let conditions = vec![Condition { column: Column::TokenType, any_of }];
-        let trail = call.shared.node.audit_log().await?;
+        let audit_log = call.shared.node.audit_log().await?;
         let query = Query { kind: RowKind::Report, conditions, ..Query::default() };
-        let (found, turns) = trail.list(query).await.map_err(read_failure)?;
-        Ok(Self { trail, numbers: found.numbers, filter: Box::new(|_, _| true), permits: turns })
+        let (found, permits) = audit_log.list(query).await.map_err(read_failure)?;
+        Ok(Self { audit_log, numbers: found.numbers, filter: Box::new(|_, _| true), permits })
     }
 
     pub fn with_filter(self, predicate: impl Fn(u64, &ReportRowV1) -> bool + Send + Sync + 'static) -> Self {
@@ -51,7 +51,7 @@ impl Reports {
     /// Calls `visit` with each report and its row number.
     pub async fn for_each(&self, mut visit: impl FnMut(u64, ReportRowV1) + Send) -> Result<(), Failure> {
         for part in self.numbers.chunks(ROWS_MAX) {
-            for (number, report) in self.trail.reports(part.to_vec()).await.map_err(read_failure)? {
+            for (number, report) in self.audit_log.reports(part.to_vec()).await.map_err(read_failure)? {
                 if (self.filter)(number, &report) {
                     visit(number, report);
                 }
@@ -66,16 +66,16 @@ impl Reports {
         self,
         numbers: Vec<u64>,
     ) -> Result<Box<dyn Iterator<Item = io::Result<ReportRowV1>> + Send>, Failure> {
-        let Self { trail, permits: turns, .. } = self;
+        let Self { audit_log, permits, .. } = self;
         if numbers.len() <= ROWS_MAX {
-            let reports = trail.reports(numbers).await.map_err(read_failure)?;
+            let reports = audit_log.reports(numbers).await.map_err(read_failure)?;
             return Ok(Box::new(reports.into_iter().map(|(_, report)| Ok(report))));
         }
         let (sender, rows) = batches();
         let read = async move {
-            let _permits = turns;
+            let _permits = permits;
             for part in numbers.chunks(ROWS_MAX) {
-                match trail.reports(part.to_vec()).await {
+                match audit_log.reports(part.to_vec()).await {
                     Ok(reports) => {
                         if !sender.send(reports.into_iter().map(|(_, report)| report).collect()).await {
                             return;

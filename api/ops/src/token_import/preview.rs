@@ -11,14 +11,14 @@ pub fn first_rows(rows: &[Row]) -> Vec<Value> {
     rows.iter().take(PREVIEW_ROWS).map(preview_row).collect()
 }
 
-fn preview_row(Row { line_number: place, token, counter, .. }: &Row) -> Value {
+fn preview_row(Row { line_number, token, counter, .. }: &Row) -> Value {
     let holder = token.holder.as_deref();
     let user = holder.and_then(|holder| holder.user.as_deref());
     let has_pin = holder.is_some_and(|holder| holder.pin.is_some());
     // As in reports, hide an invalid serial, because it may be a seed.
     let serial = serial::parse(&token.serial).map_or("", |_| &*token.serial);
     let all = [
-        ("line", json!(place)),
+        ("line", json!(line_number)),
         ("serial", json!(serial)),
         ("type", json!(token.token_type)),
         ("digits", json!(token.otplen)),

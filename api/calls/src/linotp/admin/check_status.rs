@@ -4,10 +4,9 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, SERIAL, TRANSACTION, USER, optional, value};
+use tessera_api_http::describe::{Doc, Flag, SERIAL, TRANSACTION, USER, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
-use tessera_core::calendar::DateTime;
 use tessera_core::decide::tokens::challenges::{ChallengeView, CheckStatus, TokenChallenges};
 
 use super::show::{Cell, token_members};
@@ -57,7 +56,7 @@ pub(crate) const CHECK_STATUS: Doc = Doc::new("Lists token challenges.", &[value
     TRANSACTION,
     SERIAL,
     USER,
-    &[optional("open", ParamType::Flag, "include closed challenges; has no effect with `user`")],
+    &[optional("open", Flag, "include closed challenges; has no effect with `user`")],
 ]);
 
 /// Error replies use `id` 0.
@@ -88,14 +87,13 @@ fn status(entry: TokenChallenges) -> Status {
 
 fn challenge(view: &ChallengeView) -> Challenge {
     let record = &view.record;
-    let DateTime { year, month, day, hour, minute, second } = DateTime::of(record.created_at);
     Challenge {
         id: view.id,
         transid: view.transaction_id.to_string(),
         challenge: record.message.to_string(),
         tokenserial: record.serial.to_string(),
         data: serde_json::from_str(&record.data).unwrap_or_else(|_| record.data.to_string().into()),
-        timestamp: format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}"),
+        timestamp: record.created_at.format("%F %T"),
         received_tan: record.received,
         valid_tan: record.valid,
         session: Session {

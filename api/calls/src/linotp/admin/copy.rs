@@ -1,7 +1,7 @@
 //! `POST /admin/copyTokenPin`, `POST /admin/copyTokenUser`.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Param, ParamType, required, value};
+use tessera_api_http::describe::{Doc, Param, Text, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::tokens::copy::{CopyParams, CopyPin, CopyUser};
@@ -11,8 +11,8 @@ fn from_to(call: &Call) -> CopyParams {
 }
 
 const FROM_TO: &[Param] = &[
-    required("from", ParamType::Text, "serial number of the source token"),
-    required("to", ParamType::Text, "serial number of the target token"),
+    required("from", Text, "serial number of the source token"),
+    required("to", Text, "serial number of the target token"),
 ];
 
 pub(crate) const COPY_TOKEN_PIN: Doc =

@@ -3,10 +3,11 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ONE_SERIAL, ParamType, optional, required, value, value_with};
+use tessera_api_http::describe::{
+    Doc, ONE_SERIAL, OneOf, Secret, Text, optional, required, value, value_with,
+};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::calendar::DateTime;
 use tessera_core::decide::tokens::find::{OtpOwner, OtpTimeStep, SerialByOtp, TotpLookup};
 use tessera_core::decision::Refusal;
 use tessera_core::serial::{CheckSerialFree, SerialProposal};
@@ -24,10 +25,10 @@ pub(crate) const GET_SERIAL_BY_OTP: Doc =
     Doc::new("Finds the token that generated an OTP.", &[value::<Owner<'_>>()])
         .notes("Does not change any counter. If no token matches, all three strings are empty.")
         .takes(&[&[
-            required("otp", ParamType::Secret, "the OTP"),
-            optional("type", ParamType::Text, "only tokens of this type"),
-            optional("realm", ParamType::Text, "only tokens in this realm"),
-            optional("assigned", ParamType::OneOf(&["0", "1"]), "only unassigned (0) or assigned (1) tokens"),
+            required("otp", Secret, "the OTP"),
+            optional("type", Text, "only tokens of this type"),
+            optional("realm", Text, "only tokens in this realm"),
+            optional("assigned", OneOf(&["0", "1"]), "only unassigned (0) or assigned (1) tokens"),
         ]]);
 
 pub(crate) async fn get_serial_by_otp(mut call: Call) -> Result<Reply, Failure> {
@@ -89,8 +90,8 @@ pub(crate) const TOTP_LOOKUP: Doc = Doc::new(
 .takes(&[
     ONE_SERIAL,
     &[
-        required("otp", ParamType::Secret, "the OTP"),
-        optional("window", ParamType::Text, "how far to look back and ahead (default: `24h`)"),
+        required("otp", Secret, "the OTP"),
+        optional("window", Text, "how far to look back and ahead (default: `24h`)"),
     ],
 ]);
 
@@ -109,15 +110,9 @@ pub(crate) async fn totp_lookup(mut call: Call) -> Result<Reply, Failure> {
         // Echoes the past OTP that the caller sent.
         otp: otp.as_ref().map_or("", |otp| otp.expose()),
         counter,
-        time: iso(seconds),
+        time: UnixMillis::from_seconds(seconds).format("%FT%T"),
         seconds,
         span,
     };
     Ok(reply::success(true, 1, Some(detail)))
-}
-
-/// Formats as ISO 8601 in UTC, without an offset.
-fn iso(seconds: u64) -> String {
-    let DateTime { year, month, day, hour, minute, second } = DateTime::of(UnixMillis::from_seconds(seconds));
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}")
 }

@@ -7,15 +7,14 @@ use http::header::{AUTHORIZATION, HeaderMap, HeaderValue, WWW_AUTHENTICATE};
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Doc, value_with};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
+use tessera_api_http::reply::{Message, Reply};
 use zeroize::Zeroizing;
 
-use super::Message;
-use super::login::{login_rejected, sign_in, start_session};
+use super::login::{Rejection, login_rejected, sign_in, start_session};
 
 pub(crate) const GETSESSION: Doc = Doc::new(
     "Starts an administrator session using HTTP Basic authentication.",
-    &[value_with::<bool, Message>()],
+    &[value_with::<bool, Message>(), value_with::<bool, Rejection>()],
 )
 .notes("Sets the same cookies as `/admin/login`, plus `admin_session`, which later calls must pass as `session`.")
 .statuses(&[(401, "The username or password is missing or wrong, or the account requires a second factor.")]);
@@ -25,7 +24,10 @@ pub(crate) async fn getsession(call: Call) -> Result<Reply, Failure> {
     let sent = basic_credentials(&call.headers).unwrap_or_default();
     let admitted = match str::from_utf8(&sent).ok().and_then(|text| text.split_once(':')) {
         Some((login, password)) => sign_in(&call, login, password.into(), None).await?,
-        None => Err("HTTP Basic authentication is required: linotpadm.py --authtype=Basic"),
+        None => Err(Rejection {
+            message: "HTTP Basic authentication is required: linotpadm.py --authtype=Basic",
+            reason: "basic_auth_required",
+        }),
     };
     let challenge = HeaderValue::from_static("Basic realm=\"LinOTP2 admin area\"");
     Ok(match admitted {

@@ -4,11 +4,12 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{
-    AnyJson, Content, Doc, ONE_SERIAL, Param, ParamType, QR, USER, optional, required, value, value_with,
+    AnyJson, Content, Doc, Flag, Number, ONE_SERIAL, OneOf, Param, QR, Secret, Text, USER, optional,
+    required, value, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
-use tessera_api_http::reply::{self, Members, QrFormat, Reply, image_tag, qr_reply, svg_uri};
+use tessera_api_http::reply::{self, Members, QrFormat, Reply, URL_WIDTH, image_tag, qr_reply, svg_uri};
 use tessera_api_ops::enroll::{detail_pairs, read};
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decide::tokens::verify_enrollment::VerifyEnrollment;
@@ -18,7 +19,6 @@ use tessera_core::token::init::EnrollmentDetail;
 
 /// Widths of the seed and URL QR codes, in pixels.
 const SEED_WIDTH: u32 = 200;
-pub(crate) const URL_WIDTH: u32 = 250;
 
 #[derive(Serialize, JsonSchema)]
 struct QrImage {
@@ -64,87 +64,67 @@ struct Pairing<'a> {
 }
 
 const COMMON: &[Param] = &[
-    optional("type", ParamType::Text, "token type (default: `hmac`)"),
-    optional("serial", ParamType::Text, "serial number; generated if omitted"),
-    optional("prefix", ParamType::Text, "prefix for a generated serial number"),
-    optional("description", ParamType::Text, "description"),
-    optional("pin", ParamType::Secret, "the PIN entered before the OTP"),
-    optional("encryptpin", ParamType::Flag, "store the PIN encrypted so that it can be retrieved"),
-    optional("enable", ParamType::Flag, "enable the token immediately (default: true)"),
-    optional(
-        "verify",
-        ParamType::Flag,
-        "keep the token pending until its first OTP is verified (`/admin/verify`)",
-    ),
-    optional("scope", ParamType::Text, "JSON listing the paths that the token is valid for"),
-    optional("rollout", ParamType::Text, "if present, the token is valid only for self-service"),
+    optional("type", Text, "token type (default: `hmac`)"),
+    optional("serial", Text, "serial number; generated if omitted"),
+    optional("prefix", Text, "prefix for a generated serial number"),
+    optional("description", Text, "description"),
+    optional("pin", Secret, "the PIN entered before the OTP"),
+    optional("encryptpin", Flag, "store the PIN encrypted so that it can be retrieved"),
+    optional("enable", Flag, "enable the token immediately (default: true)"),
+    optional("verify", Flag, "keep the token pending until its first OTP is verified (`/admin/verify`)"),
+    optional("scope", Text, "JSON listing the paths that the token is valid for"),
+    optional("rollout", Text, "if present, the token is valid only for self-service"),
 ];
 const SEED: &[Param] = &[
-    optional("otpkey", ParamType::Secret, "the seed in hex, or the password for type `pw`"),
-    optional("genkey", ParamType::OneOf(&["0", "1"]), "1 generates a seed"),
-    optional("otplen", ParamType::Number, "OTP length"),
-    optional("hashlib", ParamType::OneOf(&["sha1", "sha256", "sha512"]), "hash function"),
-    optional("timeStep", ParamType::Number, "seconds between OTPs"),
-    optional("timeWindow", ParamType::Number, "validation window in seconds"),
-    optional("timeShift", ParamType::Text, "token clock offset in seconds"),
+    optional("otpkey", Secret, "the seed in hex, or the password for type `pw`"),
+    optional("genkey", OneOf(&["0", "1"]), "1 generates a seed"),
+    optional("otplen", Number, "OTP length"),
+    optional("hashlib", OneOf(&["sha1", "sha256", "sha512"]), "hash function"),
+    optional("timeStep", Number, "seconds between OTPs"),
+    optional("timeWindow", Number, "validation window in seconds"),
+    optional("timeShift", Text, "token clock offset in seconds"),
 ];
 /// Parameters specific to a token type.
 const BY_TYPE: &[Param] = &[
-    optional("onetime", ParamType::Text, "`pw` and `spass`: if present, valid for a single login"),
-    optional("otppin", ParamType::Secret, "`motp`: the PIN typed into the device"),
-    optional("ocrapin", ParamType::Secret, "`ocra2`: the PIN typed into the device"),
-    optional(
-        "public_uid",
-        ParamType::Text,
-        "`yubikey`: the public ID that precedes each OTP; empty if there is none",
-    ),
-    optional("ocrasuite", ParamType::Text, "`ocra2`: the OCRA suite"),
-    optional("sharedsecret", ParamType::Text, "`ocra2`: if present, runs the first rollout step"),
-    optional("activationcode", ParamType::Secret, "`ocra2`: activation code for the second rollout step"),
-    optional("message", ParamType::Text, "`ocra2`: challenge text for the second step"),
-    optional(
-        "no_callback",
-        ParamType::Text,
-        "`ocra2`: if present, omits the callback URL from the challenge",
-    ),
-    optional("callback.id", ParamType::Text, "`ocra2`: selects the callback URL"),
-    optional("callback.user", ParamType::Text, "`ocra2`: username for the callback URL"),
-    optional("callback.password", ParamType::Secret, "`ocra2`: password for the callback URL"),
-    optional("forward.serial", ParamType::Text, "`forward`: serial number of the target token"),
-    optional("yubico.tokenid", ParamType::Text, "`yubico`: the first 12 characters of an OTP"),
-    optional("phone", ParamType::Text, "`sms` and `voice`: phone number to send OTPs to"),
-    optional("email_address", ParamType::Text, "`email`: address to send OTPs to"),
-    optional("attestationResponse", ParamType::Text, "`fido2`, second step: the browser's response as JSON"),
-    optional("phase", ParamType::OneOf(&["registration1", "registration2"]), "`u2f`: the step"),
-    optional("appid", ParamType::Text, "`u2f`: application ID; overrides the policy"),
-    optional(
-        "userpin",
-        ParamType::Secret,
-        "`hmac` on a smart card: the card's user PIN, stored with the token",
-    ),
-    optional("sopin", ParamType::Secret, "`hmac` on a smart card: the security officer PIN"),
+    optional("onetime", Text, "`pw` and `spass`: if present, valid for a single login"),
+    optional("otppin", Secret, "`motp`: the PIN typed into the device"),
+    optional("ocrapin", Secret, "`ocra2`: the PIN typed into the device"),
+    optional("public_uid", Text, "`yubikey`: the public ID that precedes each OTP; empty if there is none"),
+    optional("ocrasuite", Text, "`ocra2`: the OCRA suite"),
+    optional("sharedsecret", Text, "`ocra2`: if present, runs the first rollout step"),
+    optional("activationcode", Secret, "`ocra2`: activation code for the second rollout step"),
+    optional("message", Text, "`ocra2`: challenge text for the second step"),
+    optional("no_callback", Text, "`ocra2`: if present, omits the callback URL from the challenge"),
+    optional("callback.id", Text, "`ocra2`: selects the callback URL"),
+    optional("callback.user", Text, "`ocra2`: username for the callback URL"),
+    optional("callback.password", Secret, "`ocra2`: password for the callback URL"),
+    optional("forward.serial", Text, "`forward`: serial number of the target token"),
+    optional("yubico.tokenid", Text, "`yubico`: the first 12 characters of an OTP"),
+    optional("phone", Text, "`sms` and `voice`: phone number to send OTPs to"),
+    optional("email_address", Text, "`email`: address to send OTPs to"),
+    optional("attestationResponse", Text, "`fido2`, second step: the browser's response as JSON"),
+    optional("phase", OneOf(&["registration1", "registration2"]), "`u2f`: the step"),
+    optional("appid", Text, "`u2f`: application ID; overrides the policy"),
+    optional("userpin", Secret, "`hmac` on a smart card: the card's user PIN, stored with the token"),
+    optional("sopin", Secret, "`hmac` on a smart card: the security officer PIN"),
 ];
 
 const UPSTREAM: &[Param] = &[
-    optional("remote.server", ParamType::Text, "`remote`: one or more URLs of the validation server"),
-    optional(
-        "remote.path",
-        ParamType::Text,
-        "`remote`: path to append to the URL; defaults to the request path",
-    ),
-    optional("remote.serial", ParamType::Text, "`remote`: serial number on the remote server"),
+    optional("remote.server", Text, "`remote`: one or more URLs of the validation server"),
+    optional("remote.path", Text, "`remote`: path to append to the URL; defaults to the request path"),
+    optional("remote.serial", Text, "`remote`: serial number on the remote server"),
     optional(
         "remote.user",
-        ParamType::Text,
+        Text,
         "`remote`: user on the remote server; without this or a serial, the user who is logging in",
     ),
-    optional("remote.realm", ParamType::Text, "`remote`: realm on the remote server"),
-    optional("remote.resConf", ParamType::Text, "`remote`: resolver on the remote server"),
-    optional("remote.local_checkpin", ParamType::Flag, "`remote`: check the PIN locally (default: true)"),
-    optional("radius.server", ParamType::Text, "`radius`: `host` or `host:port`"),
-    optional("radius.user", ParamType::Text, "`radius`: user on the RADIUS server"),
-    optional("radius.secret", ParamType::Secret, "`radius`: the secret shared with the server"),
-    optional("radius.local_checkpin", ParamType::Flag, "`radius`: check the PIN locally (default: false)"),
+    optional("remote.realm", Text, "`remote`: realm on the remote server"),
+    optional("remote.resConf", Text, "`remote`: resolver on the remote server"),
+    optional("remote.local_checkpin", Flag, "`remote`: check the PIN locally (default: true)"),
+    optional("radius.server", Text, "`radius`: `host` or `host:port`"),
+    optional("radius.user", Text, "`radius`: user on the RADIUS server"),
+    optional("radius.secret", Secret, "`radius`: the secret shared with the server"),
+    optional("radius.local_checkpin", Flag, "`radius`: check the PIN locally (default: false)"),
 ];
 
 pub(crate) const INIT: Doc = Doc::new(
@@ -190,7 +170,7 @@ impl ReplyFormat {
 pub(crate) const VERIFY: Doc =
     Doc::new("Verifies the first OTP of a new token and activates the token.", &[value::<bool>()])
         .notes("For tokens enrolled with `verify`. Consumes the OTP. Tessera extension.")
-        .takes(&[ONE_SERIAL, &[required("otp", ParamType::Secret, "the OTP, without the PIN")]]);
+        .takes(&[ONE_SERIAL, &[required("otp", Secret, "the OTP, without the PIN")]]);
 
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let otp = call.params.take_secret("otp").ok_or(Refusal::MissingParameter("otp"))?;
@@ -257,8 +237,7 @@ fn seed(text: &SecretText) -> QrImage {
 #[cfg(test)]
 mod tests {
     use serde_json::Value;
-    use tessera_api_http::params::BodyKind;
-    use tessera_api_http::params::decode;
+    use tessera_api_http::params::{BodyKind, decode};
     use tessera_api_ops::enroll::parse_genkey;
     use tessera_core::user::Serial;
 

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, USER, optional, value};
+use tessera_api_http::describe::{Doc, Flag, OneOf, USER, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::enroll;
@@ -24,8 +24,8 @@ pub(crate) const INVITE: Doc = Doc::new("Creates a token for a user and a one-ti
     .takes(&[
         USER,
         &[
-            optional("type", ParamType::OneOf(&["totp", "hmac", "fido2", "push", "qr"]), "token type (default: `totp`)"),
-            optional("send", ParamType::Flag, "whether the link is sent by email (default: true)"),
+            optional("type", OneOf(&["totp", "hmac", "fido2", "push", "qr"]), "token type (default: `totp`)"),
+            optional("send", Flag, "whether the link is sent by email (default: true)"),
         ],
     ])
     .extra_params("as for `/admin/init`; serial and seed are always generated");

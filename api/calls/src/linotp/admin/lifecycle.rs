@@ -2,14 +2,12 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{
-    Content, Doc, ONE_SERIAL, Param, ParamType, SERIAL, USER, optional, required, value, value_with,
+    Content, Doc, List, ONE_SERIAL, Param, SERIAL, Secret, USER, optional, required, value, value_with,
 };
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, NO_DETAIL, Reply};
+use tessera_api_http::reply::{self, Message, NO_DETAIL, Reply};
 use tessera_core::decide::rights::selection::{ChangeCount, NoMatch};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
-
-use super::Message;
 
 /// Replies with the token count, plus a reason if it is 0.
 fn count_reply(count: ChangeCount) -> Reply {
@@ -24,23 +22,23 @@ fn count_reply(count: ChangeCount) -> Reply {
 
 /// The number of tokens, with a reason if it is 0.
 const COUNT: Content = value_with::<u64, Message>();
-const NEW_PIN: Param = optional("pin", ParamType::Secret, "a new PIN");
+const NEW_PIN: Param = optional("pin", Secret, "a new PIN");
 
-pub(crate) const REMOVE: Doc = Doc::new("Removes tokens.", &[COUNT])
-    .takes(&[&[optional("serial", ParamType::List, "serial numbers")], USER]);
+pub(crate) const REMOVE: Doc =
+    Doc::new("Removes tokens.", &[COUNT]).takes(&[&[optional("serial", List, "serial numbers")], USER]);
 
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
     let request = Remove { serials: call.params.list("serial"), user: call.user() };
     Ok(count_reply(call.run(request).await?))
 }
 
-pub(crate) const ENABLE: Doc = Doc::new("Enables tokens.", &[COUNT]).takes(&[SERIAL, USER]);
+pub(crate) const ENABLE: Doc = Doc::new("Enables tokens.", &[COUNT]).takes(&[SERIAL, USER]).listing();
 
 pub(crate) async fn enable(call: Call) -> Result<Reply, Failure> {
     set_active(call, true).await
 }
 
-pub(crate) const DISABLE: Doc = Doc::new("Disables tokens.", &[COUNT]).takes(&[SERIAL, USER]);
+pub(crate) const DISABLE: Doc = Doc::new("Disables tokens.", &[COUNT]).takes(&[SERIAL, USER]).listing();
 
 pub(crate) async fn disable(call: Call) -> Result<Reply, Failure> {
     set_active(call, false).await
@@ -53,7 +51,7 @@ async fn set_active(call: Call, active: bool) -> Result<Reply, Failure> {
 
 pub(crate) const ASSIGN: Doc = Doc::new("Assigns tokens to a user.", &[value::<bool>()])
     .notes("The tokens join all of the user's realms. Without a user, they are unassigned.")
-    .takes(&[&[required("serial", ParamType::List, "serial numbers")], USER, &[NEW_PIN]]);
+    .takes(&[&[required("serial", List, "serial numbers")], USER, &[NEW_PIN]]);
 
 /// The `id` of the reply is the number of serials, or 0 on errors.
 pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
@@ -72,7 +70,8 @@ pub(crate) async fn unassign(mut call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(true))
 }
 
-pub(crate) const RESET: Doc = Doc::new("Resets token fail counters.", &[COUNT]).takes(&[SERIAL, USER]);
+pub(crate) const RESET: Doc =
+    Doc::new("Resets token fail counters.", &[COUNT]).takes(&[SERIAL, USER]).listing();
 
 pub(crate) async fn reset(call: Call) -> Result<Reply, Failure> {
     let counts = call.run_selected(|selection| Reset { selection }).await?;

@@ -4,7 +4,7 @@
 //! `owners`, `encoding` and `report=lines`, which streams one JSON object per batch instead of returning XML.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, ParamType, optional, required, value};
+use tessera_api_http::describe::{Content, Doc, File, Flag, OneOf, Secret, Text, optional, required, value};
 use tessera_api_http::error::{self, Failure};
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::Reply;
@@ -23,42 +23,38 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
     "Imports a token file.",
     &[value::<bool>(), Content::Other("text/xml"), Content::Other("application/x-ndjson")],
 )
-.notes("File uploads get an XML reply. With `report=lines`, the reply is one JSON line per batch.")
+.notes(
+    "File uploads get an XML reply. With `report=lines`, the reply is one JSON line per batch. If a retry \
+     can help, the last line has a `stop_code`: `unavailable`, `outcome_unknown` or `busy`.",
+)
 .takes(&[&[
-    required("file", ParamType::File, "the file"),
+    required("file", File, "the file"),
     required(
         "type",
-        ParamType::OneOf(&["aladdin-xml", "oathcsv", "yubikeycsv", "feitian", "pskc", "dpw", "dat"]),
+        OneOf(&["aladdin-xml", "oathcsv", "yubikeycsv", "feitian", "pskc", "dpw", "dat"]),
         "file format",
     ),
-    optional("realm", ParamType::Text, "realm of the tokens"),
-    optional("targetrealm", ParamType::Text, "alias of `realm`"),
-    optional("enable", ParamType::Flag, "enable the tokens immediately (default: true)"),
-    optional("strict", ParamType::Flag, "import nothing if any row is invalid (default: true)"),
-    optional("dryrun", ParamType::Flag, "only report what would change"),
-    optional("report", ParamType::OneOf(&["lines"]), "reply format"),
+    optional("realm", Text, "realm of the tokens"),
+    optional("targetrealm", Text, "alias of `realm`"),
+    optional("enable", Flag, "enable the tokens immediately (default: true)"),
+    optional("strict", Flag, "import nothing if any row is invalid (default: true)"),
+    optional("dryrun", Flag, "only report what would change"),
+    optional("report", OneOf(&["lines"]), "reply format"),
     optional(
         "owners",
-        ParamType::OneOf(&["as-written", "without-domain", "ignored"]),
+        OneOf(&["as-written", "without-domain", "ignored"]),
         "whether owners are given as usernames or as `username@domain` (default: `as-written`)",
     ),
-    optional("encoding", ParamType::Text, "encoding of a non-Unicode file, such as `windows-1252`"),
-    optional(
-        "aladdin_hashlib",
-        ParamType::OneOf(&["auto", "sha1", "sha256"]),
-        "hash function of `aladdin-xml`",
-    ),
-    optional(
-        "pskc_type",
-        ParamType::OneOf(&["plain", "key", "password"]),
-        "how the `pskc` file is encrypted",
-    ),
-    optional("pskc_password", ParamType::Secret, "password for the `pskc` file"),
-    optional("pskc_preshared", ParamType::Secret, "pre-shared key for the `pskc` file, in hex"),
-    optional("pskc_checkserial", ParamType::Text, "if present, checksums of serial numbers are verified"),
-    optional("startdate", ParamType::Text, "start date for the counters in a `dat` file"),
-    optional("transportkey", ParamType::Secret, "ignored"),
-]]);
+    optional("encoding", Text, "encoding of a non-Unicode file, such as `windows-1252`"),
+    optional("aladdin_hashlib", OneOf(&["auto", "sha1", "sha256"]), "hash function of `aladdin-xml`"),
+    optional("pskc_type", OneOf(&["plain", "key", "password"]), "how the `pskc` file is encrypted"),
+    optional("pskc_password", Secret, "password for the `pskc` file"),
+    optional("pskc_preshared", Secret, "pre-shared key for the `pskc` file, in hex"),
+    optional("pskc_checkserial", Text, "if present, checksums of serial numbers are verified"),
+    optional("startdate", Text, "start date for the counters in a `dat` file"),
+    optional("transportkey", Secret, "ignored"),
+]])
+.upload();
 
 pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     let Some(permit) = call.shared.import_permit().await else { return Ok(Reply::busy()) };

@@ -1,25 +1,25 @@
 //! `POST /admin/login`.
 
 use http::StatusCode;
+use schemars::JsonSchema;
+use serde::Serialize;
 use tessera_api_http::auth::session;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, optional, required, value_with};
+use tessera_api_http::describe::{Doc, Secret, Text, optional, required, value_with};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply, ReplyOutcome};
+use tessera_api_http::reply::{self, Message, Reply, ReplyOutcome};
 use tessera_core::decide::admins::session::{AdminLogin, AuthenticatedAdmin};
 use tessera_core::decide::login::second_factor::{SecondFactor, SecondFactorResult};
 use tessera_core::secret::SecretText;
 
-use super::Message;
-
 pub(crate) const LOGIN: Doc =
-    Doc::new("Starts an administrator session.", &[value_with::<bool, Message>()])
+    Doc::new("Starts an administrator session.", &[value_with::<bool, Message>(), value_with::<bool, Rejection>()])
         .notes("Sets the cookies `access_token_cookie` and `csrf_access_token`, plus copies with cluster-specific names.")
         .takes(&[&[
-            required("username", ParamType::Text, "username"),
-            required("password", ParamType::Secret, "password"),
-            optional("otp", ParamType::Secret, "OTP of the administrator's own token, if a policy requires it (`mfa_login`)"),
-            optional("transactionid", ParamType::Text, "the challenge that `otp` answers"),
+            required("username", Text, "username"),
+            required("password", Secret, "password"),
+            optional("otp", Secret, "OTP of the administrator's own token, if a policy requires it (`mfa_login`)"),
+            optional("transactionid", Text, "the challenge that `otp` answers"),
         ]])
         .statuses(&[(401, "The username or password is wrong, or an OTP is required.")]);
 
@@ -32,13 +32,13 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     })
 }
 
-/// Checks the password and, if a policy requires it, the OTP. The inner error is the message for the client.
+/// Checks the password and, if a policy requires it, the OTP.
 pub(crate) async fn sign_in(
     call: &Call,
     login: &str,
     password: SecretText,
     second: Option<(SecretText, Option<String>)>,
-) -> Result<Result<AuthenticatedAdmin, &'static str>, Failure> {
+) -> Result<Result<AuthenticatedAdmin, Rejection>, Failure> {
     let admitted = match call.run(AdminLogin { login: login.to_owned(), password }).await {
         Ok(Some(admitted)) => admitted,
         // Unknown, ambiguous and wrong logins get the same reply.
@@ -58,14 +58,22 @@ pub(crate) async fn sign_in(
     })
 }
 
-const BAD_CREDENTIALS: &str = "Bad username or password";
-/// Clients match on this string to prompt for the OTP.
-const NEEDS_OTP: &str = "The OTP of your token is needed, too: parameter otp";
+/// The `detail` of a rejected login.
+#[derive(Clone, Copy, Serialize, JsonSchema)]
+pub(crate) struct Rejection {
+    pub(crate) message: &'static str,
+    /// Stable code: `bad_credentials`, `otp_required` or `basic_auth_required`. Tessera extension.
+    pub(super) reason: &'static str,
+}
 
-pub(super) fn login_rejected(why: &str) -> Reply {
-    reply::success(false, 1, Some(Message::new(why)))
-        .status(StatusCode::UNAUTHORIZED)
-        .outcome(ReplyOutcome::Rejected)
+const BAD_CREDENTIALS: Rejection =
+    Rejection { message: "Bad username or password", reason: "bad_credentials" };
+/// Released clients match on this message to prompt for the OTP.
+const NEEDS_OTP: Rejection =
+    Rejection { message: "The OTP of your token is needed, too: parameter otp", reason: "otp_required" };
+
+pub(super) fn login_rejected(why: Rejection) -> Reply {
+    reply::success(false, 1, Some(why)).status(StatusCode::UNAUTHORIZED).outcome(ReplyOutcome::Rejected)
 }
 
 pub(super) fn start_session(call: &Call, admitted: &AuthenticatedAdmin, is_legacy: bool) -> Reply {

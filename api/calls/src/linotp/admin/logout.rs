@@ -5,10 +5,8 @@ use tessera_api_http::auth::session::Session;
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Doc, value_with};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply};
+use tessera_api_http::reply::{self, Message, Reply};
 use tessera_core::decide::admins::session::RevokeSession;
-
-use super::Message;
 
 pub(crate) const LOGOUT: Doc = Doc::new("Ends the session on all nodes.", &[value_with::<bool, Message>()]);
 

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ONE_SERIAL, ParamType, optional, value};
+use tessera_api_http::describe::{Doc, ONE_SERIAL, OneOf, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::tokens::losttoken::{LostToken, Replacement};
@@ -26,9 +26,9 @@ pub(crate) const LOSTTOKEN: Doc =
     Doc::new("Issues a temporary replacement for a lost token.", &[value::<Value<'_>>()]).takes(&[
         ONE_SERIAL,
         &[
-            optional("type", ParamType::OneOf(&["password", "email", "sms"]), "replacement token type"),
-            optional("email", ParamType::Text, "email address; defaults to the owner's"),
-            optional("mobile", ParamType::Text, "phone number; defaults to the owner's"),
+            optional("type", OneOf(&["password", "email", "sms"]), "replacement token type"),
+            optional("email", Text, "email address; defaults to the owner's"),
+            optional("mobile", Text, "phone number; defaults to the owner's"),
         ],
     ]);
 

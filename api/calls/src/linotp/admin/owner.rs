@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ONE_SERIAL, ParamType, required, value};
+use tessera_api_http::describe::{Doc, List, ONE_SERIAL, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::tokens::owner::TokenOwner;
@@ -22,7 +22,7 @@ pub(crate) const TOKEN_REALM: Doc = Doc::new("Replaces the realms of a token.", 
     ONE_SERIAL,
     &[required(
         "realms",
-        ParamType::List,
+        List,
         "realms, as a list or comma-separated; an empty string removes the token from all realms",
     )],
 ]);

@@ -1,7 +1,7 @@
 //! `POST /admin/resync`.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, SERIAL, USER, optional, required, value};
+use tessera_api_http::describe::{Doc, SERIAL, Secret, Text, USER, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Reply};
@@ -14,10 +14,10 @@ pub(crate) const RESYNC: Doc = Doc::new("Resyncs tokens using two consecutive OT
         SERIAL,
         USER,
         &[
-            required("otp1", ParamType::Secret, "an OTP"),
-            required("otp2", ParamType::Secret, "the next OTP"),
-            optional("challenge1", ParamType::Text, "the challenge `otp1` answers"),
-            optional("challenge2", ParamType::Text, "the challenge `otp2` answers"),
+            required("otp1", Secret, "an OTP"),
+            required("otp2", Secret, "the next OTP"),
+            optional("challenge1", Text, "the challenge `otp1` answers"),
+            optional("challenge2", Text, "the challenge `otp2` answers"),
         ],
     ]);
 

@@ -1,7 +1,9 @@
 //! `POST /admin/set` and `/admin/setPin`. Parameter names are case-insensitive.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ONE_SERIAL, Param, ParamType, SERIAL, USER, optional, value};
+use tessera_api_http::describe::{
+    Doc, Number, ONE_SERIAL, OneOf, Param, SERIAL, Secret, Text, USER, optional, value,
+};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Members, Reply};
@@ -16,25 +18,26 @@ pub(crate) const SET: Doc = Doc::new("Changes properties of tokens.", &[value::<
         SERIAL,
         USER,
         &[
-            optional("pin", ParamType::Secret, "the PIN entered before the OTP"),
-            optional("MaxFailCount", ParamType::Number, "failed logins before the token is locked"),
-            optional("SyncWindow", ParamType::Number, "resync window"),
-            optional("description", ParamType::Text, "description"),
-            optional("CounterWindow", ParamType::Number, "look-ahead window"),
-            optional("OtpLen", ParamType::Number, "OTP length"),
-            optional("hashlib", ParamType::OneOf(&["sha1", "sha256", "sha512"]), "hash function"),
-            optional("timeWindow", ParamType::Number, "validation window in seconds"),
-            optional("timeStep", ParamType::Number, "seconds between OTPs"),
-            optional("timeShift", ParamType::Text, "token clock offset in seconds"),
-            optional("countAuth", ParamType::Number, "logins so far"),
-            optional("countAuthMax", ParamType::Number, "maximum number of logins"),
-            optional("countAuthSuccess", ParamType::Number, "successful logins so far"),
-            optional("countAuthSuccessMax", ParamType::Number, "maximum number of successful logins"),
-            optional("validityPeriodStart", ParamType::Text, "`DD/MM/YY HH:MM` in UTC"),
-            optional("validityPeriodEnd", ParamType::Text, "`DD/MM/YY HH:MM` in UTC"),
-            optional("phone", ParamType::Text, "phone number"),
+            optional("pin", Secret, "the PIN entered before the OTP"),
+            optional("MaxFailCount", Number, "failed logins before the token is locked"),
+            optional("SyncWindow", Number, "resync window"),
+            optional("description", Text, "description"),
+            optional("CounterWindow", Number, "look-ahead window"),
+            optional("OtpLen", Number, "OTP length"),
+            optional("hashlib", OneOf(&["sha1", "sha256", "sha512"]), "hash function"),
+            optional("timeWindow", Number, "validation window in seconds"),
+            optional("timeStep", Number, "seconds between OTPs"),
+            optional("timeShift", Text, "token clock offset in seconds"),
+            optional("countAuth", Number, "logins so far"),
+            optional("countAuthMax", Number, "maximum number of logins"),
+            optional("countAuthSuccess", Number, "successful logins so far"),
+            optional("countAuthSuccessMax", Number, "maximum number of successful logins"),
+            optional("validityPeriodStart", Text, "`DD/MM/YY HH:MM` in UTC"),
+            optional("validityPeriodEnd", Text, "`DD/MM/YY HH:MM` in UTC"),
+            optional("phone", Text, "phone number"),
         ],
-    ]);
+    ])
+    .listing();
 
 pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
@@ -62,8 +65,8 @@ pub(crate) const SET_PIN: Doc =
         .takes(&[ONE_SERIAL, CARD_PINS]);
 
 const CARD_PINS: &[Param] = &[
-    optional("userpin", ParamType::Secret, "the PIN; required unless the token is on a smart card"),
-    optional("sopin", ParamType::Secret, "the PIN of a smart card's security officer"),
+    optional("userpin", Secret, "the PIN; required unless the token is on a smart card"),
+    optional("sopin", Secret, "the PIN of a smart card's security officer"),
 ];
 
 pub(crate) async fn set_pin(mut call: Call) -> Result<Reply, Failure> {
@@ -79,8 +82,7 @@ pub(crate) async fn set_pin(mut call: Call) -> Result<Reply, Failure> {
 
 #[cfg(test)]
 mod tests {
-    use tessera_api_http::params::BodyKind;
-    use tessera_api_http::params::decode;
+    use tessera_api_http::params::{BodyKind, decode};
 
     use super::*;
 

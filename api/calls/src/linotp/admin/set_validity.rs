@@ -1,7 +1,7 @@
 //! `POST /admin/setValidity`. Parameter names are case-insensitive.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, optional, required, value};
+use tessera_api_http::describe::{Doc, List, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::tokens::set_validity::SetValidity;
@@ -12,15 +12,11 @@ pub(crate) const SET_VALIDITY: Doc =
     Doc::new("Limits when and how often tokens can be used.", &[value::<Vec<String>>()])
         .notes("Names are case-insensitive. `unlimited` removes a limit; unknown serial numbers are skipped.")
         .takes(&[&[
-            required("tokens", ParamType::List, "serial numbers"),
-            optional("countAuthMax", ParamType::Text, "maximum number of logins"),
-            optional("countAuthSuccessMax", ParamType::Text, "maximum number of successful logins"),
-            optional(
-                "validityPeriodStart",
-                ParamType::Text,
-                "start of the validity period, as a Unix timestamp",
-            ),
-            optional("validityPeriodEnd", ParamType::Text, "end of the validity period, as a Unix timestamp"),
+            required("tokens", List, "serial numbers"),
+            optional("countAuthMax", Text, "maximum number of logins"),
+            optional("countAuthSuccessMax", Text, "maximum number of successful logins"),
+            optional("validityPeriodStart", Text, "start of the validity period, as a Unix timestamp"),
+            optional("validityPeriodEnd", Text, "end of the validity period, as a Unix timestamp"),
         ]]);
 
 /// The reply is the list of serials as sent; errors have `id` 0.

@@ -6,7 +6,7 @@ use std::io;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Serialize, Serializer};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, ParamType, USER, optional, value};
+use tessera_api_http::describe::{Content, Doc, Number, OneOf, Text, USER, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::date::http_date;
@@ -83,47 +83,45 @@ struct ResultSet {
 }
 
 pub(crate) const SHOW: Doc =
-    Doc::new("Lists tokens.", &[value::<Listing>(), Content::Other("application/force-download")]).takes(&[
-        USER,
-        &[
-            optional("serial", ParamType::Text, "serial number, `*` is a wildcard"),
-            optional("viewrealm", ParamType::Text, "filter by realm: comma-separated names or a pattern"),
-            optional(
-                "filter",
-                ParamType::Text,
-                "text to find in the description, serial number, type or owner",
-            ),
-            optional(
-                "sortby",
-                ParamType::OneOf(&[
-                    "TokenDesc",
-                    "TokenId",
-                    "TokenType",
-                    "TokenSerialnumber",
-                    "IdResolver",
-                    "IdResClass",
-                    "Userid",
-                    "FailCount",
-                    "Count",
-                    "Isactive",
-                    "CreationDate",
-                    "LastAuthMatch",
-                    "LastAuthSuccess",
-                ]),
-                "column to sort by (default: `TokenDesc`)",
-            ),
-            optional("sortdir", ParamType::OneOf(&["asc", "desc"]), "sort direction"),
-            optional("page", ParamType::Number, "page number, starting at 1; omit for all rows"),
-            optional("pagesize", ParamType::Number, "tokens per page"),
-            optional("user_fields", ParamType::Text, "comma-separated owner attributes to include"),
-            optional("outform", ParamType::OneOf(&["json", "csv"]), "reply format"),
-            optional(
-                "tokeninfo_format",
-                ParamType::OneOf(&["json"]),
-                "return the token info as an object instead of a string",
-            ),
-        ],
-    ]);
+    Doc::new("Lists tokens.", &[value::<Listing>(), Content::Other("application/force-download")])
+        .takes(&[
+            USER,
+            &[
+                optional("serial", Text, "serial number, `*` is a wildcard"),
+                optional("viewrealm", Text, "filter by realm: comma-separated names or a pattern"),
+                optional("filter", Text, "text to find in the description, serial number, type or owner"),
+                optional(
+                    "sortby",
+                    OneOf(&[
+                        "TokenDesc",
+                        "TokenId",
+                        "TokenType",
+                        "TokenSerialnumber",
+                        "IdResolver",
+                        "IdResClass",
+                        "Userid",
+                        "FailCount",
+                        "Count",
+                        "Isactive",
+                        "CreationDate",
+                        "LastAuthMatch",
+                        "LastAuthSuccess",
+                    ]),
+                    "column to sort by (default: `TokenDesc`)",
+                ),
+                optional("sortdir", OneOf(&["asc", "desc"]), "sort direction"),
+                optional("page", Number, "page number, starting at 1; omit for all rows"),
+                optional("pagesize", Number, "tokens per page"),
+                optional("user_fields", Text, "comma-separated owner attributes to include"),
+                optional("outform", OneOf(&["json", "csv"]), "reply format"),
+                optional(
+                    "tokeninfo_format",
+                    OneOf(&["json"]),
+                    "return the token info as an object instead of a string",
+                ),
+            ],
+        ])
+        .listing();
 
 pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let csv = call.params.text("outform") == Some("csv");

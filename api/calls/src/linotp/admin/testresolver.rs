@@ -2,15 +2,18 @@
 
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, required, value};
+use tessera_api_http::describe::{Doc, Text, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::users::resolver::{TestResolver, TestResolverReply};
 use tessera_core::facts::ResolverTest;
 use tessera_core::record::ResolverKind;
+use tessera_core::resolver_failure::ResolverFailure;
 
 pub(crate) const TESTRESOLVER: Doc = Doc::new("Tests a resolver's connection.", &[value::<Value>()])
-    .takes(&[&[required("name", ParamType::Text, "the resolver")]]);
+    .notes("A failed test has a `cause`: a stable code such as `credentials_refused` or `no_response`.")
+    .takes(&[&[required("name", Text, "the resolver")]])
+    .listing();
 
 pub(crate) async fn testresolver(call: Call) -> Result<Reply, Failure> {
     let tested = call.run(TestResolver { name: call.params.owned("name") }).await?;
@@ -35,9 +38,11 @@ fn render(tested: TestResolverReply) -> Value {
         (_, Ok(ResolverTest::RowsWithWarning { rows, problem })) => {
             json!({ "result": true, "desc": { "rows": rows, "err_string": problem } })
         }
-        (ResolverKind::Ldap, Err(problem)) => json!({ "result": "error", "desc": problem }),
-        (ResolverKind::Passwd | ResolverKind::Sql, Err(problem)) => {
-            json!({ "result": false, "desc": { "rows": -1, "err_string": problem } })
+        (ResolverKind::Ldap, Err(ResolverFailure { cause, message })) => {
+            json!({ "result": "error", "desc": message, "cause": cause.code() })
+        }
+        (ResolverKind::Passwd | ResolverKind::Sql, Err(ResolverFailure { cause, message })) => {
+            json!({ "result": false, "desc": { "rows": -1, "err_string": message }, "cause": cause.code() })
         }
     }
 }
@@ -54,7 +59,7 @@ mod tests {
             problem: problem.to_owned(),
         };
         let users = |truncated| with_note(truncated, "");
-        let problem = || Err("down".to_owned());
+        let problem = || Err(ResolverFailure::no_response("down"));
         for (kind, outcome, expected) in [
             (
                 ResolverKind::Ldap,
@@ -71,7 +76,11 @@ mod tests {
                 Ok(with_note(false, "no mail")),
                 json!({"result": "success", "desc": [{"userid": "cn=a"}], "note": "no mail"}),
             ),
-            (ResolverKind::Ldap, problem(), json!({"result": "error", "desc": "down"})),
+            (
+                ResolverKind::Ldap,
+                problem(),
+                json!({"result": "error", "desc": "down", "cause": "no_response"}),
+            ),
             (
                 ResolverKind::Sql,
                 Ok(ResolverTest::Rows(3)),
@@ -85,7 +94,7 @@ mod tests {
             (
                 ResolverKind::Sql,
                 problem(),
-                json!({"result": false, "desc": {"rows": -1, "err_string": "down"}}),
+                json!({"result": false, "desc": {"rows": -1, "err_string": "down"}, "cause": "no_response"}),
             ),
         ] {
             assert_eq!(render(TestResolverReply { kind, outcome }), expected);

@@ -12,7 +12,8 @@ const RESERVED_PARAMS: [&str; 5] = ["user", "realm", "resConf", "page", "rp"];
 
 pub(crate) const USERLIST: Doc = Doc::new("Searches users.", &[streamed::<Members<String>>()])
     .takes(&[USER, PAGE])
-    .extra_params("pattern for the attribute with this name; `*` is a wildcard");
+    .extra_params("pattern for the attribute with this name; `*` is a wildcard")
+    .listing();
 
 pub(crate) async fn userlist(call: Call) -> Result<Reply, Failure> {
     let page = Page::read(&call.params)?;

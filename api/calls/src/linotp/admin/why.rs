@@ -3,10 +3,11 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, USER, optional, value};
+use tessera_api_http::describe::{Doc, Text, USER, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::audit::last_login;
+use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::timestamp;
 use tessera_core::audit::{HistoryRow, LoginLabels};
 use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosedToken, Diagnosis};
@@ -48,6 +49,9 @@ struct LastLogin {
     result: &'static str,
     /// The reason recorded in the audit log.
     detail: String,
+    /// Stable code of the reason for a failed login, such as `wrong_otp`. Tessera extension.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<&'static str>,
     serial: String,
     client: String,
 }
@@ -58,17 +62,16 @@ pub(crate) const WHY: Doc = Doc::new("Explains why a user cannot log in.", &[val
         USER,
         &[optional(
             "client",
-            ParamType::Text,
+            Text,
             "the address the user logs in from; if omitted, address-specific policies also apply",
         )],
     ]);
 
 pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
     let request = Diagnose { user: call.user(), client: call.params.owned("client") };
-    let Diagnosis { login, realm, reason, rules, tokens, can_view_audit_log: sees_trail } =
-        call.run(request).await?;
+    let Diagnosis { login, realm, reason, rules, tokens, can_view_audit_log } = call.run(request).await?;
     let last_login = match &realm {
-        Some(realm) if sees_trail => last_login::find(&call, &login, realm).await?,
+        Some(realm) if can_view_audit_log => last_login::find(&call, &login, realm).await?,
         Some(_) | None => None,
     };
     Ok(reply::value(Answer {
@@ -99,6 +102,7 @@ impl From<AuditLogRow> for LastLogin {
         Self {
             time: timestamp(row.at),
             result: login.map_or("rejected", |login| login.result),
+            reason: row.failure_reason().map(FailureReason::code),
             detail: row.action_detail.into(),
             serial: row.serial.into(),
             client: row.client.into(),

@@ -42,7 +42,8 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 pub(crate) const USERS: Doc = Doc::new("Searches the users of a realm.", &[streamed::<User>()])
     .notes("`rp` without `page` returns the first page.")
     .takes(&[&[path_param("realm", "name of the realm")], PAGE])
-    .extra_params(FIELDS);
+    .extra_params(FIELDS)
+    .listing();
 
 /// The reply is on a single line, as for `admin/userlist`.
 pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {

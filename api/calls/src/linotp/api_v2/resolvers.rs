@@ -4,7 +4,7 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Param, ParamType, optional, path_param, value};
+use tessera_api_http::describe::{Doc, OneOf, Param, optional, path_param, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::{self, LazyList, Reply};
@@ -55,10 +55,11 @@ pub(crate) const USERS: Doc = Doc::new("Searches the users of a resolver.", &[va
     .takes(&[
         &[RESOLVER],
         PAGING,
-        &[optional("sortBy", ParamType::OneOf(&USER_FIELDS), "field to sort by (default: `username`)")],
+        &[optional("sortBy", OneOf(&USER_FIELDS), "field to sort by (default: `username`)")],
     ])
     .extra_params(FIELDS)
-    .statuses(UNKNOWN);
+    .statuses(UNKNOWN)
+    .listing();
 
 /// Maps an unknown user or resolver to 404.
 fn map_not_found(failure: Failure) -> Failure {

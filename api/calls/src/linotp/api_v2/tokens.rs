@@ -4,16 +4,16 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, optional, path_param, value};
+use tessera_api_http::describe::{Doc, OneOf, Text, optional, path_param, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::calendar::{DateTime, parse_validity};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::decision::Refusal;
 use tessera_core::record::InfoValue;
 use tessera_core::time::UnixMillis;
+use tessera_core::validity::parse_validity;
 
 use super::{PAGING, Paged, paging};
 use crate::linotp::token_rows::list_tokens;
@@ -110,8 +110,7 @@ struct ValidityPeriod {
 
 /// Formats as ISO 8601 with an offset.
 fn iso(at: UnixMillis) -> String {
-    let DateTime { year, month, day, hour, minute, second } = DateTime::of(at);
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}+00:00")
+    at.format("%FT%T+00:00")
 }
 
 impl Token {
@@ -198,39 +197,37 @@ fn read(call: &Call) -> Result<(ShowTokens, u64), Refusal> {
     Ok((show, page))
 }
 
-pub(crate) const LIST: Doc = Doc::new("Lists tokens.", &[value::<Paged<Token>>()]).takes(&[
-    PAGING,
-    &[
-        optional(
-            "sortBy",
-            ParamType::OneOf(&[
-                "serial",
-                "id",
-                "isActive",
-                "type",
-                "failedLogins",
-                "description",
-                "userId",
-                "resolver",
-                "resolverClass",
-                "otpCounter",
-                "creationDate",
-                "lastAuthenticationMatch",
-                "lastSuccessfulLoginAttempt",
-            ]),
-            "field to sort by (default: `serial`)",
-        ),
-        optional(
-            "searchTerm",
-            ParamType::Text,
-            "text to find in the description, serial number, type or owner",
-        ),
-        optional("userId", ParamType::Text, "only tokens of owners with this id"),
-        optional("resolverName", ParamType::Text, "only tokens of owners in this resolver"),
-        optional("username", ParamType::Text, "only tokens of this user; `*` is a wildcard"),
-        optional("realm", ParamType::Text, "only tokens in realms matching this pattern"),
-    ],
-]);
+pub(crate) const LIST: Doc = Doc::new("Lists tokens.", &[value::<Paged<Token>>()])
+    .takes(&[
+        PAGING,
+        &[
+            optional(
+                "sortBy",
+                OneOf(&[
+                    "serial",
+                    "id",
+                    "isActive",
+                    "type",
+                    "failedLogins",
+                    "description",
+                    "userId",
+                    "resolver",
+                    "resolverClass",
+                    "otpCounter",
+                    "creationDate",
+                    "lastAuthenticationMatch",
+                    "lastSuccessfulLoginAttempt",
+                ]),
+                "field to sort by (default: `serial`)",
+            ),
+            optional("searchTerm", Text, "text to find in the description, serial number, type or owner"),
+            optional("userId", Text, "only tokens of owners with this id"),
+            optional("resolverName", Text, "only tokens of owners in this resolver"),
+            optional("username", Text, "only tokens of this user; `*` is a wildcard"),
+            optional("realm", Text, "only tokens in realms matching this pattern"),
+        ],
+    ])
+    .listing();
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let (show, page) = read(&call)?;

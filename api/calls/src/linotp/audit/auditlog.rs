@@ -1,14 +1,14 @@
 //! `GET /api/v2/auditlog/`.
 
-use http::HeaderValue;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, optional, value};
+use tessera_api_http::describe::{Doc, Flag, Number, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid};
 use tessera_api_http::reply::{self, Reply, one_line};
 use tessera_api_ops::audit::{find, patterns};
+use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::{CLEARANCE_LEVEL, Column, Condition, LOG_LEVEL, Pattern, Query, timestamp};
 use tessera_core::decision::Refusal;
 use tessera_node::audit::AuditLogRow;
@@ -38,6 +38,9 @@ struct Record<'a> {
     clearance_level: u32,
     /// Whether the row is unchanged since it was written.
     signature_check: bool,
+    /// Stable code of the reason for a failed login, such as `wrong_otp`. Tessera extension.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<&'static str>,
 }
 
 /// A page of the audit log.
@@ -57,25 +60,25 @@ const PATTERN: &str = "filter on this column; `*` is a wildcard";
 
 pub(crate) const AUDITLOG: Doc = Doc::new("Lists the audit log, newest first.", &[value::<Page<'_>>()])
     .takes(&[&[
-        optional("page", ParamType::Number, "page number, starting at 0"),
-        optional("pageSize", ParamType::Number, "rows per page (default: 15); 0 for all"),
-        optional("sortBy", ParamType::Text, "column to sort by; `id` if omitted or unknown"),
-        optional("sortOrder", ParamType::Text, "`asc` or `desc`, which is the default"),
-        optional("id", ParamType::Text, PATTERN),
-        optional("timestamp", ParamType::Text, "filter by UTC time, such as `2026-11-21T*`"),
-        optional("action", ParamType::Text, PATTERN),
-        optional("actionDetail", ParamType::Text, PATTERN),
-        optional("success", ParamType::Flag, "filter by success or failure"),
-        optional("serial", ParamType::Text, PATTERN),
-        optional("tokenType", ParamType::Text, PATTERN),
-        optional("user", ParamType::Text, PATTERN),
-        optional("realm", ParamType::Text, PATTERN),
-        optional("administrator", ParamType::Text, PATTERN),
-        optional("info", ParamType::Text, PATTERN),
-        optional("linotpServer", ParamType::Text, PATTERN),
-        optional("client", ParamType::Text, PATTERN),
-        optional("logLevel", ParamType::Text, PATTERN),
-        optional("clearanceLevel", ParamType::Text, PATTERN),
+        optional("page", Number, "page number, starting at 0"),
+        optional("pageSize", Number, "rows per page (default: 15); 0 for all"),
+        optional("sortBy", Text, "column to sort by; `id` if omitted or unknown"),
+        optional("sortOrder", Text, "`asc` or `desc`, which is the default"),
+        optional("id", Text, PATTERN),
+        optional("timestamp", Text, "filter by UTC time, such as `2026-11-21T*`"),
+        optional("action", Text, PATTERN),
+        optional("actionDetail", Text, PATTERN),
+        optional("success", Flag, "filter by success or failure"),
+        optional("serial", Text, PATTERN),
+        optional("tokenType", Text, PATTERN),
+        optional("user", Text, PATTERN),
+        optional("realm", Text, PATTERN),
+        optional("administrator", Text, PATTERN),
+        optional("info", Text, PATTERN),
+        optional("linotpServer", Text, PATTERN),
+        optional("client", Text, PATTERN),
+        optional("logLevel", Text, PATTERN),
+        optional("clearanceLevel", Text, PATTERN),
     ]]);
 
 pub(crate) async fn auditlog(call: Call) -> Result<Reply, Failure> {
@@ -90,15 +93,8 @@ pub(crate) async fn auditlog(call: Call) -> Result<Reply, Failure> {
         found.total
     );
     let (before, after) = reply::envelope_parts();
-    let form = RowFormat {
-        content_type: HeaderValue::from_static("application/json"),
-        prefix: before + &head,
-        separator: ", ",
-        suffix: format!("]}}{after}"),
-        row: record,
-        named: false,
-    };
-    form.reply(audit_log, found.numbers, permits).await
+    let format = RowFormat::json(before + &head, record, format!("]}}{after}"));
+    format.reply(audit_log, found.numbers, permits).await
 }
 
 fn read(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> {
@@ -125,7 +121,7 @@ fn read(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> {
     })
 }
 
-fn record(AuditLogRow { number, row, proven }: &AuditLogRow, _: bool) -> Vec<u8> {
+fn record(AuditLogRow { number, row, proven }: &AuditLogRow) -> Vec<u8> {
     fn non_empty(text: &str) -> Option<&str> {
         Some(text).filter(|text| !text.is_empty())
     }
@@ -146,5 +142,6 @@ fn record(AuditLogRow { number, row, proven }: &AuditLogRow, _: bool) -> Vec<u8>
         log_level: LOG_LEVEL,
         clearance_level: CLEARANCE_LEVEL,
         signature_check: *proven,
+        reason: row.failure_reason().map(FailureReason::code),
     })
 }

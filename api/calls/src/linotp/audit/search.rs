@@ -6,18 +6,18 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, Param, ParamType, bare, optional};
+use tessera_api_http::describe::{Content, Doc, Flag, Param, Text, bare, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid};
 use tessera_api_http::reply::{Reply, one_line, quoted_cell};
 use tessera_api_ops::audit::{filter, find, patterns};
+use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::{CLEARANCE_LEVEL, Column, Condition, LOG_LEVEL, Pattern, Query, timestamp};
 use tessera_core::decision::Refusal;
 use tessera_node::audit::AuditLogRow;
 
 use super::{COLUMNS, RowFormat, quoted};
 
-const JSON: HeaderValue = HeaderValue::from_static("application/json");
 const CSV: HeaderValue = HeaderValue::from_static("text/csv; charset=utf-8");
 const ATTACHMENT: HeaderValue = HeaderValue::from_static("attachment; filename=linotp-audit.csv");
 
@@ -56,6 +56,9 @@ struct Row {
     /// The names of the cells.
     #[serde(skip_serializing_if = "Option::is_none")]
     data: Option<[&'static str; 17]>,
+    /// Stable code of the reason for a failed login, such as `wrong_otp`. Tessera extension.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<&'static str>,
 }
 
 /// A page of search results.
@@ -71,22 +74,22 @@ struct Page {
 const PATTERN: &str = "pattern for this column: `%` matches any string, `_` any character";
 
 const FILTERS: &[Param] = &[
-    optional("number", ParamType::Text, PATTERN),
-    optional("date", ParamType::Text, "pattern for the time in UTC, as `2026-11-21T20:33:12.620+00:00`"),
-    optional("action", ParamType::Text, PATTERN),
-    optional("action_detail", ParamType::Text, PATTERN),
-    optional("success", ParamType::Text, "`1` or `0`"),
-    optional("serial", ParamType::Text, PATTERN),
-    optional("tokentype", ParamType::Text, PATTERN),
-    optional("user", ParamType::Text, PATTERN),
-    optional("realm", ParamType::Text, PATTERN),
-    optional("administrator", ParamType::Text, PATTERN),
-    optional("info", ParamType::Text, PATTERN),
-    optional("linotp_server", ParamType::Text, "pattern for the name of the node"),
-    optional("client", ParamType::Text, "pattern for the client's address"),
-    optional("log_level", ParamType::Text, PATTERN),
-    optional("clearance_level", ParamType::Text, PATTERN),
-    optional("or", ParamType::Flag, "match any filter instead of all"),
+    optional("number", Text, PATTERN),
+    optional("date", Text, "pattern for the time in UTC, as `2026-11-21T20:33:12.620+00:00`"),
+    optional("action", Text, PATTERN),
+    optional("action_detail", Text, PATTERN),
+    optional("success", Text, "`1` or `0`"),
+    optional("serial", Text, PATTERN),
+    optional("tokentype", Text, PATTERN),
+    optional("user", Text, PATTERN),
+    optional("realm", Text, PATTERN),
+    optional("administrator", Text, PATTERN),
+    optional("info", Text, PATTERN),
+    optional("linotp_server", Text, "pattern for the name of the node"),
+    optional("client", Text, "pattern for the client's address"),
+    optional("log_level", Text, PATTERN),
+    optional("clearance_level", Text, PATTERN),
+    optional("or", Flag, "match any filter instead of all"),
 ];
 
 pub(crate) const SEARCH: Doc =
@@ -94,27 +97,15 @@ pub(crate) const SEARCH: Doc =
         FILTERS,
         filter::PARAMS,
         &[
-            optional(
-                "query",
-                ParamType::Text,
-                "pattern for the column `qtype`; the filters above are then ignored",
-            ),
-            optional(
-                "qtype",
-                ParamType::Text,
-                "column of `query`, or `extsearch` for `column=pattern;column=pattern`",
-            ),
-            optional(
-                "page",
-                ParamType::Text,
-                "page number, starting at 1; omit `page` and `rp` for all rows",
-            ),
-            optional("rp", ParamType::Text, "rows per page (default: 15)"),
-            optional("sortname", ParamType::Text, "column to sort by (default: `number`)"),
-            optional("sortorder", ParamType::Text, "`asc` or `desc`"),
-            optional("outform", ParamType::Text, "`json` or `csv`"),
-            optional("headers", ParamType::Text, "if present, include the column names"),
-            optional("delimiter", ParamType::Text, "accepted and ignored"),
+            optional("query", Text, "pattern for the column `qtype`; the filters above are then ignored"),
+            optional("qtype", Text, "column of `query`, or `extsearch` for `column=pattern;column=pattern`"),
+            optional("page", Text, "page number, starting at 1; omit `page` and `rp` for all rows"),
+            optional("rp", Text, "rows per page (default: 15)"),
+            optional("sortname", Text, "column to sort by (default: `number`)"),
+            optional("sortorder", Text, "`asc` or `desc`"),
+            optional("outform", Text, "`json` or `csv`"),
+            optional("headers", Text, "if present, include the column names"),
+            optional("delimiter", Text, "accepted and ignored"),
         ],
     ]);
 
@@ -126,28 +117,17 @@ pub(crate) async fn search(call: Call) -> Result<Reply, Failure> {
     let named = call.params.has("headers");
     let (audit_log, found, permits) = find(&call, query).await?;
     if !csv {
-        let (before, after) =
-            (format!("{{\"page\": {page}, \"rows\": ["), format!("], \"total\": {}}}", found.total));
-        let form = RowFormat {
-            content_type: JSON,
-            prefix: before,
-            separator: ", ",
-            suffix: after,
-            row: json_row,
-            named,
-        };
-        return form.reply(audit_log, found.numbers, permits).await;
+        let format = RowFormat::json(
+            format!("{{\"page\": {page}, \"rows\": ["),
+            if named { |row| json_row(row, true) } else { |row| json_row(row, false) },
+            format!("], \"total\": {}}}", found.total),
+        );
+        return format.reply(audit_log, found.numbers, permits).await;
     }
-    let before = if named { line(&CELLS.map(Value::from)) } else { String::new() };
-    let form = RowFormat {
-        content_type: CSV,
-        prefix: before,
-        separator: "",
-        suffix: "\n".to_owned(),
-        row: csv_row,
-        named: false,
-    };
-    Ok(form.reply(audit_log, found.numbers, permits).await?.header(CONTENT_DISPOSITION, ATTACHMENT))
+    let prefix = if named { line(&CELLS.map(Value::from)) } else { String::new() };
+    let row = |row: &AuditLogRow| line(&cells(row)).into_bytes();
+    let format = RowFormat { content_type: CSV, prefix, separator: "", suffix: "\n".to_owned(), row };
+    Ok(format.reply(audit_log, found.numbers, permits).await?.header(CONTENT_DISPOSITION, ATTACHMENT))
 }
 
 /// Parses the query and the page number.
@@ -230,11 +210,8 @@ fn cells(AuditLogRow { number, row, proven }: &AuditLogRow) -> Vec<Value> {
 }
 
 fn json_row(row: &AuditLogRow, named: bool) -> Vec<u8> {
-    one_line(&Row { id: row.number, cell: cells(row), data: named.then_some(CELLS) })
-}
-
-fn csv_row(row: &AuditLogRow, _: bool) -> Vec<u8> {
-    line(&cells(row)).into_bytes()
+    let reason = row.row.failure_reason().map(FailureReason::code);
+    one_line(&Row { id: row.number, cell: cells(row), data: named.then_some(CELLS), reason })
 }
 
 /// Formats a CSV line as comma-separated JSON strings and numbers.
@@ -248,8 +225,7 @@ fn line(values: &[Value]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use tessera_api_http::params::BodyKind;
-    use tessera_api_http::params::decode;
+    use tessera_api_http::params::{BodyKind, decode};
 
     use super::*;
 

@@ -8,7 +8,7 @@ use data_encoding::HEXLOWER;
 use http::HeaderValue;
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, ParamType, optional};
+use tessera_api_http::describe::{Content, Doc, Number, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{ChunkSender, ChunkedBody, Reply, one_line};
 use tessera_core::decide::admins::audit::ViewAudit;
@@ -23,7 +23,7 @@ pub(crate) const TRAIL: Doc = Doc::new(
     "Exports the audit log with its hashes and signatures.",
     &[Content::Other("application/x-ndjson")],
 )
-.takes(&[&[optional("from", ParamType::Number, "number of the first row; the oldest if omitted")]]);
+.takes(&[&[optional("from", Number, "number of the first row; the oldest if omitted")]]);
 
 pub(crate) async fn trail(call: Call) -> Result<Reply, Failure> {
     let from = call.params.number::<u64>("from")?.unwrap_or(1);

@@ -5,12 +5,12 @@ use std::fmt::Write as _;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, ONE_SERIAL, ParamType, optional, required, value};
+use tessera_api_http::describe::{Content, Doc, Number, ONE_SERIAL, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, NO_DETAIL, Reply, escape};
-use tessera_core::calendar::DateTime;
 use tessera_core::decide::tokens::gettoken::{GetOtps, OtpList};
 use tessera_core::secret::SecretText;
+use tessera_core::time::DateTime;
 use tessera_core::token::UpcomingOtps;
 
 use super::{map_failure, uncached};
@@ -23,8 +23,8 @@ pub(crate) const GETMULTIOTP: Doc =
         .takes(&[
             ONE_SERIAL,
             &[
-                required("count", ParamType::Number, "number of OTPs"),
-                optional("view", ParamType::Text, "`1` for a printable page"),
+                required("count", Number, "number of OTPs"),
+                optional("view", Text, "`1` for a printable page"),
             ],
         ]);
 
@@ -68,7 +68,7 @@ fn render(listed: &OtpList) -> Listed<'_> {
             let entries = values.iter().map(|(step, begins, otp)| {
                 (
                     step.to_string(),
-                    MultiOtpResponse::InStep { otpval: otp.expose(), time: time(DateTime::of(*begins)) },
+                    MultiOtpResponse::InStep { otpval: otp.expose(), time: begins.format("%F %T") },
                 )
             });
             (entries.collect(), Some((*shift, *length)))
@@ -91,11 +91,6 @@ fn plain(otp: &SecretText) -> MultiOtpResponse<'_> {
     MultiOtpResponse::Value(otp.expose())
 }
 
-/// `YYYY-MM-DD HH:MM:SS` in UTC.
-fn time(DateTime { year, month, day, hour, minute, second }: DateTime) -> String {
-    format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}")
-}
-
 /// `YY-MM-DD`.
 fn day(DateTime { year, month, day, .. }: DateTime) -> String {
     format!("{:02}-{month:02}-{day:02}", year % 100)
@@ -109,7 +104,7 @@ fn page(listed: &OtpList) -> String {
         }
         UpcomingOtps::Steps { values, .. } => (
             "Valid from (UTC)",
-            values.iter().map(|(_, begins, otp)| (time(DateTime::of(*begins)), otp.expose())).collect(),
+            values.iter().map(|(_, begins, otp)| (begins.format("%F %T"), otp.expose())).collect(),
         ),
         UpcomingOtps::Days(values) => {
             ("Day", values.iter().map(|(date, otp)| (day(*date), otp.expose())).collect())

@@ -17,7 +17,8 @@ type Cells =
 
 pub(crate) const TOKEN_VIEW: Doc = Doc::new("A page of the token table.", &[value::<Table<Vec<AnyJson>>>()])
     .notes("`qtype` can be `loginname`, `realm` or `all`.")
-    .takes(&[GRID_PARAMS]);
+    .takes(&[GRID_PARAMS])
+    .listing();
 
 /// `qtype` selects the field to search: `loginname`, `realm` or `all`.
 pub(crate) async fn token_view(call: Call) -> Result<Reply, Failure> {

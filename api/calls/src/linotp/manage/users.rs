@@ -1,7 +1,7 @@
 //! `ANY /manage/userview_flexi`: the user table.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, optional, value};
+use tessera_api_http::describe::{Doc, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::{self, LazyList, Reply};
@@ -18,7 +18,8 @@ const COLUMNS: [&str; 8] =
 
 pub(crate) const USER_VIEW: Doc = Doc::new("A page of the user table.", &[value::<Table<Vec<String>>>()])
     .notes("`qtype` is the name of an attribute.")
-    .takes(&[GRID_PARAMS, &[optional("realm", ParamType::Text, "the realm; the default realm if omitted")]]);
+    .takes(&[GRID_PARAMS, &[optional("realm", Text, "the realm; the default realm if omitted")]])
+    .listing();
 
 pub(crate) async fn user_view(call: Call) -> Result<Reply, Failure> {
     let grid = GridQuery::read(&call.params)?;

@@ -8,7 +8,7 @@ use http::header::CONTENT_DISPOSITION;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, ParamType, optional, streamed};
+use tessera_api_http::describe::{Content, Doc, Number, OneOf, Text, optional, streamed};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
 use tessera_api_http::reply::{self, Reply, quoted_cell};
@@ -68,13 +68,13 @@ struct Paging {
 pub(crate) const SHOW_DOC: Doc =
     Doc::new("Lists the reports.", &[streamed::<Listed>(), Content::Other("text/csv")]).takes(&[&[
         REALMS,
-        optional("status", ParamType::Text, "comma-separated states (default: all)"),
-        optional("date", ParamType::Text, "only reports since this day, `YYYY-MM-DD`"),
-        optional("sortby", ParamType::OneOf(&SORTABLE), "column to sort by (default: `timestamp`)"),
-        optional("sortdir", ParamType::OneOf(&["asc", "desc"]), "sort direction"),
-        optional("page", ParamType::Number, "page number, starting at 1; omit for all rows"),
-        optional("pagesize", ParamType::Number, "reports per page (default: 50)"),
-        optional("outform", ParamType::OneOf(&["json", "csv"]), "reply format"),
+        optional("status", Text, "comma-separated states (default: all)"),
+        optional("date", Text, "only reports since this day, `YYYY-MM-DD`"),
+        optional("sortby", OneOf(&SORTABLE), "column to sort by (default: `timestamp`)"),
+        optional("sortdir", OneOf(&["asc", "desc"]), "sort direction"),
+        optional("page", Number, "page number, starting at 1; omit for all rows"),
+        optional("pagesize", Number, "reports per page (default: 50)"),
+        optional("outform", OneOf(&["json", "csv"]), "reply format"),
     ]]);
 
 pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Doc, ParamType, optional, required, value, value_with};
+use tessera_api_http::describe::{AnyJson, Doc, Flag, Number, Text, optional, required, value, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Members, Reply};
@@ -39,10 +39,10 @@ pub(crate) const SET_CONFIG: Doc =
     Doc::new("Sets configuration entries.", &[value_with::<Members<bool>, PolicyClock>()])
         .notes("Pass a single entry as `key` and `value`, or several entries as one parameter each.")
         .takes(&[&[
-            optional("key", ParamType::Text, "name of a single entry"),
-            optional("value", ParamType::Text, "the value"),
-            optional("type", ParamType::Text, "`password` stores the value encrypted"),
-            optional("description", ParamType::Text, "the description"),
+            optional("key", Text, "name of a single entry"),
+            optional("value", Text, "the value"),
+            optional("type", Text, "`password` stores the value encrypted"),
+            optional("description", Text, "the description"),
         ]])
         .extra_params("value for the entry with this name");
 
@@ -65,11 +65,11 @@ pub(crate) async fn set_config(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const SET_DEFAULT: Doc =
     Doc::new("Sets the defaults for new tokens.", &[value::<Members<bool>>()]).takes(&[&[
-        optional("DefaultMaxFailCount", ParamType::Number, "failed logins before a token is locked"),
-        optional("DefaultSyncWindow", ParamType::Number, "resync window"),
-        optional("DefaultCountWindow", ParamType::Number, "look-ahead window"),
-        optional("DefaultOtpLen", ParamType::Number, "OTP length"),
-        optional("DefaultResetFailCount", ParamType::Flag, "whether a login sets the fail counter to 0"),
+        optional("DefaultMaxFailCount", Number, "failed logins before a token is locked"),
+        optional("DefaultSyncWindow", Number, "resync window"),
+        optional("DefaultCountWindow", Number, "look-ahead window"),
+        optional("DefaultOtpLen", Number, "OTP length"),
+        optional("DefaultResetFailCount", Flag, "whether a login sets the fail counter to 0"),
     ]]);
 
 pub(crate) async fn set_default(call: Call) -> Result<Reply, Failure> {
@@ -78,7 +78,7 @@ pub(crate) async fn set_default(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const GET_CONFIG: Doc = Doc::new("Shows the configuration.", &[value::<Members<AnyJson>>()])
-    .takes(&[&[optional("key", ParamType::Text, "only this entry")]]);
+    .takes(&[&[optional("key", Text, "only this entry")]]);
 
 pub(crate) async fn get_config(call: Call) -> Result<Reply, Failure> {
     let request = GetConfig { key: call.params.owned("key"), other_parameters: !call.params.is_empty() };
@@ -89,7 +89,7 @@ pub(crate) async fn get_config(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const DEL_CONFIG: Doc = Doc::new("Removes a configuration entry.", &[value::<Members<bool>>()])
-    .takes(&[&[required("key", ParamType::Text, "entry name")]]);
+    .takes(&[&[required("key", Text, "entry name")]]);
 
 pub(crate) async fn del_config(call: Call) -> Result<Reply, Failure> {
     let key = call.run(DelConfig { key: call.params.owned("key") }).await?;

@@ -10,7 +10,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{
-    AnyJson, Content, Doc, Param, ParamType, optional, path_param, required, value,
+    AnyJson, Content, Doc, File, Flag, Number, OneOf, Param, Text, optional, path_param, required, value,
 };
 use tessera_api_http::error::{self, Failure};
 use tessera_api_http::params::{Params, invalid};
@@ -98,23 +98,23 @@ fn enforces(params: &Params) -> bool {
 }
 
 const ENFORCE: Param =
-    optional("enforce", ParamType::OneOf(&["true"]), "apply the change even if it locks administrators out");
+    optional("enforce", OneOf(&["true"]), "apply the change even if it locks administrators out");
 const FILTER: &[Param] = &[
-    optional("name", ParamType::Text, "comma-separated names"),
-    optional("realm", ParamType::Text, "filter by realm"),
-    optional("scope", ParamType::Text, "filter by scope"),
+    optional("name", Text, "comma-separated names"),
+    optional("realm", Text, "filter by realm"),
+    optional("scope", Text, "filter by scope"),
 ];
 
 pub(crate) const SET_POLICY: Doc =
     Doc::new("Creates or changes a policy.", &[value::<Members<Members<bool>>>()]).takes(&[&[
-        required("name", ParamType::Text, "policy name"),
-        required("action", ParamType::Text, "comma-separated actions"),
-        required("scope", ParamType::Text, "scope"),
-        required("realm", ParamType::Text, "comma-separated realms"),
-        optional("user", ParamType::Text, "comma-separated users"),
-        optional("client", ParamType::Text, "comma-separated addresses and networks"),
-        optional("time", ParamType::Text, "time windows"),
-        optional("active", ParamType::Flag, "whether the policy is active"),
+        required("name", Text, "policy name"),
+        required("action", Text, "comma-separated actions"),
+        required("scope", Text, "scope"),
+        required("realm", Text, "comma-separated realms"),
+        optional("user", Text, "comma-separated users"),
+        optional("client", Text, "comma-separated addresses and networks"),
+        optional("time", Text, "time windows"),
+        optional("active", Flag, "whether the policy is active"),
         ENFORCE,
     ]]);
 
@@ -132,17 +132,13 @@ pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
         enforce: enforces(params),
     };
     let name = call.run(request).await?;
-    let stored = Members(
-        ["action", "scope", "realm", "user", "time", "client", "active"]
-            .map(|field| (field.to_owned(), true))
-            .to_vec(),
-    );
+    let stored = Members(FIELDS.map(|field| (field.to_owned(), true)).to_vec());
     Ok(reply::value(Members(vec![(format!("setPolicy {name}"), stored)])))
 }
 
 pub(crate) const DEL_POLICY: Doc =
     Doc::new("Removes policies.", &[value::<Members<Members<Members<bool>>>>()])
-        .takes(&[&[required("name", ParamType::Text, "comma-separated names"), ENFORCE]]);
+        .takes(&[&[required("name", Text, "comma-separated names"), ENFORCE]]);
 
 pub(crate) async fn del_policy(call: Call) -> Result<Reply, Failure> {
     let request = DelPolicy { name: raw_param(&call.params, "name"), enforce: enforces(&call.params) };
@@ -167,10 +163,10 @@ pub(crate) const GET_POLICY: Doc =
         .takes(&[
             FILTER,
             &[
-                optional("action", ParamType::Text, "filter by action"),
-                optional("user", ParamType::Text, "filter by user"),
-                optional("display_inactive", ParamType::Text, "if not empty, include inactive policies"),
-                optional("export", ParamType::OneOf(&["true"]), "return an importable file"),
+                optional("action", Text, "filter by action"),
+                optional("user", Text, "filter by user"),
+                optional("display_inactive", Text, "if not empty, include inactive policies"),
+                optional("export", OneOf(&["true"]), "return an importable file"),
             ],
         ]);
 
@@ -179,10 +175,10 @@ pub(crate) const GET_POLICY_FILE: Doc = GET_POLICY.takes(&[
     FILTER,
     &[
         path_param("file", "not used"),
-        optional("action", ParamType::Text, "filter by action"),
-        optional("user", ParamType::Text, "filter by user"),
-        optional("display_inactive", ParamType::Text, "if not empty, include inactive policies"),
-        optional("export", ParamType::OneOf(&["true"]), "return an importable file"),
+        optional("action", Text, "filter by action"),
+        optional("user", Text, "filter by user"),
+        optional("display_inactive", Text, "if not empty, include inactive policies"),
+        optional("export", OneOf(&["true"]), "return an importable file"),
     ],
 ]);
 
@@ -242,10 +238,10 @@ pub(crate) const POLICIES_FLEXI: Doc =
     Doc::new("Lists policies for a table.", &[Content::Other("text/html")]).takes(&[
         FILTER,
         &[
-            optional("sortname", ParamType::Text, "column to sort by (default: `name`)"),
-            optional("sortorder", ParamType::OneOf(&["asc", "desc"]), "sort direction"),
-            optional("page", ParamType::Number, "page number, starting at 1"),
-            optional("rp", ParamType::Number, "policies per page, all with 0"),
+            optional("sortname", Text, "column to sort by (default: `name`)"),
+            optional("sortorder", OneOf(&["asc", "desc"]), "sort direction"),
+            optional("page", Number, "page number, starting at 1"),
+            optional("rp", Number, "policies per page, all with 0"),
         ],
     ]);
 
@@ -268,11 +264,11 @@ pub(crate) async fn policies_flexi(mut call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const CHECK_POLICY: Doc =
     Doc::new("Lists the policies that allow an action.", &[value::<Permission>()]).takes(&[&[
-        required("user", ParamType::Text, "username"),
-        required("realm", ParamType::Text, "realm of the user"),
-        required("scope", ParamType::Text, "scope"),
-        required("action", ParamType::Text, "action"),
-        required("client", ParamType::Text, "address of the client"),
+        required("user", Text, "username"),
+        required("realm", Text, "realm of the user"),
+        required("scope", Text, "scope"),
+        required("action", Text, "action"),
+        required("client", Text, "address of the client"),
     ]]);
 
 pub(crate) async fn check_policy(mut call: Call) -> Result<Reply, Failure> {
@@ -311,14 +307,14 @@ fn reason(verdict: &Applicability) -> String {
 pub(crate) const EXPLAIN_POLICY: Doc =
     Doc::new("Explains why each policy does or does not apply.", &[value::<Vec<Explained<'_>>>()]).takes(&[
         &[
-            required("scope", ParamType::Text, "scope"),
-            required("action", ParamType::Text, "action"),
-            optional("user", ParamType::Text, "username"),
-            optional("realm", ParamType::Text, "realm of the user"),
-            optional("client", ParamType::Text, "address of the client"),
+            required("scope", Text, "scope"),
+            required("action", Text, "action"),
+            optional("user", Text, "username"),
+            optional("realm", Text, "realm of the user"),
+            optional("client", Text, "address of the client"),
             optional(
                 "draft",
-                ParamType::Text,
+                Text,
                 "draft policies in `getPolicy` export format, evaluated without being stored; requires write \
                  permission",
             ),
@@ -373,7 +369,7 @@ pub(crate) const GET_POLICY_DEF: Doc = Doc::new(
     "Lists the available actions.",
     &[value::<Members<AnyJson>>()],
 )
-.takes(&[&[optional("scope", ParamType::Text, "filter by scope")]]);
+.takes(&[&[optional("scope", Text, "filter by scope")]]);
 
 pub(crate) async fn get_policy_def(mut call: Call) -> Result<Reply, Failure> {
     lowercase_params(&mut call);
@@ -407,13 +403,13 @@ pub(crate) const IMPORT_POLICY: Doc = Doc::new(
     &[Content::Other("text/xml"), value::<bool>(), value::<WouldImport>()],
 )
 .takes(&[&[
-    optional("file", ParamType::File, "the file, as `getPolicy` exports it"),
+    optional("file", File, "the file, as `getPolicy` exports it"),
     optional(
         "preview",
-        ParamType::Text,
+        Text,
         "file content to preview instead of importing `file`; the reply lists what would change",
     ),
-    optional("encoding", ParamType::Text, "encoding of a non-Unicode file, such as `windows-1252`"),
+    optional("encoding", Text, "encoding of a non-Unicode file, such as `windows-1252`"),
 ]]);
 
 /// Replies in XML for uploads and in JSON otherwise. Previews use a separate parameter so that servers without preview

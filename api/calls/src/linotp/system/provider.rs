@@ -5,9 +5,11 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Param, ParamType, optional, required, value, value_with};
+use tessera_api_http::describe::{
+    Doc, Flag, OneOf, Param, Secret, Text, optional, required, value, value_with,
+};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
+use tessera_api_http::reply::{self, Members, Message, Reply, ReplyOutcome};
 use tessera_core::decide::system::provider::{
     DelProvider, GetProvider, ProviderChangeOutcome, ProviderParams, ProviderView, SetDefaultProvider,
     SetProvider, TestProvider,
@@ -40,16 +42,9 @@ impl From<ProviderView> for ProviderResponse {
     }
 }
 
-/// The reason the operation failed.
-#[derive(Serialize, JsonSchema)]
-struct Message {
-    message: String,
-}
-
-const TYPE: Param = required("type", ParamType::OneOf(&["sms", "email", "push", "voice"]), "provider type");
-const NAME: Param = required("name", ParamType::Text, "provider name: letters, digits, `_` and `-`");
-const MANAGED: Param =
-    optional("managed", ParamType::Secret, "password that protects the provider's definition");
+const TYPE: Param = required("type", OneOf(&["sms", "email", "push", "voice"]), "provider type");
+const NAME: Param = required("name", Text, "provider name: letters, digits, `_` and `-`");
+const MANAGED: Param = optional("managed", Secret, "password that protects the provider's definition");
 
 fn provider_ref(call: &mut Call) -> ProviderParams {
     let managed = call.params.take_secret("managed").filter(|password| !password.expose().is_empty());
@@ -60,7 +55,7 @@ fn change_reply(outcome: ProviderChangeOutcome) -> Reply {
     match outcome {
         ProviderChangeOutcome::Applied => reply::value(true),
         ProviderChangeOutcome::Rejected(message) => {
-            reply::success(false, 1, Some(Message { message })).outcome(ReplyOutcome::Rejected)
+            reply::success(false, 1, Some(Message::new(message))).outcome(ReplyOutcome::Rejected)
         }
     }
 }
@@ -72,14 +67,10 @@ pub(crate) const SET_PROVIDER: Doc = Doc::new("Creates or updates a message prov
     .takes(&[&[
         TYPE,
         NAME,
-        required("class", ParamType::Text, "provider class, such as `HttpSMSProvider`"),
-        required(
-            "timeout",
-            ParamType::Text,
-            "timeout in seconds, or connect and read timeouts such as `3,30`",
-        ),
-        optional("config", ParamType::Secret, "provider settings as a JSON object"),
-        optional("default", ParamType::Flag, "whether it becomes the default provider of its type"),
+        required("class", Text, "provider class, such as `HttpSMSProvider`"),
+        required("timeout", Text, "timeout in seconds, or connect and read timeouts such as `3,30`"),
+        optional("config", Secret, "provider settings as a JSON object"),
+        optional("default", Flag, "whether it becomes the default provider of its type"),
         MANAGED,
     ]]);
 
@@ -102,7 +93,7 @@ pub(crate) const GET_PROVIDER: Doc = Doc::new(
     "Lists the providers of a type, with passwords masked.",
     &[value::<Members<ProviderResponse>>()],
 )
-.takes(&[&[TYPE, optional("name", ParamType::Text, "filter by name"), MANAGED]]);
+.takes(&[&[TYPE, optional("name", Text, "filter by name"), MANAGED]]);
 
 pub(crate) async fn get_provider(mut call: Call) -> Result<Reply, Failure> {
     let named = provider_ref(&mut call);
@@ -135,7 +126,7 @@ pub(crate) const TEST_PROVIDER: Doc = Doc::new("Tests a provider.", &[value_with
         "Without `to`, checks connectivity and credentials. With `to`, sends a message, which requires permission to \
          write the configuration.",
     )
-    .takes(&[&[TYPE, NAME, optional("to", ParamType::Text, "phone number or address to send a test message to")]]);
+    .takes(&[&[TYPE, NAME, optional("to", Text, "phone number or address to send a test message to")]]);
 
 pub(crate) async fn test_provider(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Param, ParamType, optional, required, value};
+use tessera_api_http::describe::{Doc, Flag, Param, Secret, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
 use tessera_api_http::reply::{self, Reply};
@@ -11,7 +11,7 @@ use tessera_api_ops::radius_clients::{RadiusTestResult, read, run_test};
 use tessera_core::decide::system::radius_clients::{ListRadiusClients, RemoveRadiusClient};
 use tessera_core::secret::SecretText;
 
-const NAME: &[Param] = &[required("name", ParamType::Text, "name of the RADIUS client")];
+const NAME: &[Param] = &[required("name", Text, "name of the RADIUS client")];
 
 #[derive(Serialize, JsonSchema)]
 struct RadiusClient {
@@ -75,28 +75,16 @@ pub(crate) const SET: Doc = Doc::new("Adds or changes a RADIUS client.", &[value
     .takes(&[
         NAME,
         &[
-            optional("address", ParamType::Text, "comma-separated source addresses and networks"),
+            optional("address", Text, "comma-separated source addresses and networks"),
             optional(
                 "secret",
-                ParamType::Secret,
+                Secret,
                 "the shared secret, 16 characters or more; generated if the client has none",
             ),
-            optional(
-                "certificate",
-                ParamType::Text,
-                "host name in the client's certificate, for RADIUS over TLS",
-            ),
-            optional(
-                "realm",
-                ParamType::Text,
-                "realm of the client's users; if empty, taken from the username",
-            ),
-            optional(
-                "allow_unsigned",
-                ParamType::Flag,
-                "whether its requests may lack a Message-Authenticator",
-            ),
-            optional("new", ParamType::Flag, "true only creates a client, false only updates one"),
+            optional("certificate", Text, "host name in the client's certificate, for RADIUS over TLS"),
+            optional("realm", Text, "realm of the client's users; if empty, taken from the username"),
+            optional("allow_unsigned", Flag, "whether its requests may lack a Message-Authenticator"),
+            optional("new", Flag, "true only creates a client, false only updates one"),
         ],
     ]);
 
@@ -118,9 +106,9 @@ pub(crate) const TEST: Doc =
         .takes(&[
             NAME,
             &[
-                required("user", ParamType::Text, "User-Name"),
-                required("pass", ParamType::Secret, "User-Password"),
-                optional("state", ParamType::Text, "State attribute of the challenge being answered"),
+                required("user", Text, "User-Name"),
+                required("pass", Secret, "User-Password"),
+                optional("state", Text, "State attribute of the challenge being answered"),
             ],
         ]);
 

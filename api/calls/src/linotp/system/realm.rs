@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Param, ParamType, optional, required, value};
+use tessera_api_http::describe::{Doc, List, Param, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::users::realm::{
@@ -35,10 +35,10 @@ fn listing(realms: Vec<RealmView>) -> Reply {
     reply::value(Members(members.collect()))
 }
 
-const NAME: Param = required("realm", ParamType::Text, "realm name");
+const NAME: Param = required("realm", Text, "realm name");
 
 pub(crate) const GET_REALMS: Doc = Doc::new("Lists realms.", &[value::<Members<Realm>>()])
-    .takes(&[&[optional("realm", ParamType::Text, "only this realm; all realms if it does not exist")]]);
+    .takes(&[&[optional("realm", Text, "only this realm; all realms if it does not exist")]]);
 
 pub(crate) async fn get_realms(call: Call) -> Result<Reply, Failure> {
     Ok(listing(call.run(GetRealms { realm: call.params.owned("realm") }).await?))
@@ -51,10 +51,8 @@ pub(crate) async fn get_default_realm(call: Call) -> Result<Reply, Failure> {
     Ok(listing(call.run(GetDefaultRealm).await?))
 }
 
-pub(crate) const SET_REALM: Doc = Doc::new("Creates or changes a realm.", &[value::<bool>()]).takes(&[&[
-    NAME,
-    required("resolvers", ParamType::List, "resolver specifications, as a list or comma-separated"),
-]]);
+pub(crate) const SET_REALM: Doc = Doc::new("Creates or changes a realm.", &[value::<bool>()])
+    .takes(&[&[NAME, required("resolvers", List, "resolver specifications, as a list or comma-separated")]]);
 
 pub(crate) async fn set_realm(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
@@ -83,7 +81,7 @@ pub(crate) async fn del_realm(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const SET_DEFAULT_REALM: Doc = Doc::new("Sets or clears the default realm.", &[value::<bool>()])
-    .takes(&[&[optional("realm", ParamType::Text, "realm name")]]);
+    .takes(&[&[optional("realm", Text, "realm name")]]);
 
 pub(crate) async fn set_default_realm(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, Param, ParamType, optional, required, value};
+use tessera_api_http::describe::{Doc, Flag, OneOf, Param, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::users::resolver::{
@@ -55,20 +55,17 @@ struct Unknown {
     resolver: String,
 }
 
-const RESOLVER: Param = required("resolver", ParamType::Text, "resolver name");
+const RESOLVER: Param = required("resolver", Text, "resolver name");
 
 pub(crate) const SET_RESOLVER: Doc = Doc::new("Creates, changes or renames a resolver.", &[value::<bool>()])
     .takes(&[&[
-        required("name", ParamType::Text, "resolver name"),
-        required(
-            "type",
-            ParamType::OneOf(&["passwdresolver", "ldapresolver", "sqlresolver"]),
-            "resolver type",
-        ),
-        optional("previous_name", ParamType::Text, "current name, when updating or renaming"),
-        optional("readonly", ParamType::Flag, "whether Tessera manages the resolver's users"),
+        required("name", Text, "resolver name"),
+        required("type", OneOf(&["passwdresolver", "ldapresolver", "sqlresolver"]), "resolver type"),
+        optional("previous_name", Text, "current name, when updating or renaming"),
+        optional("readonly", Flag, "whether Tessera manages the resolver's users"),
     ]])
-    .extra_params("a type-specific parameter, such as `fileName` or `LDAPURI`");
+    .extra_params("a type-specific parameter, such as `fileName` or `LDAPURI`")
+    .listing();
 
 pub(crate) async fn set_resolver(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, optional, value};
+use tessera_api_http::describe::{Doc, OneOf, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, NO_DETAIL, Reply};
 use tessera_core::decide::cluster::security_module::{MODULE, SetupSecurityModule};
@@ -28,7 +28,7 @@ pub(crate) const SETUP_SECURITY_MODULE: Doc = Doc::new(
     "Checks whether secrets can be decrypted.",
     &[value::<SecurityModule>()],
 )
-.takes(&[&[optional("hsm_id", ParamType::OneOf(&[MODULE]), "the module to unlock")]]);
+.takes(&[&[optional("hsm_id", OneOf(&[MODULE]), "the module to unlock")]]);
 
 pub(crate) async fn setup_security_module(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, ParamType, optional, required, value, value_with};
+use tessera_api_http::describe::{Content, Doc, OneOf, Text, optional, required, value, value_with};
 use tessera_api_http::error::{self, Failure};
 use tessera_api_http::reply::{self, Members, Reply, xml_failure, xml_success};
 use tessera_api_ops::subscription::read_license;
@@ -34,8 +34,8 @@ pub(crate) async fn is_support_valid(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const SET_SUPPORT: Doc =
     Doc::new("Installs a subscription file.", &[value::<bool>(), Content::Other("text/xml")]).takes(&[&[
-        required("license", ParamType::Text, "the file, as text or as an upload"),
-        optional("format", ParamType::OneOf(&["xml"]), "reply format"),
+        required("license", Text, "the file, as text or as an upload"),
+        optional("format", OneOf(&["xml"]), "reply format"),
     ]]);
 
 /// Forms that show the reply in a frame send `format=xml`.

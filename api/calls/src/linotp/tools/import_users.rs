@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, optional, required, value};
+use tessera_api_http::describe::{Doc, File, Flag, OneOf, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid};
 use tessera_api_http::reply::{self, Reply};
@@ -36,29 +36,22 @@ const PREVIEW_USERS: usize = 5;
 pub(crate) const IMPORT_USERS: Doc =
     Doc::new("Replaces a managed resolver's users with those in a file.", &[value::<ImportResponse>()])
         .takes(&[&[
-            required("file", ParamType::File, "the users"),
-            required("resolver", ParamType::Text, "resolver name; created if it does not exist"),
-            optional(
-                "format",
-                ParamType::OneOf(&["csv", "passwd", "password"]),
-                "file format (default: `csv`)",
-            ),
-            optional("dryrun", ParamType::Flag, "only report what would change"),
-            optional("encoding", ParamType::Text, "encoding of a non-Unicode file, such as `windows-1252`"),
+            required("file", File, "the users"),
+            required("resolver", Text, "resolver name; created if it does not exist"),
+            optional("format", OneOf(&["csv", "passwd", "password"]), "file format (default: `csv`)"),
+            optional("dryrun", Flag, "only report what would change"),
+            optional("encoding", Text, "encoding of a non-Unicode file, such as `windows-1252`"),
             optional(
                 "passwords_in_plaintext",
-                ParamType::Flag,
+                Flag,
                 "whether the passwords are plaintext rather than hashes",
             ),
-            optional("skip_header", ParamType::Flag, "csv: the first line is a header"),
-            optional("delimiter", ParamType::Text, "csv: column delimiter; detected if omitted"),
-            optional("quotechar", ParamType::Text, "csv: quote character (default: double quote)"),
-            optional(
-                "column_mapping",
-                ParamType::Text,
-                "csv: JSON object that maps fields to zero-based columns",
-            ),
-        ]]);
+            optional("skip_header", Flag, "csv: the first line is a header"),
+            optional("delimiter", Text, "csv: column delimiter; detected if omitted"),
+            optional("quotechar", Text, "csv: quote character (default: double quote)"),
+            optional("column_mapping", Text, "csv: JSON object that maps fields to zero-based columns"),
+        ]])
+        .upload();
 
 pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
     let content = match call.params.take_file("file") {

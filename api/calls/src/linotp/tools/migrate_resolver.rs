@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, required, value};
+use tessera_api_http::describe::{Doc, Text, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::users::resolver::{MigrateResolver, MigrationSummary};
@@ -22,10 +22,8 @@ pub(crate) const MIGRATE_RESOLVER: Doc = Doc::new(
     "Reassigns the tokens of one resolver to the users with the same usernames in another.",
     &[value::<MigrationResponse>()],
 )
-.takes(&[&[
-    required("from", ParamType::Text, "source resolver"),
-    required("to", ParamType::Text, "target resolver"),
-]]);
+.takes(&[&[required("from", Text, "source resolver"), required("to", Text, "target resolver")]])
+.listing();
 
 pub(crate) async fn migrate_resolver(call: Call) -> Result<Reply, Failure> {
     let request = MigrateResolver { from: call.params.owned("from"), to: call.params.owned("to") };

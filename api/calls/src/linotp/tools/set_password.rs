@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, required, value_with};
+use tessera_api_http::describe::{Doc, Secret, required, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::admins::own_password::ChangeOwnPassword;
@@ -17,8 +17,8 @@ pub(crate) const SET_PASSWORD: Doc =
     Doc::new("Changes your own password, if you are a local administrator.", &[value_with::<bool, Text>()])
         .notes("This ends your sessions.")
         .takes(&[&[
-            required("old_password", ParamType::Secret, "current password"),
-            required("new_password", ParamType::Secret, "at least 8 characters"),
+            required("old_password", Secret, "current password"),
+            required("new_password", Secret, "at least 8 characters"),
         ]]);
 
 pub(crate) async fn set_password(mut call: Call) -> Result<Reply, Failure> {

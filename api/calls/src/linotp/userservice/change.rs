@@ -2,7 +2,9 @@
 
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Content, Doc, ONE_SERIAL, ParamType, optional, required, value};
+use tessera_api_http::describe::{
+    AnyJson, Content, Doc, ONE_SERIAL, Secret, Text, optional, required, value,
+};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::selfservice::change::{Change, ChangeToken};
@@ -66,7 +68,7 @@ pub(crate) async fn reset(call: Call) -> Result<Reply, Failure> {
 pub(crate) const UNASSIGN: Doc = token_doc("Unassigns one of the user's tokens.").takes(&[
     SESSION,
     ONE_SERIAL,
-    &[optional("pin", ParamType::Secret, "new PIN; cleared if omitted")],
+    &[optional("pin", Secret, "new PIN; cleared if omitted")],
 ]);
 
 pub(crate) async fn unassign(mut call: Call) -> Result<Reply, Failure> {
@@ -77,7 +79,7 @@ pub(crate) async fn unassign(mut call: Call) -> Result<Reply, Failure> {
 pub(crate) const SET_PIN: Doc = token_doc("Sets the PIN of one of the user's tokens.").takes(&[
     SESSION,
     ONE_SERIAL,
-    &[required("userpin", ParamType::Secret, "the PIN")],
+    &[required("userpin", Secret, "the PIN")],
 ]);
 
 pub(crate) async fn set_pin(mut call: Call) -> Result<Reply, Failure> {
@@ -88,7 +90,7 @@ pub(crate) async fn set_pin(mut call: Call) -> Result<Reply, Failure> {
 pub(crate) const SET_MPIN: Doc = token_doc("Sets the PIN that the user types into an mOTP app.").takes(&[
     SESSION,
     ONE_SERIAL,
-    &[required("pin", ParamType::Secret, "the PIN")],
+    &[required("pin", Secret, "the PIN")],
 ]);
 
 pub(crate) async fn set_mpin(mut call: Call) -> Result<Reply, Failure> {
@@ -99,7 +101,7 @@ pub(crate) async fn set_mpin(mut call: Call) -> Result<Reply, Failure> {
 pub(crate) const RESYNC: Doc = token_doc("Resyncs one of the user's tokens.").takes(&[
     SESSION,
     ONE_SERIAL,
-    &[required("otp1", ParamType::Secret, "an OTP"), required("otp2", ParamType::Secret, "the next OTP")],
+    &[required("otp1", Secret, "an OTP"), required("otp2", Secret, "the next OTP")],
 ]);
 
 pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
@@ -108,7 +110,7 @@ pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const DESCRIBE: Doc = Doc::new("Sets the description of one of the user's tokens.", DONE)
-    .takes(&[SESSION, ONE_SERIAL, &[required("description", ParamType::Text, "the description")]]);
+    .takes(&[SESSION, ONE_SERIAL, &[required("description", Text, "the description")]]);
 
 pub(crate) async fn describe(call: Call) -> Result<Reply, Failure> {
     run(&call, Change::Description(call.params.text("description").map(str::to_owned)), "set description")
@@ -118,10 +120,7 @@ pub(crate) async fn describe(call: Call) -> Result<Reply, Failure> {
 pub(crate) const ASSIGN: Doc = Doc::new("Assigns an unassigned token to the user.", DONE).takes(&[
     SESSION,
     ONE_SERIAL,
-    &[
-        optional("description", ParamType::Text, "the description"),
-        optional("pin", ParamType::Secret, "the PIN"),
-    ],
+    &[optional("description", Text, "the description"), optional("pin", Secret, "the PIN")],
 ]);
 
 pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
@@ -137,10 +136,7 @@ pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const FIND: Doc = Doc::new("Finds the unassigned token that generated an OTP.", DONE).takes(&[
     SESSION,
-    &[
-        required("otp", ParamType::Secret, "the OTP; it stays valid"),
-        optional("type", ParamType::Text, "only tokens of this type"),
-    ],
+    &[required("otp", Secret, "the OTP; it stays valid"), optional("type", Text, "only tokens of this type")],
 ]);
 
 pub(crate) async fn find(mut call: Call) -> Result<Reply, Failure> {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Content, Doc, ParamType, optional, value, value_with};
+use tessera_api_http::describe::{AnyJson, Content, Doc, Flag, optional, value, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, PRODUCT, Reply};
 use tessera_core::decide::directory::user::KnownUser;
@@ -111,7 +111,7 @@ pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const TOKENS: Doc = Doc::new("Lists the user's own tokens.", &[value::<Vec<AnyJson>>()])
-    .takes(&[SESSION, &[optional("active", ParamType::Flag, "filter by enabled state")]]);
+    .takes(&[SESSION, &[optional("active", Flag, "filter by enabled state")]]);
 
 pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
     let active = call.params.flag("active")?;

@@ -3,7 +3,7 @@
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{
-    AnyJson, Doc, ONE_SERIAL, ParamType, QR, optional, required, value, value_with,
+    AnyJson, Doc, ONE_SERIAL, QR, Secret, Text, optional, required, value, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, image_tag};
@@ -19,12 +19,8 @@ pub(crate) const ENROLL: Doc = Doc::new("Enrolls a token for the user.", init::I
     .takes(&[
         SESSION,
         &[
-            required("type", ParamType::Text, "token type"),
-            optional(
-                "pin",
-                ParamType::Secret,
-                "required with the `setOTPPIN` permission, rejected without it",
-            ),
+            required("type", Text, "token type"),
+            optional("pin", Secret, "required with the `setOTPPIN` permission, rejected without it"),
         ],
         QR,
     ])
@@ -55,7 +51,7 @@ pub(crate) const FINISH: Doc =
     Doc::new("Registers a passkey created by the browser.", &[value_with::<bool, AnyJson>()]).takes(&[
         SESSION,
         ONE_SERIAL,
-        &[required("attestationResponse", ParamType::Text, "the browser's response as JSON")],
+        &[required("attestationResponse", Text, "the browser's response as JSON")],
     ]);
 
 pub(crate) async fn finish(call: Call) -> Result<Reply, Failure> {
@@ -68,11 +64,7 @@ pub(crate) async fn finish(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const OCRA: Doc = Doc::new("Runs the second step of an OCRA2 rollout.", &[value::<AnyJson>()])
-    .takes(&[
-        SESSION,
-        ONE_SERIAL,
-        &[required("activationcode", ParamType::Secret, "the code shown by the app")],
-    ]);
+    .takes(&[SESSION, ONE_SERIAL, &[required("activationcode", Secret, "the code shown by the app")]]);
 
 pub(crate) async fn ocra(mut call: Call) -> Result<Reply, Failure> {
     let action = EnrollmentStep::ActivateOcra {
@@ -86,7 +78,7 @@ pub(crate) async fn ocra(mut call: Call) -> Result<Reply, Failure> {
         "activate": true,
         "ocratoken": {
             "url": text("app_import"),
-            "img": image_tag(text("app_import"), Some(init::URL_WIDTH), None),
+            "img": image_tag(text("app_import"), Some(reply::URL_WIDTH), None),
             "label": format!("{}@{}", user.login, user.realm),
             "serial": text("serial"),
             "transaction": text("transactionid"),

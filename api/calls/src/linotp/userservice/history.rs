@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, bare, optional};
+use tessera_api_http::describe::{Doc, Text, bare, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::audit::history::own_rows;
@@ -31,10 +31,7 @@ pub(crate) const HISTORY: Doc =
     Doc::new("Lists the user's audit log entries, at most 500 at a time.", &[bare::<Grid>()])
         .takes(&[
             SESSION,
-            &[
-                optional("page", ParamType::Text, "page number, starting at 1"),
-                optional("rp", ParamType::Text, "rows per page"),
-            ],
+            &[optional("page", Text, "page number, starting at 1"), optional("rp", Text, "rows per page")],
         ])
         .extra_params("as for `/audit/search`");
 

@@ -4,7 +4,7 @@ use data_encoding::BASE32;
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{
-    AnyJson, Content, Doc, ParamType, TRANSACTION, optional, value, value_with,
+    AnyJson, Content, Doc, Secret, TRANSACTION, Text, optional, value, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid;
@@ -30,14 +30,14 @@ pub(crate) const LOGIN: Doc = Doc::new("Signs a user in to self-service, in one 
         SESSION,
         TRANSACTION,
         &[
-            optional("username", ParamType::Text, "username, optionally with a realm"),
-            optional("login", ParamType::Text, "alias of `username`"),
-            optional("realm", ParamType::Text, "the user's realm"),
-            optional("password", ParamType::Secret, "the password in the resolver"),
-            optional("otp", ParamType::Secret, "the second factor, without PIN"),
-            optional("serial", ParamType::Text, "only this token"),
-            optional("data", ParamType::Text, "ignored: the server chooses the challenge text"),
-            optional("content_type", ParamType::Text, "ignored"),
+            optional("username", Text, "username, optionally with a realm"),
+            optional("login", Text, "alias of `username`"),
+            optional("realm", Text, "the user's realm"),
+            optional("password", Secret, "the password in the resolver"),
+            optional("otp", Secret, "the second factor, without PIN"),
+            optional("serial", Text, "only this token"),
+            optional("data", Text, "ignored: the server chooses the challenge text"),
+            optional("content_type", Text, "ignored"),
         ],
     ]);
 
@@ -120,10 +120,10 @@ pub(crate) const AUTH: Doc = Doc::new(
     &[value::<bool>(), Content::Failure],
 )
 .takes(&[&[
-    optional("login", ParamType::Text, "username, optionally with a realm"),
-    optional("username", ParamType::Text, "alias of `login`"),
-    optional("realm", ParamType::Text, "the user's realm"),
-    optional("password", ParamType::Secret, "base32-encoded OTP and password, separated by a colon"),
+    optional("login", Text, "username, optionally with a realm"),
+    optional("username", Text, "alias of `login`"),
+    optional("realm", Text, "the user's realm"),
+    optional("password", Secret, "base32-encoded OTP and password, separated by a colon"),
 ]]);
 
 pub(crate) async fn auth(mut call: Call) -> Result<Reply, Failure> {

@@ -1,38 +1,39 @@
 //! The routes of `/userservice`.
 
 use tessera_api_http::endpoint::Access::{Open, User};
-use tessera_api_http::endpoint::Methods::{Any, Post};
 use tessera_api_http::router::RouteTable;
+use tessera_api_http::routes;
 
 use super::{change, context, enroll, history, login, verify};
 
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
-    table
-        .add("/userservice/pre_context", Any, Open, context::pre_context, &context::PRE_CONTEXT)
-        .add("/userservice/login", Any, Open, login::login, &login::LOGIN)
-        .add("/userservice/auth", Any, Open, login::auth, &login::AUTH)
-        .add("/userservice/logout", Any, Open, login::logout, &login::LOGOUT)
-        .add("/userservice/context", Any, User, context::context, &context::CONTEXT)
-        .add("/userservice/userinfo", Any, User, context::userinfo, &context::USERINFO)
-        .add("/userservice/usertokenlist", Any, User, context::tokens, &context::TOKENS)
-        .add("/userservice/history", Any, User, history::history, &history::HISTORY)
-        .add("/userservice/getSerialByOtp", Any, User, change::find, &change::FIND)
-        .add("/userservice/assign", Post, User, change::assign, &change::ASSIGN)
-        .add("/userservice/unassign", Post, User, change::unassign, &change::UNASSIGN)
-        .add("/userservice/enable", Post, User, change::enable, &change::ENABLE)
-        .add("/userservice/disable", Post, User, change::disable, &change::DISABLE)
-        .add("/userservice/delete", Post, User, change::delete, &change::DELETE)
-        .add("/userservice/reset", Post, User, change::reset, &change::RESET)
-        .add("/userservice/resync", Post, User, change::resync, &change::RESYNC)
-        .add("/userservice/setpin", Post, User, change::set_pin, &change::SET_PIN)
-        .add("/userservice/setmpin", Post, User, change::set_mpin, &change::SET_MPIN)
-        .add("/userservice/setdescription", Post, User, change::describe, &change::DESCRIBE)
-        .add("/userservice/verify", Any, User, verify::verify, &verify::VERIFY)
-        .add("/userservice/enroll", Post, User, enroll::enroll, &enroll::ENROLL)
-        .add("/userservice/activate_init", Post, User, verify::activate, &verify::ACTIVATE)
-        .add("/userservice/activate_check_status", Post, User, verify::status, &verify::STATUS)
-        .add("/userservice/activateocratoken", Post, User, enroll::ocra, &enroll::OCRA)
-        .add("/userservice/finishocra2token", Post, User, verify::finish_ocra, &verify::FINISH_OCRA)
-        .add("/userservice/fido2_activate_begin", Post, User, enroll::begin, &enroll::BEGIN)
-        .add("/userservice/fido2_activate_finish", Post, User, enroll::finish, &enroll::FINISH)
+    routes! { table;
+        Any "/userservice/pre_context", Open => context::{pre_context, PRE_CONTEXT};
+        Any "/userservice/login", Open => login::{login, LOGIN};
+        Any "/userservice/auth", Open => login::{auth, AUTH};
+        Any "/userservice/logout", Open => login::{logout, LOGOUT};
+        Any "/userservice/context", User => context::{context, CONTEXT};
+        Any "/userservice/userinfo", User => context::{userinfo, USERINFO};
+        Any "/userservice/usertokenlist", User => context::{tokens, TOKENS};
+        Any "/userservice/history", User => history::{history, HISTORY};
+        Any "/userservice/getSerialByOtp", User => change::{find, FIND};
+        Post "/userservice/assign", User => change::{assign, ASSIGN};
+        Post "/userservice/unassign", User => change::{unassign, UNASSIGN};
+        Post "/userservice/enable", User => change::{enable, ENABLE};
+        Post "/userservice/disable", User => change::{disable, DISABLE};
+        Post "/userservice/delete", User => change::{delete, DELETE};
+        Post "/userservice/reset", User => change::{reset, RESET};
+        Post "/userservice/resync", User => change::{resync, RESYNC};
+        Post "/userservice/setpin", User => change::{set_pin, SET_PIN};
+        Post "/userservice/setmpin", User => change::{set_mpin, SET_MPIN};
+        Post "/userservice/setdescription", User => change::{describe, DESCRIBE};
+        Any "/userservice/verify", User => verify::{verify, VERIFY};
+        Post "/userservice/enroll", User => enroll::{enroll, ENROLL};
+        Post "/userservice/activate_init", User => verify::{activate, ACTIVATE};
+        Post "/userservice/activate_check_status", User => verify::{status, STATUS};
+        Post "/userservice/activateocratoken", User => enroll::{ocra, OCRA};
+        Post "/userservice/finishocra2token", User => verify::{finish_ocra, FINISH_OCRA};
+        Post "/userservice/fido2_activate_begin", User => enroll::{begin, BEGIN};
+        Post "/userservice/fido2_activate_finish", User => enroll::{finish, FINISH};
+    }
 }

@@ -3,7 +3,7 @@
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{
-    AnyJson, Doc, ONE_SERIAL, ParamType, TRANSACTION, optional, required, value, value_with,
+    AnyJson, Doc, ONE_SERIAL, Secret, TRANSACTION, Text, optional, required, value, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
@@ -18,7 +18,7 @@ use crate::linotp::validate::{self, check_status};
 
 pub(crate) const VERIFY: Doc = Doc::new("Tests one of the user's tokens.", &[value_with::<bool, AnyJson>()])
     .notes("`serial` alone issues a challenge; a transaction ID alone returns its status. A test counts as a login.")
-    .takes(&[SESSION, TRANSACTION, &[optional("serial", ParamType::Text, "the token"), optional("otp", ParamType::Secret, "the OTP or challenge response")]]);
+    .takes(&[SESSION, TRANSACTION, &[optional("serial", Text, "the token"), optional("otp", Secret, "the OTP or challenge response")]]);
 
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let (serial, transaction) = (call.params.owned("serial"), call.params.transaction().map(str::to_owned));
@@ -92,7 +92,7 @@ pub(crate) const STATUS: Doc =
         .takes(&[
             SESSION,
             TRANSACTION,
-            &[optional("use_offline", ParamType::Text, "if present, include offline login data")],
+            &[optional("use_offline", Text, "if present, include offline login data")],
         ]);
 
 pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
@@ -107,7 +107,7 @@ pub(crate) const FINISH_OCRA: Doc =
     Doc::new("Runs the last step of an OCRA2 rollout.", &[value::<AnyJson>()]).takes(&[
         SESSION,
         TRANSACTION,
-        &[required("pass", ParamType::Secret, "the app's response")],
+        &[required("pass", Secret, "the app's response")],
     ]);
 
 pub(crate) async fn finish_ocra(mut call: Call) -> Result<Reply, Failure> {

@@ -5,7 +5,7 @@ use std::convert::identity;
 
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{
-    AnyJson, Content, Doc, Param, ParamType, QR, USER, optional, required, value_with,
+    AnyJson, Content, Doc, Flag, Param, QR, Secret, Text, USER, optional, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Members, Reply};
@@ -35,26 +35,26 @@ const CHECK_REPLIES: &[Content] =
 
 /// Parameters shared by all checks, apart from the user.
 pub(super) const OPTIONS: &[Param] = &[
-    required(
+    optional(
         "pass",
-        ParamType::Secret,
-        "PIN and OTP, the PIN alone to trigger a challenge, or a challenge response",
+        Secret,
+        "PIN and OTP, the PIN alone to trigger a challenge, or a challenge response; omit for a passkey",
     ),
-    optional("serial", ParamType::Text, "only this token"),
-    optional("token_type", ParamType::Text, "only tokens of this type"),
-    optional("state", ParamType::Text, "transaction ID of the challenge being answered"),
-    optional("transactionid", ParamType::Text, "alias of `state`"),
-    optional("transaction_id", ParamType::Text, "alias of `state`"),
-    optional("data", ParamType::Text, "text for the challenge"),
-    optional("message", ParamType::Text, "text for the challenge of an SMS token"),
-    optional("challenge", ParamType::Text, "if not empty, all other options are ignored"),
-    optional("auth_info", ParamType::Flag, "return the PIN and OTP lengths"),
+    optional("serial", Text, "only this token"),
+    optional("token_type", Text, "only tokens of this type"),
+    optional("state", Text, "transaction ID of the challenge being answered"),
+    optional("transactionid", Text, "alias of `state`"),
+    optional("transaction_id", Text, "alias of `state`"),
+    optional("data", Text, "text for the challenge"),
+    optional("message", Text, "text for the challenge of an SMS token"),
+    optional("challenge", Text, "if not empty, all other options are ignored"),
+    optional("auth_info", Flag, "return the PIN and OTP lengths"),
     CALLING_STATION_ID,
 ];
 
 pub(crate) const CALLING_STATION_ID: Param = optional(
     "calling_station_id",
-    ParamType::Text,
+    Text,
     "the end user's address; must be the same in every request of a login",
 );
 
@@ -67,7 +67,10 @@ pub(crate) fn source(call: &Call) -> LoginSource {
 }
 
 pub(crate) const CHECK: Doc = Doc::new("Checks a user's OTP.", CHECK_REPLIES)
-    .notes("Every failure returns `false`. A `detail` indicates that a challenge was triggered.")
+    .notes(
+        "Every failure returns `false`. `detail.transactionid` indicates a challenge. With the \
+         `detail_on_fail` policy, `detail.error` explains a failure and `detail.reason` is its stable code.",
+    )
     .takes(&[USER, OPTIONS, QR, passkey::ASSERTION])
     .extra_params("an option specific to the token type")
     .idempotent();

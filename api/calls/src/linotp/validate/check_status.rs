@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Doc, ParamType, TRANSACTION, USER, optional, value_with};
+use tessera_api_http::describe::{AnyJson, Doc, Secret, TRANSACTION, Text, USER, optional, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::login::transaction::{CheckStatus, TransactionStatus};
@@ -43,9 +43,9 @@ pub(crate) const CHECK_STATUS: Doc =
             TRANSACTION,
             USER,
             &[
-                optional("pass", ParamType::Secret, "the PIN"),
-                optional("serial", ParamType::Text, "only this token"),
-                optional("use_offline", ParamType::Text, "if present, include offline login data"),
+                optional("pass", Secret, "the PIN"),
+                optional("serial", Text, "only this token"),
+                optional("use_offline", Text, "if present, include offline login data"),
             ],
         ]);
 

@@ -5,7 +5,7 @@ use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{
-    AnyJson, Content, Doc, ParamType, QR, TRANSACTION, optional, required, value_with,
+    AnyJson, Content, Doc, Flag, QR, Secret, TRANSACTION, Text, optional, required, value_with,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
@@ -34,9 +34,9 @@ pub(crate) const CHECK_T: Doc = Doc::new(
 .takes(&[
     TRANSACTION,
     &[
-        required("pass", ParamType::Secret, "the answer"),
-        optional("token_type", ParamType::Text, "only challenges of tokens of this type"),
-        optional("auth_info", ParamType::Flag, "return the PIN and OTP lengths"),
+        required("pass", Secret, "the answer"),
+        optional("token_type", Text, "only challenges of tokens of this type"),
+        optional("auth_info", Flag, "return the PIN and OTP lengths"),
         CALLING_STATION_ID,
     ],
     QR,

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{AnyJson, Doc, ParamType, required, value_with};
+use tessera_api_http::describe::{AnyJson, Doc, Secret, required, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::login::transaction::CheckYubikey;
@@ -13,11 +13,7 @@ use super::response::login_failed;
 
 pub(crate) const CHECK_YUBIKEY: Doc =
     Doc::new("Checks a YubiKey OTP.", &[value_with::<bool, Members<AnyJson>>()])
-        .takes(&[&[required(
-            "pass",
-            ParamType::Secret,
-            "PIN followed by the YubiKey OTP, which identifies the token",
-        )]])
+        .takes(&[&[required("pass", Secret, "PIN followed by the YubiKey OTP, which identifies the token")]])
         .extra_params("an option specific to the token type");
 
 pub(crate) async fn check_yubikey(mut call: Call) -> Result<Reply, Failure> {

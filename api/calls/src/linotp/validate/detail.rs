@@ -60,7 +60,11 @@ pub(super) fn fields<const N: usize>(members: [(&str, Value); N]) -> Vec<(String
 pub(super) fn merged(own: Vec<(String, Value)>, policy_detail: Option<&LoginDetail>) -> Members<Member> {
     let added: Vec<(String, Member)> = match policy_detail {
         None => Vec::new(),
-        Some(LoginDetail::Failure(reason)) => vec![("error".to_owned(), Member::Json(json!(reason)))],
+        Some(failure @ LoginDetail::Failure(sentence)) => {
+            let code = failure.failure_reason().map(|reason| ("reason", reason.code()));
+            let fields = std::iter::once(("error", sentence.as_str())).chain(code);
+            fields.map(|(name, text)| (name.to_owned(), Member::Json(text.into()))).collect()
+        }
         Some(LoginDetail::Remote(text)) => match serde_json::from_str(text) {
             Ok(Value::Object(policy_detail)) => {
                 policy_detail.into_iter().map(|(name, value)| (name, Member::Json(value))).collect()
@@ -110,7 +114,7 @@ mod tests {
         let failure = Some(LoginDetail::Failure("wrong otp value".to_owned()));
         assert_eq!(
             value(&Verdict { detail: failure, ..Verdict::default() }),
-            json!({"error": "wrong otp value"})
+            json!({"error": "wrong otp value", "reason": "wrong_otp"})
         );
         let user =
             BTreeMap::from([("username".to_owned(), Some("hans".to_owned())), ("email".to_owned(), None)]);

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, Param, ParamType, bare, optional, value_with};
+use tessera_api_http::describe::{Content, Doc, OneOf, Param, Text, bare, optional, value_with};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, ReplyOutcome};
 use tessera_core::decide::login::passkey::{
@@ -41,8 +41,8 @@ pub(crate) const INITIALIZE: Doc =
     Doc::new("Issues a challenge for a usernameless passkey login.", &[value_with::<bool, Detail<'_>>(), Content::Failure])
         .notes("Send the response to `/validate/check`. Nothing is stored, and `value` is false because no user has logged in yet.")
         .takes(&[&[
-            optional("type", ParamType::OneOf(&["passkey"]), "the kind of challenge"),
-            optional("realm", ParamType::Text, "realm whose domain to use; the default realm if omitted"),
+            optional("type", OneOf(&["passkey"]), "the kind of challenge"),
+            optional("realm", Text, "realm whose domain to use; the default realm if omitted"),
         ]]);
 
 pub(crate) async fn initialize(call: Call) -> Result<Reply, Failure> {
@@ -51,8 +51,7 @@ pub(crate) async fn initialize(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) async fn begin(call: &Call) -> Result<PasskeyChallenge, Failure> {
     if let Some(wanted) = call.params.non_empty("type").filter(|wanted| *wanted != "passkey") {
-        let problem = format!("unknown type '{wanted}', expected passkey");
-        return Err(Refusal::InvalidParameter { name: "type".to_owned(), problem }.into());
+        return Err(Refusal::invalid("type", format!("unknown type '{wanted}', expected passkey")).into());
     }
     call.run(BeginPasskey { realm: call.params.owned("realm") }).await
 }
@@ -88,11 +87,11 @@ pub(crate) async fn related(call: Call) -> Result<Reply, Failure> {
 
 /// The browser's assertion, sent instead of a user and password.
 pub(super) const ASSERTION: &[Param] = &[
-    optional("credential_id", ParamType::Text, "passkey ID; replaces `user` and `pass`"),
-    optional("clientDataJSON", ParamType::Text, "client data of the assertion"),
-    optional("authenticatorData", ParamType::Text, "authenticator data of the assertion"),
-    optional("signature", ParamType::Text, "signature of the assertion"),
-    optional("userHandle", ParamType::Text, "user handle, if the authenticator returns one"),
+    optional("credential_id", Text, "passkey ID; replaces `user` and `pass`"),
+    optional("clientDataJSON", Text, "client data of the assertion"),
+    optional("authenticatorData", Text, "authenticator data of the assertion"),
+    optional("signature", Text, "signature of the assertion"),
+    optional("userHandle", Text, "user handle, if the authenticator returns one"),
 ];
 
 pub(super) async fn check(call: &Call) -> Result<Reply, Failure> {

@@ -1,7 +1,7 @@
 //! Endpoints for `qr` and `push` token apps: `/validate/pair`, `accept_transaction` and `reject_transaction`.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Content, Doc, Param, ParamType, TRANSACTION, required, value};
+use tessera_api_http::describe::{Content, Doc, Param, TRANSACTION, Text, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, ReplyOutcome, false_status};
 use tessera_core::decide::login::phone::{LinotpPushResponse, Pair};
@@ -11,11 +11,7 @@ use super::response::login_failed;
 pub(crate) const PAIR: Doc =
     Doc::new("Pairs a token with the calling app.", &[value::<bool>(), Content::FalseStatus])
         .notes("On success, `status` is `true` but `value` is still `false`.")
-        .takes(&[&[required(
-            "pairing_response",
-            ParamType::Text,
-            "the app's key, encrypted for the server",
-        )]]);
+        .takes(&[&[required("pairing_response", Text, "the app's key, encrypted for the server")]]);
 
 pub(crate) async fn pair(call: Call) -> Result<Reply, Failure> {
     match call.run(Pair { response: call.params.owned("pairing_response") }).await {
@@ -25,7 +21,7 @@ pub(crate) async fn pair(call: Call) -> Result<Reply, Failure> {
     }
 }
 
-const DECISION: &[Param] = &[required("signature", ParamType::Text, "the app's signature")];
+const DECISION: &[Param] = &[required("signature", Text, "the app's signature")];
 
 pub(crate) const ACCEPT: Doc =
     Doc::new("Confirms a login with the app of a `push` token.", &[value::<bool>()])

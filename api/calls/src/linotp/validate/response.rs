@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::Value;
 use tessera_api_http::params::Params;
-use tessera_api_http::reply::{self, Members, NO_DETAIL, QrFormat, Reply, ReplyOutcome, image_tag, qr_reply};
+use tessera_api_http::reply::{
+    self, Members, NO_DETAIL, QrFormat, Reply, ReplyOutcome, URL_WIDTH, image_tag, qr_reply,
+};
 use tessera_core::decide::challenge::{ChallengeReply, ChallengedToken};
 use tessera_core::decide::login::authorize::LoginDetail;
 use tessera_core::decide::login::validate::Verdict;
@@ -37,9 +39,6 @@ enum Member<'a> {
     Code { value: &'a str, img: String },
     Json(Value),
 }
-
-/// QR code width in pixels.
-const URL_WIDTH: u32 = 250;
 
 impl<'a> From<&'a Attribute> for Member<'a> {
     fn from(attribute: &'a Attribute) -> Self {
@@ -80,11 +79,11 @@ struct Challenges<'a> {
 
 /// The challenge, plus the audit log's failure reason if a policy exposes it.
 #[derive(Serialize)]
-struct CheckDetail<'a, T> {
+struct CheckDetail<'a> {
     #[serde(flatten)]
-    challenge: T,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    error: Option<&'a str>,
+    challenge: IssuedChallenges<'a>,
+    #[serde(flatten)]
+    failure: Members<detail::Member>,
 }
 
 #[derive(Serialize)]
@@ -182,11 +181,9 @@ fn render_with_detail<V: Serialize>(value: V, verdict: &Verdict, qr: Option<&QrO
 }
 
 fn render_challenge<V: Serialize>(value: V, challenge: &ChallengeReply, verdict: &Verdict) -> Reply {
-    let error = match &verdict.detail {
-        Some(LoginDetail::Failure(reason)) => Some(reason.as_str()),
-        Some(LoginDetail::Success(_) | LoginDetail::Remote(_)) | None => None,
-    };
-    reply::success(value, 0, Some(CheckDetail { challenge: IssuedChallenges::from(challenge), error }))
+    let failure = verdict.detail.as_ref().filter(|detail| matches!(detail, LoginDetail::Failure(_)));
+    let failure = detail::merged(Vec::new(), failure);
+    reply::success(value, 0, Some(CheckDetail { challenge: challenge.into(), failure }))
 }
 
 #[derive(Serialize)]
@@ -226,8 +223,7 @@ pub(crate) fn challenge_members(challenge: &ChallengeReply) -> serde_json::Map<S
 #[cfg(test)]
 mod tests {
     use serde_json::{Value, json};
-    use tessera_api_http::params::BodyKind;
-    use tessera_api_http::params::decode;
+    use tessera_api_http::params::{BodyKind, decode};
     use tessera_core::user::{Serial, TransactionId};
 
     use super::*;

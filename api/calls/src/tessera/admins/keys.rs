@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, optional, required, value};
+use tessera_api_http::describe::{Doc, List, Number, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::admins::api_key::{CreateApiKey, ListApiKeys, RevokeApiKey};
@@ -45,13 +45,13 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 pub(crate) const CREATE: Doc = Doc::new("Creates an API key.", &[value::<Created<'_>>()])
     .notes("Send it as `Authorization: Bearer <key>`. No login or CSRF token is needed.")
     .takes(&[&[
-        required("name", ParamType::Text, "key name, as used in policies and the audit log"),
+        required("name", Text, "key name, as used in policies and the audit log"),
         required(
             "scope",
-            ParamType::List,
+            List,
             "scopes such as `admin` or `system`, as a list or comma-separated; append `:read` for read-only",
         ),
-        optional("lifetime", ParamType::Number, "lifetime in seconds; unlimited if omitted"),
+        optional("lifetime", Number, "lifetime in seconds; unlimited if omitted"),
     ]]);
 
 pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
@@ -64,7 +64,7 @@ pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const REVOKE: Doc =
     Doc::new("Revokes an API key. Returns `false` if it does not exist.", &[value::<bool>()])
-        .takes(&[&[required("name", ParamType::Text, "key name")]]);
+        .takes(&[&[required("name", Text, "key name")]]);
 
 pub(crate) async fn revoke(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(call.run(RevokeApiKey { name: call.params.owned("name") }).await?))

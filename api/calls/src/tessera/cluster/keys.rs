@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, optional, value};
+use tessera_api_http::describe::{Doc, Number, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_api_ops::cluster::rotate_key;
@@ -49,7 +49,7 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const ROTATE: Doc = Doc::new("Rotates to a new cluster key.", &[value::<Members<u32>>()])
-    .takes(&[&[optional("key", ParamType::Number, "key ID; defaults to this node's newest key")]]);
+    .takes(&[&[optional("key", Number, "key ID; defaults to this node's newest key")]]);
 
 /// Switches to a key that all nodes hold. The leader then re-encrypts existing secrets; [`status`] shows the progress.
 /// Idempotent.

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, optional, value};
+use tessera_api_http::describe::{Doc, Number, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::cluster::membership::AuditClusterCommand;
@@ -17,7 +17,7 @@ struct SnapshotStarted {
 
 pub(crate) const SNAPSHOT: Doc =
     Doc::new("Triggers a snapshot on cluster members.", &[value::<Vec<SnapshotStarted>>()])
-        .takes(&[&[optional("node", ParamType::Number, "only this node")]]);
+        .takes(&[&[optional("node", Number, "only this node")]]);
 
 pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();

@@ -73,7 +73,7 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
         .nodes
         .iter()
         .flat_map(|(node, _)| tessera_node::warnings(node))
-        .chain(members.zone_warnings)
+        .chain(members.zone_warnings.iter().map(ToString::to_string))
         .collect();
     let nodes = members.nodes.into_iter().map(|(node, condition)| {
         let (condition, hindrance) = match condition {

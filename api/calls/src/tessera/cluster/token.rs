@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::describe::{Doc, ParamType, optional, value};
+use tessera_api_http::describe::{Doc, Number, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::cluster::membership::InviteNode;
@@ -21,8 +21,8 @@ struct Token {
 
 pub(crate) const TOKEN: Doc =
     Doc::new("Issues a join token for a new node.", &[value::<Token>()]).takes(&[&[
-        optional("replaces", ParamType::Number, "the member that the new node replaces"),
-        optional("lifetime", ParamType::Number, "token lifetime in seconds"),
+        optional("replaces", Number, "the member that the new node replaces"),
+        optional("lifetime", Number, "token lifetime in seconds"),
     ]]);
 
 pub(crate) async fn token(call: Call) -> Result<Reply, Failure> {
