@@ -1,16 +1,13 @@
 //! Admin UI tests that need no browser: access control, forms and secret handling.
 
-use http::header::{CONTENT_TYPE, COOKIE};
+use http::header::COOKIE;
 use http::{Request, StatusCode};
 
-use crate::server::{ADMIN, Admin, PASSWORD, SEED, Server, TestResponse};
+use crate::server::{ADMIN, Admin, PASSWORD, SEED, Server, TestResponse, form_request};
 
 /// Submits a form like a browser, with the CSRF token in a field rather than a header.
 async fn form(server: &Server, admin: &Admin<'_>, path: &str, fields: &str) -> TestResponse {
-    let request = Request::post(path)
-        .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
-        .header("sec-fetch-site", "same-origin")
-        .header(COOKIE, admin.cookie());
+    let request = form_request(path).header("sec-fetch-site", "same-origin").header(COOKIE, admin.cookie());
     let body = format!("csrf_token={}&{fields}", admin.csrf);
     server.send(request.body(body.into()).unwrap()).await
 }
@@ -36,7 +33,8 @@ async fn anonymous_users_are_redirected_to_sign_in_and_back() {
     let wrong = server.post("/manage/login", &format!("username={ADMIN}&password=wrong")).await;
     assert_eq!(wrong.status, StatusCode::UNAUTHORIZED);
     assert!(
-        wrong.cookie("access_token_cookie").is_none() && wrong.text().contains("Login or password is wrong")
+        wrong.cookie("access_token_cookie").is_none()
+            && wrong.text().contains("Incorrect username or password")
     );
 }
 
@@ -46,10 +44,8 @@ async fn forms_need_a_csrf_token_and_the_same_origin() {
     let admin = server.admin().await;
     admin.enroll("A1", "").await;
     let bare = |site: &str, fields: String| {
-        let request = Request::post("/manage/tokens/A1")
-            .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
-            .header("sec-fetch-site", site)
-            .header(COOKIE, admin.cookie());
+        let request =
+            form_request("/manage/tokens/A1").header("sec-fetch-site", site).header(COOKIE, admin.cookie());
         server.send(request.body(fields.into()).unwrap())
     };
     let without = bare("same-origin", "action=remove".to_owned()).await;
@@ -113,8 +109,7 @@ async fn user_input_is_escaped() {
 #[tokio::test(flavor = "multi_thread")]
 async fn new_token_shows_its_seed_once_and_activates_on_first_code() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let create = async |fields: &str| {
         let fields = format!("action=create&type=hmac&user=alice&realm=myrealm&{fields}");
         form(&server, &admin, "/manage/tokens/new", &fields).await.text()
@@ -127,12 +122,12 @@ async fn new_token_shows_its_seed_once_and_activates_on_first_code() {
     let seed = scan.split("secret=").nth(1).and_then(|rest| rest.get(..32)).unwrap();
     assert!(scan.contains("data:image/svg+xml") && scan.contains(&format!("{} ", &seed[..4])), "{scan}");
     let wrong = first("NEW0", "000000").await.text();
-    assert!(wrong.contains("That code was not right") && !wrong.contains(seed), "{wrong}");
+    assert!(wrong.contains("Incorrect code") && !wrong.contains(seed), "{wrong}");
     admin.post("/admin/remove", "serial=NEW0").await;
     // A device that already has its seed needs no QR code. This seed is from RFC 4226.
     let known = create(&format!("serial=NEW1&otpkey={SEED}")).await;
     assert!(known.contains("code") && !known.contains("GEZD") && !known.contains(SEED), "{known}");
-    assert!(admin.get("/manage/users/myrealm/alice").await.text().contains("waits for its first right code"));
+    assert!(admin.get("/manage/users/myrealm/alice").await.text().contains("has not been confirmed"));
     assert_eq!(
         redirect_target(&first("NEW1", "755224").await),
         "/manage/users/myrealm/alice?did=create&about=NEW1"
@@ -144,8 +139,7 @@ async fn new_token_shows_its_seed_once_and_activates_on_first_code() {
 #[tokio::test(flavor = "multi_thread")]
 async fn locked_out_user_can_be_found_and_unlocked() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("A1", "user=alice&pin=1234").await;
     for _ in 0..10 {
         server.post("/validate/check", "user=alice&pass=1234000000").await;
@@ -174,6 +168,7 @@ async fn administrators_need_an_otp_if_a_policy_requires_it() {
     let login = format!("username={ADMIN}&password={}", PASSWORD.replace(' ', "+"));
     let refused = server.post("/admin/login", &login).await;
     assert_eq!(refused.status, StatusCode::UNAUTHORIZED);
+    assert_eq!(refused.json()["detail"]["reason"], "otp_required");
     assert!(
         refused.text().contains("The OTP of your token is needed")
             && refused.cookie("access_token_cookie").is_none()
@@ -187,7 +182,7 @@ async fn administrators_need_an_otp_if_a_policy_requires_it() {
     let second = async |code: &str| {
         server.post("/manage/login", &format!("proof={proof}&next=/manage/tokens&code={code}")).await
     };
-    assert!(second("755224").await.text().contains("That code was not right"), "the OTP was already used");
+    assert!(second("755224").await.text().contains("Incorrect code"), "the OTP was already used");
     let welcome = second("287082").await;
     assert_eq!(redirect_target(&welcome), "/manage/tokens");
     // The first-step token must not work as a session.

@@ -16,8 +16,7 @@ async fn restrict(admin: &Admin<'_>, scope: &str, action: &str, realm: &str) {
 
 /// Creates two tokens for alice and one unassigned token.
 async fn tokens<'a>(server: &'a Server) -> Admin<'a> {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&description=spare").await;
     admin.enroll("H2", "user=alice").await;
     admin.enroll("H3", "").await;

@@ -6,7 +6,7 @@ mod keys;
 use http::StatusCode;
 use serde_json::json;
 
-use crate::server::{Server, TEST_TIMEOUT};
+use crate::server::{Server, wait_until};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_call_needs_an_administrator_and_a_csrf_token() {
@@ -54,9 +54,9 @@ async fn invalid_membership_changes_are_explained() {
         ("/cluster/remove", "", "Missing parameter: 'node'"),
         ("/cluster/remove", "node=two", "whole number"),
         ("/cluster/remove", "node=7", "there is no node 7 to remove: the members are 1"),
-        ("/cluster/remove", "node=1", "node 1 is the only node with a vote and cannot be removed"),
-        ("/cluster/leave", "", "node 1 is the only node with a vote and cannot be removed"),
-        ("/cluster/transfer", "node=7", "node 7 has no vote and cannot lead: 1 can"),
+        ("/cluster/remove", "node=1", "node 1 is the only voter and cannot be removed"),
+        ("/cluster/leave", "", "node 1 is the only voter and cannot be removed"),
+        ("/cluster/transfer", "node=7", "node 7 is not a voter and cannot become leader; voters: 1"),
     ] {
         let (_, message, _) = admin.post(path, form).await.error();
         assert!(message.contains(expected), "{path} {form}: {message}");
@@ -71,11 +71,11 @@ async fn snapshot_is_taken_on_request() {
     assert_eq!(admin.post("/cluster/snapshot", "").await.value(), json!([{ "node": 1, "problem": null }]));
     let started = admin.post("/cluster/snapshot", "node=4").await.value();
     assert_eq!(started[0]["problem"], "node 4 is not a member");
-    let deadline = std::time::Instant::now() + TEST_TIMEOUT;
-    while admin.get("/cluster/status").await.value()["nodes"][0]["snapshot"] == json!(0) {
-        assert!(std::time::Instant::now() < deadline, "there is no snapshot");
-        tokio::task::yield_now().await;
-    }
+    wait_until(
+        async || admin.get("/cluster/status").await.value()["nodes"][0]["snapshot"] != json!(0),
+        "there is no snapshot",
+    )
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

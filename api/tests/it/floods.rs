@@ -5,14 +5,14 @@ use std::time::{Duration, Instant};
 
 use axum::body::Body;
 use futures::future::join_all;
-use http::header::{CONTENT_TYPE, COOKIE};
+use http::header::COOKIE;
 use http::{Request, StatusCode};
 use tessera_api::{Api, ApiSettings, Limits, ServerState, services};
 use tessera_core::algo::radius::dictionary::USER_NAME;
 use tessera_core::algo::radius::{ACCESS_REJECT, ACCESS_REQUEST, PacketBuilder};
 use tokio::sync::watch;
 
-use crate::server::{Admin, OTPS, Server, TEST_TIMEOUT, TestResponse};
+use crate::server::{Admin, OTPS, Server, TEST_TIMEOUT, TestResponse, form_request};
 
 /// `openssl passwd -5 -salt tessera demo`.
 const HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";
@@ -34,8 +34,7 @@ async fn set_up(server: &Server) -> Admin<'_> {
     let file = server.dir.path().join("passwd");
     let users = std::fs::read_to_string(&file).unwrap().replace(":x:", &format!(":{HASH}:"));
     std::fs::write(file, users).unwrap();
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     policy(&admin, "enrollment", "fido2_rp_id=example.org").await;
     admin
@@ -49,7 +48,7 @@ async fn policy(admin: &Admin<'_>, scope: &str, action: &str) {
 }
 
 async fn post(server: &Server, from: Ipv4Addr, path: &str, form: &str, cookie: &str) -> TestResponse {
-    let request = Request::post(path).header(CONTENT_TYPE, "application/x-www-form-urlencoded");
+    let request = form_request(path);
     server.send_from(from, request.header(COOKIE, cookie).body(Body::from(form.to_owned())).unwrap()).await
 }
 

@@ -23,8 +23,7 @@ async fn tls_port_accepts_only_tls() {
     require("curl", &["--version"]);
     require("openssl", &["version"]);
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=mypin").await;
     let file = |name: &str| server.dir.path().join(name).to_str().unwrap().to_owned();
     let pem = |name: &str| std::fs::read(file(name)).unwrap();

@@ -17,8 +17,7 @@ fn limited(client_refusals: u64, user_refusals: u64) -> ApiSettings {
 #[tokio::test(flavor = "multi_thread")]
 async fn repeated_guesses_are_throttled() {
     let server = Server::with(limited(0, 3)).await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     for _ in 0..3 {
         assert_eq!(server.post("/validate/check", "user=alice&pass=000000").await.value(), false);
@@ -38,8 +37,7 @@ async fn repeated_guesses_are_throttled() {
 #[tokio::test(flavor = "multi_thread")]
 async fn other_spellings_allow_no_extra_guesses() {
     let server = Server::with(limited(0, 3)).await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     for serial in ["H1", "H*", "*1"] {
         let form = format!("serial={serial}&pass=000000");
@@ -59,8 +57,7 @@ async fn other_spellings_allow_no_extra_guesses() {
 #[tokio::test(flavor = "multi_thread")]
 async fn throttled_login_keeps_its_otp_and_does_not_block_its_server() {
     let server = Server::with(limited(5, 3)).await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     let check = async |from: u8, path: &str| {
         let request = Request::get(path).body(Body::empty()).unwrap();

@@ -23,7 +23,6 @@ mod manage;
 mod metrics;
 mod monitoring;
 mod openapi;
-mod ports;
 mod radius;
 mod reference;
 mod reporting;

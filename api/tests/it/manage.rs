@@ -5,8 +5,7 @@ use serde_json::{Value, json};
 use crate::server::Server;
 
 pub(crate) async fn context(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let reply = admin.get("/manage/context").await;
     assert_eq!(reply.value(), true);
     let detail = reply.json()["detail"].clone();
@@ -23,8 +22,7 @@ pub(crate) async fn context(server: &Server) {
 }
 
 pub(crate) async fn tokenview_flexi(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&description=spare").await;
     admin.enroll("H2", "").await;
     let page = admin.post("/manage/tokenview_flexi", "query=alice&qtype=loginname&rp=15").await.value();
@@ -73,8 +71,7 @@ pub(crate) async fn tokenview_flexi(server: &Server) {
 }
 
 pub(crate) async fn userview_flexi(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let page = admin.post("/manage/userview_flexi", "realm=myrealm&rp=1&sortorder=desc").await.value();
     assert_eq!(
         page,

@@ -20,7 +20,7 @@ const EXTERNAL_IP: Ipv4Addr = Ipv4Addr::new(203, 0, 113, 5);
 /// Families without samples on a single node, and their labels.
 const MULTI_NODE_ONLY: [(&str, &[&str]); 1] = [("tessera_raft_follower_lag_entries", &["node"])];
 
-const BEGIN: &str = "<!-- metrics: written by the test `api/tests/it/monitoring.rs` -->\n";
+const BEGIN: &str = "<!-- metrics: written by the test `api/tests/it/metrics.rs` -->\n";
 const END: &str = "<!-- end of metrics -->";
 
 /// A metric as `/metrics` shows it.
@@ -168,8 +168,7 @@ async fn metric_deltas(server: &Server, form: &str) -> BTreeMap<String, String> 
 #[tokio::test(flavor = "multi_thread")]
 async fn metrics_do_not_distinguish_failed_logins() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=1234").await;
     server.post("/validate/check", "user=alice&pass=0").await;
     let logins = [
@@ -187,8 +186,7 @@ async fn metrics_do_not_distinguish_failed_logins() {
 
 async fn families() -> BTreeMap<String, Family> {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     server.post("/validate/check", "user=alice&pass=755224").await;
     let mut families = parse(&read_with_key(&server, &key(&admin, "monitoring").await).await.text());

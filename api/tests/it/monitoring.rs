@@ -59,8 +59,7 @@ async fn users_are_counted_by_resolver(server: &Server) {
 }
 
 async fn the_configuration_is_counted(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let value = admin.get("/monitoring/config").await.value();
     assert_eq!(value["sync"], Value::Bool(true));
     let numbers = ["ldapresolver", "sqlresolver", "passwdresolver", "policies", "realms"]

@@ -22,8 +22,7 @@ fn limited() -> ApiSettings {
 #[tokio::test(flavor = "multi_thread")]
 async fn radius_guessing_throttles_the_user_not_the_client() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     admin.enroll("H2", "user=bob").await;
     admin
@@ -55,8 +54,7 @@ async fn radius_guessing_throttles_the_user_not_the_client() {
 #[tokio::test(flavor = "multi_thread")]
 async fn login_endpoints_share_a_limit_and_polls_earn_no_refund() {
     let server = Server::with(limited()).await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin
         .post("/system/setPolicy", "name=p&scope=enrollment&realm=*&user=*&action=fido2_rp_id=example.org")
         .await

@@ -8,14 +8,14 @@ use std::fmt::Write as _;
 
 use axum::body::Body;
 use futures::future::join_all;
-use http::header::{AUTHORIZATION, CONTENT_TYPE, COOKIE};
+use http::header::{AUTHORIZATION, COOKIE};
 use http::{Request, StatusCode};
 use serde_json::Value;
 use tessera_core::decide::admins::api_key::SCOPES;
 use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;
 
-use crate::server::{ADMIN, Admin, SEED, Server, TEST_TIMEOUT, TestResponse};
+use crate::server::{ADMIN, Admin, SEED, Server, TEST_TIMEOUT, TestResponse, form_request};
 
 const TABLE: &str = include_str!("rights/table.txt");
 
@@ -182,11 +182,8 @@ impl Line {
         let field = csrf.map(|(_, value)| format!("csrf_token={value}"));
         sent.extend(field.as_deref());
         let sent = sent.join("&");
-        let mut request = if self.is_post {
-            Request::post(path).header(CONTENT_TYPE, "application/x-www-form-urlencoded")
-        } else {
-            Request::get(format!("{path}?{sent}"))
-        };
+        let mut request =
+            if self.is_post { form_request(&path) } else { Request::get(format!("{path}?{sent}")) };
         for (name, value) in &caller.headers {
             request = request.header(name, value);
         }
@@ -244,7 +241,7 @@ fn classify(answer: &TestResponse, posts: bool) -> Outcome {
     }
     // Some pages show the denial next to the form.
     let is_page = text.starts_with("<!DOCTYPE html>");
-    if is_page && (text.contains("You may not do this") || posts && text.contains("do not have the right")) {
+    if is_page && (text.contains("Access denied") || posts && is_denial(&text)) {
         return Outcome::Forbidden;
     }
     let reply: Value = serde_json::from_str(&text).unwrap_or_default();
@@ -254,11 +251,13 @@ fn classify(answer: &TestResponse, posts: bool) -> Outcome {
         return Outcome::OutOfScope;
     }
     // Imports report denials without the error code.
-    if error["code"] == 410 || message.contains("do not have the right") {
-        Outcome::Forbidden
-    } else {
-        Outcome::Allowed
-    }
+    if error["code"] == 410 || is_denial(message) { Outcome::Forbidden } else { Outcome::Allowed }
+}
+
+fn is_denial(text: &str) -> bool {
+    ["the right", "the permission", "permission"]
+        .iter()
+        .any(|end| text.contains(&format!("do not have {end}")))
 }
 
 async fn session(server: &Server, name: &str) -> (String, String) {

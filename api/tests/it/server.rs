@@ -87,14 +87,14 @@ impl ClusterSecrets {
 
     /// Creates a directory with the files that a node needs.
     pub(crate) fn node_dir(&self, id: u64) -> tempfile::TempDir {
-        let folder = tempfile::tempdir().unwrap();
-        let path = |name: &str| folder.path().join(name);
+        let dir = tempfile::tempdir().unwrap();
+        let path = |name: &str| dir.path().join(name);
         self.key.create(&path("cluster.key")).unwrap();
         self.ca.create(&path("ca.crt"), &path("ca.key")).unwrap();
         let node = tls::new_node(&self.ca, CLUSTER, id, &["localhost".to_owned()]).unwrap();
         node.create(&path("node.crt"), &path("node.key")).unwrap();
         std::fs::write(path("passwd"), PASSWD).unwrap();
-        folder
+        dir
     }
 
     /// Returns a node's configuration. Node 1 bootstraps the cluster.
@@ -151,19 +151,19 @@ impl Server {
     }
 
     pub(crate) async fn with(settings: ApiSettings) -> Self {
-        let folder = ClusterSecrets::new().node_dir(1);
-        let config = NodeConfig::parse(&ClusterSecrets::config(1, 0, 1), folder.path(), []);
+        let dir = ClusterSecrets::new().node_dir(1);
+        let config = NodeConfig::parse(&ClusterSecrets::config(1, 0, 1), dir.path(), []);
         let config = config.unwrap_or_else(|problems| panic!("{problems:?}"));
-        let server = Self::spawn(folder, config, settings).await;
+        let server = Self::spawn(dir, config, settings).await;
         server.ready().await;
         server
     }
 
     /// Starts a node without waiting for it to be ready.
-    pub(crate) async fn spawn(folder: tempfile::TempDir, config: NodeConfig, settings: ApiSettings) -> Self {
+    pub(crate) async fn spawn(dir: tempfile::TempDir, config: NodeConfig, settings: ApiSettings) -> Self {
         let node = Node::start(config).await.unwrap();
         let router = router(Api { node: node.clone(), settings }).unwrap();
-        Self { router, node, dir: folder }
+        Self { router, node, dir }
     }
 
     /// Waits until the node can serve.
@@ -200,6 +200,13 @@ impl Server {
         self.login(ADMIN, &PASSWORD.replace(' ', "+")).await
     }
 
+    /// Logs the first administrator in and creates [`Self::realm`].
+    pub(crate) async fn admin_with_realm(&self) -> Admin<'_> {
+        let admin = self.admin().await;
+        self.realm(&admin).await;
+        admin
+    }
+
     /// Logs an administrator in; both arguments must be form-encoded.
     pub(crate) async fn login(&self, user: &str, password: &str) -> Admin<'_> {
         let form = format!("username={user}&password={password}");
@@ -221,7 +228,16 @@ impl Server {
     }
 }
 
-fn form_request(path: &str) -> http::request::Builder {
+/// Polls until `condition` holds, and panics with `failure` if it never does.
+pub(crate) async fn wait_until(condition: impl AsyncFn() -> bool, failure: &str) {
+    let begin = Instant::now();
+    while !condition().await {
+        assert!(begin.elapsed() < TEST_TIMEOUT, "{failure}");
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
+pub(crate) fn form_request(path: &str) -> http::request::Builder {
     Request::post(path).header(CONTENT_TYPE, "application/x-www-form-urlencoded")
 }
 

@@ -28,8 +28,7 @@ const FORMS: &[(&str, &str)] = &[
 #[tokio::test(flavor = "multi_thread")]
 async fn oversized_strings_are_rejected() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     for (path, form) in FORMS {
         let answer = admin.post(path, &form.replace('@', &"1".repeat(300_000))).await.json();
@@ -40,7 +39,7 @@ async fn oversized_strings_are_rejected() {
         async |digits| admin.post("/admin/init", &format!("type=sms&phone={}", "1".repeat(digits))).await;
     assert_eq!(phone(64).await.value(), true);
     let (_, message, _) = phone(65).await.error();
-    assert!(message.contains("'phone': it has 65 bytes, and the limit is 64"), "{message}");
+    assert!(message.contains("'phone': the value is 65 bytes long, but the limit is 64"), "{message}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -6,9 +6,6 @@ use std::process::Command;
 
 use serde_json::Value;
 
-/// Packages whose modules still import each other in a cycle. This list must only shrink.
-const CYCLES_EXEMPT: &[&str] = &["tessera-chaos-tests", "tessera-client", "tessera-node", "tessera-raft"];
-
 /// Modules that only group others, as package and module. Each of their children counts as a module of its own.
 const GROUPS: &[(&str, &str)] = &[
     ("tessera-core", "decide"),
@@ -53,7 +50,7 @@ fn packages() -> BTreeMap<String, Value> {
     let metadata: Value =
         serde_json::from_str(&cargo(&["metadata", "--format-version", "1", "--no-deps"])).unwrap();
     let packages = metadata["packages"].as_array().unwrap();
-    assert!(packages.len() >= 14, "the workspace has {} packages", packages.len());
+    assert!(packages.len() >= 15, "the workspace has {} packages", packages.len());
     packages.iter().map(|package| (package["name"].as_str().unwrap().to_owned(), package.clone())).collect()
 }
 
@@ -166,9 +163,8 @@ fn no_crate_has_an_import_cycle() {
     let packages = packages();
     let core = imports("tessera-core", &packages["tessera-core"]);
     assert!(core.len() > 40 && core["decide::login"].contains("token"), "{core:?}");
-    let checked = packages.iter().filter(|(name, _)| !CYCLES_EXEMPT.contains(&name.as_str()));
     let mut found: BTreeMap<_, _> =
-        checked.map(|(name, package)| (name, cycles(imports(name, package)))).collect();
+        packages.iter().map(|(name, package)| (name, cycles(imports(name, package)))).collect();
     found.retain(|_, cycles| !cycles.is_empty());
     assert!(found.is_empty(), "import cycles: {found:#?}");
 }

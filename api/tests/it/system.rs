@@ -46,8 +46,7 @@ pub(crate) async fn errors_setting_restricts_httperror(server: &Server) {
 }
 
 pub(crate) async fn realms_are_listed_with_their_resolvers(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let realms = admin.get("/system/getRealms").await.value();
     assert_eq!(
         realms["myrealm"],
@@ -62,8 +61,7 @@ pub(crate) async fn realms_are_listed_with_their_resolvers(server: &Server) {
 }
 
 pub(crate) async fn realms_are_changed_and_deleted(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     assert_eq!(admin.post("/system/setRealm", "realm=r").await.error().0, 905);
     assert_eq!(admin.post("/system/setRealm", "realm=r&resolvers=pwres").await.error().0, -311);
     assert_eq!(admin.post("/system/delRealm", "realm=linotp_admins").await.error().0, -311);
@@ -79,8 +77,7 @@ pub(crate) async fn realms_are_changed_and_deleted(server: &Server) {
 }
 
 pub(crate) async fn resolvers_are_shown_and_deleted(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let resolvers = admin.get("/system/getResolvers").await.value();
     assert_eq!(resolvers["pwres"]["spec"], PWRES);
     assert_eq!(

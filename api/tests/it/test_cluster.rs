@@ -20,8 +20,8 @@ use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;
 use tessera_core::txn::Txn;
 use tessera_node::NodeConfig;
+use tessera_test_ports::free_ports;
 
-use crate::ports::free_ports;
 use crate::server::{ClusterSecrets, Server, TEST_TIMEOUT};
 
 /// A cluster of three nodes in this process.

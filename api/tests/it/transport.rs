@@ -12,13 +12,13 @@ use axum::routing::get;
 use http::header::{ALLOW, CONTENT_TYPE};
 use http::{Method, Request, StatusCode};
 use tessera_api::{BODY_BYTES_MAX, ServerState, serve, serve_with_proxies};
+use tessera_test_ports::free_ports;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinHandle;
 
 use crate::clock::StoppedClock;
-use crate::ports::free_ports;
 use crate::server::{Server, request};
 
 #[tokio::test(flavor = "multi_thread")]

@@ -5,8 +5,7 @@ use serde_json::json;
 use crate::server::{OTPS, Server};
 
 pub(crate) async fn checkstatus(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=p").await;
     let policy = "name=cr&scope=authentication&action=challenge_response=*&realm=*&user=*&client=*";
     admin.post("/system/setPolicy", policy).await.value();

@@ -5,8 +5,7 @@ use serde_json::json;
 use crate::server::{OTPS, Server};
 
 pub(crate) async fn tokens_are_found_by_an_otp(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     let path = format!("/admin/getSerialByOtp?otp={}", OTPS[1]);
     assert_eq!(
@@ -48,8 +47,7 @@ pub(crate) async fn totp_lookup_handles_other_types_and_unknown_tokens(server: &
 }
 
 pub(crate) async fn pin_and_owner_are_copied(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=geheim").await;
     admin.enroll("H2", "").await;
     assert_eq!(admin.post("/admin/copyTokenUser", "from=H1&to=H2").await.value(), true);

@@ -5,8 +5,7 @@ use serde_json::json;
 use crate::server::{OTPS, Server};
 
 pub(crate) async fn tokens_are_removed(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     for (serial, user) in [("H1", "alice"), ("H2", "bob"), ("H3", "bob")] {
         admin.enroll(serial, &format!("user={user}")).await;
     }
@@ -20,8 +19,7 @@ pub(crate) async fn tokens_are_removed(server: &Server) {
 }
 
 pub(crate) async fn tokens_are_disabled_and_enabled(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     admin.enroll("H2", "user=alice").await;
     assert_eq!(admin.post("/admin/disable", "serial=H*").await.value(), 2);
@@ -37,8 +35,7 @@ pub(crate) async fn tokens_are_disabled_and_enabled(server: &Server) {
 }
 
 pub(crate) async fn tokens_are_assigned_and_unassigned(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "").await;
     admin.enroll("H2", "").await;
     let answer = admin.post("/admin/assign", "serial[]=H1&serial[]=H2&user=alice&pin=p").await;
@@ -58,8 +55,7 @@ pub(crate) async fn tokens_are_assigned_and_unassigned(server: &Server) {
 }
 
 pub(crate) async fn fail_counters_are_reset(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     server.post("/validate/check", "user=alice&pass=000000").await;
     let fails = async || {

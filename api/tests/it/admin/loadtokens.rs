@@ -60,8 +60,7 @@ fn oath_csv() -> String {
 }
 
 pub(crate) async fn upload_imports_tokens_and_replies_in_xml(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let parameters = [("type", "oathcsv"), ("realm", "MyRealm")];
     let answer = upload(server, Some(&admin), &parameters, Some(oath_csv().as_bytes())).await;
     assert_eq!(answer.status, StatusCode::OK);

@@ -5,8 +5,7 @@ use serde_json::json;
 use crate::server::{Admin, Server};
 
 pub(crate) async fn get_token_owner(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     admin.enroll("H2", "").await;
     let owner = admin.get("/admin/getTokenOwner?serial=H1").await.value();
@@ -22,8 +21,7 @@ pub(crate) async fn get_token_owner(server: &Server) {
 }
 
 pub(crate) async fn tokenrealm(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let other = "realm=other&resolvers=useridresolver.PasswdIdResolver.IdResolver.pwres";
     assert_eq!(admin.post("/system/setRealm", other).await.value(), true);
     admin.enroll("H1", "user=bob").await;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use axum::body::Body;
 use base64::Engine as _;
@@ -14,7 +14,7 @@ use tessera_api::ApiSettings;
 use tessera_core::decide::admins::session::signing_key;
 use tessera_core::secret::hmac_sha256;
 
-use crate::server::{ADMIN, Admin, Server, TEST_TIMEOUT, TestResponse};
+use crate::server::{ADMIN, Admin, Server, TestResponse, form_request, wait_until};
 
 #[track_caller]
 pub(super) fn assert_unauthenticated(answer: &TestResponse) {
@@ -32,7 +32,11 @@ async fn failed_logins_are_401_with_a_success_envelope() {
         let answer = server.post("/admin/login", form).await;
         assert_eq!(answer.status, StatusCode::UNAUTHORIZED, "{form}");
         assert_eq!(answer.json()["result"], json!({"status": true, "value": false}), "{form}");
-        assert_eq!(answer.json()["detail"], json!({"message": "Bad username or password"}), "{form}");
+        assert_eq!(
+            answer.json()["detail"],
+            json!({"message": "Bad username or password", "reason": "bad_credentials"}),
+            "{form}"
+        );
         assert!(answer.headers.get(SET_COOKIE).is_none(), "{form}");
     }
     assert_eq!(server.get("/admin/login").await.status, StatusCode::METHOD_NOT_ALLOWED);
@@ -59,9 +63,7 @@ async fn only_posts_need_the_csrf_token() {
     let admin = server.admin().await;
     assert_eq!(admin.get("/admin/show").await.status, StatusCode::OK);
     let post = |csrf: Option<&str>, form: &str| {
-        let mut request = Request::post("/admin/show")
-            .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
-            .header(COOKIE, admin.cookie());
+        let mut request = form_request("/admin/show").header(COOKIE, admin.cookie());
         if let Some(csrf) = csrf {
             request = request.header("X-CSRF-TOKEN", csrf);
         }
@@ -167,11 +169,11 @@ pub(super) async fn with_settings_and_administrators(
 }
 
 async fn wait_until_ended(session: &Admin<'_>) {
-    let begin = Instant::now();
-    while session.get("/admin/show").await.status == StatusCode::OK {
-        assert!(begin.elapsed() < TEST_TIMEOUT, "the session is still valid");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    wait_until(
+        async || session.get("/admin/show").await.status != StatusCode::OK,
+        "the session is still valid",
+    )
+    .await;
     assert_unauthenticated(&session.get("/admin/show").await);
 }
 
@@ -233,12 +235,14 @@ async fn resolver_session_ends_on_password_change_or_deletion() {
 
     for replacement in [eve(HASHES[1]), String::new()] {
         write(&eve(HASHES[0]));
-        let begin = Instant::now();
         // A changed file is noticed after a moment.
-        while server.post("/admin/login", "username=eve&password=geheim").await.status != StatusCode::OK {
-            assert!(begin.elapsed() < TEST_TIMEOUT, "eve cannot log in");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        wait_until(
+            async || {
+                server.post("/admin/login", "username=eve&password=geheim").await.status == StatusCode::OK
+            },
+            "eve cannot log in",
+        )
+        .await;
         let session = server.login("eve", "geheim").await;
         assert_eq!(session.get("/admin/show").await.status, StatusCode::OK);
         write(&replacement);

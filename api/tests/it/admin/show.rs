@@ -6,8 +6,7 @@ use serde_json::json;
 use crate::server::Server;
 
 pub(crate) async fn tokens_are_listed_in_pages(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     for serial in ["H1", "H2", "H3"] {
         admin.enroll(serial, "user=alice").await;
     }
@@ -36,8 +35,7 @@ pub(crate) async fn tokens_are_listed_as_csv(server: &Server) {
 }
 
 pub(crate) async fn users_are_listed_on_one_line(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let answer = admin.get("/admin/userlist?username=*&realm=myrealm").await;
     let text = answer.text();
     assert!(

@@ -1,7 +1,5 @@
 //! Administrator sessions end at their absolute lifetime, on token removal, and through `/admin/endsessions`.
 
-use std::time::Instant;
-
 use axum::body::Body;
 use http::{Request, StatusCode};
 use serde_json::{Value, json};
@@ -13,18 +11,18 @@ use tessera_core::state::StateRead as _;
 use super::session::{
     HASHES, always_renew, assert_unauthenticated, with_modified_claims, with_settings_and_administrators,
 };
-use crate::server::{Admin, Server, TEST_TIMEOUT};
+use crate::server::{Admin, Server, wait_until};
 
 /// Starts a server whose format level supports sign-out, with the administrator eve from a passwd file.
 async fn with_eve(settings: ApiSettings) -> Server {
     let (server, _) =
         with_settings_and_administrators(settings, &format!("eve:{}:1:1:Eve::\n", HASHES[0])).await;
     let level = || server.node.store().view().record(&Key::FormatLevel).map(|slot| slot.record);
-    let begin = Instant::now();
-    while !matches!(level(), Some(Record::FormatLevel(level)) if level >= GUARDS_LEVEL) {
-        assert!(begin.elapsed() < TEST_TIMEOUT, "the format level is not raised");
-        tokio::task::yield_now().await;
-    }
+    wait_until(
+        async || matches!(level(), Some(Record::FormatLevel(level)) if level >= GUARDS_LEVEL),
+        "the format level is not raised",
+    )
+    .await;
     server
 }
 

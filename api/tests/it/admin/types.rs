@@ -11,8 +11,7 @@ fn members(detail: &Value) -> Vec<&str> {
 }
 
 pub(crate) async fn enrollment_detail_depends_on_the_type(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "").await;
     let key = "9163508031b20d2fbb1868954e041729";
     let with_url = ["enrollment_url", "googleurl", "otpkey", "serial"];
@@ -55,8 +54,7 @@ pub(crate) async fn errors_name_the_missing_parameter(server: &Server) {
 }
 
 pub(crate) async fn each_token_type_can_log_in(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let own = "user=alice&pin=pin";
     let check = async |serial: &str, pass: &str| {
         server.post("/validate/check_s", &format!("serial={serial}&pass={pass}")).await.value()
@@ -105,8 +103,7 @@ pub(crate) async fn device_pin_of_motp_can_be_changed(server: &Server) {
 }
 
 pub(crate) async fn lost_token_is_replaced_by_a_password(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=pin").await;
     let answer = admin.post("/admin/losttoken", "serial=H1").await;
     let mut value = answer.value();

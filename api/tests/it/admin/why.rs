@@ -5,8 +5,7 @@ use serde_json::json;
 use crate::server::{OTPS, Server};
 
 pub(crate) async fn explains_why_a_user_cannot_log_in(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=p&description=phone").await;
     let wrong = server.post("/validate/check", "user=alice&pass=x000000").await.value();
     assert_eq!(wrong, false);
@@ -14,6 +13,7 @@ pub(crate) async fn explains_why_a_user_cannot_log_in(server: &Server) {
     assert_eq!((&found["reason"], &found["realm"]), (&json!("ready"), &json!("myrealm")));
     let last = &found["last_login"];
     assert_eq!((&last["result"], &last["detail"]), (&json!("rejected"), &json!("wrong otp pin -1")));
+    assert_eq!(last["reason"], "wrong_pin");
 
     let right = format!("user=alice&pass=p{}", OTPS[0]);
     assert_eq!(server.post("/validate/check", &right).await.value(), true);

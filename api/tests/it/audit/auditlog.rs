@@ -8,8 +8,7 @@ use super::set_policy;
 use crate::server::Server;
 
 pub(super) async fn records_have_all_fields(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("V1", "user=alice").await;
     let value = admin.get("/api/v2/auditlog/?serial=V*&action=admin/init&pageSize=1").await.value();
     let total = value["totalRecords"].as_u64().unwrap();

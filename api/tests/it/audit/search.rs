@@ -36,8 +36,7 @@ fn columns(reply: &Value, names: &[&str]) -> Vec<Vec<Value>> {
 }
 
 pub(super) async fn rows_are_found_by_their_columns(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("S1", "user=alice").await;
     server.post("/validate/check", "user=alice&pass=000000").await;
     server.post("/validate/check", &format!("user=alice&pass={}", OTPS[0])).await;
@@ -60,6 +59,24 @@ pub(super) async fn rows_are_found_by_their_columns(server: &Server) {
     // Here `client` is a pattern; elsewhere it is an address.
     assert_eq!(find("rp=1&serial=S1&client=127%25").await, [check("1")]);
     assert_eq!(find("rp=1&serial=S1&client=192.0.2.1").await, Vec::<Vec<Value>>::new());
+}
+
+pub(super) async fn failed_logins_have_a_reason_code(server: &Server) {
+    let admin = server.admin_with_realm().await;
+    admin.enroll("R1", "user=bob").await;
+    for (otp, reason) in [("000000", Some(json!("wrong_otp"))), (OTPS[0], None)] {
+        server.post("/validate/check", &format!("user=bob&pass={otp}")).await;
+        let found = admin.get("/audit/search?rp=1&sortorder=desc&action=validate/check").await.json();
+        assert_eq!(found["rows"][0].get("reason"), reason.as_ref());
+        let listed = admin.get("/api/v2/auditlog/?action=validate/check").await.value();
+        assert_eq!(listed["pageRecords"][0].get("reason"), reason.as_ref());
+    }
+}
+
+pub(super) async fn early_rejections_name_the_action_and_client(server: &Server) {
+    server.get("/validate/initialize?type=x").await.error();
+    let found = server.admin().await.get("/audit/search?rp=1&action=validate/initialize").await.json();
+    assert_eq!(columns(&found, &["success", "client"]), [["0", "127.0.0.1"]]);
 }
 
 pub(super) async fn pages_have_rows_of_cells_and_no_envelope(server: &Server) {

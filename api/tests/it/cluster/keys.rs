@@ -4,7 +4,7 @@ use http::StatusCode;
 use serde_json::json;
 use tessera_node::keys::ClusterKeys;
 
-use crate::server::{OTPS, Server, TEST_TIMEOUT};
+use crate::server::{OTPS, Server, wait_until};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn key_endpoints_require_an_administrator() {
@@ -36,16 +36,17 @@ async fn rotation_requires_nodes_to_hold_the_key() {
     let mut keys = ClusterKeys::load(&path).unwrap();
     keys.add().unwrap();
     keys.replace(&path).unwrap();
-    let deadline = std::time::Instant::now() + TEST_TIMEOUT;
-    while admin.get("/cluster/keys").await.value()["nodes"][0]["keys"] != json!([1, 2]) {
-        assert!(std::time::Instant::now() < deadline, "the new key was not noticed");
-        tokio::time::sleep(std::time::Duration::from_millis(50)).await;
-    }
+    wait_until(
+        async || admin.get("/cluster/keys").await.value()["nodes"][0]["keys"] == json!([1, 2]),
+        "the new key was not noticed",
+    )
+    .await;
     assert_eq!(admin.post("/cluster/keys/rotate", "").await.value(), json!({ "from": 1, "to": 2 }));
-    while admin.get("/cluster/keys").await.value()["stale"] != 0 {
-        assert!(std::time::Instant::now() < deadline, "secrets were not re-encrypted");
-        tokio::time::sleep(std::time::Duration::from_millis(50)).await;
-    }
+    wait_until(
+        async || admin.get("/cluster/keys").await.value()["stale"] == 0,
+        "secrets were not re-encrypted",
+    )
+    .await;
     let pass = format!("serial=H1&pass=1234{}", OTPS[0]);
     assert_eq!(server.post("/validate/check_s", &pass).await.value(), true);
     assert_eq!(admin.post("/cluster/keys/rotate", "key=2").await.value(), json!({ "from": 2, "to": 2 }));

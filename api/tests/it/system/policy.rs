@@ -111,7 +111,7 @@ pub(crate) async fn definitions_have_type_description_and_values(server: &Server
     let all = admin.get("/system/getPolicyDef").await.value();
     let otppin = &all["authentication"]["otppin"];
     assert_eq!((&otppin["type"], &otppin["value"][0]), (&json!("set"), &json!(0)));
-    assert!(otppin["desc"].as_str().unwrap().starts_with("What stands in front of the OTP"));
+    assert!(otppin["desc"].as_str().unwrap().starts_with("Selects what users enter before the OTP"));
     assert_eq!(
         all["authentication"]["support_offline"]["range"],
         json!(["qr", "u2f", "forward", "fido2", "hmac"])
@@ -122,11 +122,11 @@ pub(crate) async fn definitions_have_type_description_and_values(server: &Server
 
 /// A policy takes effect at the next login, and `detail_on_fail` reports the failure reason.
 pub(crate) async fn logins_follow_policies(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "&user=alice&pin=1234").await;
     let only_otp = format!("user=alice&pass={}", OTPS[0]);
-    assert_eq!(server.post("/validate/check", &only_otp).await.value(), false);
+    let unexplained = server.post("/validate/check", &only_otp).await;
+    assert_eq!((unexplained.value(), unexplained.json().get("detail")), (json!(false), None));
     admin.post("/system/setPolicy", SET).await.value();
     let details = "name=d&scope=authorization&action=detail_on_success,detail_on_fail&realm=*";
     admin.post("/system/setPolicy", details).await.value();
@@ -138,13 +138,12 @@ pub(crate) async fn logins_follow_policies(server: &Server) {
     );
     assert_eq!(accepted["detail"]["user"]["username"], "alice");
     let refused = server.post("/validate/check", &only_otp).await.json();
-    assert_eq!(refused["detail"], json!({"error": "wrong otp value"}));
+    assert_eq!(refused["detail"], json!({"error": "wrong otp value", "reason": "wrong_otp"}));
 }
 
 /// As in LinOTP, a challenge is not a success, and the client may learn why.
 pub(crate) async fn detail_on_fail_reports_challenge_created(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "&user=alice&pin=1234").await;
     let policies = [("authentication", "challenge_response%3D*"), ("authorization", "detail_on_fail")];
     for (scope, action) in policies {

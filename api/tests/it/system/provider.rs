@@ -103,8 +103,7 @@ async fn config_api_shows_providers_but_cannot_change_them() {
 #[tokio::test(flavor = "multi_thread")]
 async fn smspin_sends_an_sms_if_the_pin_is_correct() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("sms");
     let config = format!("%7B%22file%22%3A%22{}%22%7D", file.display());
@@ -128,8 +127,7 @@ async fn smspin_sends_an_sms_if_the_pin_is_correct() {
 #[tokio::test(flavor = "multi_thread")]
 async fn legacy_provider_settings_still_work() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("sms");
     let config = format!("key=SMSProviderConfig&value=%7B%22file%22%3A%22{}%22%7D", file.display());

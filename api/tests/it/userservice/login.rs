@@ -48,7 +48,7 @@ pub(super) async fn login_starts_a_session_and_logout_ends_it(browser: &Browser<
     browser.node().send_from(Ipv4Addr::new(10, 0, 0, 9), moved).await.assert_signed_out();
     assert!(
         !browser.post("login", json!({ "username": "alice", "password": PASSWORD })).await.is_accepted(),
-        "signed in already"
+        "already signed in"
     );
     for removed in ["webprovision", "getmultiotp", "finishocratoken"] {
         assert_eq!(browser.post(removed, json!({})).await.status, 404);

@@ -7,10 +7,10 @@ use http::Request;
 use tessera_api::{ApiSettings, Limits};
 
 use super::browser::{Browser, PASSWORD};
-use crate::server::{OTPS, Server};
+use crate::server::{OTPS, Server, form_request};
 
 fn form(path: &str, cookie: &str, body: &str) -> Request<Body> {
-    let request = Request::post(path).header("content-type", "application/x-www-form-urlencoded");
+    let request = form_request(path);
     request.header("cookie", cookie).body(body.to_owned().into()).unwrap()
 }
 

@@ -7,8 +7,7 @@ use crate::server::{OTPS, Server};
 #[tokio::test(flavor = "multi_thread")]
 async fn an_otp_is_accepted_once_and_the_reply_is_exact() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=mypin").await;
     let first = server.post("/validate/check", &format!("user=alice&pass=mypin{}", OTPS[0])).await;
     let expected = concat!(
@@ -32,8 +31,7 @@ async fn an_otp_is_accepted_once_and_the_reply_is_exact() {
 #[tokio::test(flavor = "multi_thread")]
 async fn all_failures_return_false_without_detail() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=mypin").await;
     for form in [
         "",

@@ -7,8 +7,7 @@ use crate::server::{OTPS, Server};
 #[tokio::test(flavor = "multi_thread")]
 async fn tokens_are_checked_by_serial() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=mypin").await;
     let check = async |form: String| server.post("/validate/check_s", &form).await.json()["result"].clone();
     let plain = |status: bool, value: bool| json!({"status": status, "value": value});

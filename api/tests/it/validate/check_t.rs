@@ -6,8 +6,7 @@ use serde_json::{Value, json};
 use crate::server::{SEED, Server};
 
 async fn ocra(server: &Server) {
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let form = format!(
         "type=ocra2&serial=O1&otpkey={SEED}&ocrasuite=OCRA-1:HOTP-SHA1-6:QN08&user=alice&pin=pin&description=blue"
     );
@@ -102,8 +101,7 @@ async fn challenge_by_serial_without_pin() {
 #[tokio::test(flavor = "multi_thread")]
 async fn rollout_returns_secret_then_nonce() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let started =
         admin.post("/admin/init", "type=ocra2&serial=R1&genkey=1&sharedsecret=1&user=alice").await.json();
     let detail = &started["detail"];

@@ -1,26 +1,21 @@
 //! `Idempotency-Key`: a retried login gets the original reply.
 
 use axum::body::Body;
-use http::header::CONTENT_TYPE;
-use http::{Request, StatusCode};
+use http::StatusCode;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::server::{OTPS, Server, TestResponse};
+use crate::server::{OTPS, Server, TestResponse, form_request};
 
 async fn send(server: &Server, path: &str, key: &str, form: &str) -> TestResponse {
-    let request = Request::post(path)
-        .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
-        .header("Idempotency-Key", key)
-        .body(Body::from(form.to_owned()));
+    let request = form_request(path).header("Idempotency-Key", key).body(Body::from(form.to_owned()));
     server.send(request.unwrap()).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn retry_gets_the_same_reply_on_every_endpoint() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=mypin").await;
     for (number, (path, target)) in [
         ("/validate/check", "user=alice&pass=mypin"),
@@ -43,15 +38,14 @@ async fn retry_gets_the_same_reply_on_every_endpoint() {
 #[tokio::test(flavor = "multi_thread")]
 async fn invalid_key_is_an_http_error_not_a_rejection() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=mypin").await;
     let form = format!("user=alice&pass=mypin{}", OTPS[0]);
     assert_eq!(send(&server, "/validate/check", "k", &form).await.value(), true);
     let other = send(&server, "/validate/check", "k", "user=alice&pass=mypin000000").await;
     assert_eq!(other.status, StatusCode::UNPROCESSABLE_ENTITY);
     assert!(other.text().contains("The Idempotency-Key") || other.text().contains("the Idempotency-Key"));
-    for bad in ["", &"k".repeat(129), "k\u{e9}"] {
+    for bad in ["", "k k", "k\tk", &"k".repeat(129), "k\u{e9}"] {
         let answer = send(&server, "/validate/check", bad, &form).await;
         assert_eq!(answer.status, StatusCode::BAD_REQUEST, "{bad}");
         assert!(answer.text().contains("1 to 128 visible ASCII"), "{}", answer.text());
@@ -72,8 +66,7 @@ async fn message(gateway: &TcpListener) -> TcpStream {
 #[tokio::test(flavor = "multi_thread")]
 async fn both_attempts_get_the_sms_outcome() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let gateway = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let config = format!(
         "%7B%22URL%22%3A%22http%3A%2F%2F{}%2F%22%2C%22RETURN_SUCCESS%22%3A%22OK%22%7D",

@@ -44,8 +44,7 @@ async fn accept(store: &TcpListener) -> TcpStream {
 #[tokio::test]
 async fn dead_resolver_does_not_block_other_logins() {
     let server = Arc::new(Server::start().await);
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = silent.local_addr().unwrap().port();
     assert_eq!(admin.post("/system/setResolver", &ldap(port)).await.value(), true);
@@ -87,8 +86,8 @@ async fn dead_resolver_does_not_block_other_logins() {
     admin.enroll("T2", "user=alice&realm=both&pin=1234").await;
     assert_eq!(server.post("/validate/check", &check("both", OTPS[0])).await.value(), true);
     let tested = admin.post("/admin/testresolver", "name=dead").await.value();
-    assert_eq!(tested["result"], "error");
-    assert!(tested["desc"].as_str().unwrap().contains("no answer within"), "{tested}");
+    assert_eq!([&tested["result"], &tested["cause"]], ["error", "no_response"]);
+    assert!(tested["desc"].as_str().unwrap().contains("timed out after"), "{tested}");
     let tested = admin.post("/admin/testresolver", "name=pwres").await.value();
     assert_eq!(tested, json!({"result": true, "desc": {"rows": 2, "err_string": ""}}));
     assert_eq!(admin.post("/admin/testresolver", "name=nobody").await.error().0, -311);
@@ -99,8 +98,7 @@ async fn dead_resolver_does_not_block_other_logins() {
 #[tokio::test]
 async fn login_succeeds_when_several_resolvers_fail() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     let silent = [(); 3].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
     let [first, second, database] = silent.each_ref().map(|listener| listener.local_addr().unwrap().port());
     for form in [ldap(first), ldap(second).replace("name=dead", "name=gone")] {

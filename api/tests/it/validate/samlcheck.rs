@@ -7,8 +7,7 @@ use crate::server::{OTPS, Server};
 #[tokio::test(flavor = "multi_thread")]
 async fn attributes_are_returned_only_if_enabled() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=mypin").await;
     let login = |otp: &str| format!("user=alice&pass=mypin{otp}");
     let answer = server.post("/validate/samlcheck", &login(OTPS[0])).await;

@@ -7,8 +7,7 @@ use crate::server::{OTPS, Server};
 #[tokio::test(flavor = "multi_thread")]
 async fn bodies_are_smileys() {
     let server = Server::start().await;
-    let admin = server.admin().await;
-    server.realm(&admin).await;
+    let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=mypin").await;
     // The PAM module always sends all five fields.
     let form = |pass: &str| format!("realm=&resConf=&user=alice&pass={pass}&state=");
