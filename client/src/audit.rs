@@ -1,13 +1,12 @@
 //! The audit log: queries (`/api/v2/auditlog/`) and exports (`/audit`).
 
-use reqwest::Method;
 use serde::{Deserialize, Serialize};
 
 use crate::backup::Download;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
-use crate::transport::{Access, Payload, Request, Retry};
+use crate::transport::Request;
 
 /// Filters, sort order and pagination for an audit log query.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -116,7 +115,7 @@ impl Client {
     /// Same as [`Self::audit_log`].
     pub async fn audit_trail(&self, from: u64) -> Result<Download, ClientError> {
         let from = from.to_string();
-        self.export("/audit/trail", &[("from", &from)], "application/x-ndjson").await
+        self.download(&Request::get("/audit/trail", &[("from", &from)]), "application/x-ndjson").await
     }
 
     /// Exports the audit log as CSV with a header line (`/audit/search`). In filters, `%` is a wildcard.
@@ -125,23 +124,6 @@ impl Client {
     /// Same as [`Self::audit_log`].
     pub async fn audit_csv(&self, filters: &[(&str, &str)]) -> Result<Download, ClientError> {
         let parameters = [&[("outform", "csv"), ("headers", "true")], filters].concat();
-        self.export("/audit/search", &parameters, "text/csv").await
-    }
-
-    async fn export(
-        &self,
-        path: &str,
-        parameters: &[(&str, &str)],
-        content_type: &str,
-    ) -> Result<Download, ClientError> {
-        let request = Request {
-            method: Method::GET,
-            path,
-            payload: Payload::Parameters(parameters),
-            access: Access::Session,
-            retry: Retry::Safe,
-            idempotency_key: None,
-        };
-        self.download(&request, content_type).await
+        self.download(&Request::get("/audit/search", &parameters), "text/csv").await
     }
 }

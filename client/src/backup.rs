@@ -1,13 +1,11 @@
 //! Streaming downloads, including cluster backups (Tessera only).
 
-use reqwest::{Method, Response};
+use reqwest::Response;
 
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::reply::{self, RawReply};
-use crate::transport::{self, Access, Payload, Request, Retry};
-
-const PATH: &str = "/cluster/backup";
+use crate::transport::{self, Payload, Request};
 
 /// A reply that is read chunk by chunk.
 #[derive(Debug)]
@@ -37,14 +35,7 @@ impl Client {
     /// # Errors
     /// Transport errors, a missing session, or rejection by the node.
     pub async fn backup(&self) -> Result<Download, ClientError> {
-        let request = Request {
-            method: Method::POST,
-            path: PATH,
-            payload: Payload::Parameters(&[]),
-            access: Access::Session,
-            retry: Retry::OnlyIfUnsent,
-            idempotency_key: None,
-        };
+        let request = Request::post("/cluster/backup", Payload::Parameters(&[]));
         self.download(&request, "application/vnd.tessera.archive").await
     }
 

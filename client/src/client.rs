@@ -147,14 +147,7 @@ impl Client {
     ) -> Result<String, ClientError> {
         let path = absolute_path(path);
         let (content_type, bytes) = upload_body(parameters, file_name, content)?;
-        let request = Request {
-            method: reqwest::Method::POST,
-            path: &path,
-            payload: Payload::Body { content_type: &content_type, bytes: &bytes },
-            access: Access::Session,
-            retry: Retry::OnlyIfUnsent,
-            idempotency_key: None,
-        };
+        let request = Request::post(&path, Payload::Body { content_type: &content_type, bytes: &bytes });
         let raw = self.transport.send(&request).await?;
         into_text(&path, raw)
     }
@@ -179,23 +172,11 @@ impl Client {
         path: &str,
         parameters: &Parameters<'_>,
     ) -> Result<Reply, ClientError> {
-        self.slow_call_with_payload(method, path, Payload::Parameters(parameters)).await
+        self.send_slow(Request { method, ..Request::post(path, Payload::Parameters(parameters)) }).await
     }
 
-    pub(crate) async fn slow_call_with_payload(
-        &self,
-        method: reqwest::Method,
-        path: &str,
-        payload: Payload<'_>,
-    ) -> Result<Reply, ClientError> {
-        let request = Request {
-            method,
-            path,
-            payload,
-            access: Access::Session,
-            retry: Retry::OnlyIfUnsent,
-            idempotency_key: None,
-        };
+    pub(crate) async fn send_slow(&self, request: Request<'_>) -> Result<Reply, ClientError> {
+        let path = request.path;
         let (url, response) = self.transport.start_stream(&request).await?;
         let (status, headers) = (response.status().as_u16(), response.headers().clone());
         let body = read_body(&url, path, response).await?;

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use reqwest::Method;
 use serde::Deserialize;
 
 use crate::client::Client;
@@ -10,7 +9,7 @@ use crate::error::ClientError;
 use crate::lenient;
 use crate::reply;
 use crate::secret::{Secret, plain};
-use crate::transport::{Access, Payload, Request, Retry};
+use crate::transport::{Access, Request};
 
 const STATUS: &str = "/cluster/status";
 
@@ -251,7 +250,7 @@ impl Client {
     /// # Errors
     /// Same as [`Self::cluster_status`].
     pub async fn cluster_report(&self) -> Result<ClusterReport, ClientError> {
-        let raw = self.transport().send(&get_request(STATUS, Access::Session)).await?;
+        let raw = self.transport().send(&Request::get(STATUS, &[])).await?;
         let mut body = reply::any_json(STATUS, &raw)?;
         if let Some(enveloped) = body.pointer_mut("/result/value") {
             body = enveloped.take();
@@ -271,7 +270,8 @@ impl Client {
     async fn probe(&self, path: &str) -> Vec<NodeHealth> {
         let mut results = Vec::new();
         for url in self.transport().urls() {
-            results.push(match self.transport().attempt(url, &get_request(path, Access::Public)).await {
+            let request = Request { access: Access::Public, ..Request::get(path, &[]) };
+            results.push(match self.transport().attempt(url, &request).await {
                 Ok(raw) => NodeHealth {
                     url: url.to_owned(),
                     healthy: raw.status == 200,
@@ -287,16 +287,5 @@ impl Client {
             });
         }
         results
-    }
-}
-
-fn get_request(path: &str, access: Access) -> Request<'_> {
-    Request {
-        method: Method::GET,
-        path,
-        payload: Payload::Parameters(&[]),
-        access,
-        retry: Retry::Safe,
-        idempotency_key: None,
     }
 }

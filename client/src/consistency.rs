@@ -1,12 +1,11 @@
 //! Consistency checks: comparing the nodes' states and verifying a node's audit log (Tessera only).
 
-use reqwest::Method;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::reply::{self, RawReply, Reply};
-use crate::transport::{Access, Payload, Request, Retry};
+use crate::transport::{Payload, Request, Retry};
 
 /// The reply to `/cluster/compare`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -88,15 +87,9 @@ impl Client {
     pub async fn compare_states(&self, limit_seconds: u64) -> Result<StateComparison, ClientError> {
         let path = "/cluster/compare";
         let limit = limit_seconds.to_string();
-        let request = Request {
-            method: Method::POST,
-            path,
-            payload: Payload::Parameters(&[("limit", &limit)]),
-            access: Access::Session,
-            // Creating a second checkpoint is harmless.
-            retry: Retry::Safe,
-            idempotency_key: None,
-        };
+        let parameters = [("limit", limit.as_str())];
+        // Creating a second checkpoint is harmless.
+        let request = Request { retry: Retry::Safe, ..Request::post(path, Payload::Parameters(&parameters)) };
         parse_value(path, &self.transport().send(&request).await?)
     }
 
@@ -115,14 +108,7 @@ impl Client {
     /// Same as [`Self::compare_states`].
     pub async fn sign_history(&self, url: &str) -> Result<(), ClientError> {
         let path = "/cluster/history/sign";
-        let request = Request {
-            method: Method::POST,
-            path,
-            payload: Payload::Parameters(&[]),
-            access: Access::Session,
-            retry: Retry::Safe,
-            idempotency_key: None,
-        };
+        let request = Request { retry: Retry::Safe, ..Request::post(path, Payload::Parameters(&[])) };
         parse_value::<bool>(path, &self.transport().attempt(url.trim_end_matches('/'), &request).await?)
             .map(drop)
     }
@@ -139,14 +125,8 @@ impl Client {
     async fn history<T: DeserializeOwned>(&self, url: &str, name: &str, row: u64) -> Result<T, ClientError> {
         let path = "/cluster/history";
         let row = row.to_string();
-        let request = Request {
-            method: Method::GET,
-            path,
-            payload: Payload::Parameters(&[(name, &row)]),
-            access: Access::Session,
-            retry: Retry::Safe,
-            idempotency_key: None,
-        };
+        let parameters = [(name, row.as_str())];
+        let request = Request::get(path, &parameters);
         parse_value(path, &self.transport().attempt(url.trim_end_matches('/'), &request).await?)
     }
 }

@@ -6,7 +6,7 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
 use crate::preview::PreviewedToken;
-use crate::transport::{Access, Payload, Request, Retry, read_lines};
+use crate::transport::{Payload, Request, read_lines};
 
 /// A line of an import report.
 #[derive(Clone, Debug, PartialEq)]
@@ -30,6 +30,8 @@ pub enum ImportLine {
         /// The error, if the import stopped early. It is safe to retry.
         error: Option<String>,
     },
+    /// The error in the following [`Self::Done`] is transient, so a retry may succeed.
+    Retryable,
 }
 
 /// The result for one row of the file.
@@ -60,7 +62,13 @@ struct RawLine {
     rows: Option<Vec<ImportRow>>,
     done: Option<bool>,
     error: Option<String>,
+    /// Present if the error is transient.
+    stop_code: Option<String>,
 }
+
+/// The transient errors of servers that send no `stop_code`.
+const LEGACY_TRANSIENT_ERRORS: [&str; 3] =
+    ["the cluster is not available", "the outcome of the request is not known", "the node is busy"];
 
 impl ImportLine {
     /// Parses one line of the report, which may contain two events.
@@ -74,8 +82,12 @@ impl ImportLine {
             }
             RawLine { rows: Some(rows), .. } => Self::Rows(rows),
             RawLine { done: Some(true), .. } => Self::Done { error: None },
-            RawLine { done: Some(false), error, .. } => {
-                Self::Done { error: Some(error.unwrap_or_else(|| "unknown".to_owned())) }
+            RawLine { done: Some(false), error, stop_code, .. } => {
+                let error = error.unwrap_or_else(|| "unknown".to_owned());
+                if stop_code.is_some() || LEGACY_TRANSIENT_ERRORS.contains(&error.as_str()) {
+                    return Ok((Self::Retryable, Some(Self::Done { error: Some(error) })));
+                }
+                Self::Done { error: Some(error) }
             }
             RawLine { .. } => {
                 return Err(ClientError::bad_reply(
@@ -106,21 +118,15 @@ impl Client {
         let mut all = parameters.to_vec();
         all.push(("report", "lines"));
         let (content_type, bytes) = crate::client::upload_body(&all, file_name, content)?;
-        let request = Request {
-            method: reqwest::Method::POST,
-            path,
-            payload: Payload::Body { content_type: &content_type, bytes: &bytes },
-            access: Access::Session,
-            retry: Retry::OnlyIfUnsent,
-            idempotency_key: None,
-        };
+        let request = Request::post(path, Payload::Body { content_type: &content_type, bytes: &bytes });
         let mut finished = false;
         let mut parse_error = None;
         let mut on_line = |line: &[u8]| match ImportLine::parse(path, line) {
-            Ok((line, first)) => {
-                finished |= matches!(line, ImportLine::Done { .. });
-                each(line);
-                first.into_iter().for_each(&mut *each);
+            Ok((first, second)) => {
+                for line in std::iter::once(first).chain(second) {
+                    finished |= matches!(line, ImportLine::Done { .. });
+                    each(line);
+                }
             }
             Err(error) => parse_error = Some(error),
         };
@@ -159,5 +165,17 @@ mod tests {
         let stopped = parse(r#"{"done": false, "error": "no leader"}"#).unwrap();
         assert_eq!(stopped, ImportLine::Done { error: Some("no leader".to_owned()) });
         assert!(parse("{}").is_err() && parse("nonsense").is_err());
+    }
+
+    #[test]
+    fn only_transient_errors_are_retryable() {
+        for (line, expected) in [
+            (r#"{"done": false, "error": "any text", "stop_code": "busy"}"#, true),
+            (r#"{"done": false, "error": "the node is busy"}"#, true),
+            (r#"{"done": false, "error": "there is no realm x"}"#, false),
+        ] {
+            let (first, _) = ImportLine::parse("/", line.as_bytes()).unwrap();
+            assert_eq!(first == ImportLine::Retryable, expected, "{line}");
+        }
     }
 }

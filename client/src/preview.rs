@@ -4,7 +4,7 @@ use serde::Deserialize;
 
 use crate::client::{Client, upload_body};
 use crate::error::ClientError;
-use crate::transport::Payload;
+use crate::transport::{Payload, Request};
 use crate::user::{ImportedUsers, UserRow};
 
 /// One of the first tokens in a file, as the server parsed it.
@@ -73,7 +73,7 @@ impl Client {
         parameters.push(("dryrun", "true"));
         let (content_type, bytes) = upload_body(&parameters, file_name, content)?;
         let payload = Payload::Body { content_type: &content_type, bytes: &bytes };
-        self.slow_call_with_payload(reqwest::Method::POST, "/tools/import_users", payload).await?.into_value()
+        self.send_slow(Request::post("/tools/import_users", payload)).await?.into_value()
     }
 
     /// Previews [`Self::import_policies`] (`/system/importPolicy` with `preview`).

@@ -120,6 +120,15 @@ impl Client {
     /// # Errors
     /// Transport and API errors; -311 if there is no such resolver.
     pub async fn test_resolver(&self, name: &str) -> Result<ResolverCheck, ClientError> {
+        Ok(self.test_resolver_with_cause(name).await?.0)
+    }
+
+    /// Like [`Self::test_resolver`], but also returns the code for the cause of a failure, such as
+    /// `connection_refused`. LinOTP and older Tessera servers send none.
+    pub async fn test_resolver_with_cause(
+        &self,
+        name: &str,
+    ) -> Result<(ResolverCheck, Option<String>), ClientError> {
         let path = "/admin/testresolver";
         let reply = self.slow_call(reqwest::Method::POST, path, &[("name", name)]).await?;
         let (result, details) = (reply.value.get("result"), reply.value.get("desc"));
@@ -127,15 +136,18 @@ impl Client {
         if let Some(users) = details.and_then(Value::as_array).filter(|_| text.starts_with("success")) {
             let users = u64::try_from(users.len()).unwrap_or(u64::MAX);
             let note = reply.value.get("note").map(lenient::to_string).unwrap_or_default();
-            return Ok(ResolverCheck::Works { users, more: text != "success", note });
+            return Ok((ResolverCheck::Works { users, more: text != "success", note }, None));
         }
         let problem = details.map(|details| details.get("err_string").unwrap_or(details));
         let problem = problem.map(lenient::to_string).unwrap_or_default();
         let rows = details.and_then(|details| details.get("rows")).and_then(Value::as_u64);
         if let Some(users) = rows.filter(|_| text == "true") {
-            return Ok(ResolverCheck::Works { users, more: false, note: problem });
+            return Ok((ResolverCheck::Works { users, more: false, note: problem }, None));
         }
-        Ok(ResolverCheck::Fails(problem))
+        Ok((
+            ResolverCheck::Fails(problem),
+            reply.value.get("cause").and_then(Value::as_str).map(str::to_owned),
+        ))
     }
 
     /// Deletes a resolver (`/system/delResolver`). Returns false if it does not exist.

@@ -80,6 +80,19 @@ pub(crate) struct Request<'a> {
     pub(crate) idempotency_key: Option<&'a str>,
 }
 
+impl<'a> Request<'a> {
+    /// A read-only request with the session.
+    pub(crate) fn get(path: &'a str, parameters: &'a Parameters<'a>) -> Self {
+        Self { method: Method::GET, retry: Retry::Safe, ..Self::post(path, Payload::Parameters(parameters)) }
+    }
+
+    /// A request with the session that changes state.
+    pub(crate) fn post(path: &'a str, payload: Payload<'a>) -> Self {
+        let (access, retry) = (Access::Session, Retry::OnlyIfUnsent);
+        Self { method: Method::POST, path, payload, access, retry, idempotency_key: None }
+    }
+}
+
 struct Node {
     url: String,
     /// The node is tried last until this time, in milliseconds since `Transport::started`.

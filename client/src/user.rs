@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::client::{Client, upload_body};
 use crate::error::ClientError;
 use crate::lenient;
-use crate::transport::Payload;
+use crate::transport::{Payload, Request};
 
 /// A user as named in a request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -132,7 +132,7 @@ impl Client {
     ) -> Result<ImportedUsers, ClientError> {
         let (content_type, bytes) = upload_body(parameters, file_name, content)?;
         let payload = Payload::Body { content_type: &content_type, bytes: &bytes };
-        self.slow_call_with_payload(reqwest::Method::POST, "/tools/import_users", payload).await?.into_value()
+        self.send_slow(Request::post("/tools/import_users", payload)).await?.into_value()
     }
 
     /// Lists users (`/admin/userlist`).

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
@@ -11,7 +10,7 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
 use crate::reply::{self, Reply};
-use crate::transport::{Access, Parameters, Payload, Request, Retry};
+use crate::transport::{Access, Parameters, Payload, Request};
 
 /// The parameters of an authentication check. `None` fields are not sent.
 #[derive(Clone, Default)]
@@ -260,14 +259,8 @@ impl Client {
         parameters: &Parameters<'_>,
         idempotency_key: Option<&str>,
     ) -> Result<reply::RawReply, ClientError> {
-        let request = Request {
-            method: Method::POST,
-            path,
-            payload: Payload::Parameters(parameters),
-            access: Access::Public,
-            retry: Retry::OnlyIfUnsent,
-            idempotency_key,
-        };
+        let request = Request::post(path, Payload::Parameters(parameters));
+        let request = Request { access: Access::Public, idempotency_key, ..request };
         self.transport().send(&request).await
     }
 }

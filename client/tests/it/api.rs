@@ -1,17 +1,11 @@
 //! Administrative calls: request parameters and reply parsing.
 
 use tessera_client::{
-    Client, ClientError, InitRequest, Method, ResolverCheck, Secret, ShowRequest, TokenSelector, UserQuery,
-    UserRef, passwd_resolver_spec,
+    ClientError, InitRequest, Method, ResolverCheck, Secret, ShowRequest, TokenSelector, UserQuery, UserRef,
+    passwd_resolver_spec,
 };
 
-use crate::server::{MockResponse, Server, builder, error, ok, status, value};
-
-async fn mock_server(answer: MockResponse) -> (Server, Client) {
-    let server = Server::start(move |_| answer.clone()).await;
-    let client = builder().url(&server.url).build().unwrap();
-    (server, client)
-}
+use crate::server::{Server, builder, error, mock_server, ok, status, value};
 
 #[tokio::test]
 async fn an_enrollment_returns_serial_seed_and_url() {

@@ -2,7 +2,7 @@
 
 use tessera_client::{Client, ShowRequest, TokenSelector, UserRef};
 
-use crate::server::{MockResponse, RecordedRequest, Server, builder, error, ok, value};
+use crate::server::{MockResponse, RecordedRequest, Server, error, ok, value, with_client};
 
 fn request_for(user: &str, realm: &str) -> ShowRequest {
     ShowRequest { user: Some(user.to_owned()), realm: Some(realm.to_owned()), ..ShowRequest::default() }
@@ -17,8 +17,7 @@ fn page(serials: &[&str]) -> MockResponse {
 async fn mock_server(
     answer: impl Fn(&RecordedRequest) -> MockResponse + Send + Sync + 'static,
 ) -> (Server, Client) {
-    let server = Server::start(answer).await;
-    let client = builder().url(&server.url).build().unwrap();
+    let (server, client) = with_client(answer).await;
     (server, client)
 }
 

@@ -117,6 +117,20 @@ impl Server {
     }
 }
 
+/// Starts a server and returns it with a client.
+pub(crate) async fn with_client(
+    handler: impl Fn(&RecordedRequest) -> MockResponse + Send + Sync + 'static,
+) -> (Server, Client) {
+    let server = Server::start(handler).await;
+    let client = builder().url(&server.url).build().unwrap();
+    (server, client)
+}
+
+/// Like [`with_client`], with the same response to every request.
+pub(crate) async fn mock_server(response: MockResponse) -> (Server, Client) {
+    with_client(move |_| response.clone()).await
+}
+
 /// Serves one connection until the peer closes it.
 pub(crate) async fn serve<S, H>(mut stream: S, handler: Arc<H>, log: Arc<Mutex<Vec<RecordedRequest>>>)
 where

@@ -2,7 +2,7 @@
 
 use tessera_client::{CheckRequest, ClientError, Session, TokenSelector};
 
-use crate::server::{MockResponse, RecordedRequest, Server, builder, error, ok, status, value};
+use crate::server::{MockResponse, RecordedRequest, Server, builder, error, ok, status, value, with_client};
 
 const CLEARED: &str = "Expires=Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=0; Path=/";
 
@@ -53,8 +53,7 @@ const SECOND: &str = "access_token_cookie=jwt-2; csrf_access_token=csrf-2";
 
 #[tokio::test]
 async fn the_session_is_sent_with_a_csrf_value_on_post_only_and_refreshed_by_any_reply() {
-    let server = Server::start(server).await;
-    let client = builder().url(&server.url).build().unwrap();
+    let (server, client) = with_client(server).await;
     client.login("admin", "geheim & mehr").await.unwrap();
     client.disable_tokens(&TokenSelector::serial("A1")).await.unwrap();
     client.show_tokens(&tessera_client::ShowRequest::default()).await.unwrap();
@@ -69,8 +68,7 @@ async fn the_session_is_sent_with_a_csrf_value_on_post_only_and_refreshed_by_any
 
 #[tokio::test]
 async fn a_refused_login_is_an_error_without_the_password() {
-    let server = Server::start(server).await;
-    let client = builder().url(&server.url).build().unwrap();
+    let (_server, client) = with_client(server).await;
     let error = client.login("admin", "falsch").await.unwrap_err();
     assert!(
         matches!(&error, ClientError::NotAuthenticated { message } if message == "Bad username or password")
@@ -92,12 +90,11 @@ async fn a_session_can_be_resumed_by_another_client_on_another_node() {
 
 #[tokio::test]
 async fn the_session_is_not_sent_to_validate() {
-    let server = Server::start(|request| match request.path() {
+    let (server, client) = with_client(|request| match request.path() {
         "/validate/check" => ok(LOGGED_IN),
         _ => server(request),
     })
     .await;
-    let client = builder().url(&server.url).build().unwrap();
     client.login("admin", "geheim & mehr").await.unwrap();
     client.check(&CheckRequest::user("alice", "755224")).await.unwrap();
     assert_eq!(cookie_of(&server.received()[1]), (None, None));
@@ -105,8 +102,7 @@ async fn the_session_is_not_sent_to_validate() {
 
 #[tokio::test]
 async fn logout_discards_the_session() {
-    let server = Server::start(server).await;
-    let client = builder().url(&server.url).build().unwrap();
+    let (server, client) = with_client(server).await;
     client.login("admin", "geheim & mehr").await.unwrap();
     client.logout().await.unwrap();
     assert!(client.session().is_none());
@@ -118,8 +114,7 @@ async fn logout_discards_the_session() {
 
 #[tokio::test]
 async fn an_expired_session_is_reported_as_not_authenticated() {
-    let server = Server::start(|_| status(401, &error(-311, "Not authenticated"))).await;
-    let client = builder().url(&server.url).build().unwrap();
+    let (_server, client) = with_client(|_| status(401, &error(-311, "Not authenticated"))).await;
     let error = client.list_realms().await.unwrap_err();
     assert!(matches!(error, ClientError::NotAuthenticated { message } if message == "Not authenticated"));
 }

@@ -1,14 +1,8 @@
 //! Parsing of `/validate` results.
 
-use tessera_client::{CheckRequest, Client, ClientError, Verdict};
+use tessera_client::{CheckRequest, ClientError, Verdict};
 
-use crate::server::{MockResponse, Server, builder, ok, status};
-
-async fn mock_server(answer: MockResponse) -> (Server, Client) {
-    let server = Server::start(move |_| answer.clone()).await;
-    let client = builder().url(&server.url).build().unwrap();
-    (server, client)
-}
+use crate::server::{mock_server, ok, status};
 
 async fn check(body: &str) -> Result<Verdict, ClientError> {
     let (_server, client) = mock_server(ok(body)).await;
