@@ -3,10 +3,8 @@
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use tessera_client::{Client, Secret};
-use tessera_core::calendar::DateTime;
 use tessera_core::time::UnixMillis;
 
-use super::connection::Connection;
 use super::prompt;
 use crate::output::{self, Format};
 
@@ -91,32 +89,27 @@ fn parse_duration(text: &str) -> Result<u64, String> {
 
 /// Formats a Unix timestamp as a UTC date and time.
 fn format_date(seconds: u64) -> String {
-    let DateTime { year, month, day, hour, minute, .. } = DateTime::of(UnixMillis::from_seconds(seconds));
-    format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}")
+    UnixMillis::from_seconds(seconds).format("%F %H:%M")
 }
 
 impl Admin {
-    pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
-        let format = connection.format();
-        let connected = connection.connect().await?;
-        let client = &connected.client;
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::List => list(client, format).await?,
+            Self::List => list(client, format).await,
             Self::Add(new) => {
                 client.add_admin(&new.login, &new.secret()?).await?;
-                print_result(format, &new.login, "added")?;
+                print_result(format, &new.login, "added")
             }
             Self::Remove(Name { login }) => {
                 client.remove_admin(&login).await?;
-                print_result(format, &login, "removed")?;
+                print_result(format, &login, "removed")
             }
             Self::SetPassword(new) => {
                 client.set_admin_password(&new.login, &new.secret()?).await?;
-                print_result(format, &new.login, "updated with a new password")?;
+                print_result(format, &new.login, "updated with a new password")
             }
-            Self::ApiKey(key) => key.run(client, format).await?,
+            Self::ApiKey(key) => key.run(client, format).await,
         }
-        connected.finish()
     }
 }
 

@@ -8,7 +8,6 @@ use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde_json::json;
 use tessera_client::Secret;
-use tessera_core::calendar::DateTime;
 use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;
 use tessera_core::user_input::trim_secret_line;
@@ -301,8 +300,7 @@ fn display_time(instant: &str) -> String {
 
 /// Formats a time as RFC 3339 in UTC.
 fn rfc3339(at: UnixMillis) -> String {
-    let DateTime { year, month, day, hour, minute, second } = DateTime::of(at);
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}Z")
+    at.format("%FT%TZ")
 }
 
 #[cfg(test)]

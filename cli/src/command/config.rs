@@ -2,8 +2,8 @@
 
 use clap::{Args, Subcommand};
 use serde_json::json;
+use tessera_client::Client;
 
-use super::connection::Connection;
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
@@ -45,10 +45,7 @@ pub(crate) struct Delete {
 }
 
 impl Config {
-    pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
-        let format = connection.format();
-        let connected = connection.connect().await?;
-        let client = &connected.client;
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
             Self::Get(Get { key: Some(key) }) => {
                 let Some(value) = client.config_entry(&key).await? else { anyhow::bail!("{key} is not set") };
@@ -91,6 +88,6 @@ impl Config {
                 output::result(format, &format!("security module {name}: {state}"), &value)?;
             }
         }
-        connected.finish()
+        Ok(())
     }
 }

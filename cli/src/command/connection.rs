@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::Context as _;
 use clap::Args;
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use tessera_client::{Client, ClientBuilder, Secret, Session};
@@ -131,9 +130,7 @@ impl Connection {
         match self.ca.clone().or_else(set) {
             // `--ca ''` selects the public CAs.
             Some(path) if path.as_os_str().is_empty() => Ok(None),
-            Some(path) => std::fs::read_to_string(&path)
-                .map(Some)
-                .with_context(|| format!("cannot read {}", path.display())),
+            Some(path) => prompt::read_text(path).map(Some),
             None => Ok(known()),
         }
     }
@@ -204,6 +201,19 @@ impl Connection {
             (None, Some(_)) => Err(UsageError("--password requires --user".to_owned()).into()),
             (user, None) => self.resume(user.as_deref()),
         }
+    }
+
+    /// Authenticates, runs a command and saves the session if the server renewed it.
+    pub(super) fn run<C>(
+        &self,
+        command: C,
+        run: impl AsyncFnOnce(C, &Client, Format) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        block_on(async {
+            let connected = self.connect().await?;
+            run(command, &connected.client, self.format()).await?;
+            connected.finish()
+        })
     }
 
     fn resume(&self, user: Option<&str>) -> anyhow::Result<Connected> {

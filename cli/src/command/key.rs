@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
+use data_encoding::HEXLOWER;
 use serde_json::json;
 use tessera_client::{Client, ClientError, KeyState, KeyStatus};
 use tessera_core::secret::KeyId;
@@ -100,8 +101,8 @@ impl Key {
             }
             Self::Show(KeyFile { file }) => {
                 let ring = ClusterKeys::load(&file)?.keyring();
-                let hex = |bytes: [u8; 8]| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
-                let rows = ring.check_values().map(|(id, check)| vec![id.0.to_string(), hex(check)]);
+                let rows =
+                    ring.check_values().map(|(id, check)| vec![id.0.to_string(), HEXLOWER.encode(&check)]);
                 output::table(&["KEY", "CHECK VALUE"], rows);
                 Ok(())
             }

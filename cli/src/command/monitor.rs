@@ -2,9 +2,8 @@
 
 use clap::{Args, Subcommand};
 use serde_json::Value;
-use tessera_client::Method;
+use tessera_client::{Client, Method};
 
-use super::connection::Connection;
 use crate::output::{self, Format, plain};
 
 #[derive(Debug, Subcommand)]
@@ -40,7 +39,7 @@ pub(crate) struct Tokens {
 }
 
 impl Monitor {
-    pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let (path, realms, statuses) = match self {
             Self::Tokens(tokens) => ("tokens", tokens.realms.realms, tokens.statuses),
             Self::Users(realms) => ("userinfo", realms.realms, Vec::new()),
@@ -48,17 +47,16 @@ impl Monitor {
             Self::Config => ("config", Vec::new(), Vec::new()),
             Self::Encryption => ("storageEncryption", Vec::new(), Vec::new()),
         };
-        let connected = connection.connect().await?;
         let (realms, status) = (realms.join(","), statuses.join(","));
         let parameters = [("realms", realms.as_str()), ("status", status.as_str())];
         let given: Vec<(&str, &str)> = parameters.into_iter().filter(|(_, text)| !text.is_empty()).collect();
-        let reply = connected.client.call(Method::Get, &format!("/monitoring/{path}"), &given).await?;
+        let reply = client.call(Method::Get, &format!("/monitoring/{path}"), &given).await?;
         let value = reply.pointer("/result/value").cloned().unwrap_or_default();
-        match connection.format() {
+        match format {
             Format::Json => output::json(&value)?,
             Format::Text => print(&value),
         }
-        connected.finish()
+        Ok(())
     }
 }
 

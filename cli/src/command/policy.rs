@@ -11,7 +11,6 @@ use tessera_client::{Client, PoliciesPreview, Policy as PolicyEntry, PolicyFilte
 use tessera_core::policy::Scope;
 use tessera_core::text_file::decode_text;
 
-use super::connection::Connection;
 use super::realm;
 use super::suggested_values::SuggestedValues;
 use crate::output::{self, Format};
@@ -157,21 +156,17 @@ pub(crate) struct Check {
 const SCOPES: SuggestedValues = SuggestedValues(|| Scope::ALL.into_iter().map(Scope::name).collect());
 
 impl Policy {
-    pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
-        let format = connection.format();
-        let connected = connection.connect().await?;
-        let client = &connected.client;
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::List(list) => list.run(client, format).await?,
-            Self::Set(set) => set.run(client, format).await?,
-            Self::Show(Name { name }) => show(client, format, name).await?,
-            Self::Delete(delete) => delete.run(client, format).await?,
-            Self::Export(export) => export.run(client).await?,
-            Self::Import(import) => import.run(client, format).await?,
-            Self::Check(check) => check.run(client, format).await?,
-            Self::Explain(check) => check.explain(client, format).await?,
+            Self::List(list) => list.run(client, format).await,
+            Self::Set(set) => set.run(client, format).await,
+            Self::Show(Name { name }) => show(client, format, name).await,
+            Self::Delete(delete) => delete.run(client, format).await,
+            Self::Export(export) => export.run(client).await,
+            Self::Import(import) => import.run(client, format).await,
+            Self::Check(check) => check.run(client, format).await,
+            Self::Explain(check) => check.explain(client, format).await,
         }
-        connected.finish()
     }
 }
 

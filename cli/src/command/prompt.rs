@@ -1,11 +1,13 @@
 //! Interactive prompts: questions, confirmations and hidden input.
 
 use std::io::{BufRead as _, ErrorKind, IsTerminal as _, stdin};
+use std::path::Path;
 
 use anyhow::Context as _;
 use clap::Args;
 use rustix::termios::{LocalModes, OptionalActions, SpecialCodeIndex, tcgetattr, tcsetattr};
 use tessera_client::Secret;
+use tessera_core::fields::{Field, FieldType};
 use tessera_core::user_input::trim_secret_line;
 use zeroize::Zeroizing;
 
@@ -34,13 +36,42 @@ pub(super) fn value_or_prompt(
     }
 }
 
+/// Prompts for a resolver or provider field, after printing its help. Fails without a terminal.
+pub(super) fn ask_field(field: &Field, flag: &str, suggestion: &str) -> anyhow::Result<String> {
+    if is_interactive() && !field.help.is_empty() {
+        output::note(field.help);
+    }
+    let question = if let FieldType::Choice(values) = field.value_type {
+        format!("{} ({})", field.label, values.join(", "))
+    } else {
+        field.label.to_owned()
+    };
+    value_or_prompt(None, flag, &question, suggestion)
+}
+
+/// The answer that leaves an optional field empty.
+pub(super) const NONE: &str = "-";
+
+/// Reads a secret field from `--secret-file` or a hidden prompt. `suffix` follows the label in the prompt.
+pub(super) fn secret_field(field: &Field, file: Option<&str>, suffix: &str) -> anyhow::Result<Secret> {
+    match file {
+        Some(path) => secret_from(path),
+        None if is_interactive() => ask_secret(&format!("{}{suffix}", field.label)),
+        None => Err(UsageError("--secret-file is missing: the account needs a password".to_owned()).into()),
+    }
+}
+
 /// Reads a secret from a file, or from standard input if `path` is `-`.
 pub(super) fn secret_from(path: &str) -> anyhow::Result<Secret> {
     if path == "-" {
         return secret_from_stdin("Account password");
     }
-    let text = std::fs::read_to_string(path).with_context(|| format!("cannot read {path}"))?;
-    Ok(Secret::new(trim_secret_line(&text)))
+    Ok(Secret::new(trim_secret_line(&read_text(path)?)))
+}
+
+/// Reads a text file that the user named.
+pub(super) fn read_text(path: impl AsRef<Path>) -> anyhow::Result<String> {
+    std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.as_ref().display()))
 }
 
 /// Reads a secret from one line of standard input. On a terminal, prompts and hides the input.

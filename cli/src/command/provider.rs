@@ -6,7 +6,6 @@ use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Value, json};
 use tessera_client::{Client, Provider as ProviderEntry, ProviderType};
 
-use super::connection::Connection;
 use super::prompt::Confirmation;
 use crate::exit::UsageError;
 use crate::output::{self, Format};
@@ -87,36 +86,28 @@ pub(crate) struct Test {
 }
 
 impl Provider {
-    pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
-        let format = connection.format();
-        let connected = connection.connect().await?;
-        let client = &connected.client;
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::List(List { sends }) => list(client, format, sends.map(Into::into)).await?,
-            Self::Show(name) => show(format, &name.find(client).await?)?,
-            Self::Add(add) => add.run(client, format).await?,
+            Self::List(List { sends }) => list(client, format, sends.map(Into::into)).await,
+            Self::Show(name) => show(format, &name.find(client).await?),
+            Self::Add(add) => add.run(client, format).await,
             Self::SetDefault(name) => {
                 let (sends, ProviderEntry { name, .. }) = name.find(client).await?;
                 into_error(client.set_default_provider(sends, &name).await?)?;
                 let text = format!("{name} is the default {} provider", sends.name());
-                output::result(
-                    format,
-                    &text,
-                    &json!({ "name": name, "type": sends.name(), "default": true }),
-                )?;
+                output::result(format, &text, &json!({ "name": name, "type": sends.name(), "default": true }))
             }
             Self::Remove(Remove { name, confirmation }) => {
                 let (sends, ProviderEntry { name, .. }) = name.find(client).await?;
                 confirmation.confirm(&format!("Remove provider {name} and its stored password?"))?;
                 into_error(client.delete_provider(sends, &name).await?)?;
-                output::result(format, &format!("provider {name} removed"), &json!({ "removed": true }))?;
+                output::result(format, &format!("provider {name} removed"), &json!({ "removed": true }))
             }
             Self::Test(Test { name, to }) => {
                 let (sends, ProviderEntry { name, .. }) = name.find(client).await?;
-                test(client, format, (sends, &name), to.as_deref()).await?;
+                test(client, format, (sends, &name), to.as_deref()).await
             }
         }
-        connected.finish()
     }
 }
 

@@ -4,7 +4,6 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use tessera_client::{Client, RadiusClientChange, RadiusClients, Secret};
 
-use super::connection::Connection;
 use super::prompt::{self, Confirmation};
 use crate::output::{self, Format};
 
@@ -70,24 +69,19 @@ pub(crate) struct ClientOptions {
 }
 
 impl Radius {
-    pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
-        let (Self::Client(command), format) = (self, connection.format());
-        let connected = connection.connect().await?;
-        let client = &connected.client;
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let Self::Client(command) = self;
         match command {
-            ClientCommand::Add(options) => options.store(client, format, true).await?,
-            ClientCommand::Set(options) => options.store(client, format, false).await?,
-            ClientCommand::List => list(client, format).await?,
-            ClientCommand::Test { name, login, state } => {
-                test(client, format, (&name, &login), state).await?;
-            }
+            ClientCommand::Add(options) => options.store(client, format, true).await,
+            ClientCommand::Set(options) => options.store(client, format, false).await,
+            ClientCommand::List => list(client, format).await,
+            ClientCommand::Test { name, login, state } => test(client, format, (&name, &login), state).await,
             ClientCommand::Remove { name, confirmation } => {
                 confirmation.confirm(&format!("Remove RADIUS client {name} and its shared secret?"))?;
                 client.remove_radius_client(&name).await?;
-                output::result(format, &format!("RADIUS client {name} removed"), &json!({ "name": name }))?;
+                output::result(format, &format!("RADIUS client {name} removed"), &json!({ "name": name }))
             }
         }
-        connected.finish()
     }
 }
 

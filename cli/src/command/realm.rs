@@ -4,7 +4,6 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use tessera_client::{Client, ClientError, ShowRequest, TokenRow, passwd_resolver_spec};
 
-use super::connection::Connection;
 use super::prompt::Confirmation;
 use super::resolver::names_of;
 use super::{not_found, token_search};
@@ -56,28 +55,20 @@ pub(crate) struct DefaultRealm {
 }
 
 impl Realm {
-    pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
-        let format = connection.format();
-        let connected = connection.connect().await?;
-        let client = &connected.client;
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::List => list(client, format).await?,
-            Self::Set(set) => set.run(client, format).await?,
+            Self::List => list(client, format).await,
+            Self::Set(set) => set.run(client, format).await,
             Self::Delete(delete) => {
                 if delete.confirmation.needs_prompt() {
                     delete.confirmation.confirm(&deletion_prompt(client, &delete.name).await?)?;
                 }
                 let deleted = client.delete_realm(&delete.name).await?;
                 anyhow::ensure!(deleted, "there is no realm {}", delete.name);
-                output::result(
-                    format,
-                    &format!("realm {} deleted", delete.name),
-                    &json!({ "deleted": true }),
-                )?;
+                output::result(format, &format!("realm {} deleted", delete.name), &json!({ "deleted": true }))
             }
-            Self::Default(default) => default.run(client, format).await?,
+            Self::Default(default) => default.run(client, format).await,
         }
-        connected.finish()
     }
 }
 

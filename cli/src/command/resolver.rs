@@ -5,8 +5,8 @@ mod add;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use tessera_client::{Client, ResolverCheck};
+use tessera_core::resolver_failure::FailureCause;
 
-use super::connection::Connection;
 use super::not_found;
 use super::prompt::Confirmation;
 use crate::output::{self, Format};
@@ -83,28 +83,24 @@ pub(crate) struct AddPasswd {
 }
 
 impl Resolver {
-    pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
-        let format = connection.format();
-        let connected = connection.connect().await?;
-        let client = &connected.client;
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::List => list(client, format).await?,
-            Self::Show(Name { name }) => show(client, format, &name).await?,
-            Self::Add(add) => add.run(client, format).await?,
-            Self::Test(Name { name }) => test(client, format, &name).await?,
+            Self::List => list(client, format).await,
+            Self::Show(Name { name }) => show(client, format, &name).await,
+            Self::Add(add) => add.run(client, format).await,
+            Self::Test(Name { name }) => test(client, format, &name).await,
             Self::AddPasswd(AddPasswd { name, file }) => {
                 client.set_passwd_resolver(&name, &file).await?;
-                output::result(format, &format!("resolver {name} set"), &json!({ "name": name }))?;
+                output::result(format, &format!("resolver {name} set"), &json!({ "name": name }))
             }
             Self::Delete(Delete { name, confirmation }) => {
                 confirmation.confirm(&format!(
                     "Delete resolver {name}, including its imported users or stored password?"
                 ))?;
                 anyhow::ensure!(client.delete_resolver(&name).await?, "there is no resolver {name}");
-                output::result(format, &format!("resolver {name} deleted"), &json!({ "deleted": true }))?;
+                output::result(format, &format!("resolver {name} deleted"), &json!({ "deleted": true }))
             }
         }
-        connected.finish()
     }
 }
 
@@ -113,7 +109,8 @@ impl Resolver {
 /// # Errors
 /// If the test fails.
 async fn test(client: &Client, format: Format, name: &str) -> anyhow::Result<()> {
-    match client.test_resolver(name).await? {
+    let (check, cause) = client.test_resolver_with_cause(name).await?;
+    match check {
         ResolverCheck::Works { users, more, note } => {
             let more_than = if more { "more than " } else { "" };
             let but = if note.is_empty() { String::new() } else { format!(", but {note}") };
@@ -122,9 +119,29 @@ async fn test(client: &Client, format: Format, name: &str) -> anyhow::Result<()>
             let all = json!({ "name": name, "users": users, "more": more, "note": note });
             output::result(format, &text, &all)
         }
-        ResolverCheck::Fails(problem) => anyhow::bail!("test of resolver {name} failed: {problem}"),
+        ResolverCheck::Fails(problem) => {
+            if format == Format::Json {
+                output::json(&json!({ "name": name, "cause": cause, "error": problem }))?;
+            }
+            let hint = FAILURE_HINTS.iter().find(|(known, _)| cause.as_deref() == Some(known.code()));
+            let hint = hint.map(|(_, flags)| format!("; check {flags} of `tessera resolver add`"));
+            anyhow::bail!("test of resolver {name} failed: {problem}{}", hint.unwrap_or_default())
+        }
     }
 }
+
+/// The flags that can fix each cause.
+const FAILURE_HINTS: &[(FailureCause, &str)] = &[
+    (FailureCause::AnonymousBindRefused, "--account"),
+    (FailureCause::CredentialsRefused, "--account and --secret-file"),
+    (FailureCause::UnknownCertificateAuthority, "--ca-certificate"),
+    (FailureCause::UnknownHost, "--server"),
+    (FailureCause::ConnectionRefused, "--server"),
+    (FailureCause::BaseDnNotFound, "--base"),
+    (FailureCause::DatabaseNotFound, "--database"),
+    (FailureCause::TableNotFound, "--table and --map"),
+    (FailureCause::FileNotFound, "--file"),
+];
 
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
     let resolvers = client.list_resolvers().await?;

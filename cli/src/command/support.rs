@@ -2,11 +2,10 @@
 
 use std::path::PathBuf;
 
-use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde_json::json;
+use tessera_client::Client;
 
-use super::connection::Connection;
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
@@ -25,10 +24,7 @@ pub(crate) struct Install {
 }
 
 impl Support {
-    pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
-        let format = connection.format();
-        let connected = connection.connect().await?;
-        let client = &connected.client;
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
             Self::Show => {
                 let entries = client.support_info().await?;
@@ -44,12 +40,10 @@ impl Support {
                 }
             }
             Self::Install(Install { file }) => {
-                let text = std::fs::read_to_string(&file)
-                    .with_context(|| format!("cannot read {}", file.display()))?;
-                client.set_support(&text).await?;
+                client.set_support(&super::prompt::read_text(file)?).await?;
                 output::result(format, "subscription file installed", &json!({ "installed": true }))?;
             }
         }
-        connected.finish()
+        Ok(())
     }
 }

@@ -2,8 +2,7 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use tessera_core::calendar::DateTime;
-use tessera_core::time::UnixMillis;
+use tessera_core::time::{DateTime, UnixMillis};
 
 use crate::exit::UsageError;
 use crate::output;
@@ -38,7 +37,7 @@ impl Timestamp {
         const DAY: u64 = 86_400;
         let day = |seconds| {
             let at = DateTime::of(UnixMillis::from_seconds(seconds));
-            Self::of(DateTime { hour: 0, minute: 0, second: 0, ..at }, Precision::Day, "")
+            Self::of(DateTime { hour: 0, minute: 0, second: 0, ..at }, "%F", "")
         };
         let text = text.trim();
         let text =
@@ -49,33 +48,26 @@ impl Timestamp {
             _ => {}
         }
         let (start, time) = date(text)?;
-        let Some(time) = time else { return Self::of(start, Precision::Day, "") };
+        let Some(time) = time else { return Self::of(start, "%F", "") };
         let (time, fraction) = time.split_once('.').map_or((time, None), |(time, rest)| (time, Some(rest)));
         let mut parts = time.split(':').map(number);
         let (hour, minute) = (parts.next()??, parts.next()??);
         let second = parts.next();
-        let precision = if second.is_some() { Precision::Second } else { Precision::Minute };
+        let pattern = if second.is_some() { "%FT%T" } else { "%FT%H:%M" };
         let at = DateTime { hour, minute, second: second.unwrap_or(Some(0))?, ..start };
         match fraction {
             _ if parts.next().is_some() => None,
-            None => Self::of(at, precision, ""),
+            None => Self::of(at, pattern, ""),
             Some(digits) if second.is_some() && number(digits).is_some() => {
-                Self::of(at, precision, &format!(".{digits}"))
+                Self::of(at, pattern, &format!(".{digits}"))
             }
             Some(_) => None,
         }
     }
 
-    fn of(at: DateTime, precision: Precision, fraction: &str) -> Option<Self> {
-        let DateTime { year, month, day, hour, minute, second } = at;
-        let mut iso = format!("{year:04}-{month:02}-{day:02}");
-        if precision != Precision::Day {
-            iso.push_str(&format!("T{hour:02}:{minute:02}"));
-        }
-        if precision == Precision::Second {
-            iso.push_str(&format!(":{second:02}{fraction}"));
-        }
-        Some(Self { start: at.instant()?, iso })
+    fn of(at: DateTime, pattern: &'static str, fraction: &str) -> Option<Self> {
+        let start = at.instant()?;
+        Some(Self { start, iso: start.format(pattern) + fraction })
     }
 
     /// Returns the date part, such as `2026-11-21`.
@@ -98,13 +90,6 @@ impl Timestamp {
     pub(super) fn pattern(&self) -> String {
         format!("{}*", self.iso)
     }
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Precision {
-    Day,
-    Minute,
-    Second,
 }
 
 /// Parses digits only; `str::parse` alone would accept `+5`.

@@ -12,7 +12,6 @@ use serde_json::{Value, json};
 use tessera_client::{Client, ImportedUsers, Method, ShowRequest, UserQuery, UserRow, UsersPreview};
 
 use self::end_sessions::EndSessions;
-use super::connection::Connection;
 use super::prompt::Confirmation;
 use super::resolver::{name_of, names_of};
 use super::token_search;
@@ -286,24 +285,16 @@ pub(super) async fn note_if_unknown(client: &Client, login: &str, realm: Option<
 }
 
 impl User {
-    pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
-        let connected = connection.connect().await?;
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let list = match self {
             Self::List(list) => list,
-            Self::EndSessions(end) => {
-                end.run(&connected.client, connection.format()).await?;
-                return connected.finish();
-            }
-            Self::Import(import) => {
-                import.run(&connected.client, connection.format()).await?;
-                return connected.finish();
-            }
+            Self::EndSessions(end) => return end.run(client, format).await,
+            Self::Import(import) => return import.run(client, format).await,
         };
         let fields = [("username".to_owned(), list.name)].into_iter().chain(list.matching).collect();
         let query = UserQuery { realm: list.realm, resolver: list.resolver, fields, ..UserQuery::default() };
-        let mut users = with_elapsed_time("listing users", connected.client.list_users(&query)).await?.users;
+        let mut users = with_elapsed_time("listing users", client.list_users(&query)).await?.users;
         if users.is_empty() {
-            let (client, format) = (&connected.client, connection.format());
             if let Some(name) = &query.realm {
                 realm::ensure_exists(client, format, name).await?;
             }
@@ -312,14 +303,13 @@ impl User {
             }
         }
         if list.without_token {
-            let owners = owners(&connected.client).await?;
+            let owners = owners(client).await?;
             users.retain(|user| !owners.contains(&(name_of(&user.resolver).to_owned(), user.userid.clone())));
-            if !sees_all_tokens(&connected.client).await {
+            if !sees_all_tokens(client).await {
                 output::note("This list includes users whose tokens you are not allowed to see.");
             }
         }
-        print_users(&users, connection.format())?;
-        connected.finish()
+        print_users(&users, format)
     }
 }
 

@@ -1,10 +1,13 @@
 //! `tessera why`: explain why a user cannot log in.
 
+use anyhow::Context as _;
 use clap::Args;
-use serde_json::json;
-use tessera_client::{DiagnosedToken, Diagnosis, LastLogin};
+use serde::Deserialize as _;
+use serde_json::{Value, json};
+use tessera_client::{Client, DiagnosedToken, Diagnosis, LastLogin, Method};
+use tessera_core::audit::reason::FailureReason;
+use tessera_core::decide::login::diagnosis::DiagnosisReason as Reason;
 
-use super::connection::Connection;
 use super::timestamp::format_seconds;
 use crate::output::{self, Format};
 
@@ -25,21 +28,31 @@ pub(crate) struct Why {
 }
 
 impl Why {
-    pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
-        let format = connection.format();
-        let connected = connection.connect().await?;
-        let diagnosis =
-            connected.client.why(&self.owner, self.realm.as_deref(), self.client.as_deref()).await?;
-        if format == Format::Json {
-            output::json(&value(&diagnosis))?;
-        } else {
-            print(&diagnosis);
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let mut parameters = vec![("user", self.owner.as_str())];
+        parameters.extend(self.realm.as_deref().map(|realm| ("realm", realm)));
+        parameters.extend(self.client.as_deref().map(|address| ("client", address)));
+        // `Client::why` would drop the last login's reason code.
+        let reply = client.call(Method::Get, "/admin/why", &parameters).await?;
+        let result = reply.pointer("/result/value").unwrap_or(&Value::Null);
+        let diagnosis = Diagnosis::deserialize(result).context("invalid reply to /admin/why")?;
+        let code = result.pointer("/last_login/reason").and_then(Value::as_str);
+        let code = code.or_else(|| code_from_detail(&diagnosis));
+        match format {
+            Format::Json => output::json(&value(&diagnosis, code))?,
+            Format::Text => print(&diagnosis, code),
         }
-        connected.finish()
+        Ok(())
     }
 }
 
-fn value(diagnosis: &Diagnosis) -> serde_json::Value {
+/// Derives the last login's reason code for older servers, which send only the sentence.
+fn code_from_detail(diagnosis: &Diagnosis) -> Option<&'static str> {
+    let login = diagnosis.last_login.as_ref().filter(|login| login.result == "rejected")?;
+    FailureReason::from_detail(&login.detail).map(FailureReason::code)
+}
+
+fn value(diagnosis: &Diagnosis, code: Option<&str>) -> Value {
     let token = |token: &DiagnosedToken| {
         json!({
             "serial": token.serial, "type": token.token_type, "description": token.description,
@@ -49,7 +62,7 @@ fn value(diagnosis: &Diagnosis) -> serde_json::Value {
     let login = |login: &LastLogin| {
         json!({
             "time": login.time, "result": login.result, "detail": login.detail, "serial": login.serial,
-            "client": login.client,
+            "client": login.client, "reason": code,
         })
     };
     json!({
@@ -59,8 +72,8 @@ fn value(diagnosis: &Diagnosis) -> serde_json::Value {
     })
 }
 
-fn print(diagnosis: &Diagnosis) {
-    output::line(&summary(diagnosis));
+fn print(diagnosis: &Diagnosis, code: Option<&str>) {
+    output::line(&summary(diagnosis, code));
     if !diagnosis.rules.is_empty() {
         output::line(&format!("these rules may still allow the login: {}", diagnosis.rules.join(", ")));
     }
@@ -72,7 +85,7 @@ fn print(diagnosis: &Diagnosis) {
     }
     let rows = diagnosis.tokens.iter().map(|token| {
         let mut state = token_state(&token.reason).to_owned();
-        if token.reason == "locked" && !token.locked_until.is_empty() {
+        if token.reason == Reason::Locked.name() && !token.locked_until.is_empty() {
             state = format!("{state} until {} UTC", format_seconds(&token.locked_until));
         }
         vec![token.serial.clone(), token.token_type.clone(), token.description.clone(), state]
@@ -81,44 +94,50 @@ fn print(diagnosis: &Diagnosis) {
 }
 
 /// Returns the diagnosis as one sentence, with the remedy.
-fn summary(diagnosis: &Diagnosis) -> String {
+fn summary(diagnosis: &Diagnosis, code: Option<&str>) -> String {
     let who = match diagnosis.realm.as_str() {
         "" => diagnosis.user.clone(),
         realm => format!("{} in realm {realm}", diagnosis.user),
     };
-    let why = match diagnosis.reason.as_str() {
-        "ready" => return describe_ready(&who, diagnosis.last_login.as_ref()),
-        "locked" => "the token is locked after too many wrong PINs or OTPs; `tessera token reset` unlocks it",
-        "used_up" => "the token has reached its usage limit; change it with `tessera token limit`",
-        "expired" => "the token has expired; extend it with `tessera token limit`",
-        "not_yet_valid" => {
+    let Some(reason) = Reason::from_name(&diagnosis.reason) else {
+        return format!("{who} cannot log in: {}", diagnosis.reason);
+    };
+    let why = match reason {
+        Reason::Ready => return describe_ready(&who, diagnosis.last_login.as_ref(), code),
+        Reason::Locked => {
+            "the token is locked after too many wrong PINs or OTPs; `tessera token reset` unlocks it"
+        }
+        Reason::UsedUp => "the token has reached its usage limit; change it with `tessera token limit`",
+        Reason::Expired => "the token has expired; extend it with `tessera token limit`",
+        Reason::NotYetValid => {
             "the token is not valid yet; change its validity period with `tessera token limit`"
         }
-        "unconfirmed" => {
+        Reason::Unconfirmed => {
             "the new token has not been verified; check its first OTP with `tessera token verify`"
         }
-        "unconnected" => "the new token was never paired with a phone or security key; enroll it again",
-        "disabled" => "the token is disabled; enable it with `tessera token enable`",
-        "token_forbidden" => "a policy in scope authorization denies this token",
-        "out_of_scope" => "the token's scope does not allow this kind of login",
-        "damaged" => "the token's limits are corrupt; set them again with `tessera token limit`",
-        "no_token" => "the user has no token in this realm; enroll one with `tessera token init --owner`",
-        "user_forbidden" => {
+        Reason::Unpaired => "the new token was never paired with a phone or security key; enroll it again",
+        Reason::Disabled => "the token is disabled; enable it with `tessera token enable`",
+        Reason::TokenForbidden => "a policy in scope authorization denies this token",
+        Reason::OutOfScope => "the token's scope does not allow this kind of login",
+        Reason::Corrupt => "the token's limits are corrupt; set them again with `tessera token limit`",
+        Reason::NoToken => {
+            "the user has no token in this realm; enroll one with `tessera token init --owner`"
+        }
+        Reason::UserForbidden => {
             "no policy with the action 'authorize' allows the user to log in from this client"
         }
-        "forwarded" => return format!("logins of {who} are forwarded to another server"),
-        "unknown_user" => "no resolver in the realm knows this login",
-        "ambiguous_user" => "several users in the realm have this login",
-        "silent_store" => "a resolver is not responding; check it with `tessera resolver test`",
-        "account_disabled" => "the account is disabled in Active Directory",
-        "account_expired" => "the account has expired in Active Directory",
-        other => other,
+        Reason::Forwarded => return format!("logins of {who} are forwarded to another server"),
+        Reason::UnknownUser => "no resolver in the realm knows this login",
+        Reason::AmbiguousUser => "several users in the realm have this login",
+        Reason::ResolverUnavailable => "a resolver is not responding; check it with `tessera resolver test`",
+        Reason::AccountDisabled => "the account is disabled in Active Directory",
+        Reason::AccountExpired => "the account has expired in Active Directory",
     };
     format!("{who} cannot log in: {why}")
 }
 
 /// Describes a user who is able to log in, based on the result of the last login.
-fn describe_ready(who: &str, last: Option<&LastLogin>) -> String {
+fn describe_ready(who: &str, last: Option<&LastLogin>, code: Option<&str>) -> String {
     let Some(login) = last else { return format!("nothing prevents {who} from logging in") };
     match login.result.as_str() {
         "accepted" => {
@@ -128,23 +147,20 @@ fn describe_ready(who: &str, last: Option<&LastLogin>) -> String {
             )
         }
         "challenged" => format!("{who} can log in; the last login triggered a challenge"),
-        _ => format!("{who} can log in, but the last login was rejected{}", failure_hint(&login.detail)),
+        _ => format!("{who} can log in, but the last login was rejected{}", failure_hint(code)),
     }
 }
 
-/// Returns the user's mistake and its remedy, if the audit log's detail identifies one.
-fn failure_hint(detail: &str) -> &'static str {
-    // The reason may be preceded by other details about the user.
-    let ends = |words: &str| detail.ends_with(words);
-    if ends("wrong otp pin -1") {
-        ": the PIN was wrong; set a new one with `tessera token set-pin`"
-    } else if ends("wrong user password -1") {
-        ": the password was wrong"
-    } else if ends("wrong otp value") {
-        ": the PIN was correct, but the OTP was mistyped or already used, or the device is out of sync \
-         (fix that with `tessera token resync`)"
-    } else {
-        ""
+/// Returns the user's mistake and its remedy, if the reason code identifies one.
+fn failure_hint(code: Option<&str>) -> &'static str {
+    match code.and_then(FailureReason::from_code) {
+        Some(FailureReason::WrongPin) => ": the PIN was wrong; set a new one with `tessera token set-pin`",
+        Some(FailureReason::WrongPassword) => ": the password was wrong",
+        Some(FailureReason::WrongOtp) => {
+            ": the PIN was correct, but the OTP was mistyped or already used, or the device is out of sync \
+             (fix that with `tessera token resync`)"
+        }
+        _ => "",
     }
 }
 
@@ -156,12 +172,12 @@ fn describe_last_login(login: &LastLogin) -> String {
 
 /// Returns the STATE cell for a token.
 fn token_state(reason: &str) -> &str {
-    match reason {
-        "used_up" => "used up",
-        "not_yet_valid" => "not yet valid",
-        "token_forbidden" => "forbidden by a policy",
-        "out_of_scope" => "out of scope",
-        other => other,
+    match Reason::from_name(reason) {
+        Some(Reason::UsedUp) => "used up",
+        Some(Reason::NotYetValid) => "not yet valid",
+        Some(Reason::TokenForbidden) => "forbidden by a policy",
+        Some(Reason::OutOfScope) => "out of scope",
+        _ => reason,
     }
 }
 
@@ -181,13 +197,14 @@ mod tests {
             ("one_of_a_later_version", "", "", "cannot log in: one_of_a_later_version"),
         ] {
             let login = LastLogin { result: result.into(), detail: detail.into(), ..LastLogin::default() };
-            let text = summary(&Diagnosis {
+            let diagnosis = Diagnosis {
                 reason: reason.into(),
                 user: "alice".into(),
                 realm: "office".into(),
                 last_login: (!result.is_empty()).then_some(login),
                 ..Diagnosis::default()
-            });
+            };
+            let text = summary(&diagnosis, code_from_detail(&diagnosis));
             assert!(text.contains(expected), "{text}");
         }
     }

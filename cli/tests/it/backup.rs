@@ -75,7 +75,7 @@ fn a_backup_of_a_running_cluster_becomes_a_new_cluster() {
     };
     let own = restore(&source.path("node-1/node.toml"), &[]);
     let message = source.run_failing(&as_arguments(&own));
-    assert!(message.contains("that of the cluster the backup was taken from"), "{message}");
+    assert!(message.contains("the cluster that the backup was taken from"), "{message}");
 
     let mut target = empty_cluster(temp.path(), "target", 3, &source);
     let arguments = restore(&target.path("node-1/node.toml"), &[]);
@@ -156,8 +156,8 @@ fn corrupt_files_and_wrong_secrets_are_rejected_with_a_reason() {
     let mut flipped = bytes.clone();
     flipped[1000] ^= 1;
     for (content, text) in [
-        (flipped, "is damaged"),
-        (bytes[..bytes.len() - 40].to_vec(), "damaged, or it was cut off"),
+        (flipped, "is corrupt"),
+        (bytes[..bytes.len() - 40].to_vec(), "corrupt or truncated"),
         (bytes[..60].to_vec(), "not a Tessera backup"),
         (b"something else".to_vec(), "not a Tessera backup"),
     ] {
@@ -192,7 +192,7 @@ fn restore_with_included_key(temp: &Path, source: &DevCluster, file: &str, backu
     fs::remove_file(&key_file).unwrap();
     target.run_ok(&["key", "new", &key_file]);
     let message = target.run_failing(&restore);
-    assert!(message.contains("is not the one of the backup"), "{message}");
+    assert!(message.contains("does not match the backup"), "{message}");
     fs::remove_file(&key_file).unwrap();
     assert_eq!(target.json(&restore)["wrote_key_file"], true);
     target.resume();

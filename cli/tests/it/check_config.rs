@@ -26,7 +26,7 @@ fn all_problems_are_printed_without_their_values() {
     assert_eq!(output.status.code(), Some(1), "{text}");
     for expected in [
         "line 2: node.id: must be at least 1",
-        "line 6: admin.password: expected a text",
+        "line 6: admin.password: expected a non-empty string",
         "line 7: admin.passwort: unknown key",
         "line 9: cluster.id: expected a UUID",
         "node.data_dir: is missing",

@@ -6,7 +6,6 @@
 use std::process::Command;
 
 use crate::dev::{Dev, PASSWORD, json};
-use crate::ports::free_ports;
 use crate::support::stdout;
 use crate::tools::require;
 
@@ -37,10 +36,7 @@ const SCOPES: [&str; 10] = [
 fn replies_match_the_openapi_schema() {
     require("schemathesis", &["--version"]);
     let directory = tempfile::tempdir().unwrap();
-    let (http, cluster) = (free_ports(1).to_string(), free_ports(1).to_string());
-    let ports = ["--http-port", &http, "--cluster-port", &cluster, "--admin-password", PASSWORD];
-    let mut dev = Dev::start(&directory.path().join("dev"), &ports);
-    dev.ready();
+    let (dev, http) = Dev::serve(&directory.path().join("dev"), &[], &[]);
     let url = format!("http://127.0.0.1:{http}");
     let login = ["--url", &url, "--user", "admin", "--password", PASSWORD, "--json"];
     let create = ["admin", "api-key", "create", "contract"];

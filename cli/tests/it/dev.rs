@@ -9,8 +9,9 @@ use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
+use tessera_test_ports::free_ports;
 
-use crate::ports::free_ports;
+use crate::dev_cluster::wait_until;
 use crate::support::{TIMEOUT, WAIT_LIMIT, stderr, stdout, tessera};
 use crate::tools::require;
 
@@ -18,7 +19,7 @@ pub(crate) const PASSWORD: &str = "geheim geheim";
 /// Long timeouts for busy machines: these tests are not about elections or slow commits.
 const LONG_TIMEOUTS: &str = "[cluster]\ntiming = \"wan\"\ncommit_timeout_ms = 60000\n";
 
-fn command(directory: &Path, more: &[&str]) -> Command {
+pub(crate) fn command(directory: &Path, more: &[&str]) -> Command {
     tessera(&[&["dev", "--data-dir", directory.to_str().unwrap()], more].concat())
 }
 
@@ -49,6 +50,16 @@ pub(crate) struct Dev {
 impl Dev {
     pub(crate) fn start(directory: &Path, more: &[&str]) -> Self {
         Self::start_with(directory, more, &[])
+    }
+
+    /// Starts one node on free ports and waits until it is ready. Returns it with its HTTP port.
+    pub(crate) fn serve(directory: &Path, more: &[&str], environment: &[(&str, &str)]) -> (Self, u16) {
+        let port = free_ports(2);
+        let (http, cluster) = (port.to_string(), (port + 1).to_string());
+        let options = ["--http-port", &http, "--cluster-port", &cluster, "--admin-password", PASSWORD];
+        let mut dev = Self::start_with(directory, &[more, &options].concat(), environment);
+        dev.ready();
+        (dev, port)
     }
 
     /// Starts the cluster with extra environment variables. A new cluster gets long timeouts.
@@ -84,15 +95,9 @@ impl Dev {
 
     pub(crate) fn stop(mut self) {
         signal(Signal::TERM, self.child.id());
-        let deadline = Instant::now() + WAIT_LIMIT;
-        while Instant::now() < deadline {
-            if let Some(status) = self.child.try_wait().unwrap() {
-                assert!(status.success(), "{status}");
-                return;
-            }
-            std::thread::park_timeout(Duration::from_millis(20));
-        }
-        panic!("it did not stop");
+        wait_until("the cluster stops", || self.child.try_wait().unwrap().is_some());
+        let status = self.child.wait().unwrap();
+        assert!(status.success(), "{status}");
     }
 }
 
@@ -102,6 +107,10 @@ impl Drop for Dev {
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
+}
+
+pub(crate) fn cluster_file(directory: &Path) -> Value {
+    serde_json::from_slice(&std::fs::read(directory.join("cluster.json")).unwrap()).unwrap()
 }
 
 pub(crate) fn signal(signal: Signal, pid: u32) {
@@ -164,8 +173,7 @@ fn a_single_node_cluster_serves_stops_and_restarts() {
     assert!(printed.iter().any(|line| line.contains(&url)), "{printed:#?}");
     assert!(printed.iter().any(|line| line.contains(PASSWORD)), "{printed:#?}");
 
-    let file: Value =
-        serde_json::from_slice(&std::fs::read(directory.join("cluster.json")).unwrap()).unwrap();
+    let file = cluster_file(&directory);
     assert_eq!(file["nodes"][0]["http"], url);
     assert_eq!(file["admin"]["password"], PASSWORD);
     let pid = file["nodes"][0]["pid"].as_u64().unwrap();
@@ -245,16 +253,8 @@ fn use_as_administrator(url: &str, home: &Path) {
 fn no_node_outlives_its_parent() {
     let temp = tempfile::tempdir().unwrap();
     let directory = temp.path().join("cluster");
-    let (http, cluster) = (free_ports(1).to_string(), free_ports(1).to_string());
-    let mut dev = Dev::start(&directory, &["--http-port", &http, "--cluster-port", &cluster, "--no-demo"]);
-    dev.ready();
-    let file: Value =
-        serde_json::from_slice(&std::fs::read(directory.join("cluster.json")).unwrap()).unwrap();
-    let pid = file["nodes"][0]["pid"].as_u64().unwrap();
+    let (dev, _) = Dev::serve(&directory, &["--no-demo"], &[]);
+    let pid = cluster_file(&directory)["nodes"][0]["pid"].as_u64().unwrap();
     signal(Signal::KILL, dev.child.id());
-    let deadline = Instant::now() + WAIT_LIMIT;
-    while is_alive(pid) {
-        assert!(Instant::now() < deadline, "the node outlived its parent");
-        std::thread::park_timeout(Duration::from_millis(20));
-    }
+    wait_until("the node exits with its parent", || !is_alive(pid));
 }

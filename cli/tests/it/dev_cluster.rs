@@ -8,15 +8,15 @@ use rustix::process::Signal;
 use tessera_client::{CheckRequest, Client, InitRequest, Secret, ShowRequest, Verdict};
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
+use tessera_test_ports::free_ports;
 
-use crate::dev::{Dev, run, signal};
-use crate::ports::free_ports;
+pub(crate) use crate::dev::PASSWORD;
+use crate::dev::{Dev, cluster_file, run, signal};
 use crate::support::{WAIT_LIMIT, stderr, stdout};
 
-pub(crate) const PASSWORD: &str = "geheim geheim";
 pub(crate) const PIN: &str = "1234";
-/// RFC 4226 appendix D: the seed `12345678901234567890`.
-const SEED: &str = "3132333435363738393031323334353637383930";
+/// The seed of the test vectors in RFC 4226, 6238 and 6287: `12345678901234567890`.
+pub(crate) const SEED: &str = "3132333435363738393031323334353637383930";
 /// Concurrent requests.
 const TASKS: usize = 8;
 
@@ -69,8 +69,7 @@ impl DevCluster {
 
     /// Kills a node.
     pub(crate) fn kill(&self, id: u64) {
-        let file = std::fs::read(self.directory.join("cluster.json")).unwrap();
-        let file: serde_json::Value = serde_json::from_slice(&file).unwrap();
+        let file = cluster_file(&self.directory);
         let node = file["nodes"].as_array().unwrap().iter().find(|node| node["id"] == id).unwrap();
         signal(Signal::KILL, node["pid"].as_u64().unwrap().try_into().unwrap());
     }

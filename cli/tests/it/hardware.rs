@@ -14,7 +14,6 @@ use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
 
 use crate::dev::{Dev, PASSWORD};
-use crate::ports::free_ports;
 use crate::support::{TIMEOUT, stderr, stdout, tessera};
 use crate::tools::require;
 
@@ -31,13 +30,8 @@ struct Fixture {
 impl Fixture {
     fn open() -> Self {
         let temp = tempfile::tempdir().unwrap();
-        let (http, cluster) = (free_ports(1), free_ports(1).to_string());
-        let port = http.to_string();
-        let options =
-            ["--no-demo", "--http-port", &port, "--cluster-port", &cluster, "--admin-password", PASSWORD];
         let environment = [("TESSERA_HTTP_DISABLED_CONTROLLERS", "")];
-        let mut dev = Dev::start_with(&temp.path().join("cluster"), &options, &environment);
-        dev.ready();
+        let (dev, http) = Dev::serve(&temp.path().join("cluster"), &["--no-demo"], &environment);
         Self { temp, url: format!("http://127.0.0.1:{http}"), dev }
     }
 

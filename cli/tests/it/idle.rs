@@ -4,9 +4,10 @@ use std::net::TcpStream;
 use std::process::Command;
 use std::time::Instant;
 
-use crate::dev::{Dev, PASSWORD, is_ready, json};
-use crate::ports::free_ports;
-use crate::support::{WAIT_LIMIT, tessera};
+use tessera_test_ports::free_ports;
+
+use crate::dev::{Dev, PASSWORD, command, is_ready, json};
+use crate::support::WAIT_LIMIT;
 
 /// Lowers the open file limit for the node, which needs a few hundred descriptors itself.
 const FILES: &str = "ulimit -n 600; exec \"$0\" \"$@\"";
@@ -27,24 +28,14 @@ fn idle_connections_neither_crash_a_node_nor_block_clients() {
     let (directory, home) = (temp.path().join("cluster"), temp.path().join("home"));
     let first = free_ports(2);
     let (http, cluster) = (first.to_string(), (first + 1).to_string());
-    let dev = tessera(&[
-        "dev",
-        "--no-demo",
-        "--data-dir",
-        directory.to_str().unwrap(),
-        "--admin-password",
-        PASSWORD,
-        "--http-port",
-        &http,
-        "--cluster-port",
-        &cluster,
-    ]);
-    let mut dev = Dev::spawn(with_few_files(&dev));
+    let options =
+        ["--no-demo", "--admin-password", PASSWORD, "--http-port", &http, "--cluster-port", &cluster];
+    let mut dev = Dev::spawn(with_few_files(&command(&directory, &options)));
     dev.ready();
 
-    let silent: Vec<TcpStream> =
+    let idle: Vec<TcpStream> =
         (0..1000).filter_map(|_| TcpStream::connect(("127.0.0.1", first)).ok()).collect();
-    assert!(silent.len() > 600, "{} connections", silent.len());
+    assert!(idle.len() > 600, "{} connections", idle.len());
     let started = Instant::now();
     while !is_ready(&http) {
         assert!(started.elapsed() < WAIT_LIMIT, "timed out waiting for a response");

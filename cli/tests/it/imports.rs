@@ -71,7 +71,7 @@ fn user_import_previews_removals(files: &Files<'_>) {
     // Windows ANSI, where `ü` is one byte.
     let ansi = files.write("ansi.csv", b"username,userid,surname\nanna,0001,M\xfcller\n");
     let (_, problem) = files.import(&ansi, "user", &staff);
-    assert!(problem.contains("line 2 is not text in UTF-8") && problem.contains("windows-1252"), "{problem}");
+    assert!(problem.contains("line 2 is not valid UTF-8") && problem.contains("windows-1252"), "{problem}");
     let named = [&staff[..], &["--encoding", "windows-1252"]].concat();
     let typed = [&["user", "import", ansi.to_str().unwrap()], &named[..]].concat();
     let text = files.operator.run_ok(&[&typed[..], &["--dry-run", "--json"]].concat());

@@ -5,10 +5,7 @@ use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use serde_json::Value;
-
-use crate::dev::{Dev, PASSWORD, json};
-use crate::ports::free_ports;
+use crate::dev::{Dev, PASSWORD, cluster_file, json};
 use crate::support::WAIT_LIMIT;
 
 /// How much ten lists may add to a node's memory. With 100,000 tokens they are a gigabyte of text.
@@ -70,11 +67,7 @@ fn concurrent_lists_are_complete_and_do_not_block_logins() {
 pub(crate) fn list_ten_times_during_logins(token_count: usize) {
     let temp = tempfile::tempdir().unwrap();
     let (directory, file) = (temp.path().join("dev"), temp.path().join("tokens.csv"));
-    let (http, cluster) = (free_ports(1), free_ports(1).to_string());
-    let http_text = http.to_string();
-    let options = ["--http-port", &http_text, "--cluster-port", &cluster, "--admin-password", PASSWORD];
-    let mut dev = Dev::start(&directory, &options);
-    dev.ready();
+    let (dev, http) = Dev::serve(&directory, &[], &[]);
     let url = format!("http://127.0.0.1:{http}");
     let login = ["--url", &url, "--user", "admin", "--password", PASSWORD, "--json"];
     let as_admin = |arguments: &[&str]| json(&[arguments, &login].concat(), temp.path());
@@ -89,9 +82,7 @@ pub(crate) fn list_ten_times_during_logins(token_count: usize) {
     let static_password = "POST /admin/init?type=pw&serial=PW&otpkey=geheim";
     assert!(send_request(http, static_password, key).head.starts_with("HTTP/1.1 200"));
 
-    let described: Value =
-        serde_json::from_slice(&std::fs::read(directory.join("cluster.json")).unwrap()).unwrap();
-    let pid = described["nodes"][0]["pid"].as_u64().unwrap();
+    let pid = cluster_file(&directory)["nodes"][0]["pid"].as_u64().unwrap();
     // Resets the peak to the current memory use (proc(5)).
     std::fs::write(format!("/proc/{pid}/clear_refs"), "5").unwrap();
     let before = peak_kib(pid);

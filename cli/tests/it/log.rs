@@ -8,12 +8,11 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::dev::{Dev, PASSWORD, is_ready, json};
-use crate::ports::free_ports;
+use crate::dev::{Dev, PASSWORD, cluster_file, is_ready, json};
 use crate::support::{WAIT_LIMIT, tessera};
 
 const ID: &str = "gateway-7.42";
-const UNRESPONSIVE: &str = "a server does not answer";
+const UNRESPONSIVE: &str = "server is unresponsive";
 /// Long enough for a server to count as unresponsive, and much shorter than the node's timeout.
 const RESPONSE_DELAY: Duration = Duration::from_millis(1300);
 
@@ -59,21 +58,15 @@ fn lines(config: &str, http: &str, format: &str, log: &Path) -> [String; 2] {
 fn log_lines_include_the_request_id_in_both_formats() {
     let temp = tempfile::tempdir().unwrap();
     let (directory, log) = (temp.path().join("cluster"), temp.path().join("log"));
-    let first = free_ports(2);
-    let (http, cluster) = (first.to_string(), (first + 1).to_string());
-    let mut dev = Dev::start(
-        &directory,
-        &["--no-demo", "--admin-password", PASSWORD, "--http-port", &http, "--cluster-port", &cluster],
-    );
-    dev.ready();
-    let silent = format!("remote.server={}", unresponsive_server());
+    let (dev, http) = Dev::serve(&directory, &["--no-demo"], &[]);
+    let http = http.to_string();
+    let server = format!("remote.server={}", unresponsive_server());
     let url = format!("http://127.0.0.1:{http}");
     json(&["login", "--url", &url, "--user", "admin", "--password", PASSWORD, "--json"], temp.path());
     let remote =
         ["token", "init", "--type=remote", "--serial=FAR", "--pin=1", "--json", "--param=remote.serial=X"];
-    json(&[&remote[..], &["--param", &silent]].concat(), temp.path());
-    let cluster_file: Value =
-        serde_json::from_slice(&fs::read(directory.join("cluster.json")).unwrap()).unwrap();
+    json(&[&remote[..], &["--param", &server]].concat(), temp.path());
+    let cluster_file = cluster_file(&directory);
     dev.stop();
     let config = cluster_file["nodes"][0]["config"].as_str().unwrap();
 

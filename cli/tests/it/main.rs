@@ -27,8 +27,6 @@ mod outage;
 mod partial_results;
 mod phones;
 mod policies;
-#[path = "../../../api/tests/it/ports.rs"]
-mod ports;
 mod provision;
 mod resolvers;
 mod rotation;

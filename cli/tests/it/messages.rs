@@ -6,6 +6,7 @@ use std::process::Stdio;
 
 use serde_json::json;
 use tessera_client::Method;
+use tessera_test_ports::free_ports;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::net::TcpStream;
 use tokio::process::Command;
@@ -13,7 +14,6 @@ use tokio::time::timeout;
 
 use crate::dev_cluster::DevCluster;
 use crate::policies::{Fixture, OTPS, SEED};
-use crate::ports::free_ports;
 use crate::support::{ClosedPort, WAIT_LIMIT};
 use crate::tools::require;
 
@@ -168,7 +168,7 @@ fn providers_by_command(cluster: &DevCluster, port: u16) {
     let config = json!({"SMTP_SERVER": server, "EMAIL_FROM": "otp@example.org", "EMAIL_SUBJECT": "Code"});
     assert_eq!((&shown["config"], &shown["timeout"]), (&config, &json!("59")));
 
-    assert!(cluster.run_failing(&["provider", "remove", "dead"]).contains("is the default one"));
+    assert!(cluster.run_failing(&["provider", "remove", "dead"]).contains("is the default;"));
     cluster.run_ok(&["provider", "set-default", "mail"]);
     let listed = cluster.json(&["provider", "list"]);
     let default: Vec<_> =
@@ -176,4 +176,28 @@ fn providers_by_command(cluster: &DevCluster, port: u16) {
     assert_eq!(default, [(&json!("dead"), &json!(false)), (&json!("mail"), &json!(true))]);
     cluster.run_ok(&["provider", "set-default", "dead"]);
     assert!(cluster.run_failing(&["provider", "test", "nosuch"]).contains("there is no provider nosuch"));
+}
+
+#[test]
+fn provider_flags_map_to_the_keys_of_each_class() {
+    let temp = tempfile::tempdir().unwrap();
+    let cluster = DevCluster::start(temp.path(), "cluster", 1);
+    let (secret, server) = (cluster.path("secret"), ClosedPort::new());
+    std::fs::write(&secret, "geheim").unwrap();
+    for (kind, class, key, expected) in [
+        ("sms", "HttpSMSProvider", "/USERNAME", "otp"),
+        ("sms", "RestSMSProvider", "/SMS_TEXT_KEY", "sms"),
+        ("sms", "SMPPSMSProvider", "/source_addr", "555"),
+        ("voice", "CustomVoiceProvider", "/twilioConfig/accountSid", "otp"),
+    ] {
+        let name = class.to_lowercase();
+        let add = ["provider", "add", &name, "--no-test", "--type", kind, "--class", class];
+        let flags =
+            ["--server", &server.url(), "--account", "otp", "--from", "555", "--secret-file", &secret];
+        cluster.run_ok(&[add, flags].concat());
+        // An update needs none of the flags again.
+        cluster.run_ok(&add);
+        let shown = cluster.json(&["provider", "show", &name]);
+        assert_eq!(shown["config"].pointer(key), Some(&json!(expected)), "{shown}");
+    }
 }

@@ -2,10 +2,10 @@
 
 use std::process::Command;
 
-use crate::dev::json;
+use crate::dev::{json, run};
 use crate::dev_cluster::DevCluster;
 use crate::operator::Operator;
-use crate::support::{ClosedPort, stderr};
+use crate::support::{ClosedPort, stderr, stdout};
 use crate::tools::require;
 
 const DATABASE: &str = r#"
@@ -46,4 +46,7 @@ fn a_database_and_a_directory_are_added_at_a_terminal() {
     assert!(shown.contains("resolver corp set") && !shown.contains("geheim"), "{shown}");
     let kept = json(&["resolver", "show", "corp", "--json"], home);
     assert_eq!(kept["parameters"]["BINDDN"], "cn=otp", "{kept}");
+    let failed = run(&["resolver", "test", "corp", "--json"], home);
+    assert!(stdout(&failed).contains(r#""cause": "connection_refused""#), "{failed:?}");
+    assert!(!failed.status.success() && stderr(&failed).contains("check --server"), "{failed:?}");
 }

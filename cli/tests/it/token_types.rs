@@ -5,21 +5,17 @@ use std::path::Path;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use data_encoding::BASE64;
-use rustix::process::Signal;
 use serde_json::Value;
 use tessera_client::{CheckRequest, Client, InitRequest, Secret, TokenSelector, Verdict};
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::{dpw, hotp::Hotp, motp::Motp};
-use tessera_core::calendar::DateTime;
-use tessera_core::time::UnixMillis;
+use tessera_core::time::{DateTime, UnixMillis};
 
-use crate::dev::{Dev, PASSWORD, json, signal};
-use crate::ports::free_ports;
+use crate::dev::{PASSWORD, json};
+use crate::dev_cluster::{DevCluster, SEED};
 use crate::support::WAIT_LIMIT;
 use crate::yubico;
 
-/// The key from RFC 4226 appendix D, RFC 6238 appendix B and RFC 6287 appendix C.
-const SEED: &str = "3132333435363738393031323334353637383930";
 /// RFC 4226 appendix D.
 const HOTP: [&str; 10] =
     ["755224", "287082", "359152", "969429", "338314", "254676", "287922", "162583", "399871", "520489"];
@@ -285,24 +281,8 @@ fn leader(url: &str, home: &Path, former: Option<u64>) -> u64 {
 #[tokio::test(flavor = "multi_thread")]
 async fn every_token_type_works_across_nodes_and_leader_changes() {
     let temp = tempfile::tempdir().unwrap();
-    let (directory, home) = (temp.path().join("cluster"), temp.path().join("home"));
-    let (http, cluster) = (free_ports(3), free_ports(3));
-    let mut dev = Dev::start(
-        &directory,
-        &[
-            "--nodes",
-            "3",
-            "--no-demo",
-            "--http-port",
-            &http.to_string(),
-            "--cluster-port",
-            &cluster.to_string(),
-            "--admin-password",
-            PASSWORD,
-        ],
-    );
-    dev.ready();
-    let urls: Vec<String> = (0..3).map(|node| format!("http://127.0.0.1:{}", http + node)).collect();
+    let mut cluster = DevCluster::start(temp.path(), "cluster", 3);
+    let (urls, home) = (&cluster.urls, temp.path().join("home"));
     let nodes = [client_of(&urls[0]).await, client_of(&urls[1]).await, client_of(&urls[2]).await];
     nodes[0]
         .init_token(&InitRequest { pin: None, ..init("hmac", "E-TARGET", Some(SEED), &[]) })
@@ -321,12 +301,8 @@ async fn every_token_type_works_across_nodes_and_leader_changes() {
     }
 
     let former = leader(&urls[0], &home, None);
-    let file: Value =
-        serde_json::from_slice(&std::fs::read(directory.join("cluster.json")).unwrap()).unwrap();
-    let known = file["nodes"].as_array().unwrap();
-    let node = known.iter().find(|node| node["id"].as_u64() == Some(former)).unwrap();
-    signal(Signal::KILL, u32::try_from(node["pid"].as_u64().unwrap()).unwrap());
-    let left: Vec<usize> = (0..3).filter(|index| known[*index]["id"].as_u64() != Some(former)).collect();
+    cluster.kill(former);
+    let left: Vec<usize> = (0..3_usize).filter(|index| u64::try_from(index + 1) != Ok(former)).collect();
     leader(&urls[left[0]], &home, Some(former));
     for device in &mut devices {
         let again = device.replay(&nodes[left[0]]).await;
@@ -335,5 +311,5 @@ async fn every_token_type_works_across_nodes_and_leader_changes() {
         let again = device.replay(&nodes[left[0]]).await;
         assert_eq!(again, device.repeats, "{}: and its replay", device.serial);
     }
-    dev.stop();
+    cluster.stop();
 }

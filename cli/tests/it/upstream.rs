@@ -39,7 +39,7 @@ impl Fixture {
         let filters = vec![("action".to_owned(), "validate/check".to_owned())];
         let newest = AuditQuery { filters, page_size: 1, ..AuditQuery::default() };
         let row = self.clients[0].audit_log(&newest).await.unwrap().page_records.remove(0);
-        assert!(row.info.contains("token U1: the server that checks its OTPs does not answer"), "{row:?}");
+        assert!(row.info.contains("token U1: the remote OTP server did not respond"), "{row:?}");
         assert_eq!(self.fail_count("U1").await, 0);
     }
 }

@@ -27,6 +27,9 @@ fn why_explains_a_lockout_and_its_fix() {
         "{printed}"
     );
     assert_eq!(env.json(&["why", "hans"])["tokens"][0]["reason"], "locked");
+    assert_eq!(env.json(&["why", "hans"])["last_login"]["reason"], "wrong_pin");
+    let rows = env.json(&["audit", "search", "--failed", "--action", "validate/check"]);
+    assert_eq!(rows["pageRecords"][0]["reason"], "wrong_pin");
 
     env.run_ok(&["token", "reset", "H1"]);
     assert!(why().contains("can log in, but the last login was rejected"), "{}", why());

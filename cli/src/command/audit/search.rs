@@ -6,7 +6,9 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::Args;
+use serde_json::{Value, json};
 use tessera_client::{AuditQuery, AuditRecord, Client, Download};
+use tessera_core::audit::reason::FailureReason;
 
 use crate::command::timestamp::{Timestamp, format_minutes};
 use crate::output::{self, Format};
@@ -150,7 +152,8 @@ impl Search {
         };
         let found = client.audit_log(&query).await?;
         if format == Format::Json {
-            return output::json(&found);
+            let records: Vec<Value> = found.page_records.iter().map(with_reason).collect();
+            return output::json(&json!({ "totalRecords": found.total_records, "pageRecords": records }));
         }
         let rows = found.page_records.iter().map(row);
         if self.wide || output::is_wide() {
@@ -168,6 +171,16 @@ impl Search {
         output::note(&format!("{} of {} rows", found.page_records.len(), found.total_records));
         Ok(())
     }
+}
+
+/// Returns a row as JSON, with the reason code of a failed login. The server derives its code the same way.
+fn with_reason(record: &AuditRecord) -> Value {
+    let mut value = json!(record);
+    let reason = FailureReason::from_detail(&record.action_detail).filter(|_| !record.success);
+    if let (Some(object), Some(reason)) = (value.as_object_mut(), reason) {
+        object.insert("reason".to_owned(), reason.code().into());
+    }
+    value
 }
 
 const HEADER: [&str; 9] =

@@ -1,9 +1,9 @@
 //! Demo data for a development cluster: a realm with two users, each with a token.
 
-use std::fmt::Write as _;
 use std::fs;
 
 use anyhow::Context as _;
+use data_encoding::HEXLOWER_PERMISSIVE as HEX;
 use tessera_client::{Client, InitRequest, Policy, Secret, ShowRequest, UserRef, passwd_resolver_spec};
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
@@ -51,7 +51,7 @@ pub(super) async fn set_up(client: &Client, directory: &mut Directory) -> anyhow
     // The demo token may have been removed, in which case the counter does not matter.
     let counter =
         page.rows.first().and_then(|token| u64::try_from(token.next_counter).ok()).unwrap_or_default();
-    let seed = from_hex(&demo.hotp_seed).context("dev.json contains an invalid seed")?;
+    let seed = HEX.decode(demo.hotp_seed.as_bytes()).context("dev.json contains an invalid seed")?;
     let otp = Hotp::new(&seed, HashAlgorithm::Sha1, DIGITS)?.code(counter).as_str().to_owned();
     Ok(ExampleLogin { otp, next: format!("oathtool --hotp -c {} {}", counter + 1, demo.hotp_seed) })
 }
@@ -121,20 +121,7 @@ fn quoted(text: &str) -> String {
 }
 
 fn random_seed() -> anyhow::Result<String> {
-    let seed: [u8; 20] = entropy::bytes()?;
-    let mut text = String::with_capacity(40);
-    for byte in seed {
-        // Writing to a string cannot fail.
-        let _ = write!(text, "{byte:02x}");
-    }
-    Ok(text)
-}
-
-fn from_hex(text: &str) -> Option<Vec<u8>> {
-    let digits: Option<Vec<u8>> =
-        text.chars().map(|c| c.to_digit(16).and_then(|digit| u8::try_from(digit).ok())).collect();
-    let digits = digits.filter(|digits| digits.len() % 2 == 0)?;
-    Some(digits.chunks_exact(2).map(|pair| pair.iter().fold(0, |byte, digit| (byte << 4) | digit)).collect())
+    Ok(HEX.encode(&entropy::bytes::<20>()?))
 }
 
 #[cfg(test)]
@@ -152,8 +139,6 @@ mod tests {
     #[test]
     fn seeds_are_twenty_bytes() {
         let seed = random_seed().unwrap();
-        assert_eq!(from_hex(&seed).unwrap().len(), 20);
-        assert_eq!(from_hex("0aFf"), Some(vec![0x0a, 0xff]));
-        assert_eq!((from_hex("0"), from_hex("zz")), (None, None));
+        assert_eq!(HEX.decode(seed.as_bytes()).unwrap().len(), 20);
     }
 }

@@ -6,6 +6,10 @@ use anyhow::Context as _;
 use clap::{Args, ValueEnum as _};
 use serde_json::{Map, Value, json};
 use tessera_client::{Client, NewProvider, ProviderType, Secret};
+use tessera_core::fields::provider::fields;
+use tessera_core::fields::{Field, Presence, Role, by_key, by_role};
+use tessera_core::message::class::ProviderClass;
+use tessera_core::record::Channel;
 
 use super::ProviderKind;
 use crate::command::prompt::{self, value_or_prompt};
@@ -81,24 +85,6 @@ fn setting(text: &str) -> Result<(String, Value), String> {
     Ok((name.trim().to_owned(), value))
 }
 
-/// The names that a provider class uses for its connection settings.
-struct SettingNames {
-    server: &'static str,
-    account: &'static str,
-    password: &'static str,
-}
-
-const HTTP: SettingNames = SettingNames { server: "URL", account: "USERNAME", password: "PASSWORD" };
-const SMTP: SettingNames =
-    SettingNames { server: "SMTP_SERVER", account: "SMTP_USER", password: "SMTP_PASSWORD" };
-const SMTP_TO_SMS: SettingNames =
-    SettingNames { server: "mailserver", account: "mailuser", password: "mailpassword" };
-
-const SMPP: SettingNames = SettingNames { server: "server", account: "system_id", password: "password" };
-
-/// Classes that can only be tested by sending a message.
-const WITHOUT_TEST: [&str; 2] = ["DeviceSMSProvider", "FileSMSProvider"];
-
 impl Add {
     pub(super) async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
         let name = value_or_prompt(self.name.clone(), "NAME", "Provider name", "")?;
@@ -116,7 +102,12 @@ impl Add {
         };
         let config = existing.as_ref().map_or("{}", |existing| existing.config.as_str());
         let mut settings = Settings(serde_json::from_str(config).unwrap_or_default());
-        self.fill(&mut settings, &class, existing.is_some())?;
+        let channels = [Channel::Sms, Channel::Email, Channel::Voice, Channel::Push];
+        let known_class = channels.into_iter().find_map(|channel| ProviderClass::find(channel, &class));
+        if let Some(class) = known_class {
+            self.fill(&mut settings, class, existing.is_some())?;
+        }
+        settings.0.extend(self.set.iter().cloned());
         let timeout = self.seconds.clone().or_else(|| existing.map(|existing| existing.timeout));
         let provider = NewProvider {
             sends,
@@ -127,8 +118,8 @@ impl Add {
             is_default: self.default,
         };
         client.set_provider(&provider).await?;
-        let NewProvider { name, class, .. } = &provider;
-        if self.no_test || WITHOUT_TEST.iter().any(|without| class.contains(without)) {
+        let name = &provider.name;
+        if self.no_test || known_class.is_some_and(is_local) {
             return output::result(format, &format!("provider {name} set"), &json!({ "name": name }));
         }
         if format == Format::Text {
@@ -138,157 +129,121 @@ impl Add {
         tested.context("the provider was saved; rerun the command to correct its settings")
     }
 
-    fn fill(&self, settings: &mut Settings, class: &str, exists: bool) -> anyhow::Result<()> {
-        let is = |name: &str| class.contains(name);
-        if is("SMTPEmailProvider") {
-            self.server(settings, &SMTP, "Mail server (add the port unless it is 587)")?;
-            settings.set_required("EMAIL_FROM", self.from.as_ref(), ("--from", "Sender address"), "")?;
-            if !exists {
-                settings.0.insert("START_TLS".to_owned(), Value::Bool(true));
-            }
-            self.login(settings, &SMTP, exists)?;
-        } else if is("SmtpSMSProvider") {
-            self.server(settings, &SMTP_TO_SMS, "Mail server (add the port unless it is 25)")?;
-            settings.set_required("mailsender", self.from.as_ref(), ("--from", "Sender address"), "")?;
-            let question = "Gateway email address (<phone> is replaced by the number)";
-            let given =
-                self.set.iter().find(|(name, _)| name == "mailto").and_then(|(_, value)| value.as_str());
-            settings.set_required(
-                "mailto",
-                given.map(str::to_owned).as_ref(),
-                ("--set mailto=…", question),
-                "",
-            )?;
-            self.login(settings, &SMTP_TO_SMS, exists)?;
-        } else if is("SMPPSMSProvider") {
-            self.server(settings, &SMPP, "SMSC host (use --set port=… unless the port is 5100)")?;
-            settings.set_optional("source_addr", self.from.as_ref());
-            self.login(settings, &SMPP, exists)?;
-        } else if is("CustomVoiceProvider") {
-            settings.set_required(
-                "server_url",
-                self.server.as_ref(),
-                ("--server", "Voice service URL"),
-                "",
-            )?;
-            self.twilio(settings)?;
-        } else if is("DefaultPushProvider") {
-            let question = ("--server", "Push service URL");
-            settings.set_required("push_url", self.server.as_ref(), question, "")?;
-        } else if is("HttpSMSProvider") || is("RestSMSProvider") {
-            self.server(settings, &HTTP, "Gateway URL")?;
-            let question = ("--number-key", "Name of the phone number parameter");
-            settings.set_required("SMS_PHONENUMBER_KEY", self.number_key.as_ref(), question, "phone")?;
-            let question = ("--text-key", "Name of the message text parameter");
-            settings.set_required("SMS_TEXT_KEY", self.text_key.as_ref(), question, "sms")?;
-            settings.set_optional("RETURN_SUCCESS", self.success.as_ref());
-            if self.success.is_none() && !exists && is("HttpSMSProvider") && prompt::is_interactive() {
-                let prefix = prompt::ask("Prefix of a successful response (- accepts any)", "-")?;
-                settings.set_optional("RETURN_SUCCESS", Some(&prefix).filter(|prefix| *prefix != "-"));
-            }
-            if is("RestSMSProvider") {
-                // REST providers read the timeout from their settings, not from the provider's `timeout`
-                // field.
-                settings.set_optional("TIMEOUT", self.seconds.as_ref());
-            }
-            self.login(settings, &HTTP, exists)?;
-        }
-        if self.plain {
-            for name in ["START_TLS", "USE_SSL", "start_tls", "use_ssl"] {
-                settings.0.remove(name);
+    fn fill(&self, settings: &mut Settings, class: ProviderClass, exists: bool) -> anyhow::Result<()> {
+        for field in fields(class) {
+            match (field.role, &self.ca_certificate) {
+                _ if field.is_secret() => self.fill_password(settings, class, field)?,
+                (Some(Role::StartTls | Role::ImplicitTls), _) if self.plain => settings.remove(field.key),
+                (Some(Role::StartTls), _) if class == ProviderClass::SmtpEmail && !exists => {
+                    settings.set(field.key, true)
+                }
+                (Some(Role::CaCertificate), Some(path)) => {
+                    // The upper-case key takes precedence in every class.
+                    settings.remove(&field.key.to_uppercase());
+                    settings.set(field.key, prompt::read_text(path)?);
+                }
+                _ => self.fill_text(settings, class, field, exists)?,
             }
         }
-        if let Some(path) = &self.ca_certificate {
-            let pem =
-                std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
-            settings.0.insert("SERVER_CERTIFICATE".to_owned(), Value::from(pem));
-        }
-        settings.0.extend(self.set.iter().cloned());
         Ok(())
     }
 
-    fn server(&self, settings: &mut Settings, names: &SettingNames, question: &str) -> anyhow::Result<()> {
-        settings.set_required(names.server, self.server.as_ref(), ("--server", question), "")
+    /// Returns the name and value of the flag for a field, if there is one.
+    fn flag(&self, field: &Field) -> Option<(&'static str, Option<&String>)> {
+        Some(match (field.role, field.key) {
+            (Some(Role::Server), _) => ("--server", self.server.as_ref()),
+            (Some(Role::Account), _) => ("--account", self.account.as_ref()),
+            (Some(Role::Sender), _) => ("--from", self.from.as_ref()),
+            (_, "SMS_PHONENUMBER_KEY") => ("--number-key", self.number_key.as_ref()),
+            (_, "SMS_TEXT_KEY") => ("--text-key", self.text_key.as_ref()),
+            (_, "RETURN_SUCCESS") => ("--success", self.success.as_ref()),
+            // REST providers read the timeout from their settings, not from the provider's `timeout` field.
+            (_, "TIMEOUT") => ("--seconds", self.seconds.as_ref()),
+            _ => return None,
+        })
     }
 
-    /// Sets the account and password. An existing provider keeps its credentials unless new ones are given.
-    fn login(&self, settings: &mut Settings, names: &SettingNames, exists: bool) -> anyhow::Result<()> {
-        let account = match &self.account {
-            Some(account) => account.clone(),
-            None if exists || !prompt::is_interactive() => settings.text(names.account),
-            None => prompt::ask("Account name (- for none)", "-")?,
+    /// Sets a field from its flag, its current value, a prompt or its default, in that order.
+    fn fill_text(
+        &self,
+        settings: &mut Settings,
+        class: ProviderClass,
+        field: &Field,
+        exists: bool,
+    ) -> anyhow::Result<()> {
+        let is_set = !settings.text(field.key).is_empty() || self.set.iter().any(|(key, _)| key == field.key);
+        // The default sender of email is only a placeholder.
+        let is_required = (field.presence == Presence::Required && !is_local(class))
+            || (class == ProviderClass::SmtpEmail && field.role == Some(Role::Sender));
+        // REST providers have no default parameter names, so they get those of HTTP providers.
+        let default = by_key(fields(ProviderClass::HttpSms), field.key).unwrap_or(field).default_value();
+        let value = match self.flag(field) {
+            Some((_, Some(given))) => given.clone(),
+            _ if is_set || field.is_advanced => return Ok(()),
+            None if is_required => prompt::ask_field(field, &format!("--set {}=…", field.key), "")?,
+            Some((flag, None)) if is_required => prompt::ask_field(field, flag, "")?,
+            Some((flag, None)) if !exists && prompt::is_interactive() => {
+                match prompt::ask_field(field, flag, if default.is_empty() { prompt::NONE } else { default })?
+                {
+                    answer if answer == prompt::NONE => return Ok(()),
+                    answer => answer,
+                }
+            }
+            Some(_) if !default.is_empty() => default.to_owned(),
+            _ => return Ok(()),
         };
-        if account.is_empty() || account == "-" {
-            settings.0.remove(names.account);
-            settings.0.remove(names.password);
-            return Ok(());
-        }
-        settings.0.insert(names.account.to_owned(), Value::from(account));
-        let has_password = settings.0.contains_key(names.password);
-        if let Some(secret) = self.secret(has_password)? {
-            settings.0.insert(names.password.to_owned(), Value::from(secret.expose()));
-        }
+        settings.set(field.key, value);
         Ok(())
     }
 
-    /// Reads the password. `None` keeps the current one.
-    fn secret(&self, has_password: bool) -> anyhow::Result<Option<Secret>> {
-        match &self.secret_file {
-            Some(path) => prompt::secret_from(path).map(Some),
-            None if has_password => Ok(None),
-            None if prompt::is_interactive() => prompt::ask_secret("Account password").map(Some),
-            None => {
-                Err(UsageError("--secret-file is missing: the account needs a password".to_owned()).into())
-            }
+    /// Sets the password if there is an account. An existing provider keeps its password unless a new one is given.
+    fn fill_password(
+        &self,
+        settings: &mut Settings,
+        class: ProviderClass,
+        field: &Field,
+    ) -> anyhow::Result<()> {
+        let Some(account) = by_role(fields(class), Role::Account) else { return Ok(()) };
+        if matches!(settings.text(account.key), "" | prompt::NONE) {
+            settings.remove(account.key);
+            settings.remove(field.key);
+        } else if self.secret_file.is_some() || settings.get(field.key).is_none() {
+            settings.set(field.key, prompt::secret_field(field, self.secret_file.as_deref(), "")?.expose());
         }
-    }
-
-    /// Fills in the Twilio settings of a voice provider.
-    fn twilio(&self, settings: &mut Settings) -> anyhow::Result<()> {
-        let existing = settings.0.remove("twilioConfig").and_then(|existing| existing.as_object().cloned());
-        let mut twilio = Settings(existing.unwrap_or_default());
-        twilio.set_required("accountSid", self.account.as_ref(), ("--account", "Twilio account SID"), "")?;
-        twilio.set_required("callerNumber", self.from.as_ref(), ("--from", "Caller number"), "")?;
-        if let Some(token) = self.secret(twilio.0.contains_key("authToken"))? {
-            twilio.0.insert("authToken".to_owned(), Value::from(token.expose()));
-        }
-        settings.0.insert("twilioConfig".to_owned(), Value::Object(twilio.0));
         Ok(())
     }
 }
 
-/// A provider's settings while they are being assembled.
+/// Returns true for classes without a server. They are configured with `--set` and have no connection to test.
+fn is_local(class: ProviderClass) -> bool {
+    by_role(fields(class), Role::Server).is_none()
+}
+
+/// A provider's settings while they are being assembled. A dot in a key separates an object from its member.
 struct Settings(Map<String, Value>);
 
 impl Settings {
-    fn text(&self, name: &str) -> String {
-        self.0.get(name).and_then(Value::as_str).unwrap_or_default().to_owned()
+    fn get(&self, key: &str) -> Option<&Value> {
+        key.split_once('.').map_or(self.0.get(key), |(object, member)| self.0.get(object)?.get(member))
     }
 
-    fn set_optional(&mut self, name: &str, given: Option<&String>) {
-        if let Some(given) = given {
-            self.0.insert(name.to_owned(), Value::from(given.as_str()));
+    fn text(&self, key: &str) -> &str {
+        self.get(key).and_then(Value::as_str).unwrap_or_default()
+    }
+
+    fn set(&mut self, key: &str, value: impl Into<Value>) {
+        if let Some((object, member)) = key.split_once('.') {
+            let mut members = self.0.get(object).and_then(Value::as_object).cloned().unwrap_or_default();
+            members.insert(member.to_owned(), value.into());
+            self.0.insert(object.to_owned(), members.into());
+        } else {
+            self.0.insert(key.to_owned(), value.into());
         }
     }
 
-    /// Sets a required setting from the flag, the current value or a prompt, in that order. Without a
-    /// terminal, `suggestion` replaces the prompt.
-    fn set_required(
-        &mut self,
-        name: &str,
-        given: Option<&String>,
-        (flag, question): (&str, &str),
-        suggestion: &str,
-    ) -> anyhow::Result<()> {
-        let existing = self.text(name);
-        let value = match given {
-            Some(given) => given.clone(),
-            None if !existing.is_empty() => existing,
-            None if !suggestion.is_empty() && !prompt::is_interactive() => suggestion.to_owned(),
-            None => value_or_prompt(None, flag, question, suggestion)?,
-        };
-        self.0.insert(name.to_owned(), Value::from(value));
-        Ok(())
+    /// Removes a top-level setting.
+    fn remove(&mut self, key: &str) {
+        self.0.remove(key);
     }
 }
 

@@ -7,6 +7,8 @@ use anyhow::Context as _;
 use clap::{Args, ValueEnum};
 use serde_json::json;
 use tessera_client::{Client, Secret};
+use tessera_core::fields::{Field, Role, by_role, resolver};
+use tessera_core::record::ResolverKind;
 
 use crate::command::prompt::{self, value_or_prompt};
 use crate::exit::UsageError;
@@ -96,25 +98,6 @@ fn pair(text: &str) -> Result<(String, String), String> {
 /// Resolver parameters by their API names.
 type Parameters = BTreeMap<String, String>;
 
-/// Defaults that suit most directories, as suggested by LinOTP's admin UI.
-const LDAP: [(&str, &str); 7] = [
-    ("LOGINNAMEATTRIBUTE", "uid"),
-    ("LDAPSEARCHFILTER", "(uid=*)(objectClass=inetOrgPerson)"),
-    ("LDAPFILTER", "(&(uid=%s)(objectClass=inetOrgPerson))"),
-    ("UIDTYPE", "entryUUID"),
-    ("TIMEOUT", "5"),
-    ("SIZELIMIT", "500"),
-    ("EnforceTLS", "True"),
-];
-const ACTIVE_DIRECTORY: [(&str, &str); 7] = [
-    ("LOGINNAMEATTRIBUTE", "sAMAccountName"),
-    ("LDAPSEARCHFILTER", "(sAMAccountName=*)(objectClass=user)"),
-    ("LDAPFILTER", "(&(sAMAccountName=%s)(objectClass=user))"),
-    ("UIDTYPE", "objectGUID"),
-    ("TIMEOUT", "5"),
-    ("SIZELIMIT", "500"),
-    ("EnforceTLS", "True"),
-];
 /// Personal attributes, which have the same names in all directories.
 const USER_ATTRIBUTES: [(&str, &str); 5] = [
     ("phone", "telephoneNumber"),
@@ -140,19 +123,21 @@ impl Add {
         let kind = self.kind()?;
         let name = value_or_prompt(self.name.clone(), "NAME", "Resolver name", "")?;
         let exists = client.resolver(&name).await?.is_some();
-        let (type_name, parameters, secret) = match kind {
-            ResolverType::Passwd => ("passwdresolver", self.passwd()?, None),
-            ResolverType::Ldap | ResolverType::Ad => {
-                let parameters = self.ldap(kind)?;
-                let secret = self.secret(&parameters, "BINDDN", exists)?;
-                ("ldapresolver", parameters, secret.map(|secret| ("BINDPW", secret)))
+        let (type_name, kind, preset) = match kind {
+            ResolverType::Passwd => ("passwdresolver", ResolverKind::Passwd, Parameters::new()),
+            ResolverType::Ldap => {
+                ("ldapresolver", ResolverKind::Ldap, self.ldap_preset("uid", "inetOrgPerson", "entryUUID"))
             }
+            ResolverType::Ad => {
+                ("ldapresolver", ResolverKind::Ldap, self.ldap_preset("sAMAccountName", "user", "objectGUID"))
+            }
+            // Do not truncate user lists, as with LDAP resolvers.
             ResolverType::Sql => {
-                let parameters = self.sql()?;
-                let secret = self.secret(&parameters, "User", exists)?;
-                ("sqlresolver", parameters, secret.map(|secret| ("Password", secret)))
+                ("sqlresolver", ResolverKind::Sql, owned(&[("Map", &self.mapping(&COLUMNS)), ("Limit", "0")]))
             }
         };
+        let parameters = self.parameters(kind, preset)?;
+        let secret = self.password(resolver::fields(kind), &parameters, exists)?;
         let mut sent: Vec<(&str, &str)> =
             parameters.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
         if let Some((parameter, secret)) = &secret {
@@ -171,106 +156,93 @@ impl Add {
     }
 
     fn kind(&self) -> anyhow::Result<ResolverType> {
-        match self.kind {
-            Some(kind) => Ok(kind),
-            None => {
-                let answer = value_or_prompt(None, "--type", "Type (passwd, ldap, ad, sql)", "ldap")?;
-                ResolverType::from_str(&answer, true).map_err(|_| {
-                    UsageError(format!("unknown type '{answer}'; expected passwd, ldap, ad or sql")).into()
-                })
+        if let Some(kind) = self.kind {
+            return Ok(kind);
+        }
+        let answer = value_or_prompt(None, "--type", "Type (passwd, ldap, ad, sql)", "ldap")?;
+        ResolverType::from_str(&answer, true).map_err(|_| {
+            UsageError(format!("unknown type '{answer}'; expected passwd, ldap, ad or sql")).into()
+        })
+    }
+
+    /// Returns settings that suit most directories, as suggested by LinOTP's admin UI.
+    fn ldap_preset(&self, login: &str, object_class: &str, id: &str) -> Parameters {
+        owned(&[
+            ("LOGINNAMEATTRIBUTE", login),
+            ("LDAPSEARCHFILTER", &format!("({login}=*)(objectClass={object_class})")),
+            ("LDAPFILTER", &format!("(&({login}=%s)(objectClass={object_class}))")),
+            ("USERINFO", &self.mapping(&[USER_ATTRIBUTES.as_slice(), &[("username", login)]].concat())),
+            ("UIDTYPE", id),
+            ("TIMEOUT", "5"),
+        ])
+    }
+
+    /// Returns a JSON object of `defaults`, overridden by `--map`.
+    fn mapping(&self, defaults: &[(&str, &str)]) -> String {
+        let mut mapping = owned(defaults);
+        mapping.extend(self.map.iter().cloned());
+        json!(mapping).to_string()
+    }
+
+    /// Returns the name and value of the flag for a field, and the answer that its prompt suggests.
+    fn flag(&self, field: &Field, is_sql: bool) -> Option<(&'static str, Option<&String>, &'static str)> {
+        Some(match (field.role, field.key) {
+            (Some(Role::Server), _) => {
+                ("--server", self.server.as_ref(), if is_sql { "localhost" } else { "" })
             }
-        }
+            (Some(Role::Account), _) => ("--account", self.account.as_ref(), prompt::NONE),
+            (_, "fileName") => ("--file", self.file.as_ref(), ""),
+            (_, "LDAPBASE") => ("--base", self.base.as_ref(), ""),
+            (_, "Driver") => ("--driver", self.driver.as_ref(), "postgresql"),
+            (_, "Database") => ("--database", self.database.as_ref(), ""),
+            (_, "Table") => ("--table", self.table.as_ref(), "users"),
+            _ => return None,
+        })
     }
 
-    fn passwd(&self) -> anyhow::Result<Parameters> {
-        let file = value_or_prompt(self.file.clone(), "--file", "Path of the file on every node", "")?;
-        let mut all = Parameters::new();
-        if self.in_cluster {
-            let text = std::fs::read_to_string(&file).with_context(|| format!("cannot read {file}"))?;
-            all.insert("content".to_owned(), text);
-        }
-        all.insert("fileName".to_owned(), file);
-        Ok(self.with_set(all))
-    }
-
-    fn ldap(&self, kind: ResolverType) -> anyhow::Result<Parameters> {
-        let (preset, login) = match kind {
-            ResolverType::Ad => (ACTIVE_DIRECTORY, "sAMAccountName"),
-            ResolverType::Passwd | ResolverType::Ldap | ResolverType::Sql => (LDAP, "uid"),
-        };
-        let mut all = owned(&preset);
-        let question = "Server URLs, such as ldaps://dc1.example,ldaps://dc2.example";
-        all.insert("LDAPURI".to_owned(), value_or_prompt(self.server.clone(), "--server", question, "")?);
-        let question = "Base DN, such as ou=people,dc=example";
-        all.insert("LDAPBASE".to_owned(), value_or_prompt(self.base.clone(), "--base", question, "")?);
-        let question = "Bind DN (- for anonymous)";
-        let account = value_or_prompt(self.account.clone(), "--account", question, "-")?;
-        all.insert("BINDDN".to_owned(), if account == "-" { String::new() } else { account });
-        let mut map = owned(&USER_ATTRIBUTES);
-        map.insert("username".to_owned(), login.to_owned());
-        map.extend(self.map.iter().cloned());
-        all.insert("USERINFO".to_owned(), serde_json::to_string(&map)?);
-        self.with_certificate(all)
-    }
-
-    fn sql(&self) -> anyhow::Result<Parameters> {
-        let set = |name: &str| self.set.iter().find(|(set, _)| set == name).map(|(_, value)| value.clone());
-        // A full connection URL makes the individual settings unnecessary.
-        let has_url = set("Connect").is_some();
-        let mut all = Parameters::new();
-        let mut take =
-            |given: &Option<String>, parameter: &str, flag: &str, question: &str, suggestion: &str| {
-                let value = match given.clone().or_else(|| set(parameter)) {
-                    None if has_url && parameter != "Table" => String::new(),
-                    given => value_or_prompt(given, flag, question, suggestion)?,
-                };
-                all.insert(parameter.to_owned(), value.clone());
-                anyhow::Ok(value)
+    /// Completes a preset from `--set`, the other flags and prompts, in that order of precedence.
+    fn parameters(&self, kind: ResolverKind, mut all: Parameters) -> anyhow::Result<Parameters> {
+        all.extend(self.set.iter().cloned());
+        for field in resolver::fields(kind) {
+            let is_sqlite = all.get("Driver").is_some_and(|driver| driver.starts_with("sqlite"));
+            let value = match (self.flag(field, kind == ResolverKind::Sql), &self.ca_certificate, &self.file)
+            {
+                _ if all.contains_key(field.key) => continue,
+                _ if is_sqlite && matches!(field.role, Some(Role::Server | Role::Account)) => continue,
+                (Some((_, Some(given), _)), ..) => given.clone(),
+                // A full connection URL makes the individual settings unnecessary.
+                (Some(_), ..) if all.contains_key("Connect") && field.key != "Table" => String::new(),
+                (Some((flag, None, suggestion)), ..) => prompt::ask_field(field, flag, suggestion)?,
+                (None, Some(path), _) if field.role == Some(Role::CaCertificate) => prompt::read_text(path)?,
+                (None, _, Some(path)) if field.key == "content" && self.in_cluster => {
+                    prompt::read_text(path)?
+                }
+                // Sent explicitly, so that encryption does not depend on the server's default.
+                (None, ..) if field.role == Some(Role::StartTls) => field.default_value().to_owned(),
+                (None, ..) => continue,
             };
-        let question = "Database driver (postgresql, mysql, sqlite)";
-        let driver = take(&self.driver, "Driver", "--driver", question, "postgresql")?;
-        take(&self.database, "Database", "--database", "Database name, or file path for SQLite", "")?;
-        if !driver.starts_with("sqlite") {
-            take(&self.server, "Server", "--server", "Database server", "localhost")?;
-            take(&self.account, "User", "--account", "Database user", "")?;
+            let is_anonymous = field.role == Some(Role::Account) && value == prompt::NONE;
+            all.insert(field.key.to_owned(), if is_anonymous { String::new() } else { value });
         }
-        take(&self.table, "Table", "--table", "Table or view", "users")?;
-        let mut map = owned(&COLUMNS);
-        map.extend(self.map.iter().cloned());
-        all.insert("Map".to_owned(), serde_json::to_string(&map)?);
-        // Do not truncate user lists, as with LDAP resolvers.
-        all.insert("Limit".to_owned(), "0".to_owned());
-        self.with_certificate(all)
+        Ok(all)
     }
 
-    fn with_certificate(&self, mut parameters: Parameters) -> anyhow::Result<Parameters> {
-        if let Some(path) = &self.ca_certificate {
-            let pem =
-                std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
-            parameters.insert("CACERTIFICATE".to_owned(), pem);
-        }
-        Ok(self.with_set(parameters))
-    }
-
-    fn with_set(&self, mut parameters: Parameters) -> Parameters {
-        parameters.extend(self.set.iter().cloned());
-        parameters
-    }
-
-    /// Reads the account password. With `None`, the server keeps an existing resolver's password.
-    fn secret(&self, parameters: &Parameters, account: &str, exists: bool) -> anyhow::Result<Option<Secret>> {
-        match self.secret_file.as_deref() {
-            Some(path) => prompt::secret_from(path).map(Some),
-            None if parameters.get(account).is_none_or(String::is_empty) => Ok(Some(Secret::new(""))),
-            None if prompt::is_interactive() => {
-                let note = if exists { " (empty keeps the current one)" } else { "" };
-                prompt::ask_secret(&format!("Account password{note}")).map(Some)
-            }
-            None if exists => Ok(None),
-            None => {
-                Err(UsageError("--secret-file is missing: the account needs a password".to_owned()).into())
-            }
-        }
+    /// Returns the key and value of the password. With `None`, the server keeps an existing resolver's password.
+    fn password(
+        &self,
+        fields: &'static [Field],
+        parameters: &Parameters,
+        exists: bool,
+    ) -> anyhow::Result<Option<(&'static str, Secret)>> {
+        let Some(field) = by_role(fields, Role::Password) else { return Ok(None) };
+        let account = by_role(fields, Role::Account).and_then(|account| parameters.get(account.key));
+        let suffix = if exists { " (empty keeps the current one)" } else { "" };
+        let secret = match self.secret_file.as_deref() {
+            None if account.is_none_or(String::is_empty) => Secret::new(""),
+            None if exists && !prompt::is_interactive() => return Ok(None),
+            file => prompt::secret_field(field, file, suffix)?,
+        };
+        Ok(Some((field.key, secret)))
     }
 }
 

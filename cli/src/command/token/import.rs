@@ -8,7 +8,6 @@ use clap::{Args, ValueEnum};
 use serde_json::json;
 use tessera_api::FILE_BYTES_MAX;
 use tessera_client::{Client, ClientError, ImportLine, ImportRow, PreviewedToken};
-use tessera_node::RunError;
 
 use super::export::line;
 use crate::command::prompt;
@@ -114,6 +113,7 @@ struct Progress {
     /// In a dry run, the first tokens as the server parsed them.
     first: Vec<PreviewedToken>,
     stopped: Option<String>,
+    is_retryable: bool,
 }
 
 impl Progress {
@@ -132,6 +132,7 @@ impl Progress {
             }
             ImportLine::First(first) => self.first = first,
             ImportLine::Done { error } => self.stopped = error,
+            ImportLine::Retryable => self.is_retryable = true,
             // `ImportLine` is non-exhaustive; ignore unknown variants.
             _ => {}
         }
@@ -144,7 +145,7 @@ impl Progress {
     /// Returns an error unless the whole file was imported.
     fn ensure_complete(&self) -> anyhow::Result<()> {
         if let Some(reason) = &self.stopped {
-            anyhow::ensure!(!is_transient(reason), "the import stopped early: {reason}; run it again");
+            anyhow::ensure!(!self.is_retryable, "the import stopped early: {reason}; run it again");
             anyhow::bail!("the import was rejected: {reason}");
         }
         let (failed, skipped) = (self.count("failed"), self.count("skipped"));
@@ -152,13 +153,6 @@ impl Progress {
         anyhow::ensure!(skipped == 0 || skipped < self.rows.len(), "the file contains no importable tokens");
         Ok(())
     }
-}
-
-/// Returns true if an aborted import may succeed later or on another node. The streamed report carries only
-/// the error text; as a complete response, these errors would be a 503.
-fn is_transient(reason: &str) -> bool {
-    let transient = [RunError::Unavailable, RunError::OutcomeUnknown, RunError::Busy];
-    transient.iter().any(|problem| problem.to_string() == reason)
 }
 
 /// Reads the file, failing early if it exceeds the server's size limit.
@@ -297,7 +291,7 @@ async fn send(
         }
         let problem = match end {
             Ok(()) => match &progress.stopped {
-                Some(reason) if is_transient(reason) && attempt < ATTEMPTS => reason.clone(),
+                Some(reason) if progress.is_retryable && attempt < ATTEMPTS => reason.clone(),
                 _ => return Ok(progress),
             },
             Err(
@@ -398,9 +392,9 @@ mod tests {
         assert_eq!(ensure_complete(&["created", "failed"], None).unwrap_err(), "1 rows were not imported");
         let refused = ensure_complete(&[], Some("there is no realm nosuch")).unwrap_err();
         assert_eq!(refused, "the import was rejected: there is no realm nosuch");
-        assert!(
-            ensure_complete(&[], Some("the cluster is not available")).unwrap_err().ends_with("run it again")
-        );
+        let mut progress = Progress { stopped: Some("busy".to_owned()), ..Progress::default() };
+        progress.record(ImportLine::Retryable);
+        assert!(progress.ensure_complete().unwrap_err().to_string().ends_with("run it again"));
     }
 
     #[test]

@@ -36,7 +36,7 @@ fn to_alphabet(bytes: &[u8], alphabet: &str) -> String {
 }
 
 fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    data_encoding::HEXLOWER.encode(bytes)
 }
 
 /// Waits until the operator has inserted the next device. Returns `false` if the operator quits.
