@@ -6,7 +6,14 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use crate::oracle::TokenKind;
-use crate::test_client::TokenCounters;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct TokenCounters {
+    /// `LinOtp.Count`: the next acceptable counter.
+    pub next_counter: i64,
+    /// `LinOtp.FailCount`.
+    pub fail_count: i64,
+}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SentOtp {

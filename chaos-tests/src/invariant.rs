@@ -15,7 +15,17 @@ pub mod recovers;
 
 use anyhow::{Result, bail};
 
-use crate::history::{Outcome, Record};
+use crate::environment::SeededRng;
+use crate::history::{History, Outcome, Record};
+use crate::test_client::TestClient;
+
+/// Ends a scenario: every node must serve, the history must pass all checks, and no acknowledged write may be lost.
+pub async fn check_all(history: &History, clients: &[TestClient], rng: &mut SeededRng) -> Result<()> {
+    let listing = liveness::check(clients, "final", rng).await?;
+    let record = history.record();
+    check_history(&record)?;
+    ensure_none("nothing_lost", &nothing_lost::violations(&record, &listing))
+}
 
 /// Runs all checks that need only the history.
 pub fn check_history(record: &Record) -> Result<()> {

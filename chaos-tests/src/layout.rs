@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, Result, bail};
+use tessera_test_ports::free_ports;
 
 use crate::environment::SeededRng;
-use crate::process::{self, ReservedPort};
 
 /// The first administrator.
 pub const ADMIN: &str = "admin";
@@ -44,7 +44,8 @@ pub struct NodeLayout {
 pub struct Layout {
     directory: PathBuf,
     cluster_id: String,
-    ports: (ReservedPort, ReservedPort),
+    /// The cluster and HTTP ports, which all nodes use on their own addresses.
+    ports: (u16, u16),
     /// The initial nodes.
     pub nodes: Vec<NodeLayout>,
 }
@@ -53,8 +54,7 @@ impl Layout {
     /// Creates the keys, certificates and configuration files for `nodes` nodes.
     pub fn create(program: &Path, directory: &Path, nodes: u16, rng: &mut SeededRng) -> Result<Self> {
         let nodes = u8::try_from(nodes).ok().filter(|nodes| *nodes <= NODES_MAX).context("too many nodes")?;
-        let addresses: Vec<Ipv4Addr> = (1..=NODES_MAX).take(usize::from(nodes) + 8).map(listen_ip).collect();
-        let ports = (process::reserve_port(&addresses)?, process::reserve_port(&addresses)?);
+        let ports = (free_ports(1), free_ports(1));
         let random = format!("{:016x}{:016x}", rng.next_u64(), rng.next_u64());
         let part = |from: usize, to: usize| random.get(from..to).unwrap_or_default().to_owned();
         // A random UUID (RFC 9562 section 5.4).
@@ -83,7 +83,7 @@ impl Layout {
 
     fn node_layout(&self, id: u8) -> NodeLayout {
         let directory = self.directory.join(format!("node-{id}"));
-        let (cluster, http) = (self.ports.0.number, self.ports.1.number);
+        let (cluster, http) = self.ports;
         NodeLayout {
             id: id.into(),
             config: directory.join("node.toml"),
@@ -121,18 +121,23 @@ impl Layout {
         Ok(())
     }
 
-    fn configuration(&self, node_layout: &NodeLayout) -> String {
+    /// Returns the configuration that every node needs. `start` has the `[cluster]` lines for bootstrapping or joining.
+    pub fn base_configuration(&self, node_layout: &NodeLayout, start: &str) -> String {
         let NodeLayout { id, listening, advertised, http, .. } = node_layout;
-        let first = *id == 1;
-        let mut text = format!(
+        format!(
             "[node]\nid = {id}\nname = \"node-{id}\"\ndata_dir = \"data\"\n\n\
-             [cluster]\nid = \"{}\"\nlisten = \"{listening}\"\nadvertise = \"{advertised}\"\nbootstrap = {first}\n\
+             [cluster]\nid = \"{}\"\nlisten = \"{listening}\"\nadvertise = \"{advertised}\"\n{start}\n\
              key_file = \"../cluster.key\"\nca_file = \"../ca.pem\"\ncertificate_file = \"node.pem\"\n\
              private_key_file = \"key.pem\"\n\n\
              [http]\nlisten = \"{http}\"\nurl = \"http://{http}\"\nplain = true\n\n\
              [session]\ncookie_secure = false\n",
             self.cluster_id
-        );
+        )
+    }
+
+    fn configuration(&self, node_layout: &NodeLayout) -> String {
+        let first = node_layout.id == 1;
+        let mut text = self.base_configuration(node_layout, &format!("bootstrap = {first}"));
         // Writing to a string cannot fail.
         if first {
             let _ = write!(text, "\n[admin]\nuser = \"{ADMIN}\"\npassword_file = \"../admin-password\"\n");

@@ -46,6 +46,18 @@ pub async fn enroll_all(node_clients: &[TestClient], tokens: &[Token]) -> Result
     Ok(())
 }
 
+/// Creates and enrolls `count` HOTP tokens whose serials start with `prefix`.
+pub async fn enroll_hotp(
+    node_clients: &[TestClient],
+    prefix: &str,
+    count: usize,
+    rng: &mut SeededRng,
+) -> Result<Vec<Token>> {
+    let tokens = Token::batch(prefix, count, TokenKind::Hotp, rng);
+    enroll_all(node_clients, &tokens).await?;
+    Ok(tokens)
+}
+
 async fn enroll_with_retries(client: &TestClient, token: &Token) -> bool {
     for _ in 0..ENROLLMENT_ATTEMPTS {
         // An unacknowledged enrollment may have been carried out.

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use tokio::process::Command;
 
 use crate::cluster::Cluster;
-use crate::layout::{ADMIN, ADMIN_PASSWORD, NodeLayout};
+use crate::layout::{ADMIN, ADMIN_PASSWORD};
 use crate::wait;
 
 /// The output of `tessera cluster token --json` and `replace --json`.
@@ -54,7 +54,7 @@ pub async fn run_ok(cluster: &Cluster, nodes: &[u64], arguments: &[&str]) -> Res
     let stderr = String::from_utf8_lossy(&output.stderr);
     ensure!(
         output.status.success(),
-        "tessera {} ended with {}:\n{stderr}",
+        "tessera {} exited with {}:\n{stderr}",
         arguments.join(" "),
         output.status
     );
@@ -116,13 +116,7 @@ pub async fn provision(cluster: &mut Cluster, id: u64, method: &JoinMethod<'_>) 
             format!("join = [\"{peer}\"]\njoin_token = \"{token}\"\n")
         }
     };
-    let NodeLayout { listening, advertised, http, .. } = &node_layout;
-    let text = format!(
-        "[node]\nid = {id}\nname = \"node-{id}\"\ndata_dir = \"data\"\n\n[cluster]\nid = \"{cluster_id}\"\n\
-         listen = \"{listening}\"\nadvertise = \"{advertised}\"\nkey_file = \"../cluster.key\"\nca_file = \"../ca.pem\"\n\
-         certificate_file = \"node.pem\"\nprivate_key_file = \"key.pem\"\n{joining}\n[http]\nlisten = \"{http}\"\n\
-         url = \"http://{http}\"\nplain = true\n\n[session]\ncookie_secure = false\n"
-    );
+    let text = cluster.layout().base_configuration(&node_layout, &joining);
     let config = node_layout.config.clone();
     fs::write(&config, text)?;
     cluster.add_node(node_layout).await?;

@@ -1,17 +1,9 @@
-//! Operating system processes: signals, and reserved ports.
+//! Operating system processes: signals and liveness.
 
 use std::fs;
-use std::net::{Ipv4Addr, TcpListener};
 use std::process::Command;
 
 use anyhow::{Context as _, Result, bail};
-
-/// Below the range that the operating system uses for outgoing connections: a killed node must find its port free when
-/// it is restarted.
-const PORTS: std::ops::Range<u16> = 12_000..31_000;
-
-/// Ports are reserved by binding them on this address, which no node uses.
-const RESERVATIONS: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 10);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Signal {
@@ -53,25 +45,6 @@ pub fn is_alive(pid: u32) -> bool {
     !matches!(state, None | Some('Z' | 'X'))
 }
 
-/// A port that no other cluster on this machine gets until this is dropped, even while its nodes are down.
-#[derive(Debug)]
-pub struct ReservedPort {
-    pub number: u16,
-    _listener: TcpListener,
-}
-
-/// Reserves a port that is free on all of the given addresses.
-pub fn reserve_port(addresses: &[Ipv4Addr]) -> Result<ReservedPort> {
-    for number in PORTS {
-        if let Ok(listener) = TcpListener::bind((RESERVATIONS, number))
-            && addresses.iter().all(|address| TcpListener::bind((*address, number)).is_ok())
-        {
-            return Ok(ReservedPort { number, _listener: listener });
-        }
-    }
-    bail!("found no port that is free at {addresses:?}")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -88,16 +61,5 @@ mod tests {
         }
         child.wait().unwrap();
         assert!(signal(Signal::Terminate, &[child.id()]).is_err());
-    }
-
-    #[test]
-    fn ports_that_are_reserved_or_in_use_are_skipped() {
-        let addresses = [Ipv4Addr::new(127, 0, 0, 11), Ipv4Addr::new(127, 0, 0, 12)];
-        let first = reserve_port(&addresses).unwrap();
-        assert_ne!(reserve_port(&addresses).unwrap().number, first.number);
-        let number = first.number;
-        let _taken = TcpListener::bind((addresses[1], number)).unwrap();
-        drop(first);
-        assert_ne!(reserve_port(&addresses).unwrap().number, number);
     }
 }

@@ -2,30 +2,30 @@
 //! includes the seed and logs.
 
 pub mod all_killed;
-pub mod cut_off;
-pub mod damaged_directory;
+pub mod clock_skew;
+pub mod concurrent_replay;
+pub mod corrupt_log;
+pub mod failover_time;
 pub mod frozen_follower;
-pub mod insistent;
+pub mod idempotent_retries;
+pub mod injected_defects;
 pub mod killed_while_writing;
-pub mod leader_gap;
 pub mod leader_killed;
+pub mod leader_partition;
 pub mod measure;
 pub mod membership;
-pub mod messages;
 pub mod mixed;
-pub mod no_majority;
-pub mod panicked;
-pub mod phones;
-pub mod planted;
+pub mod push_logins;
+pub mod quorum_loss;
 pub mod readiness;
+pub mod replication_panic;
 pub mod rolled_back;
 pub mod rolling_restart;
-pub mod sent_ahead;
-pub mod simultaneous;
 pub mod slow_election;
 pub mod slow_links;
+pub mod sms_delivery;
+pub mod unwritten_entry;
 pub mod upgrade;
-pub mod wrong_clocks;
 pub mod zones;
 
 use std::fmt;

@@ -9,19 +9,11 @@ use tessera_client::{
     CheckRequest, Client, ClientError, InitRequest, Secret, ShowRequest, TokenRow, Verdict,
 };
 
-use crate::history::{Attempt, Enrollment, History, Outcome, SentOtp, TokenRead};
+use crate::history::{Attempt, Enrollment, History, Outcome, SentOtp, TokenCounters, TokenRead};
 use crate::oracle::{Token, TokenKind};
 use crate::wait;
 
 const RETRY_DELAY: Duration = Duration::from_millis(50);
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct TokenCounters {
-    /// `LinOtp.Count`: the next acceptable counter.
-    pub next_counter: i64,
-    /// `LinOtp.FailCount`.
-    pub fail_count: i64,
-}
 
 impl From<&TokenRow> for TokenCounters {
     fn from(row: &TokenRow) -> Self {
@@ -94,18 +86,7 @@ impl TestClient {
             }
             wait::pause(RETRY_DELAY).await;
         };
-        let (serial, kind, node) = (token.serial.clone(), token.kind, self.node);
-        let (sent, ended) = (SentOtp::Valid(counter), self.history.now());
-        self.history.add_attempt(Attempt {
-            serial,
-            kind,
-            sent,
-            node,
-            started,
-            ended,
-            outcome: outcome.clone(),
-        });
-        outcome
+        self.record(&token.serial, token.kind, SentOtp::Valid(counter), started, outcome)
     }
 
     /// Sends digits that are not an OTP.
@@ -116,19 +97,7 @@ impl TestClient {
     async fn check(&self, token: &Token, sent: SentOtp, digits: String) -> Outcome {
         let started = self.history.now();
         let answer = self.client.check_s(&CheckRequest::serial(token.serial.clone(), digits)).await;
-        let outcome = outcome(answer);
-        let ended = self.history.now();
-        let (serial, kind, node) = (token.serial.clone(), token.kind, self.node);
-        self.history.add_attempt(Attempt {
-            serial,
-            kind,
-            sent,
-            node,
-            started,
-            ended,
-            outcome: outcome.clone(),
-        });
-        outcome
+        self.record(&token.serial, token.kind, sent, started, outcome(answer))
     }
 
     /// Tries to complete a push login, confirmed or not. `login` is `<serial>/<transaction ID>`. The history records
@@ -143,17 +112,21 @@ impl TestClient {
             Ok(Verdict::Challenge(_)) => Outcome::Rejected,
             answer => outcome(answer),
         };
-        let (serial, kind, node) = (login.to_owned(), TokenKind::Hotp, self.node);
-        let ended = self.history.now();
-        self.history.add_attempt(Attempt {
-            serial,
-            kind,
-            sent,
-            node,
-            started,
-            ended,
-            outcome: outcome.clone(),
-        });
+        self.record(login, TokenKind::Hotp, sent, started, outcome)
+    }
+
+    /// Adds an attempt that has just ended to the history and returns its outcome.
+    fn record(
+        &self,
+        serial: &str,
+        kind: TokenKind,
+        sent: SentOtp,
+        started: Duration,
+        outcome: Outcome,
+    ) -> Outcome {
+        let (serial, node, ended) = (serial.to_owned(), self.node, self.history.now());
+        let attempt = Attempt { serial, kind, sent, node, started, ended, outcome: outcome.clone() };
+        self.history.add_attempt(attempt);
         outcome
     }
 
@@ -164,8 +137,8 @@ impl TestClient {
         let Ok(page) = self.client.show_tokens(&request).await else { return false };
         let ended = self.history.now();
         let Some(row) = page.rows.first() else { return false };
-        let (serial, shown) = (token.serial.clone(), TokenCounters::from(row));
-        self.history.add_read(TokenRead { serial, started, ended, counters: shown });
+        let (serial, counters) = (token.serial.clone(), TokenCounters::from(row));
+        self.history.add_read(TokenRead { serial, started, ended, counters });
         true
     }
 

@@ -1,7 +1,6 @@
 //! Starts a cluster of three durable nodes inside the benchmark process.
 
 use std::fmt::Write as _;
-use std::net::TcpListener;
 use std::path::Path;
 use std::time::Duration;
 
@@ -16,7 +15,7 @@ pub(crate) async fn start(dir: &Path, settings: &str) -> Vec<Node> {
     ClusterKeys::generate().unwrap().create(&dir.join("cluster.key")).unwrap();
     let ca = tls::new_ca(CLUSTER).unwrap();
     ca.create(&dir.join("ca.crt"), &dir.join("ca.key")).unwrap();
-    let ports = free_ports();
+    let ports = [(); NODES].map(|()| tessera_test_ports::free_ports(1));
     let mut nodes = Vec::new();
     for id in 1..=NODES {
         let names = ["127.0.0.1".to_owned()];
@@ -28,11 +27,6 @@ pub(crate) async fn start(dir: &Path, settings: &str) -> Vec<Node> {
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     nodes
-}
-
-fn free_ports() -> Vec<u16> {
-    let listeners: Vec<_> = (0..NODES).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
-    listeners.iter().map(|listener| listener.local_addr().unwrap().port()).collect()
 }
 
 /// The HTTP URLs are placeholders: the benchmarks call the nodes directly and start no HTTP server.

@@ -6,7 +6,7 @@
 use std::process::ExitCode;
 
 use anyhow::{Context as _, Result, bail};
-use tessera_chaos_tests::scenario::{ScenarioReport, block_on, measure, messages, upgrade};
+use tessera_chaos_tests::scenario::{ScenarioReport, block_on, measure, sms_delivery, upgrade};
 
 const USAGE: &str = "usage: tessera-reliability failover|handover|rolling-restart|messages [TIMES]
        tessera-reliability upgrade-from OLD-PROGRAM";
@@ -39,7 +39,7 @@ fn run() -> Result<ScenarioReport> {
         "rolling-restart" => block_on(measure::rolling_restart(times.unwrap_or(5))),
         "messages" => {
             let rounds = u64::try_from(times.unwrap_or(20)).context(USAGE)?;
-            block_on(messages::run_times(rounds))
+            block_on(sms_delivery::run_times(rounds))
         }
         _ => bail!(USAGE),
     }

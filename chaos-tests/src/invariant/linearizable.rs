@@ -10,10 +10,9 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use crate::cluster::COUNT_WINDOW;
-use crate::history::{Attempt, Outcome, Record, SentOtp, TokenRead};
+use crate::history::{Attempt, Outcome, Record, SentOtp, TokenCounters, TokenRead};
 use crate::linearizability::{self, Call, Specification, Verdict};
 use crate::oracle::TokenKind;
-use crate::test_client::TokenCounters;
 
 /// Maximum number of states searched per token (a few hundred megabytes).
 const LIMIT: usize = 2_000_000;

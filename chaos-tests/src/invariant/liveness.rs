@@ -57,7 +57,7 @@ fn differences(listings: &[Listing]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::test_client::TokenCounters;
+    use crate::history::TokenCounters;
 
     fn listing(rows: &[(&str, i64, i64)]) -> Listing {
         rows.iter()

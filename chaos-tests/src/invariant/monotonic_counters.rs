@@ -47,8 +47,8 @@ mod tests {
     use super::*;
     use crate::history::Outcome::{Accepted, Rejected, Unavailable};
     use crate::history::SentOtp::{Valid, Wrong};
+    use crate::history::TokenCounters;
     use crate::invariant::histories::{attempt, record};
-    use crate::test_client::TokenCounters;
 
     #[track_caller]
     fn expect(attempts: &[Attempt], samples: &[(u64, u64, i64, i64)], violations: usize) {

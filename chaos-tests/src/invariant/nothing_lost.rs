@@ -8,9 +8,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::history::{Attempt, Outcome, Record};
+use crate::history::{Attempt, Outcome, Record, TokenCounters};
 use crate::oracle::TokenKind;
-use crate::test_client::{Listing, TokenCounters};
+use crate::test_client::Listing;
 
 /// Reports mismatches between the history and `listing`, which must be fetched after all other requests.
 pub fn violations(record: &Record, listing: &Listing) -> Vec<String> {

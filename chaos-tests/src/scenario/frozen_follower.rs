@@ -12,7 +12,6 @@ use crate::environment::SeededRng;
 use crate::history::Outcome;
 use crate::invariant;
 use crate::load::{self, Load};
-use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
 use crate::wait;
@@ -41,8 +40,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         .context("no client of the leader")?;
     let term = term(&at_leader, leader).await?;
 
-    let tokens = Token::batch("ICE", 64, TokenKind::Hotp, rng);
-    load::enroll_all(&node_clients, &tokens).await?;
+    let tokens = load::enroll_hotp(&node_clients, "ICE", 64, rng).await?;
     let mut clients = Load::default();
     for chunk in tokens.chunks(8) {
         clients.logins(chunk.to_vec(), &others);

@@ -11,7 +11,6 @@ use crate::cluster::Cluster;
 use crate::environment::SeededRng;
 use crate::invariant;
 use crate::load::{self, Load};
-use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
@@ -58,8 +57,7 @@ async fn scenario(
     rounds: usize,
 ) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
-    let tokens = Token::batch("STORM", CLIENTS * TOKENS_EACH, TokenKind::Hotp, rng);
-    load::enroll_all(&node_clients, &tokens).await?;
+    let tokens = load::enroll_hotp(&node_clients, "STORM", CLIENTS * TOKENS_EACH, rng).await?;
     let mut clients = Load::default();
     for chunk in tokens.chunks(TOKENS_EACH) {
         clients.simultaneous_logins(chunk.to_vec(), &node_clients);
@@ -73,10 +71,7 @@ async fn scenario(
     invariant::check_history(&record)?;
     load::replay_otps(&node_clients, &tokens, &record, load::ALL, rng).await;
     load::replay_otps(&node_clients, &tokens, &record, load::ALL, rng).await;
-    let listing = invariant::liveness::check(&node_clients, "storm", rng).await?;
-    let record = cluster.history().record();
-    invariant::check_history(&record)?;
-    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::check_all(cluster.history(), &node_clients, rng).await
 }
 
 /// Kills or freezes the leader `rounds` times, each time after `logins_between` more logins were accepted.

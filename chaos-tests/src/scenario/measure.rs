@@ -13,7 +13,6 @@ use crate::environment::SeededRng;
 use crate::history::{Outcome, Record};
 use crate::invariant::{self, no_false_rejection};
 use crate::load::{self, Load};
-use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
 use crate::wait;
@@ -77,8 +76,7 @@ fn options() -> Options {
 pub(super) async fn start_load(cluster: &Cluster, rng: &mut SeededRng) -> Result<(Load, Vec<TestClient>)> {
     let node_clients = cluster.node_clients().await?;
     let cluster_client = cluster.cluster_client().await?;
-    let tokens = Token::batch("BUSY", CLIENTS * TOKENS_EACH, TokenKind::Hotp, rng);
-    load::enroll_all(&node_clients, &tokens).await?;
+    let tokens = load::enroll_hotp(&node_clients, "BUSY", CLIENTS * TOKENS_EACH, rng).await?;
     let mut clients = Load::default();
     for chunk in tokens.chunks(TOKENS_EACH) {
         clients.logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
@@ -146,10 +144,7 @@ pub(super) async fn finish(
     summary.set_outcomes(&record);
     summary.add("correct OTPs refused", no_false_rejection::violations(&record).len());
     summary.add("requests with no definite result", count_indeterminate(&record));
-    let listing = invariant::liveness::check(node_clients, "measured", rng).await?;
-    let record = cluster.history().record();
-    invariant::check_history(&record)?;
-    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::check_all(cluster.history(), node_clients, rng).await
 }
 
 /// Counts logins by failover clients that were neither accepted nor rejected.

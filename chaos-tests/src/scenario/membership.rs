@@ -70,10 +70,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     summary.set_outcomes(&record);
     invariant::check_history(&record)?;
     let node_clients = steps.cluster.node_clients().await?;
-    let listing = invariant::liveness::check(&node_clients, "grown", rng).await?;
-    let record = steps.cluster.history().record();
-    invariant::check_history(&record)?;
-    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::check_all(steps.cluster.history(), &node_clients, rng).await
 }
 
 impl Steps<'_> {

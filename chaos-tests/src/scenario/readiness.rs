@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result};
 use crate::cluster::{Cluster, Options};
 use crate::environment::SeededRng;
 use crate::invariant::{self, ready_serves};
-use crate::oracle::{Token, TokenKind};
+use crate::oracle::Token;
 use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
 use crate::{load, operator, wait};
@@ -102,8 +102,7 @@ async fn enroll(
     rng: &mut SeededRng,
 ) -> Result<(Vec<TestClient>, std::vec::IntoIter<Token>)> {
     let node_clients = cluster.node_clients().await?;
-    let tokens = Token::batch("READY", 40, TokenKind::Hotp, rng);
-    load::enroll_all(&node_clients, &tokens).await?;
+    let tokens = load::enroll_hotp(&node_clients, "READY", 40, rng).await?;
     Ok((node_clients, tokens.into_iter()))
 }
 

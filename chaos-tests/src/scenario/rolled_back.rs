@@ -12,7 +12,6 @@ use crate::cluster::Cluster;
 use crate::environment::SeededRng;
 use crate::invariant::{no_replay, nothing_lost};
 use crate::load;
-use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 
 pub async fn run() -> Result<ScenarioReport> {
@@ -22,8 +21,7 @@ pub async fn run() -> Result<ScenarioReport> {
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
     let client = node_clients.first().context("there are no nodes")?;
-    let early = Token::batch("EARLY", 5, TokenKind::Hotp, rng);
-    load::enroll_all(&node_clients, &early).await?;
+    let early = load::enroll_hotp(&node_clients, "EARLY", 5, rng).await?;
     let node = cluster.ids();
     let data = cluster.data_dir(client.node.context("expected a single-node client")?)?.to_owned();
     let copy = data.with_extension("copy");
@@ -31,7 +29,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     copy_directory(&data, &copy)?;
     cluster.restart(&node).await?;
 
-    load::enroll_all(&node_clients, &Token::batch("LATE", 5, TokenKind::Hotp, rng)).await?;
+    load::enroll_hotp(&node_clients, "LATE", 5, rng).await?;
     for token in &early {
         client.login(token, 0).await;
     }

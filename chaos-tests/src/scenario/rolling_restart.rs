@@ -13,7 +13,6 @@ use crate::cluster::Cluster;
 use crate::environment::SeededRng;
 use crate::invariant;
 use crate::load::{self, Load};
-use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
@@ -46,8 +45,7 @@ pub async fn run_upgrading() -> Result<ScenarioReport> {
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
     let cluster_client = cluster.cluster_client().await?;
-    let tokens = Token::batch("ROLL", CONNECTIONS * TOKENS_EACH, TokenKind::Hotp, rng);
-    load::enroll_all(&node_clients, &tokens).await?;
+    let tokens = load::enroll_hotp(&node_clients, "ROLL", CONNECTIONS * TOKENS_EACH, rng).await?;
     let mut clients = Load::default();
     for chunk in tokens.chunks(TOKENS_EACH) {
         clients.logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
@@ -78,8 +76,5 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let record = cluster.history().record();
     summary.set_outcomes(&record);
     invariant::all_accepted(&record)?;
-    invariant::check_history(&record)?;
-    let listing = invariant::liveness::check(&node_clients, "roll", rng).await?;
-    let record = cluster.history().record();
-    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::check_all(cluster.history(), &node_clients, rng).await
 }

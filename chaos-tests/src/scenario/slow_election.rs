@@ -10,7 +10,6 @@ use futures::future::join_all;
 use crate::cluster::{Cluster, Options};
 use crate::environment::SeededRng;
 use crate::history::Outcome;
-use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 use crate::{http, load, wait};
 
@@ -46,8 +45,7 @@ async fn scenario(
     summary: &mut ScenarioReport,
 ) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
-    let tokens = Token::batch("SLOW", 1, TokenKind::Hotp, rng);
-    load::enroll_all(&node_clients, &tokens).await?;
+    let tokens = load::enroll_hotp(&node_clients, "SLOW", 1, rng).await?;
     let observer = cluster.cluster_client().await?;
     let leader = cluster.leader(&observer).await?;
     let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != leader).collect();

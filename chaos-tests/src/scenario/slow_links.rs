@@ -10,7 +10,6 @@ use crate::fault::LOW_BANDWIDTH;
 use crate::history::Outcome;
 use crate::invariant::ready_serves;
 use crate::load;
-use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 
 /// Enough tokens that replicating them over a throttled link takes several heartbeat intervals.
@@ -33,8 +32,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let lagging = lagging.first().context("there is no follower")?;
     let follower = lagging.node.context("expected a single-node client")?;
     cluster.kill(&[follower]).await?;
-    let mut tokens = Token::batch("THIN", MISSED_TOKENS, TokenKind::Hotp, rng);
-    load::enroll_all(&others, &tokens).await?;
+    let mut tokens = load::enroll_hotp(&others, "THIN", MISSED_TOKENS, rng).await?;
 
     cluster.network().change_all(|link| link.bytes_per_second = Some(LOW_BANDWIDTH));
     let started = Instant::now();
@@ -56,7 +54,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let leader = cluster.wait_leader().await?;
     cluster.kill(&[leader]).await?;
     let others: Vec<_> = node_clients.into_iter().filter(|client| client.node != Some(leader)).collect();
-    load::enroll_all(&others, &Token::batch("FAR", 2, TokenKind::Hotp, rng)).await?;
+    load::enroll_hotp(&others, "FAR", 2, rng).await?;
     for client in &others {
         ready_serves::wait_until_serving(cluster, client, &mut tokens).await?;
     }

@@ -2,13 +2,24 @@
 //!
 //! `./test` runs three quick ones: replay protection, durability when all nodes are killed, and a partition.
 
-mod damage;
-mod death;
+/// Defines a test for each `name: scenario;` row.
+macro_rules! scenarios {
+    ($($(#[$attribute:meta])* $name:ident: $scenario:expr;)*) => {$(
+        #[test]
+        $(#[$attribute])*
+        fn $name() -> Result<(), $crate::Failure> {
+            $crate::check($scenario)
+        }
+    )*};
+}
+
+mod corruption;
+mod crash;
 mod freeze;
+mod injected_defects;
 mod membership;
 mod mixed;
 mod partition;
-mod planted;
 mod replay;
 mod time;
 

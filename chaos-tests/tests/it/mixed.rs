@@ -2,8 +2,7 @@
 
 use tessera_chaos_tests::scenario::mixed;
 
-#[test]
-#[ignore = "chaos: every kind of fault, for over a minute"]
-fn nothing_is_lost_or_accepted_twice_whatever_breaks() -> Result<(), crate::Failure> {
-    crate::check(mixed::run())
+scenarios! {
+    #[ignore = "chaos: every kind of fault, for over a minute"]
+    nothing_is_lost_or_accepted_twice_whatever_breaks: mixed::run();
 }

@@ -1,20 +1,11 @@
 //! No OTP is accepted twice.
 
-use tessera_chaos_tests::scenario::{leader_killed, phones, simultaneous};
+use tessera_chaos_tests::scenario::{concurrent_replay, leader_killed, push_logins};
 
-#[test]
-fn the_same_otp_at_all_nodes_at_once_is_accepted_once() -> Result<(), crate::Failure> {
-    crate::check(simultaneous::run())
-}
-
-#[test]
-#[ignore = "chaos: kills real nodes"]
-fn the_same_otp_is_accepted_once_while_leaders_are_killed() -> Result<(), crate::Failure> {
-    crate::check(leader_killed::run())
-}
-
-#[test]
-#[ignore = "chaos: kills real nodes"]
-fn concurrent_push_confirmations_allow_one_login() -> Result<(), crate::Failure> {
-    crate::check(phones::run())
+scenarios! {
+    the_same_otp_at_all_nodes_at_once_is_accepted_once: concurrent_replay::run();
+    #[ignore = "chaos: kills real nodes"]
+    the_same_otp_is_accepted_once_while_leaders_are_killed: leader_killed::run();
+    #[ignore = "chaos: kills real nodes"]
+    concurrent_push_confirmations_allow_one_login: push_logins::run();
 }

@@ -15,7 +15,6 @@ use crate::environment::SeededRng;
 use crate::invariant;
 use crate::load;
 use crate::operator;
-use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
 
@@ -34,7 +33,7 @@ pub async fn run(part: LogPart) -> Result<ScenarioReport> {
     let scenario = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         scenario(part, cluster, rng, summary).await
     };
-    scenario::run("damaged_directory", 3, scenario).await
+    scenario::run("corrupt_log", 3, scenario).await
 }
 
 async fn scenario(
@@ -44,7 +43,7 @@ async fn scenario(
     summary: &mut ScenarioReport,
 ) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
-    load::enroll_all(&node_clients, &Token::batch("DAMAGE", 200, TokenKind::Hotp, rng)).await?;
+    load::enroll_hotp(&node_clients, "CORRUPT", 200, rng).await?;
     let observer = cluster.cluster_client().await?;
     let leader = cluster.leader(&observer).await?;
     let follower = cluster.ids().into_iter().find(|id| *id != leader).context("there is no follower")?;
@@ -69,7 +68,7 @@ async fn scenario(
 
     let others: Vec<TestClient> =
         node_clients.into_iter().filter(|client| client.node != Some(follower)).collect();
-    invariant::liveness::check(&others, "damage", rng).await?;
+    invariant::liveness::check(&others, "corrupt", rng).await?;
 
     fs::remove_dir_all(cluster.data_dir(follower)?)?;
     let alive: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != follower).collect();

@@ -10,7 +10,6 @@ use crate::environment::SeededRng;
 use crate::history::Outcome;
 use crate::invariant;
 use crate::load::{self, Load};
-use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
@@ -20,14 +19,13 @@ const KILLS: usize = 4;
 
 /// Kills one leader after another.
 pub async fn run() -> Result<ScenarioReport> {
-    scenario::run("insistent", 3, scenario).await
+    scenario::run("idempotent_retries", 3, scenario).await
 }
 
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
     let cluster_client = cluster.cluster_client().await?;
-    let tokens = Token::batch("INS", CONNECTIONS * TOKENS_EACH, TokenKind::Hotp, rng);
-    load::enroll_all(&node_clients, &tokens).await?;
+    let tokens = load::enroll_hotp(&node_clients, "RETRY", CONNECTIONS * TOKENS_EACH, rng).await?;
     let mut clients = Load::default();
     for chunk in tokens.chunks(TOKENS_EACH) {
         clients.retrying_logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
@@ -44,8 +42,5 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     summary.set_outcomes(&record);
     let failed: Vec<_> = record.attempts.iter().filter(|a| a.outcome != Outcome::Accepted).collect();
     ensure!(failed.is_empty(), "{} logins failed, for example {:?}", failed.len(), failed.first());
-    invariant::check_history(&record)?;
-    let listing = invariant::liveness::check(&node_clients, "insistent", rng).await?;
-    let record = cluster.history().record();
-    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::check_all(cluster.history(), &node_clients, rng).await
 }

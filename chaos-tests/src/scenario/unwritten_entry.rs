@@ -24,7 +24,7 @@ const SETTLE_TIME: Duration = Duration::from_millis(400);
 /// Repeats until the followers have applied a login that the leader never wrote.
 pub async fn run() -> Result<ScenarioReport> {
     let options = Options { wan_timing: true, ..Options::default() };
-    scenario::run_with("sent_ahead", 3, &options, scenario).await
+    scenario::run_with("unwritten_entry", 3, &options, scenario).await
 }
 
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {

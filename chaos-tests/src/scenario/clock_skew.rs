@@ -27,7 +27,7 @@ const SETTLE_TIME: Duration = Duration::from_millis(1_500);
 
 /// Steps every node's clock, then all of them.
 pub async fn run() -> Result<ScenarioReport> {
-    scenario::run("wrong_clocks", 3, scenario).await
+    scenario::run("clock_skew", 3, scenario).await
 }
 
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {

@@ -13,7 +13,6 @@ use crate::environment::SeededRng;
 use crate::fault::{ActiveFaults, Fault};
 use crate::invariant;
 use crate::load::{self, Load};
-use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
@@ -24,13 +23,12 @@ const CUTS: [Fault; 4] =
 const LOGINS_EACH: usize = 30;
 
 pub async fn run(options: &Options) -> Result<ScenarioReport> {
-    scenario::run_with("cut_off", 3, options, scenario).await
+    scenario::run_with("leader_partition", 3, options, scenario).await
 }
 
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
-    let tokens = Token::batch("CUT", 48, TokenKind::Hotp, rng);
-    load::enroll_all(&node_clients, &tokens).await?;
+    let tokens = load::enroll_hotp(&node_clients, "CUT", 48, rng).await?;
     let mut clients = Load::default();
     for (chunk, client) in tokens.chunks(8).zip(node_clients.iter().cycle()) {
         clients.logins(chunk.to_vec(), std::slice::from_ref(client));
@@ -55,8 +53,5 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     clients.stop().await?;
     let record = cluster.history().record();
     summary.set_outcomes(&record);
-    let listing = invariant::liveness::check(&node_clients, "cut", rng).await?;
-    let record = cluster.history().record();
-    invariant::check_history(&record)?;
-    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::check_all(cluster.history(), &node_clients, rng).await
 }

@@ -21,7 +21,7 @@ const PHONES: usize = 8;
 const LOGINS_BETWEEN: usize = 5;
 
 pub async fn run() -> Result<ScenarioReport> {
-    scenario::run("phones", 3, scenario).await
+    scenario::run("push_logins", 3, scenario).await
 }
 
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {

@@ -32,7 +32,7 @@ pub async fn run_times(rounds: u64) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         scenario(cluster, rng, summary, rounds).await
     };
-    scenario::run("messages", 3, body).await
+    scenario::run("sms_delivery", 3, body).await
 }
 
 async fn scenario(

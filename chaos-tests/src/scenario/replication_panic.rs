@@ -9,7 +9,6 @@ use crate::cluster::Cluster;
 use crate::environment::SeededRng;
 use crate::invariant;
 use crate::load::{self, Load};
-use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 
 /// The switches of `raft/src/fault.rs`.
@@ -17,14 +16,13 @@ const PANICS: [&str; 4] = ["panic-in-batch", "panic-in-append", "panic-in-write"
 
 /// Runs one round under load for each panic location.
 pub async fn run() -> Result<ScenarioReport> {
-    scenario::run("panicked", 3, scenario).await
+    scenario::run("replication_panic", 3, scenario).await
 }
 
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
     for (round, panic) in PANICS.into_iter().enumerate() {
-        let users = Token::batch(&format!("PANIC-{round}-"), 4, TokenKind::Hotp, rng);
-        load::enroll_all(&node_clients, &users).await?;
+        let users = load::enroll_hotp(&node_clients, &format!("PANIC-{round}-"), 4, rng).await?;
         let leader = cluster.wait_leader().await?;
         let mut clients = Load::default();
         clients.logins(users, &node_clients);

@@ -10,7 +10,6 @@ use crate::cluster::Cluster;
 use crate::environment::SeededRng;
 use crate::invariant;
 use crate::load::{self, Load};
-use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
@@ -20,14 +19,13 @@ const KILLS: usize = 3;
 
 /// Kills three leaders in turn.
 pub async fn run() -> Result<ScenarioReport> {
-    scenario::run("leader_gap", 3, scenario).await
+    scenario::run("failover_time", 3, scenario).await
 }
 
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
     let cluster_client = cluster.cluster_client().await?;
-    let tokens = Token::batch("GAP", CONNECTIONS * TOKENS_EACH, TokenKind::Hotp, rng);
-    load::enroll_all(&node_clients, &tokens).await?;
+    let tokens = load::enroll_hotp(&node_clients, "GAP", CONNECTIONS * TOKENS_EACH, rng).await?;
     let mut clients = Load::default();
     for chunk in tokens.chunks(TOKENS_EACH) {
         clients.logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
@@ -57,8 +55,5 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     clients.stop().await?;
     let record = cluster.history().record();
     summary.set_outcomes(&record);
-    invariant::check_history(&record)?;
-    let listing = invariant::liveness::check(&node_clients, "gap", rng).await?;
-    let record = cluster.history().record();
-    invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::check_all(cluster.history(), &node_clients, rng).await
 }

@@ -12,7 +12,7 @@ use crate::history::Outcome;
 use crate::http;
 use crate::invariant;
 use crate::load;
-use crate::oracle::{Token, TokenKind};
+use crate::oracle::Token;
 use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
 
@@ -21,13 +21,12 @@ const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub async fn run() -> Result<ScenarioReport> {
     let options = Options { default_commit_timeout: true, ..Options::default() };
-    scenario::run_with("no_majority", 3, &options, scenario).await
+    scenario::run_with("quorum_loss", 3, &options, scenario).await
 }
 
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
-    let tokens = Token::batch("ALONE", 20, TokenKind::Hotp, rng);
-    load::enroll_all(&node_clients, &tokens).await?;
+    let tokens = load::enroll_hotp(&node_clients, "ALONE", 20, rng).await?;
     let observer = cluster.cluster_client().await?;
     let leader = cluster.leader(&observer).await?;
     let mut followers = cluster.ids().into_iter().filter(|id| *id != leader);

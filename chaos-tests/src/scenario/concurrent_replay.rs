@@ -18,7 +18,7 @@ const CONCURRENCY: usize = 16;
 /// Runs with 1,000 HOTP and 50 TOTP tokens.
 pub async fn run() -> Result<ScenarioReport> {
     let options = Options { wan_timing: true, ..Options::default() };
-    scenario::run_with("simultaneous", 3, &options, scenario).await
+    scenario::run_with("concurrent_replay", 3, &options, scenario).await
 }
 
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {

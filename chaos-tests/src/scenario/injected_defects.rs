@@ -1,6 +1,6 @@
 //! Tests the harness on known defects (`raft/src/fault.rs`).
 //!
-//! Each is planted in all nodes and must be found by the invariant meant for it. Without the defect, the same scenario
+//! Each is injected in all nodes and must be found by the invariant meant for it. Without the defect, the same scenario
 //! must find nothing.
 //!
 //! This shows that passing the invariants in the other scenarios is meaningful.
@@ -16,7 +16,6 @@ use crate::invariant::{
     linearizable, liveness, monotonic_counters, no_false_rejection, no_replay, nothing_lost,
 };
 use crate::load::{self, Load};
-use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 use crate::test_client::{Listing, TestClient};
 use crate::wait;
@@ -35,7 +34,7 @@ const KILLS_MAX: usize = 20;
 const ROUNDS: usize = 6;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Planted {
+pub enum Injected {
     /// The scenario without the defect.
     No,
     /// The defect is in every node.
@@ -81,36 +80,35 @@ impl ViolationCounts {
     }
 }
 
-/// Checks that each of `detectors` found the planted defect, or that there are no violations if none was planted.
-fn check_detection(planted: Planted, counts: &ViolationCounts, detectors: &[(&str, usize)]) -> Result<()> {
-    match planted {
-        Planted::No => {
+/// Checks that each of `detectors` found the injected defect, or that there are no violations if none was injected.
+fn check_detection(injected: Injected, counts: &ViolationCounts, detectors: &[(&str, usize)]) -> Result<()> {
+    match injected {
+        Injected::No => {
             ensure!(counts.total() == 0, "violations without a defect");
         }
-        Planted::Yes => {
+        Injected::Yes => {
             for (name, count) in detectors {
-                ensure!(*count > 0, "{name} did not detect the planted defect");
+                ensure!(*count > 0, "{name} did not detect the injected defect");
             }
         }
     }
     Ok(())
 }
 
-fn options(planted: Planted, defect: &str) -> Options {
-    let faults = if planted == Planted::Yes { vec![defect.to_owned()] } else { Vec::new() };
+fn options(injected: Injected, defect: &str) -> Options {
+    let faults = if injected == Injected::Yes { vec![defect.to_owned()] } else { Vec::new() };
     Options { faults, ..Options::default() }
 }
 
 /// Defect: transactions are applied despite stale reads. Exposed by sending the same OTPs to all nodes concurrently.
-pub async fn skipped_revision_check(planted: Planted) -> Result<ScenarioReport> {
+pub async fn skipped_revision_check(injected: Injected) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         // Enable the defect only after bootstrap, or one of two concurrent node admissions would be lost.
-        for id in cluster.ids().into_iter().filter(|_| planted == Planted::Yes) {
+        for id in cluster.ids().into_iter().filter(|_| injected == Injected::Yes) {
             cluster.set_fault(id, "skip-revision-check")?;
         }
         let node_clients = cluster.node_clients().await?;
-        let tokens = Token::batch("TWICE", 60, TokenKind::Hotp, rng);
-        load::enroll_all(&node_clients, &tokens).await?;
+        let tokens = load::enroll_hotp(&node_clients, "TWICE", 60, rng).await?;
         for counter in 0..3 {
             for token in &tokens {
                 load::login_on_all(&node_clients, token, counter).await;
@@ -119,7 +117,7 @@ pub async fn skipped_revision_check(planted: Planted) -> Result<ScenarioReport> 
         let listing = node_clients.first().context("there are no nodes")?.tokens().await?;
         let counts = ViolationCounts::of(&cluster.history().record(), &listing, summary);
         check_detection(
-            planted,
+            injected,
             &counts,
             &[("no_replay", counts.no_replay), ("linearizable", counts.linearizable)],
         )
@@ -131,11 +129,11 @@ pub async fn skipped_revision_check(planted: Planted) -> Result<ScenarioReport> 
 ///
 /// Only a majority is restarted. The third node may have applied entries that the others lost; Raft cannot recover from
 /// that, and the node would stop. With two nodes, the elected one has every entry that the other has.
-pub async fn reported_before_flush(planted: Planted) -> Result<ScenarioReport> {
+pub async fn reported_before_flush(injected: Injected) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         let mut node_clients = cluster.node_clients().await?;
         let (mut lost, mut kills) = (0, 0);
-        while lost == 0 && kills < KILLS_MAX && (kills == 0 || planted == Planted::Yes) {
+        while lost == 0 && kills < KILLS_MAX && (kills == 0 || injected == Injected::Yes) {
             kills += 1;
             lost = kill_all_under_load(cluster, &mut node_clients, &format!("{kills}"), rng).await?;
         }
@@ -144,9 +142,9 @@ pub async fn reported_before_flush(planted: Planted) -> Result<ScenarioReport> {
         counts.nothing_lost = counts.nothing_lost.saturating_add(lost);
         summary.add("kills of all nodes", kills);
         summary.add("acknowledged changes lost with the last kill", lost);
-        check_detection(planted, &counts, &[("nothing_lost", lost)])
+        check_detection(injected, &counts, &[("nothing_lost", lost)])
     };
-    let options = options(planted, REPORTED_EARLY);
+    let options = options(injected, REPORTED_EARLY);
     scenario::run_with("reported_before_flush", 3, &options, body).await
 }
 
@@ -158,8 +156,7 @@ async fn kill_all_under_load(
     name: &str,
     rng: &mut SeededRng,
 ) -> Result<usize> {
-    let users = Token::batch(&format!("LOST-{name}-"), 64, TokenKind::Hotp, rng);
-    load::enroll_all(node_clients, &users).await?;
+    let users = load::enroll_hotp(node_clients, &format!("LOST-{name}-"), 64, rng).await?;
     let mut clients = Load::default();
     for chunk in users.chunks(8) {
         clients.logins(chunk.to_vec(), node_clients);
@@ -181,7 +178,7 @@ async fn kill_all_under_load(
 
 /// Defect: the reply table is dropped. Exposed by losing the leader's responses, so that a follower proposes its
 /// transactions again.
-pub async fn dropped_reply_table(planted: Planted) -> Result<ScenarioReport> {
+pub async fn dropped_reply_table(injected: Injected) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         let node_clients = cluster.node_clients().await?;
         let leader = cluster.wait_leader().await?;
@@ -191,10 +188,8 @@ pub async fn dropped_reply_table(planted: Planted) -> Result<ScenarioReport> {
             .context("there is no follower")?
             .clone();
         let at = std::slice::from_ref(&follower);
-        let users = Token::batch("AGAIN", 96, TokenKind::Hotp, rng);
-        load::enroll_all(&node_clients, &users).await?;
-        let guessed = Token::batch("GUESSED", 16, TokenKind::Hotp, rng);
-        load::enroll_all(&node_clients, &guessed).await?;
+        let users = load::enroll_hotp(&node_clients, "AGAIN", 96, rng).await?;
+        let guessed = load::enroll_hotp(&node_clients, "GUESSED", 16, rng).await?;
         let mut clients = Load::default();
         for chunk in users.chunks(6) {
             clients.logins(chunk.to_vec(), at);
@@ -213,9 +208,9 @@ pub async fn dropped_reply_table(planted: Planted) -> Result<ScenarioReport> {
         let counts = ViolationCounts::of(&cluster.history().record(), &listing, summary);
         let detectors =
             [("no_false_rejection", counts.no_false_rejection), ("linearizable", counts.linearizable)];
-        check_detection(planted, &counts, &detectors)
+        check_detection(injected, &counts, &detectors)
     };
-    scenario::run_with("dropped_reply_table", 3, &options(planted, "drop-replies"), body).await
+    scenario::run_with("dropped_reply_table", 3, &options(injected, "drop-replies"), body).await
 }
 
 /// Drops the leader's responses to a follower, then resets the connections.
