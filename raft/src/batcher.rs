@@ -7,34 +7,28 @@
 //! node an fsync and several messages. Across sites the round trip dominates, so batches are pipelined (see
 //! `latency.rs`).
 
-use std::{
-    sync::{
-        Arc, Weak,
-        atomic::{AtomicU64, Ordering},
-    },
-    time::{Duration, Instant},
-};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use futures::{StreamExt as _, stream::FuturesUnordered};
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
 use openraft::{Raft, ServerState};
-use tokio::{
-    sync::{Semaphore, SemaphorePermit, mpsc, oneshot},
-    time::{sleep, timeout},
-};
+use tokio::sync::{Semaphore, SemaphorePermit, mpsc, oneshot};
+use tokio::time::{sleep, timeout};
 
-use crate::{
-    batch::{Batch, CommandReply},
-    clock::Clock,
-    codec, critical_task,
-    election::{server_metrics, wait_until},
-    fault::{self, Step},
-    health::Health,
-    histogram::{self, Histogram},
-    queue::{PushError, Reader, WakeGuard, Writer, queue},
-    transport::proto::{self, forward_reply::Reply},
-    type_config::{BatchReply, NodeId, TypeConfig},
-};
+use crate::batch::{Batch, CommandReply};
+use crate::clock::Clock;
+use crate::election::{server_metrics, wait_until};
+use crate::fault::{self, Step};
+use crate::health::Health;
+use crate::histogram::{self, Histogram};
+use crate::queue::{PushError, Reader, WakeGuard, Writer, queue};
+use crate::transport::proto;
+use crate::transport::proto::forward_reply::Reply;
+use crate::type_config::{BatchReply, NodeId, TypeConfig};
+use crate::{codec, critical_task};
 
 /// Commands beyond this limit are rejected, which provides backpressure under overload.
 pub(crate) const QUEUE_CAPACITY: usize = 4096;

@@ -5,36 +5,29 @@
 //! have the same state, so a mismatch indicates a bug or faulty hardware. It is reported with the node IDs and the log
 //! index.
 
-use std::{
-    collections::{BTreeMap, BTreeSet, VecDeque},
-    fmt,
-    ops::ControlFlow,
-    sync::{
-        Arc, Mutex,
-        atomic::{AtomicBool, AtomicU64, Ordering},
-    },
-    time::Duration,
-};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::fmt;
+use std::ops::ControlFlow;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use openraft::Raft;
-use tokio::{
-    sync::{Notify, watch},
-    task::spawn_blocking,
-    time::{Instant, timeout, timeout_at},
-};
+use tokio::sync::{Notify, watch};
+use tokio::task::spawn_blocking;
+use tokio::time::{Instant, timeout, timeout_at};
 use tonic::Status;
 
-use crate::{
-    batch::{Command, CommandReply, encode_command},
-    election::{server_metrics, wait_until},
-    lock::locked,
-    proposer::{ProposalOutcome, Proposer},
-    sessions::CommitError,
-    state::{DIGEST_VERSION, State, StateDigest},
-    state_machine::PublishedState,
-    transport::{client::Peers, proto},
-    type_config::{NodeId, TypeConfig},
-};
+use crate::batch::{Command, CommandReply, encode_command};
+use crate::election::{server_metrics, wait_until};
+use crate::lock::locked;
+use crate::proposer::{ProposalOutcome, Proposer};
+use crate::sessions::CommitError;
+use crate::state::{DIGEST_VERSION, State, StateDigest};
+use crate::state_machine::PublishedState;
+use crate::transport::client::Peers;
+use crate::transport::proto;
+use crate::type_config::{NodeId, TypeConfig};
 
 /// Several digests are retained because peers may be a few checkpoints behind.
 const RETAINED_DIGESTS: usize = 16;

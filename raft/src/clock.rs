@@ -7,21 +7,18 @@
 //!
 //! Offsets are measured at the midpoint between request and response, so the error is at most half the round trip.
 
-use std::{
-    collections::{BTreeMap, BTreeSet, VecDeque},
-    sync::{
-        Mutex, MutexGuard,
-        atomic::{AtomicI64, Ordering},
-    },
-    time::{SystemTime, UNIX_EPOCH},
-};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::{Mutex, MutexGuard};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use rustix::time::{ClockId, clock_gettime};
 use tessera_core::time::UnixMillis;
 use tokio::sync::watch;
 
+use crate::fault;
 use crate::lock::locked;
-use crate::{fault, type_config::NodeId};
+use crate::type_config::NodeId;
 
 /// Number of leader time readings kept. The one with the shortest round trip is used.
 const MAX_READINGS: usize = 8;

@@ -9,14 +9,13 @@ mod metrics;
 mod open;
 mod verify;
 
-use std::{
-    collections::BTreeMap,
-    fmt,
-    net::SocketAddr,
-    path::PathBuf,
-    sync::{Arc, Mutex, atomic::Ordering},
-    time::Duration,
-};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use futures::future::BoxFuture;
@@ -24,32 +23,31 @@ use openraft::{Raft, ServerState};
 use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Outcome, Revision, Txn};
-use tokio::{
-    runtime::Runtime,
-    sync::mpsc,
-    time::{Instant, error::Elapsed, timeout, timeout_at},
-};
+use tokio::runtime::Runtime;
+use tokio::sync::mpsc;
+use tokio::time::error::Elapsed;
+use tokio::time::{Instant, timeout, timeout_at};
 
-use crate::{
-    batcher::Batcher,
-    checkpoint::{self, DivergenceChecker},
-    clock::Clock,
-    config::{StoreConfig, Timing},
-    election::{ElectionTimers, is_running, server_metrics, wait_until},
-    health::Health,
-    history::{History, HistoryReader},
-    identity::NodeIdentity,
-    level::FIRST_LEVEL,
-    lock::locked,
-    log_store::LogReader,
-    membership::MembershipManager,
-    read_index::ReadIndexBatcher,
-    sessions::Sessions,
-    state_machine::{AppliedPosition, PublishedState},
-    transport::{client::Peers, forward_client::Forwarder, proto},
-    type_config::{NodeId, TypeConfig},
-    wal::WalMetrics,
-};
+use crate::batcher::Batcher;
+use crate::checkpoint::{self, DivergenceChecker};
+use crate::clock::Clock;
+use crate::config::{StoreConfig, Timing};
+use crate::election::{ElectionTimers, is_running, server_metrics, wait_until};
+use crate::health::Health;
+use crate::history::{History, HistoryReader};
+use crate::identity::NodeIdentity;
+use crate::level::FIRST_LEVEL;
+use crate::lock::locked;
+use crate::log_store::LogReader;
+use crate::membership::MembershipManager;
+use crate::read_index::ReadIndexBatcher;
+use crate::sessions::Sessions;
+use crate::state_machine::{AppliedPosition, PublishedState};
+use crate::transport::client::Peers;
+use crate::transport::forward_client::Forwarder;
+use crate::transport::proto;
+use crate::type_config::{NodeId, TypeConfig};
+use crate::wal::WalMetrics;
 use metrics::CommitCounters;
 
 pub use crate::{

@@ -11,36 +11,27 @@
 #[cfg(test)]
 mod simulation;
 
-use std::{
-    collections::BTreeSet,
-    sync::{
-        Arc,
-        atomic::{AtomicU64, Ordering},
-    },
-    time::Duration,
-};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
-use futures::{StreamExt, stream::FuturesUnordered};
-use openraft::{
-    Raft, ServerState,
-    metrics::RaftServerMetrics,
-    raft::{VoteRequest, VoteResponse},
-};
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use openraft::metrics::RaftServerMetrics;
+use openraft::raft::{VoteRequest, VoteResponse};
+use openraft::{Raft, ServerState};
 use tessera_core::state::StateRead;
-use tokio::{
-    sync::watch,
-    time::{Instant, sleep, sleep_until, timeout},
-};
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tonic::Status;
 
-use crate::{
-    clock::Clock,
-    config::Timing,
-    health::Health,
-    state_machine::PublishedState,
-    transport::client::Peers,
-    type_config::{LogId, Membership, NodeId, NodeInfo, TypeConfig, Vote},
-};
+use crate::clock::Clock;
+use crate::config::Timing;
+use crate::health::Health;
+use crate::state_machine::PublishedState;
+use crate::transport::client::Peers;
+use crate::type_config::{LogId, Membership, NodeId, NodeInfo, TypeConfig, Vote};
 
 /// Random delay added to the election timeout to avoid split votes.
 const JITTER_MS: std::ops::Range<u64> = 40..200;

@@ -3,23 +3,20 @@
 //! openraft's metrics are not sufficient. They freeze while its core waits for the disk, and a follower's metrics do
 //! not show whether the leader has a quorum. Readiness is therefore measured in the transport and the log.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, OnceLock},
-    time::Duration,
-};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
 
-use tokio::{sync::watch, time::Instant};
+use tokio::sync::watch;
+use tokio::time::Instant;
 
-use crate::{
-    config::StoreConfig,
-    election::ServerMetrics,
-    latency::{self, RoundTrip},
-    lock::locked,
-    state_machine::PublishedState,
-    type_config::{Membership, NodeId},
-    wal::{DiskActivity, WalMetrics, allowance_for},
-};
+use crate::config::StoreConfig;
+use crate::election::ServerMetrics;
+use crate::latency::{self, RoundTrip};
+use crate::lock::locked;
+use crate::state_machine::PublishedState;
+use crate::type_config::{Membership, NodeId};
+use crate::wal::{DiskActivity, WalMetrics, allowance_for};
 
 /// Tracks whether this node can serve requests.
 #[derive(Debug)]

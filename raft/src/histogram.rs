@@ -1,9 +1,7 @@
 //! Lock-free histograms, independent of any metrics library.
 
-use std::{
-    sync::atomic::{AtomicU64, Ordering},
-    time::Duration,
-};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 /// Latency bucket bounds in microseconds, from a fast fsync up to the commit timeout.
 pub(crate) const LATENCY_BUCKETS_MICROS: [u64; 14] = [

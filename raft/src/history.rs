@@ -7,26 +7,27 @@
 //! Retention removes rows up to the *anchor*, the number and hash of the last removed row. The anchor is replicated, so
 //! every node removes the same rows and can still verify the rest.
 
-use std::{
-    fmt, io,
-    ops::RangeInclusive,
-    panic::{AssertUnwindSafe, catch_unwind},
-    path::{Path, PathBuf},
-    sync::{
-        Arc, Mutex,
-        atomic::{AtomicU64, Ordering},
-        mpsc::{RecvTimeoutError, SyncSender, TrySendError, sync_channel},
-    },
-    thread::JoinHandle,
-    time::{Duration, Instant},
-};
+use std::ops::RangeInclusive;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::mpsc::{RecvTimeoutError, SyncSender, TrySendError, sync_channel};
+use std::sync::{Arc, Mutex};
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
+use std::{fmt, io};
 
 use sha2::{Digest, Sha256};
 use tessera_core::audit::HistoryRow;
 use thiserror::Error;
 
+use self::block::{key, number_of, read_block};
+use self::index::Index;
+use self::open::OpenDatabase;
+use self::writer::Writer;
+use crate::blocking::run_blocking;
 use crate::lock::locked;
-use crate::{blocking::run_blocking, codec, thread_priority};
+use crate::{codec, thread_priority};
 
 mod block;
 mod index;
@@ -37,12 +38,8 @@ mod tests;
 mod verify;
 mod writer;
 
-use self::block::{key, number_of, read_block};
-use self::index::Index;
-use self::open::OpenDatabase;
 pub use self::search::{SORTED_MAX, SearchResult};
 pub use self::verify::{ChainError, VerifyResult};
-use self::writer::Writer;
 
 /// Cumulative hash of all rows up to and including a given row.
 pub type ChainHash = [u8; 32];

@@ -3,19 +3,21 @@
 //! The head of the hash chain is replicated, so the missing rows are known exactly. Fetched rows are verified before
 //! they are stored.
 
-use std::{ops::RangeInclusive, sync::Arc, time::Duration};
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+use std::time::Duration;
 
 use openraft::Raft;
-use tokio::{task::spawn_blocking, time::timeout};
+use tokio::task::spawn_blocking;
+use tokio::time::timeout;
 use tonic::Status;
 
-use crate::{
-    election::{server_metrics, wait_until},
-    history::{ChainHash, ChainedRow, History, HistoryError},
-    state_machine::PublishedState,
-    transport::{client::Peers, proto},
-    type_config::{NodeId, TypeConfig},
-};
+use crate::election::{server_metrics, wait_until};
+use crate::history::{ChainHash, ChainedRow, History, HistoryError};
+use crate::state_machine::PublishedState;
+use crate::transport::client::Peers;
+use crate::transport::proto;
+use crate::type_config::{NodeId, TypeConfig};
 
 /// Interval between checks for gaps.
 const INTERVAL: Duration = Duration::from_secs(2);

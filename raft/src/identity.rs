@@ -7,25 +7,19 @@
 //! The random *genesis* ID is generated with the cluster and sent in every message. Two clusters created with the same
 //! cluster ID therefore reject each other instead of mixing their logs.
 
-use std::{
-    fmt::Write as _,
-    fs::{self, File, OpenOptions},
-    io::{self, Read, Write as _},
-    os::unix::fs::OpenOptionsExt,
-    path::{Path, PathBuf},
-    sync::{
-        Arc, OnceLock,
-        atomic::{AtomicBool, Ordering},
-    },
-};
+use std::fmt::Write as _;
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Read, Write as _};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use thiserror::Error;
 
-use crate::{
-    transport::parse_cluster_id,
-    type_config::{ClusterId, NodeId},
-    wal::sync_dir,
-};
+use crate::transport::parse_cluster_id;
+use crate::type_config::{ClusterId, NodeId};
+use crate::wal::sync_dir;
 
 /// Name of the file in the data directory.
 const FILE: &str = "identity";

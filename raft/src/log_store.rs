@@ -10,32 +10,26 @@
 #[cfg(test)]
 pub(crate) mod memory;
 
-use std::{
-    collections::VecDeque,
-    fmt::Debug,
-    io,
-    ops::{Bound, RangeBounds},
-    sync::{Arc, Mutex},
-};
+use std::collections::VecDeque;
+use std::fmt::Debug;
+use std::io;
+use std::ops::{Bound, RangeBounds};
+use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
-use openraft::{
-    CommittedLeaderId, EntryPayload, LogState, OptionalSend, RaftLogReader, StorageIOError,
-    raft::AppendEntriesRequest,
-    storage::{LogFlushed, RaftLogStorage},
-};
+use openraft::raft::AppendEntriesRequest;
+use openraft::storage::{LogFlushed, RaftLogStorage};
+use openraft::{CommittedLeaderId, EntryPayload, LogState, OptionalSend, RaftLogReader, StorageIOError};
 use thiserror::Error;
 use tokio::sync::oneshot;
 
-use crate::{
-    codec::{self, CodecError, EnvelopeKind, MembershipV1},
-    fault::{self, Step},
-    lock::locked,
-    type_config::{Entry, LogId, Membership, NodeId, Payload, StorageError, TypeConfig, Vote},
-    wal::{
-        Completion, EntryKind, EntryRecord, LogPosition, OpenError, VoteRecord, Wal, WalConfig, WalFailure,
-        WalMetrics,
-    },
+use crate::codec::{self, CodecError, EnvelopeKind, MembershipV1};
+use crate::fault::{self, Step};
+use crate::lock::locked;
+use crate::type_config::{Entry, LogId, Membership, NodeId, Payload, StorageError, TypeConfig, Vote};
+use crate::wal::{
+    Completion, EntryKind, EntryRecord, LogPosition, OpenError, VoteRecord, Wal, WalConfig, WalFailure,
+    WalMetrics,
 };
 
 /// Maximum bytes of entries per message. Keep-alive pings queue behind the message, so the link must transfer this much

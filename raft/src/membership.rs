@@ -1,28 +1,22 @@
 //! Membership changes and leadership transfer. Only one change runs at a time, and node IDs are never reused.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-    time::Duration,
-};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
 
-use openraft::{
-    ChangeMembers, Raft, ServerState,
-    error::{ClientWriteError, InitializeError, RaftError},
-};
+use openraft::error::{ClientWriteError, InitializeError, RaftError};
+use openraft::{ChangeMembers, Raft, ServerState};
 use thiserror::Error;
 use tokio::time::timeout;
 
-use crate::{
-    batcher::Batcher,
-    config::Timing,
-    election::{ServerMetrics, server_metrics, transfer_timeout, wait_until},
-    identity::IdentityError,
-    log_store::LogReader,
-    status::Member,
-    transport::client::Peers,
-    type_config::{NodeId, NodeInfo, TypeConfig},
-};
+use crate::batcher::Batcher;
+use crate::config::Timing;
+use crate::election::{ServerMetrics, server_metrics, transfer_timeout, wait_until};
+use crate::identity::IdentityError;
+use crate::log_store::LogReader;
+use crate::status::Member;
+use crate::transport::client::Peers;
+use crate::type_config::{NodeId, NodeInfo, TypeConfig};
 
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
 const TRANSFER_ATTEMPTS: u32 = 3;

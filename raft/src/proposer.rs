@@ -1,22 +1,20 @@
 //! Routes a command to the current leader and retries until its outcome is known.
 
-use std::{pin::pin, sync::Arc, time::Duration};
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use openraft::{Raft, ServerState};
-use tokio::{
-    sync::watch,
-    time::{Instant, timeout, timeout_at},
-};
+use tokio::sync::watch;
+use tokio::time::{Instant, timeout, timeout_at};
 
-use crate::{
-    batch::CommandReply,
-    batcher::{BatchOutcome, Batcher},
-    codec,
-    election::{ServerMetrics, wait_until},
-    transport::forward_client::{self, Forwarder},
-    type_config::{NodeId, NodeInfo, TypeConfig},
-};
+use crate::batch::CommandReply;
+use crate::batcher::{BatchOutcome, Batcher};
+use crate::codec;
+use crate::election::{ServerMetrics, wait_until};
+use crate::transport::forward_client::{self, Forwarder};
+use crate::type_config::{NodeId, NodeInfo, TypeConfig};
 
 /// Delay between attempts, cut short by a leader change.
 const RETRY_DELAY: Duration = Duration::from_millis(50);

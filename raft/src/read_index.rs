@@ -1,20 +1,18 @@
 //! Linearizable reads. One read index request serves all waiting readers.
 
-use std::{future::Future, sync::Arc, time::Duration};
+use std::future::Future;
+use std::sync::Arc;
+use std::time::Duration;
 
 use openraft::Raft;
-use tokio::{
-    sync::{mpsc, oneshot},
-    time::timeout,
-};
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::timeout;
 
-use crate::{
-    critical_task,
-    election::server_metrics,
-    proposer::{Leader, leader_of},
-    transport::forward_client::{Forwarder, LeaderResponse},
-    type_config::TypeConfig,
-};
+use crate::critical_task;
+use crate::election::server_metrics;
+use crate::proposer::{Leader, leader_of};
+use crate::transport::forward_client::{Forwarder, LeaderResponse};
+use crate::type_config::TypeConfig;
 
 const QUEUE_CAPACITY: usize = 16 * 1024;
 const ROUND_TIMEOUT: Duration = Duration::from_secs(1);

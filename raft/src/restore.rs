@@ -6,30 +6,26 @@
 //! The identity file is written last, which makes an interrupted restore harmless: without it the node does not start,
 //! and `tessera cluster provision` treats the directory as belonging to no cluster.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fs,
-    io::{self, Read},
-    path::PathBuf,
-    sync::mpsc::sync_channel,
-};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::io::{self, Read};
+use std::path::PathBuf;
+use std::sync::mpsc::sync_channel;
 
 use openraft::CommittedLeaderId;
 use tessera_core::txn::{Outcome, Txn};
 use thiserror::Error;
 
-use crate::{
-    archive::{ArchiveError, ArchiveHeader, ArchiveReader},
-    history::{ChainedRow, History, HistoryError},
-    identity::{IdentityError, NodeIdentity},
-    snapshot::{SnapshotDir, SnapshotError},
-    state::State,
-    state_snapshot,
-    status::Member,
-    transport::parse_cluster_id,
-    type_config::{ClusterId, LogId, Membership, NodeInfo, StoredMembership},
-    wal::{LogPosition, OpenError, Wal, WalConfig, WalFailure},
-};
+use crate::archive::{ArchiveError, ArchiveHeader, ArchiveReader};
+use crate::history::{ChainedRow, History, HistoryError};
+use crate::identity::{IdentityError, NodeIdentity};
+use crate::snapshot::{SnapshotDir, SnapshotError};
+use crate::state::State;
+use crate::state_snapshot;
+use crate::status::Member;
+use crate::transport::parse_cluster_id;
+use crate::type_config::{ClusterId, LogId, Membership, NodeInfo, StoredMembership};
+use crate::wal::{LogPosition, OpenError, Wal, WalConfig, WalFailure};
 
 /// Index of the synthetic initial membership entry.
 const FIRST_INDEX: u64 = 1;

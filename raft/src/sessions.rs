@@ -10,22 +10,18 @@
 //! outcome, a new ID could apply it twice, so the commit fails with [`CommitError::OutcomeUnknown`]. This is unlikely
 //! in practice, because commits time out after five seconds.
 
-use std::{
-    collections::BTreeSet,
-    sync::{Arc, Mutex},
-    time::Duration,
-};
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use tessera_core::txn::{Outcome, Txn, TxnId};
 use thiserror::Error;
 use tokio::time::Instant;
 
-use crate::{
-    batch::{Command, CommandReply, encode_command},
-    lock::locked,
-    proposer::{ProposalOutcome, Proposer},
-    type_config::NodeId,
-};
+use crate::batch::{Command, CommandReply, encode_command};
+use crate::lock::locked;
+use crate::proposer::{ProposalOutcome, Proposer};
+use crate::type_config::NodeId;
 
 /// Maximum distance from the oldest pending sequence number. The state machine caches only 4,096 outcomes per session.
 const MAX_SEQUENCE_SPAN: u64 = 4000;

@@ -7,22 +7,18 @@
 //! The footer holds the record count and a checksum of the block checksums, to detect truncation and missing blocks. A
 //! file is renamed into place only once it is complete and durable. Only one block is in memory at a time.
 
-use std::{
-    ffi::OsStr,
-    fs::{self, File},
-    io::{self, Write},
-    path::{Path, PathBuf},
-};
+use std::ffi::OsStr;
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::{
-    codec::{CodecError, MembershipV1},
-    disk::is_fd_exhaustion,
-    type_config::{ClusterId, LogId},
-    wal::sync_dir,
-};
+use crate::codec::{CodecError, MembershipV1};
+use crate::disk::is_fd_exhaustion;
+use crate::type_config::{ClusterId, LogId};
+use crate::wal::sync_dir;
 
 mod reader;
 #[cfg(test)]

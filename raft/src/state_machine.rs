@@ -3,11 +3,10 @@
 //! The state is kept in memory and rebuilt at startup from the latest snapshot and the log. Readers use the immutable
 //! published version while the next one is being built.
 
-use std::io;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Weak};
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{io, thread};
 
 use arc_swap::ArcSwap;
 use openraft::storage::{RaftStateMachine, Snapshot};
@@ -24,16 +23,13 @@ use crate::checkpoint::CheckpointSlot;
 use crate::error_chain::with_source;
 use crate::fault::{self, Step};
 use crate::history::ChainedRow;
-use crate::level;
 use crate::lock::locked;
-use crate::log_store;
 use crate::snapshot::{SnapshotDir, SnapshotError, SnapshotFile};
 use crate::state::State;
-use crate::state_snapshot;
-use crate::thread_priority;
 use crate::type_config::{
     BatchReply, Entry, LogId, NodeId, NodeInfo, Payload, StorageError, StoredMembership, TypeConfig,
 };
+use crate::{level, log_store, state_snapshot, thread_priority};
 
 /// Delay before retrying a snapshot that failed for lack of disk space or file descriptors.
 const SNAPSHOT_RETRY_DELAY: Duration = Duration::from_secs(5);

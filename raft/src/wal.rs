@@ -4,21 +4,23 @@
 //! defines the record format, [`segment`] the files, [`writer`] the writer thread and [`recovery`] the startup checks.
 //! This module is independent of openraft; `log_store.rs` is the adapter.
 
-use std::{
-    fmt, fs,
-    fs::{File, OpenOptions, TryLockError},
-    io,
-    path::{Path, PathBuf},
-    sync::{
-        Arc, Mutex,
-        atomic::{AtomicBool, AtomicU64, Ordering},
-        mpsc::{SyncSender, sync_channel},
-    },
-    thread::JoinHandle,
-    time::Duration,
-};
+use std::fs::{self, File, OpenOptions, TryLockError};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::mpsc::{SyncSender, sync_channel};
+use std::sync::{Arc, Mutex};
+use std::thread::JoinHandle;
+use std::time::Duration;
+use std::{fmt, io};
 
 use thiserror::Error;
+
+use self::high_water_mark::{HighWaterMark, MarkFile};
+use self::segment::{ActiveSegment, SegmentHeader};
+use self::writer::{Request, Writer, WriterState};
+use crate::histogram::{self, Distribution, Histogram};
+use crate::lock::locked;
+use crate::type_config::{ClusterId, NodeId};
 
 mod activity;
 mod high_water_mark;
@@ -30,19 +32,11 @@ mod tests;
 mod writer;
 
 pub(crate) use self::segment::sync_dir;
-use self::{
-    high_water_mark::{HighWaterMark, MarkFile},
-    segment::{ActiveSegment, SegmentHeader},
-    writer::{Request, Writer, WriterState},
-};
 pub use self::{
     record::{EntryKind, EntryRecord, LogPosition, VoteRecord},
     recovery::{Corruption, LogContents, OpenError, RECOVERY_HINT},
     segment::HeaderError,
 };
-use crate::histogram::{self, Distribution, Histogram};
-use crate::lock::locked;
-use crate::type_config::{ClusterId, NodeId};
 pub(crate) use activity::{DiskActivity, allowance_for};
 
 /// Size at which a segment is full, in bytes.

@@ -1,18 +1,20 @@
 //! Creating and joining a cluster, and sending admin commands to other members.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
 
 use tessera_core::secret::SecretText;
-use tokio::{sync::mpsc, time::timeout};
+use tokio::sync::mpsc;
+use tokio::time::timeout;
 
 use super::{ClusterError, JoinRequest, Member, RandomId, Store};
+use crate::election::server_metrics;
+use crate::identity::random;
 use crate::lock::locked;
-use crate::{
-    election::server_metrics,
-    identity::random,
-    transport::proto::{join_reply::Reply, order_request::Order},
-    type_config::NodeId,
-};
+use crate::transport::proto::join_reply::Reply;
+use crate::transport::proto::order_request::Order;
+use crate::type_config::NodeId;
 
 /// Must exceed the time that the remote node may take to decide on a join request.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(10);

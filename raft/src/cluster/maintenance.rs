@@ -1,7 +1,8 @@
 //! Background tasks: clock synchronization, snapshots, checkpoints, session expiry, and completion of interrupted
 //! membership changes.
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
+use std::time::Duration;
 
 use openraft::{Raft, ServerState};
 use tessera_core::state::StateRead;
@@ -9,25 +10,22 @@ use tessera_core::time::UnixMillis;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 
 use super::Inner;
-use crate::{
-    batch::{Command, encode_command},
-    checkpoint::{self, DivergenceChecker},
-    clock::{Clock, monotonic_ms},
-    config::StoreConfig,
-    critical_task,
-    election::{is_running, server_metrics, wait_until},
-    fault,
-    job::supervise,
-    level::TIME_REWIND_LEVEL,
-    log_store::LogReader,
-    membership::MembershipManager,
-    proposer::{Leader, Proposer, leader_of},
-    sessions::Sessions,
-    state_machine::PublishedState,
-    transport::forward_client::{Forwarder, LeaderResponse},
-    type_config::{NodeId, TypeConfig},
-    wal::WalMetrics,
-};
+use crate::batch::{Command, encode_command};
+use crate::checkpoint::{self, DivergenceChecker};
+use crate::clock::{Clock, monotonic_ms};
+use crate::config::StoreConfig;
+use crate::election::{is_running, server_metrics, wait_until};
+use crate::job::supervise;
+use crate::level::TIME_REWIND_LEVEL;
+use crate::log_store::LogReader;
+use crate::membership::MembershipManager;
+use crate::proposer::{Leader, Proposer, leader_of};
+use crate::sessions::Sessions;
+use crate::state_machine::PublishedState;
+use crate::transport::forward_client::{Forwarder, LeaderResponse};
+use crate::type_config::{NodeId, TypeConfig};
+use crate::wal::WalMetrics;
+use crate::{critical_task, fault};
 
 /// Interval between clock synchronization rounds.
 const CLOCK_INTERVAL: Duration = Duration::from_secs(1);

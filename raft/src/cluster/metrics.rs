@@ -1,9 +1,7 @@
 //! Store metrics, independent of any metrics library.
 
-use std::{
-    sync::atomic::{AtomicU64, Ordering},
-    time::Duration,
-};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use super::{Store, StoreDistributions, StoreMetrics};
 use crate::histogram::{self, Histogram};

@@ -1,52 +1,47 @@
 //! Store startup.
 
-use std::{
-    collections::BTreeMap,
-    io,
-    net::SocketAddr,
-    path::PathBuf,
-    sync::{Arc, Mutex},
-};
+use std::collections::BTreeMap;
+use std::io;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
 
 use arc_swap::ArcSwap;
-use openraft::{Config, Raft, SnapshotPolicy, error::Fatal, storage::RaftLogStorage};
+use openraft::error::Fatal;
+use openraft::storage::RaftLogStorage;
+use openraft::{Config, Raft, SnapshotPolicy};
 use thiserror::Error;
 use tokio::net::TcpListener;
 
 use super::{CommitCounters, Inner, RaftRuntime, Store, maintenance};
-use crate::{
-    batcher::Batcher,
-    checkpoint::DivergenceChecker,
-    clock::Clock,
-    config::{InvalidConfig, StoreConfig},
-    critical_task,
-    disk::{DiskSpace, MIN_FREE_BYTES},
-    election::{self, ElectionDriver, ElectionTimers},
-    fault,
-    health::Health,
-    history::{History, HistoryError},
-    history_repair::HistoryRepair,
-    identity::{IdentityError, NodeIdentity},
-    job::supervise,
-    level::FormatLevels,
-    log_store::{LogOpenError, LogReader, LogStore},
-    membership::MembershipManager,
-    proposer::Proposer,
-    read_index::ReadIndexBatcher,
-    sessions::Sessions,
-    snapshot::{SnapshotDir, SnapshotError},
-    state_machine::{HistorySink, PublishedState, StateMachine},
-    status::Member,
-    transport::{
-        APPEND_TIMEOUT, Network,
-        client::Peers,
-        forward_client::Forwarder,
-        join::JoinQueue,
-        server::{self, Service},
-    },
-    type_config::{ClusterId, NodeId, TypeConfig},
-    wal::{WalConfig, WalMetrics},
-};
+use crate::batcher::Batcher;
+use crate::checkpoint::DivergenceChecker;
+use crate::clock::Clock;
+use crate::config::{InvalidConfig, StoreConfig};
+use crate::disk::{DiskSpace, MIN_FREE_BYTES};
+use crate::election::{self, ElectionDriver, ElectionTimers};
+use crate::health::Health;
+use crate::history::{History, HistoryError};
+use crate::history_repair::HistoryRepair;
+use crate::identity::{IdentityError, NodeIdentity};
+use crate::job::supervise;
+use crate::level::FormatLevels;
+use crate::log_store::{LogOpenError, LogReader, LogStore};
+use crate::membership::MembershipManager;
+use crate::proposer::Proposer;
+use crate::read_index::ReadIndexBatcher;
+use crate::sessions::Sessions;
+use crate::snapshot::{SnapshotDir, SnapshotError};
+use crate::state_machine::{HistorySink, PublishedState, StateMachine};
+use crate::status::Member;
+use crate::transport::client::Peers;
+use crate::transport::forward_client::Forwarder;
+use crate::transport::join::JoinQueue;
+use crate::transport::server::{self, Service};
+use crate::transport::{APPEND_TIMEOUT, Network};
+use crate::type_config::{ClusterId, NodeId, TypeConfig};
+use crate::wal::{WalConfig, WalMetrics};
+use crate::{critical_task, fault};
 
 #[derive(Debug, Error)]
 pub enum OpenError {

@@ -8,26 +8,21 @@
 //! in memory and takes only contiguous rows, so log replay does not affect it. Searches skip rows removed by retention,
 //! and fully expired segments are deleted.
 
-use std::{
-    collections::{BTreeMap, HashMap},
-    fs, io,
-    ops::RangeInclusive,
-    path::{Path, PathBuf},
-    sync::{
-        Arc, Mutex, MutexGuard,
-        atomic::{AtomicBool, Ordering},
-    },
-};
+use std::collections::{BTreeMap, HashMap};
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::{fs, io};
 
 use serde::{Deserialize, Serialize};
-use tessera_core::{
-    audit::HistoryRowOf,
-    audit::search::{Column, Condition, RowKind, TEXT_COLUMNS, text_columns},
-    time::UnixMillis,
-};
+use tessera_core::audit::HistoryRowOf;
+use tessera_core::audit::search::{Column, Condition, RowKind, TEXT_COLUMNS, text_columns};
+use tessera_core::time::UnixMillis;
 
 use super::{ChainHash, ChainedRow, HistoryError, HistoryReader, io_error};
-use crate::codec::{self, reader::Reader};
+use crate::codec;
+use crate::codec::reader::Reader;
 use crate::lock::locked;
 
 /// Rows per segment. Row offsets and dictionary IDs must fit in 16 bits.

@@ -1,18 +1,20 @@
 //! Opens the history database and compacts it to reclaim the space of removed rows.
 
-use std::{
-    fs::{self, File},
-    io,
-    path::{Path, PathBuf},
-    sync::{Arc, Mutex, atomic::Ordering},
-    time::{Duration, Instant},
-};
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
 
+use super::index::Index;
 use super::{
     ANCHOR_KEY, BATCH_ROWS, CONTIGUOUS_KEY, Counters, HistoryError, HistoryHead, HistoryReader,
-    catch_sled_panic, index::Index, io_error, key, number_of, read_anchor,
+    catch_sled_panic, io_error, key, number_of, read_anchor,
 };
-use crate::{disk::DiskSpace, error_chain::with_source, wal::sync_dir};
+use crate::disk::DiskSpace;
+use crate::error_chain::with_source;
+use crate::wal::sync_dir;
 
 const CACHE_BYTES: u64 = 32 * 1024 * 1024;
 /// A database that was just closed keeps its lock until sled's own threads have ended.

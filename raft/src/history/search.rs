@@ -1,16 +1,15 @@
 //! Indexed search over the history.
 
-use std::{cmp::Ordering, ops::RangeInclusive};
+use std::cmp::Ordering;
+use std::ops::RangeInclusive;
 
-use tessera_core::{
-    audit::search::{CLEARANCE_LEVEL, Column, Condition, DateMatcher, Filter, LOG_LEVEL, Query},
-    time::UnixMillis,
+use tessera_core::audit::search::{
+    CLEARANCE_LEVEL, Column, Condition, DateMatcher, Filter, LOG_LEVEL, Query,
 };
+use tessera_core::time::UnixMillis;
 
-use super::{
-    HistoryError, HistoryReader,
-    index::{Segment, kind_number, segment_of},
-};
+use super::index::{Segment, kind_number, segment_of};
+use super::{HistoryError, HistoryReader};
 
 /// Maximum number of rows, up to the end of the requested page, that can be sorted by a text column.
 pub const SORTED_MAX: u64 = 100_000;

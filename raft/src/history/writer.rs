@@ -1,20 +1,15 @@
 //! The thread that checks rows against the chain and stores them.
 
-use std::{
-    collections::BTreeMap,
-    sync::{
-        atomic::Ordering,
-        mpsc::{Receiver, RecvTimeoutError, TryRecvError, sync_channel},
-    },
-    thread,
-    time::Instant,
-};
+use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
+use std::sync::mpsc::{Receiver, RecvTimeoutError, TryRecvError, sync_channel};
+use std::thread;
+use std::time::Instant;
 
+use super::block::{key, put_blocks};
 use super::{
     ANCHOR_KEY, BATCH_ROWS, CONTIGUOUS_KEY, ChainHash, ChainedRow, FLUSH_INTERVAL, HistoryError, HistoryHead,
-    HistoryReader, LINGER, Request,
-    block::{key, put_blocks},
-    catch_sled_panic, chain,
+    HistoryReader, LINGER, Request, catch_sled_panic, chain,
 };
 use crate::lock::locked;
 

@@ -1,19 +1,15 @@
 //! Reading a snapshot.
 
-use std::{
-    fs::File,
-    io::{BufReader, Read, Seek, SeekFrom},
-    path::Path,
-};
+use std::fs::File;
+use std::io::{BufReader, Read, Seek, SeekFrom};
+use std::path::Path;
 
 use super::{
     BLOCK_HEADER_LEN, BLOCK_TAG, END_MARKER, Footer, MAX_RECORD, SectionCounts, SnapshotError, SnapshotFile,
     SnapshotHeader, TAIL_LEN, block_crc, corrupt, io_error,
 };
-use crate::{
-    codec::{self, EnvelopeKind},
-    type_config::ClusterId,
-};
+use crate::codec::{self, EnvelopeKind};
+use crate::type_config::ClusterId;
 
 /// Reads a snapshot record by record.
 pub struct SnapshotReader {

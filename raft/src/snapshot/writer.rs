@@ -1,9 +1,7 @@
 //! Writing a snapshot.
 
-use std::{
-    fs::File,
-    io::{BufWriter, Write},
-};
+use std::fs::File;
+use std::io::{BufWriter, Write};
 
 use super::{
     BLOCK_BYTES, BLOCK_HEADER_LEN, BLOCK_TAG, END_MARKER, Footer, MAX_RECORD, SectionCounts, SnapshotDir,

@@ -1,37 +1,30 @@
 //! Transport client: peer channels and outgoing RPCs.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, OnceLock},
-    time::Duration,
-};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
 
 use futures::TryFutureExt as _;
 use openraft::raft::{AppendEntriesRequest, VoteRequest, VoteResponse};
 use tessera_core::secret::SecretText;
 use tokio::sync::watch;
-use tonic::{
-    Code, Status,
-    transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity},
-};
+use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
+use tonic::{Code, Status};
 
-use super::{
-    CONNECT_TIMEOUT, KEEP_ALIVE, MESSAGE_MAX, convert, header, member_name, node_name,
-    pipeline::{Pipeline, Pipelines, Requests, SentRequest},
-    proto::{self, raft_client::RaftClient, store_client::StoreClient},
-};
+use super::pipeline::{Pipeline, Pipelines, Requests, SentRequest};
+use super::proto::raft_client::RaftClient;
+use super::proto::store_client::StoreClient;
+use super::{CONNECT_TIMEOUT, KEEP_ALIVE, MESSAGE_MAX, convert, header, member_name, node_name, proto};
+use crate::batcher::Backlog;
+use crate::clock::{Clock, monotonic_ms};
+use crate::config::StoreConfig;
+use crate::election::{VoteTransport, wait_until};
+use crate::health::Health;
+use crate::identity::NodeIdentity;
+use crate::level::FormatLevels;
 use crate::lock::locked;
-use crate::{
-    batcher::Backlog,
-    clock::{Clock, monotonic_ms},
-    config::StoreConfig,
-    election::{VoteTransport, wait_until},
-    health::Health,
-    identity::NodeIdentity,
-    level::FormatLevels,
-    status::Member,
-    type_config::{ClusterId, LogId, NodeId, TypeConfig, Vote},
-};
+use crate::status::Member;
+use crate::type_config::{ClusterId, LogId, NodeId, TypeConfig, Vote};
 
 /// Flow control window of one stream; a batch must fit into it without waiting for the receiver.
 const STREAM_WINDOW: u32 = 4 * 1024 * 1024;

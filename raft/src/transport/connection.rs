@@ -1,36 +1,31 @@
 //! Implements openraft's network traits on top of [`Peers`].
 
-use std::{
-    fs::File,
-    io::{self, Read},
-    sync::Arc,
-    time::Duration,
-};
+use std::fs::File;
+use std::io::{self, Read};
+use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
-use openraft::{
-    AnyError, EntryPayload, ErrorSubject, ErrorVerb, OptionalSend, Snapshot, StorageIOError,
-    error::{Fatal, NetworkError, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable},
-    network::{Backoff, RPCOption, RaftNetwork, RaftNetworkFactory},
-    raft::{AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse},
+use openraft::error::{
+    Fatal, NetworkError, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable,
 };
-use tokio::{sync::mpsc, time::timeout};
+use openraft::network::{Backoff, RPCOption, RaftNetwork, RaftNetworkFactory};
+use openraft::raft::{
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
+};
+use openraft::{AnyError, EntryPayload, ErrorSubject, ErrorVerb, OptionalSend, Snapshot, StorageIOError};
+use tokio::sync::mpsc;
+use tokio::time::timeout;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-use super::{
-    SNAPSHOT_FRAME,
-    client::{PeerChannels, Peers},
-    convert,
-    pipeline::{Ack, Pipeline, SentRequest},
-    proto, required,
-};
-use crate::{
-    disk::is_fd_exhaustion,
-    election::VoteTransport as _,
-    log_store::LogReader,
-    type_config::{Entry, NodeId, NodeInfo, TypeConfig, Vote},
-};
+use super::client::{PeerChannels, Peers};
+use super::pipeline::{Ack, Pipeline, SentRequest};
+use super::{SNAPSHOT_FRAME, convert, proto, required};
+use crate::disk::is_fd_exhaustion;
+use crate::election::VoteTransport as _;
+use crate::log_store::LogReader;
+use crate::type_config::{Entry, NodeId, NodeInfo, TypeConfig, Vote};
 
 /// Backoff for unreachable peers.
 const BACKOFF_MIN: Duration = Duration::from_millis(50);

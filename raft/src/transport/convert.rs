@@ -1,10 +1,8 @@
 //! Converts between openraft's types and the protobuf messages, so that upgrading openraft cannot change the wire
 //! format.
 
-use openraft::{
-    EntryPayload,
-    raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest, VoteResponse},
-};
+use openraft::EntryPayload;
+use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest, VoteResponse};
 use tonic::Status;
 
 use super::{proto, required};

@@ -3,25 +3,23 @@
 //! Each node lazily opens one stream to the leader. Requests are batched under load, because HTTP/2 overhead is per
 //! message. If the stream breaks or the leader changes, all pending requests resolve to `Unknown`.
 
-use std::{
-    collections::BTreeMap,
-    sync::{
-        Arc, Mutex,
-        atomic::{AtomicU64, Ordering},
-    },
-    time::Duration,
-};
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use arc_swap::ArcSwapOption;
 use bytes::Bytes;
 use futures::stream;
-use tokio::{runtime::Handle, sync::oneshot, time::timeout};
+use tokio::runtime::Handle;
+use tokio::sync::oneshot;
+use tokio::time::timeout;
 use tonic::{Status, Streaming};
 
-use super::{
-    client::Peers,
-    proto::{self, forward_reply::Reply, forward_request::Request},
-};
+use super::client::Peers;
+use super::proto;
+use super::proto::forward_reply::Reply;
+use super::proto::forward_request::Request;
 use crate::lock::locked;
 use crate::queue::{PushError, Writer, queue};
 use crate::type_config::{NodeId, NodeInfo};

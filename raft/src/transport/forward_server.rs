@@ -6,19 +6,16 @@ use futures::{Stream, stream};
 use tokio::sync::mpsc;
 use tonic::Streaming;
 
-use super::{
-    forward_client::{MAX_ITEMS_PER_MESSAGE, MESSAGE_BYTES},
-    proto::{self, forward_reply::Reply, forward_request},
-    server::Service,
-};
-use crate::{
-    batch::ParsedCommand,
-    batcher::{self, BatchOutcome, Batcher},
-    blocking::run_blocking_if_large,
-    clock::Clock,
-    read_index::ReadIndexBatcher,
-    sessions::MAX_COMMAND_BYTES,
-};
+use super::forward_client::{MAX_ITEMS_PER_MESSAGE, MESSAGE_BYTES};
+use super::proto::forward_reply::Reply;
+use super::proto::{self, forward_request};
+use super::server::Service;
+use crate::batch::ParsedCommand;
+use crate::batcher::{self, BatchOutcome, Batcher};
+use crate::blocking::run_blocking_if_large;
+use crate::clock::Clock;
+use crate::read_index::ReadIndexBatcher;
+use crate::sessions::MAX_COMMAND_BYTES;
 
 /// Maximum number of responses buffered per peer.
 const REPLY_QUEUE: usize = 16 * 1024;

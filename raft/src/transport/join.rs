@@ -1,19 +1,17 @@
 //! Passes incoming join requests to a handler outside this crate.
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
+use std::time::Duration;
 
 use tessera_core::secret::SecretText;
-use tokio::{
-    sync::{mpsc, oneshot},
-    time::timeout,
-};
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::timeout;
 
-use super::proto::{self, join_reply::Reply};
-use crate::{
-    identity::{NodeIdentity, RandomId},
-    status::Member,
-    type_config::NodeId,
-};
+use super::proto;
+use super::proto::join_reply::Reply;
+use crate::identity::{NodeIdentity, RandomId};
+use crate::status::Member;
+use crate::type_config::NodeId;
 
 const QUEUE_CAPACITY: usize = 64;
 /// Maximum length of an address, URL or token.

@@ -1,56 +1,48 @@
 //! The server side of the transport.
 
-use std::{
-    collections::BTreeMap,
-    pin::Pin,
-    sync::{Arc, Mutex},
-    time::Duration,
-};
+use std::collections::BTreeMap;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use futures::{Stream, StreamExt, TryStreamExt as _};
-use openraft::{
-    CommittedLeaderId, Raft, ServerState,
-    raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest},
-};
-use tokio::{net::TcpListener, sync::mpsc, task::spawn_blocking};
+use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest};
+use openraft::{CommittedLeaderId, Raft, ServerState};
+use tokio::net::TcpListener;
+use tokio::sync::mpsc;
+use tokio::task::spawn_blocking;
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::{
-    Code, Request, Response, Status, Streaming,
-    transport::{Certificate, CertificateDer, Identity, Server, ServerTlsConfig, server::TcpIncoming},
-};
-use x509_parser::{extensions::GeneralName, prelude::FromDer};
+use tonic::transport::server::TcpIncoming;
+use tonic::transport::{Certificate, CertificateDer, Identity, Server, ServerTlsConfig};
+use tonic::{Code, Request, Response, Status, Streaming};
+use x509_parser::extensions::GeneralName;
+use x509_parser::prelude::FromDer;
 
-use super::{
-    KEEP_ALIVE, MESSAGE_MAX,
-    client::Peers,
-    convert, forward_server,
-    join::JoinQueue,
-    parse_node_name,
-    proto::{
-        self, order_request::Order, raft_server::RaftServer, snapshot_frame::Frame, store_server::StoreServer,
-    },
-    required,
-};
+use super::client::Peers;
+use super::join::JoinQueue;
+use super::proto::order_request::Order;
+use super::proto::raft_server::RaftServer;
+use super::proto::snapshot_frame::Frame;
+use super::proto::store_server::StoreServer;
+use super::{KEEP_ALIVE, MESSAGE_MAX, convert, forward_server, parse_node_name, proto, required};
+use crate::batcher::Batcher;
+use crate::checkpoint::Checkpoints;
+use crate::clock::{Clock, wall_clock};
+use crate::config::{StoreConfig, Timing};
+use crate::disk::is_fd_exhaustion;
+use crate::election::{self, ElectionTimers, server_metrics};
+use crate::health::Health;
+use crate::history::{ChainedRow, HistoryReader};
+use crate::identity::NodeIdentity;
+use crate::level::FormatLevels;
 use crate::lock::locked;
-use crate::{
-    batcher::Batcher,
-    checkpoint::Checkpoints,
-    clock::{Clock, wall_clock},
-    config::{StoreConfig, Timing},
-    disk::is_fd_exhaustion,
-    election::{self, ElectionTimers, server_metrics},
-    health::Health,
-    history::{ChainedRow, HistoryReader},
-    identity::NodeIdentity,
-    level::FormatLevels,
-    membership::MembershipManager,
-    read_index::ReadIndexBatcher,
-    snapshot::{SnapshotDir, SnapshotFile, SnapshotReceiver},
-    state_machine::to_raft_snapshot,
-    status,
-    type_config::{ClusterId, LogId, NodeId, TypeConfig, Vote},
-};
+use crate::membership::MembershipManager;
+use crate::read_index::ReadIndexBatcher;
+use crate::snapshot::{SnapshotDir, SnapshotFile, SnapshotReceiver};
+use crate::state_machine::to_raft_snapshot;
+use crate::status;
+use crate::type_config::{ClusterId, LogId, NodeId, TypeConfig, Vote};
 
 /// Flow control windows, same as the client's.
 const STREAM_WINDOW: u32 = 4 * 1024 * 1024;

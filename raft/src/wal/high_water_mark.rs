@@ -6,17 +6,13 @@
 //! It tracks the record sequence number rather than the log index. A truncation is also a record, so the mark never has
 //! to be lowered, and a stale mark cannot appear to cover deleted entries.
 
-use std::{
-    fs::{File, OpenOptions},
-    io::{self, Read},
-    os::unix::fs::FileExt,
-    path::Path,
-};
+use std::fs::{File, OpenOptions};
+use std::io::{self, Read};
+use std::os::unix::fs::FileExt;
+use std::path::Path;
 
-use super::{
-    record::{FieldReader, LogPosition, VoteRecord},
-    segment::sync_dir,
-};
+use super::record::{FieldReader, LogPosition, VoteRecord};
+use super::segment::sync_dir;
 
 pub(super) const MARK_LEN: usize = 64;
 const MAGIC: [u8; 4] = *b"TSM1";

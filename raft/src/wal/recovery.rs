@@ -5,20 +5,16 @@
 //! newest segment, no record from a *later* write follows it, and the remaining log reaches the high-water mark.
 //! Records from the *same* write may follow, because a power failure can persist the pages of one write in any order.
 
-use std::{
-    collections::VecDeque,
-    fs, io,
-    path::{Path, PathBuf},
-};
+use std::collections::VecDeque;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use thiserror::Error;
 
-use super::{
-    WalConfig,
-    high_water_mark::{HighWaterMark, MarkFile},
-    record::{EntryRecord, LogPosition, Record, RecordError, VoteRecord, peek_sequence},
-    segment::{HeaderError, SEGMENT_HEADER_LEN, SealedSegment, SegmentHeader, list_segments},
-};
+use super::WalConfig;
+use super::high_water_mark::{HighWaterMark, MarkFile};
+use super::record::{EntryRecord, LogPosition, Record, RecordError, VoteRecord, peek_sequence};
+use super::segment::{HeaderError, SEGMENT_HEADER_LEN, SealedSegment, SegmentHeader, list_segments};
 use crate::type_config::ClusterId;
 
 /// Operator instructions for a corrupt log.

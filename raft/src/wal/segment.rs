@@ -5,13 +5,11 @@
 //! cuts the median for 4 KiB appends from 113 µs to 61 µs, and halves it for a single record. Trailing zeros are
 //! therefore normal in the newest segment, and are removed when it is sealed.
 
-use std::{
-    ffi::OsStr,
-    fs::{self, File, OpenOptions},
-    io,
-    os::unix::fs::FileExt,
-    path::{Path, PathBuf},
-};
+use std::ffi::OsStr;
+use std::fs::{self, File, OpenOptions};
+use std::io;
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
 
 use super::record::FieldReader;
 use crate::type_config::ClusterId;

@@ -3,10 +3,8 @@ use std::sync::mpsc::channel;
 use bytes::Bytes;
 use proptest::prelude::*;
 
-use super::{
-    record::{DecodedRecord, Record, RecordError},
-    *,
-};
+use super::record::{DecodedRecord, Record, RecordError};
+use super::*;
 
 const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 

@@ -6,20 +6,19 @@
 //! Any write error is fatal: after a failed sync the kernel may have dropped the dirty pages, so a retry could succeed
 //! without writing anything. The thread then fails every request with that error and does no more I/O.
 
-use std::{
-    collections::VecDeque,
-    fs, io,
-    sync::{Arc, atomic::Ordering, mpsc::Receiver},
-    time::{Duration, Instant},
-};
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::sync::mpsc::Receiver;
+use std::time::{Duration, Instant};
+use std::{fs, io};
 
-use super::{
-    Completion, Shared, WalConfig, WalFailure,
-    high_water_mark::{HighWaterMark, MarkFile},
-    record::{EntryRecord, LogPosition, Record, RecordTooLong, VoteRecord},
-    segment::{ActiveSegment, PendingSegment, SealedSegment, SegmentHeader},
-};
-use crate::{disk::is_fd_exhaustion, fault};
+use super::high_water_mark::{HighWaterMark, MarkFile};
+use super::record::{EntryRecord, LogPosition, Record, RecordTooLong, VoteRecord};
+use super::segment::{ActiveSegment, PendingSegment, SealedSegment, SegmentHeader};
+use super::{Completion, Shared, WalConfig, WalFailure};
+use crate::disk::is_fd_exhaustion;
+use crate::fault;
 
 /// A pass stops taking requests once it has buffered this many bytes.
 const MAX_PASS_BYTES: usize = 4 * 1024 * 1024;
