@@ -19,10 +19,9 @@ use tessera_core::time::UnixMillis;
 use tessera_core::txn::Revision;
 use thiserror::Error;
 
-use crate::codec::{self, CodecError, ENVELOPE_LEN, EnvelopeKind};
-use crate::level::FORMAT_LEVEL;
+use crate::codec::{self, CodecError, ENVELOPE_LEN, EnvelopeKind, check_record_count, first_record};
+use crate::level::{FORMAT_LEVEL, VERSION};
 use crate::state::{Counters, EncodedRecord, HistoryHead, State};
-use crate::status::VERSION;
 
 /// Target block size before compression.
 const BLOCK_BYTES: usize = 256 * 1024;
@@ -87,20 +86,11 @@ struct Trailer {
 #[derive(Debug, Error)]
 pub enum ArchiveError {
     #[error("failed to {action} the backup")]
-    Io {
-        action: &'static str,
-        #[source]
-        source: io::Error,
-    },
+    Io { action: &'static str, source: io::Error },
     #[error("the backup is truncated")]
     Truncated,
     #[error("the backup {part} is corrupt")]
-    Envelope {
-        /// `header`, `block` or `trailer`.
-        part: &'static str,
-        #[source]
-        source: CodecError,
-    },
+    Envelope { part: &'static str, source: CodecError },
     /// Blocks are missing, swapped or changed.
     #[error("the backup is corrupt: {0}")]
     Corrupt(&'static str),
@@ -347,20 +337,6 @@ fn read_envelope(input: &mut dyn Read) -> Result<(u8, Vec<u8>), ArchiveError> {
     let body = bytes.get_mut(ENVELOPE_LEN..).unwrap_or_default();
     input.read_exact(body).map_err(io_error("read"))?;
     Ok((kind, bytes))
-}
-
-fn first_record(block: &[u8]) -> Option<&[u8]> {
-    let (length, rest) = block.split_first_chunk::<4>()?;
-    rest.get(..usize::try_from(u32::from_le_bytes(*length)).ok()?)
-}
-
-/// Returns `Some` if the block contains exactly `count` records.
-fn check_record_count(block: &[u8], count: u32) -> Option<()> {
-    let mut rest = block;
-    for _ in 0..count {
-        rest = rest.get(4 + first_record(rest)?.len()..)?;
-    }
-    rest.is_empty().then_some(())
 }
 
 #[cfg(test)]

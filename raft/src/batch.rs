@@ -3,6 +3,8 @@
 //! The leader concatenates encoded commands without decoding them, so a command is encoded once, however many nodes
 //! there are.
 
+use std::fmt;
+
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use tessera_core::audit::HistoryRowOf;
@@ -11,7 +13,6 @@ use tessera_core::txn::{Outcome, Txn, TxnId};
 
 use crate::codec::reader::{MalformedInput, Reader};
 use crate::codec::{self, CodecError, EnvelopeKind};
-use crate::type_config::Payload;
 
 /// Large enough to encode a login command without reallocating.
 const INITIAL_CAPACITY: usize = 384;
@@ -137,5 +138,17 @@ impl Batch {
     pub fn decode(payload: &Payload) -> Result<Self, CodecError> {
         let (time, commands) = Self::read(payload)?;
         Ok(Self { time, commands: commands.into_iter().map(Bytes::copy_from_slice).collect() })
+    }
+}
+
+/// An encoded batch of commands.
+///
+/// The leader encodes it once. The log cache, write-ahead log, transport and state machine share the same bytes.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Payload(pub Bytes);
+
+impl fmt::Debug for Payload {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Payload({} bytes)", self.0.len())
     }
 }

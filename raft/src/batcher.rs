@@ -20,20 +20,19 @@ use tokio::time::{sleep, timeout};
 
 use crate::batch::{Batch, CommandReply};
 use crate::clock::Clock;
-use crate::election::{server_metrics, wait_until};
 use crate::fault::{self, Step};
 use crate::health::Health;
-use crate::histogram::{self, Histogram};
+use crate::histogram::{self, Histogram, Latency};
+use crate::job::spawn_critical;
+use crate::latency::IN_FLIGHT_MAX;
+use crate::proto::forward_reply::Reply;
 use crate::queue::{PushError, Reader, WakeGuard, Writer, queue};
-use crate::transport::proto;
-use crate::transport::proto::forward_reply::Reply;
+use crate::raft_metrics::wait_until;
 use crate::type_config::{BatchReply, NodeId, TypeConfig};
-use crate::{codec, critical_task};
+use crate::{codec, proto};
 
 /// Commands beyond this limit are rejected, which provides backpressure under overload.
 pub(crate) const QUEUE_CAPACITY: usize = 4096;
-/// Maximum number of batches in flight on high-latency links.
-pub(crate) const IN_FLIGHT_MAX: u8 = 32;
 const MAX_BATCH_COMMANDS: usize = 1000;
 /// A single command may exceed this limit.
 const MAX_BATCH_BYTES: usize = 128 * 1024;
@@ -42,12 +41,15 @@ const BATCH_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a deposed leader waits for the new leader to commit or discard a batch.
 const DEPOSED_GRACE: Duration = Duration::from_millis(200);
 
+/// Carries no leader hint, because every node learns the leader from Raft.
+pub(crate) const NOT_LEADER: Reply = Reply::NotLeader(proto::NotLeader { leader: 0 });
+
 #[derive(Clone, Debug)]
 pub(crate) enum BatchOutcome {
     /// The command was applied.
     Reply(CommandReply),
     /// Not proposed: this node is not the leader, or has lost its quorum.
-    NotLeader(Option<NodeId>),
+    NotLeader,
     /// Not proposed: the queue is full.
     Busy,
     /// The command may have been applied, or may still be.
@@ -78,9 +80,7 @@ impl Responder {
                 let reply = match outcome {
                     BatchOutcome::Reply(reply) => codec::encode_plain(&reply)
                         .map_or(Reply::Unknown(true), |bytes| Reply::Result(bytes.into())),
-                    BatchOutcome::NotLeader(leader) => {
-                        Reply::NotLeader(proto::NotLeader { leader: leader.unwrap_or_default() })
-                    }
+                    BatchOutcome::NotLeader => NOT_LEADER,
                     BatchOutcome::Busy => Reply::Busy(true),
                     BatchOutcome::Unknown => Reply::Unknown(true),
                 };
@@ -97,42 +97,13 @@ struct Proposal {
     responder: Responder,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct BatchCounters {
-    pub(crate) batches: AtomicU64,
-    pub(crate) commands: AtomicU64,
     pub(crate) bytes: AtomicU64,
     pub(crate) refused: AtomicU64,
     pub(crate) unknown: AtomicU64,
-    pub(crate) last_micros: AtomicU64,
-    pub(crate) max_micros: AtomicU64,
-    pub(crate) times: Histogram,
+    pub(crate) times: Latency,
     pub(crate) sizes: Histogram,
-}
-
-impl Default for BatchCounters {
-    fn default() -> Self {
-        Self {
-            batches: AtomicU64::new(0),
-            commands: AtomicU64::new(0),
-            bytes: AtomicU64::new(0),
-            refused: AtomicU64::new(0),
-            unknown: AtomicU64::new(0),
-            last_micros: AtomicU64::new(0),
-            max_micros: AtomicU64::new(0),
-            times: Histogram::new(&histogram::LATENCY_BUCKETS_MICROS),
-            sizes: Histogram::new(&histogram::BATCH_SIZE_BUCKETS),
-        }
-    }
-}
-
-impl BatchCounters {
-    fn record_latency(&self, since: Instant) {
-        let micros = u64::try_from(since.elapsed().as_micros()).unwrap_or(u64::MAX);
-        self.times.add(micros);
-        self.last_micros.store(micros, Ordering::Relaxed);
-        self.max_micros.fetch_max(micros, Ordering::Relaxed);
-    }
 }
 
 /// Handle for submitting commands to the proposal queue.
@@ -141,7 +112,7 @@ pub(crate) struct Batcher {
     queue: Arc<Writer<Proposal>>,
     /// Each batch in flight holds a permit.
     permits: Arc<Semaphore>,
-    counters: Arc<BatchCounters>,
+    pub(crate) counters: Arc<BatchCounters>,
 }
 
 /// A weak reference to the proposal queue.
@@ -157,38 +128,33 @@ impl Backlog {
 
 impl Batcher {
     /// Spawns the worker. Must be called on the Raft runtime.
-    pub(crate) fn start(
-        node: NodeId,
-        raft: &Raft<TypeConfig>,
-        clock: Arc<Clock>,
-        health: Arc<Health>,
-    ) -> Self {
+    pub(crate) fn start(raft: &Raft<TypeConfig>, clock: Arc<Clock>, health: Arc<Health>) -> Self {
         let (queue, proposals) = queue(QUEUE_CAPACITY);
-        let turn = Arc::new(Semaphore::new(IN_FLIGHT_MAX.into()));
-        let counters = Arc::new(BatchCounters::default());
+        let permits = Arc::new(Semaphore::new(IN_FLIGHT_MAX.into()));
+        let sizes = Histogram::new(&histogram::BATCH_SIZE_BUCKETS);
+        let counters = Arc::new(BatchCounters { sizes, ..BatchCounters::default() });
         let worker = Worker {
-            node,
             raft: raft.clone(),
             clock,
             health,
             proposals,
-            permits: turn.clone(),
+            permits: permits.clone(),
             counters: counters.clone(),
         };
-        critical_task::spawn(raft, worker.run());
-        Self { queue: Arc::new(queue), permits: turn, counters }
+        spawn_critical(raft, worker.run());
+        Self { queue: Arc::new(queue), permits, counters }
     }
 
     /// Queues a command, or replies `Busy` immediately. Dropping the returned guard wakes the worker.
-    pub(crate) fn submit(&self, command: Bytes, answer: Responder) -> Option<WakeGuard<'_>> {
-        match self.queue.push(Proposal { command, responder: answer }) {
+    pub(crate) fn submit(&self, command: Bytes, responder: Responder) -> Option<WakeGuard<'_>> {
+        match self.queue.push(Proposal { command, responder }) {
             Ok(wake_guard) => return Some(wake_guard),
             Err(PushError::Full(proposal)) => {
                 self.counters.refused.fetch_add(1, Ordering::Relaxed);
                 proposal.responder.send(BatchOutcome::Busy);
             }
             // The node is stopping.
-            Err(PushError::Closed(proposal)) => proposal.responder.send(BatchOutcome::NotLeader(None)),
+            Err(PushError::Closed(proposal)) => proposal.responder.send(BatchOutcome::NotLeader),
         }
         None
     }
@@ -214,14 +180,9 @@ impl Batcher {
     pub(crate) fn backlog(&self) -> Backlog {
         Backlog(Arc::downgrade(&self.queue))
     }
-
-    pub(crate) fn counters(&self) -> &BatchCounters {
-        &self.counters
-    }
 }
 
 struct Worker {
-    node: NodeId,
     raft: Raft<TypeConfig>,
     clock: Arc<Clock>,
     health: Arc<Health>,
@@ -278,36 +239,32 @@ impl Worker {
             return;
         }
         if !self.health.may_propose() {
-            let leader = server_metrics(&self.raft).current_leader.filter(|leader| *leader != self.node);
             for proposal in proposals {
-                proposal.responder.send(BatchOutcome::NotLeader(leader));
+                proposal.responder.send(BatchOutcome::NotLeader);
             }
             return;
         }
         fault::maybe_panic(Step::Batch);
         let started = Instant::now();
-        let (commands, answers): (Vec<_>, Vec<_>) =
+        let (commands, responders): (Vec<_>, Vec<_>) =
             proposals.into_iter().map(|proposal| (proposal.command, proposal.responder)).unzip();
-        self.counters.batches.fetch_add(1, Ordering::Relaxed);
-        let size = u64::try_from(commands.len()).unwrap_or(u64::MAX);
-        self.counters.commands.fetch_add(size, Ordering::Relaxed);
-        self.counters.sizes.add(size);
+        self.counters.sizes.add(u64::try_from(commands.len()).unwrap_or(u64::MAX));
         let payload = match (Batch { time: self.clock.now(), commands }).encode() {
             Ok(payload) => payload,
             Err(error) => {
                 tracing::error!(error = %error, "failed to encode a batch");
-                respond_all(answers, None, &self.counters);
+                respond_all(responders, None, &self.counters);
                 return;
             }
         };
-        self.counters.bytes.fetch_add(u64::try_from(payload.len()).unwrap_or(u64::MAX), Ordering::Relaxed);
+        self.counters.bytes.fetch_add(u64::try_from(payload.0.len()).unwrap_or(u64::MAX), Ordering::Relaxed);
         let Ok(result) = self.raft.client_write_ff(payload).await else {
-            respond_all(answers, None, &self.counters);
+            respond_all(responders, None, &self.counters);
             return;
         };
         let reply = timeout(BATCH_TIMEOUT, outcome(&self.raft, result)).await.ok().flatten();
-        self.counters.record_latency(started);
-        respond_all(answers, reply, &self.counters);
+        self.counters.times.add(started.elapsed());
+        respond_all(responders, reply, &self.counters);
     }
 }
 
@@ -335,12 +292,12 @@ fn respond_all(responders: Vec<Responder>, reply: Option<BatchReply>, counters: 
     let replies = reply.map(|reply| reply.0).filter(|replies| replies.len() == responders.len());
     let Some(replies) = replies else {
         counters.unknown.fetch_add(u64::try_from(responders.len()).unwrap_or(u64::MAX), Ordering::Relaxed);
-        for answer in responders {
-            answer.send(BatchOutcome::Unknown);
+        for responder in responders {
+            responder.send(BatchOutcome::Unknown);
         }
         return;
     };
-    for (answer, reply) in responders.into_iter().zip(replies) {
-        answer.send(BatchOutcome::Reply(reply));
+    for (responder, reply) in responders.into_iter().zip(replies) {
+        responder.send(BatchOutcome::Reply(reply));
     }
 }

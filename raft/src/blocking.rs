@@ -3,6 +3,8 @@
 //! The Raft runtime has one thread by default, because moving its short tasks between threads costs more than running
 //! them. That thread also handles heartbeats, so all slow work must go through this module.
 
+use rustix::process::setpriority_process;
+use rustix::thread::gettid;
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task::block_in_place;
 
@@ -19,6 +21,16 @@ pub fn run_blocking<T>(work: impl FnOnce() -> T) -> T {
 /// Runs `work` inline if `bytes` is small, otherwise through [`run_blocking`].
 pub(crate) fn run_blocking_if_large<T>(bytes: usize, work: impl FnOnce() -> T) -> T {
     if bytes > MAX_INLINE_BYTES { run_blocking(work) } else { work() }
+}
+
+/// Nice value for background threads, between 0 (default) and 19 (lowest priority).
+const NICENESS: i32 = 10;
+
+/// Lowers the calling thread's priority, so that it does not compete with requests.
+pub(crate) fn lower_priority() {
+    if let Err(error) = setpriority_process(Some(gettid()), NICENESS) {
+        tracing::debug!(%error, "failed to lower the thread priority");
+    }
 }
 
 #[cfg(test)]

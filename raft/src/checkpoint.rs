@@ -8,25 +8,24 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::ops::ControlFlow;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use openraft::Raft;
-use tokio::sync::{Notify, watch};
+use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout, timeout_at};
 use tonic::Status;
 
 use crate::batch::{Command, CommandReply, encode_command};
-use crate::election::{server_metrics, wait_until};
 use crate::lock::locked;
-use crate::proposer::{ProposalOutcome, Proposer};
-use crate::sessions::CommitError;
-use crate::state::{DIGEST_VERSION, State, StateDigest};
+use crate::proposer::{CommitError, Proposer};
+use crate::proto;
+use crate::raft_metrics::{server_metrics, wait_until};
+use crate::state::{DIGEST_VERSION, StateDigest};
 use crate::state_machine::PublishedState;
 use crate::transport::client::Peers;
-use crate::transport::proto;
 use crate::type_config::{NodeId, TypeConfig};
 
 /// Several digests are retained because peers may be a few checkpoints behind.
@@ -66,35 +65,6 @@ pub struct ComparedState {
     pub equal: bool,
 }
 
-/// Passes the state at a checkpoint from the state machine to the digest task. Only the latest one is kept.
-#[derive(Default)]
-pub(crate) struct CheckpointSlot {
-    state: Mutex<Option<(u64, State)>>,
-    filled: Notify,
-}
-
-impl fmt::Debug for CheckpointSlot {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("CheckpointSlot")
-    }
-}
-
-impl CheckpointSlot {
-    pub(crate) fn put(&self, index: u64, state: State) {
-        *locked(&self.state) = Some((index, state));
-        self.filled.notify_one();
-    }
-
-    pub(crate) async fn take(&self) -> (u64, State) {
-        loop {
-            if let Some(pinned) = locked(&self.state).take() {
-                return pinned;
-            }
-            self.filled.notified().await;
-        }
-    }
-}
-
 #[derive(Clone, Copy, Debug)]
 struct PeerComparison {
     theirs: StateCheckpoint,
@@ -102,25 +72,20 @@ struct PeerComparison {
 }
 
 /// This node's digests and the latest comparison result for each peer.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Checkpoints {
     node: NodeId,
     /// Oldest first.
     own: watch::Sender<VecDeque<StateCheckpoint>>,
     compared: Mutex<BTreeMap<NodeId, PeerComparison>>,
-    divergences: AtomicU64,
-    digest_micros: AtomicU64,
+    pub(crate) divergences: AtomicU64,
+    /// Duration of the last digest computation, including pauses.
+    pub(crate) digest_micros: AtomicU64,
 }
 
 impl Checkpoints {
     pub(crate) fn new(node: NodeId) -> Self {
-        Self {
-            node,
-            own: watch::Sender::new(VecDeque::new()),
-            compared: Mutex::default(),
-            divergences: AtomicU64::new(0),
-            digest_micros: AtomicU64::new(0),
-        }
+        Self { node, ..Self::default() }
     }
 
     /// Returns this node's retained digests, oldest first.
@@ -130,15 +95,6 @@ impl Checkpoints {
 
     pub(crate) fn newest(&self) -> Option<StateCheckpoint> {
         self.own.borrow().back().copied()
-    }
-
-    pub(crate) fn divergences(&self) -> u64 {
-        self.divergences.load(Ordering::Relaxed)
-    }
-
-    /// Returns the duration of the last digest computation, including pauses.
-    pub(crate) fn digest_micros(&self) -> u64 {
-        self.digest_micros.load(Ordering::Relaxed)
     }
 
     /// Returns the members whose state differed from this node's in the last comparison.
@@ -214,25 +170,17 @@ impl From<StateCheckpoint> for proto::Checkpoint {
     }
 }
 
-/// Stops the computation when the task that waits for it is dropped.
-struct CancelOnDrop(Arc<AtomicBool>);
-
-impl Drop for CancelOnDrop {
-    fn drop(&mut self) {
-        self.0.store(true, Ordering::Relaxed);
-    }
-}
-
 /// Computes the digest of each checkpoint that the state machine publishes.
 pub(crate) async fn compute(published: Arc<PublishedState>, checkpoints: Arc<Checkpoints>) {
     loop {
-        let (index, state) = published.checkpoint().take().await;
-        let (started, cancelled) = (Instant::now(), Arc::new(AtomicBool::new(false)));
-        let guard = CancelOnDrop(cancelled.clone());
+        let (index, state) = published.checkpoint.take().await;
+        // The computation stops if this task is dropped, and `guard` with it.
+        let (started, guard) = (Instant::now(), Arc::new(()));
+        let waiter = Arc::downgrade(&guard);
         let computed = spawn_blocking(move || {
             let mut slice_start = Instant::now();
             state.digest_in_steps(&mut || {
-                if cancelled.load(Ordering::Relaxed) {
+                if waiter.strong_count() == 0 {
                     return ControlFlow::Break(());
                 }
                 if slice_start.elapsed() >= TIME_SLICE {
@@ -267,7 +215,7 @@ impl PollResult {
 #[derive(Clone)]
 pub(crate) struct DivergenceChecker {
     node: NodeId,
-    pub(crate) raft: Raft<TypeConfig>,
+    raft: Raft<TypeConfig>,
     peers: Arc<Peers>,
     proposer: Proposer,
     pub(crate) checkpoints: Arc<Checkpoints>,
@@ -333,13 +281,8 @@ impl DivergenceChecker {
     /// Commits a checkpoint and returns its log index.
     pub(crate) async fn checkpoint(&self, deadline: Instant) -> Result<u64, CommitError> {
         let command = encode_command(&Command::Checkpoint).map_err(|_| CommitError::TooLarge)?;
-        match self.proposer.propose(command, deadline).await {
-            ProposalOutcome::Reply { reply: CommandReply::Checkpoint(index), .. } => Ok(index),
-            ProposalOutcome::Busy => Err(CommitError::Busy),
-            ProposalOutcome::Stopping => Err(CommitError::Stopping),
-            ProposalOutcome::Unknown => Err(CommitError::OutcomeUnknown),
-            ProposalOutcome::Reply { .. } | ProposalOutcome::NotProposed => Err(CommitError::Unavailable),
-        }
+        let (reply, _) = self.proposer.propose(command, deadline).await?;
+        if let CommandReply::Checkpoint(index) = reply { Ok(index) } else { Err(CommitError::Unavailable) }
     }
 
     /// Commits a checkpoint and compares the states of all members at that index.
@@ -400,7 +343,7 @@ mod tests {
         );
         assert!(checkpoints.diverged().is_empty());
         assert!(!checkpoints.compare(3, &[at(20, 1), at(30, 9), at(40, 9)], 30).unwrap().equal);
-        assert_eq!((checkpoints.diverged(), checkpoints.divergences()), (vec![3], 1));
+        assert_eq!((checkpoints.diverged(), checkpoints.divergences.load(Ordering::Relaxed)), (vec![3], 1));
     }
 
     #[test]
@@ -409,10 +352,10 @@ mod tests {
         checkpoints.add(at(10, 1), Duration::ZERO);
         checkpoints.compare(2, &[at(10, 9)], 0);
         checkpoints.compare(2, &[at(10, 9)], 0);
-        assert_eq!((checkpoints.diverged(), checkpoints.divergences()), (vec![2], 1));
+        assert_eq!((checkpoints.diverged(), checkpoints.divergences.load(Ordering::Relaxed)), (vec![2], 1));
         checkpoints.add(at(20, 1), Duration::ZERO);
         checkpoints.compare(2, &[at(10, 9), at(20, 8)], 0);
-        assert_eq!(checkpoints.divergences(), 2);
+        assert_eq!(checkpoints.divergences.load(Ordering::Relaxed), 2);
         checkpoints.add(at(30, 1), Duration::ZERO);
         checkpoints.compare(2, &[at(30, 1)], 0);
         assert!(checkpoints.diverged().is_empty());

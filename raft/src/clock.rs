@@ -111,7 +111,7 @@ pub(crate) struct Clock {
 /// Returns the local wall clock time in milliseconds since the Unix epoch.
 pub(crate) fn wall_clock() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX).saturating_add_signed(fault::clock_step_ms())
+    u64::try_from(since.as_millis()).unwrap_or(u64::MAX).saturating_add_signed(fault::current().clock_step_ms)
 }
 
 /// Returns the milliseconds since boot, including time spent suspended.

@@ -12,43 +12,29 @@ mod verify;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::SocketAddr;
-use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use arc_swap::ArcSwap;
 use futures::future::BoxFuture;
-use openraft::{Raft, ServerState};
+use openraft::ServerState;
 use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Outcome, Revision, Txn};
 use tokio::runtime::Runtime;
-use tokio::sync::mpsc;
 use tokio::time::error::Elapsed;
 use tokio::time::{Instant, timeout, timeout_at};
 
-use crate::batcher::Batcher;
-use crate::checkpoint::{self, DivergenceChecker};
-use crate::clock::Clock;
-use crate::config::{StoreConfig, Timing};
-use crate::election::{ElectionTimers, is_running, server_metrics, wait_until};
-use crate::health::Health;
-use crate::history::{History, HistoryReader};
-use crate::identity::NodeIdentity;
+use crate::config::StoreConfig;
+use crate::context::NodeContext;
+use crate::history::HistoryReader;
 use crate::level::FIRST_LEVEL;
 use crate::lock::locked;
-use crate::log_store::LogReader;
 use crate::membership::MembershipManager;
-use crate::read_index::ReadIndexBatcher;
-use crate::sessions::Sessions;
-use crate::state_machine::{AppliedPosition, PublishedState};
-use crate::transport::client::Peers;
-use crate::transport::forward_client::Forwarder;
-use crate::transport::proto;
-use crate::type_config::{NodeId, TypeConfig};
-use crate::wal::WalMetrics;
-use metrics::CommitCounters;
+use crate::raft_metrics::{is_running, server_metrics, wait_until};
+use crate::state_machine::AppliedPosition;
+use crate::type_config::NodeId;
+use crate::{checkpoint, proto};
 
 pub use crate::{
     checkpoint::{ComparedState, StateCheckpoint},
@@ -58,10 +44,11 @@ pub use crate::{
     history::{ChainError, ChainHash, HistoryError, HistoryHead},
     identity::{IdentityError, RandomId},
     membership::{ClusterError, PROMOTION_LAG},
-    sessions::CommitError,
+    proposer::CommitError,
     state::State,
-    status::{LocalStatus, Member, NodeStatus, Role, StoreDistributions, StoreMetrics},
+    status::{LocalStatus, NodeStatus, Role, StoreDistributions, StoreMetrics},
     transport::join::{JoinDecision, JoinRequest},
+    type_config::Member,
 };
 pub use admission::JoinResponse;
 pub use open::OpenError;
@@ -74,45 +61,15 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(2);
 /// Handle to a node's replicated store. Cheap to clone.
 #[derive(Clone)]
 pub struct Store {
-    inner: Arc<Inner>,
+    inner: Arc<NodeContext>,
+    /// Declared last, so that the tasks are stopped after the handle has released the context.
+    runtime: Arc<RaftRuntime>,
 }
 
 impl fmt::Debug for Store {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Store").field("node", &self.inner.node).finish_non_exhaustive()
     }
-}
-
-struct Inner {
-    node: NodeId,
-    identity: Arc<NodeIdentity>,
-    /// The addresses that this node advertises.
-    advertised: Member,
-    join_requests: Mutex<Option<mpsc::Receiver<JoinRequest>>>,
-    timing: Timing,
-    commit_timeout: Duration,
-    listen_addr: SocketAddr,
-    data_dir: PathBuf,
-    format_level: u32,
-    raft: Raft<TypeConfig>,
-    peers: Arc<Peers>,
-    published: Arc<PublishedState>,
-    history: Arc<History>,
-    log: LogReader,
-    wal: Arc<WalMetrics>,
-    timers: Arc<ElectionTimers>,
-    health: Arc<Health>,
-    clock: Arc<Clock>,
-    batcher: Batcher,
-    read_indexes: ReadIndexBatcher,
-    sessions: Arc<Sessions>,
-    membership: Arc<MembershipManager>,
-    divergence: DivergenceChecker,
-    forwarder: Arc<Forwarder>,
-    counters: CommitCounters,
-    announcement: Arc<ArcSwap<String>>,
-    zone: Option<String>,
-    runtime: RaftRuntime,
 }
 
 /// The Raft runtime. Shuts down in the background on drop, because it may be dropped inside another runtime, where
@@ -180,7 +137,7 @@ impl Store {
     /// The outcome is wrapped in `Duplicate` if the reply to an earlier attempt was lost. After any error other than
     /// [`CommitError::OutcomeUnknown`], the transaction has not been applied.
     pub async fn commit(&self, txn: Txn) -> Result<Outcome, CommitError> {
-        self.commit_with_deadline(txn, Instant::now() + self.inner.commit_timeout).await
+        self.commit_with_deadline(txn, Instant::now() + self.inner.config.commit_timeout).await
     }
 
     /// Like [`Self::commit`], but gives up at `deadline` if that is earlier than the commit timeout.
@@ -188,20 +145,15 @@ impl Store {
         let inner = &self.inner;
         inner.counters.commits.fetch_add(1, Ordering::Relaxed);
         let started = Instant::now();
-        let committed = inner.sessions.commit(txn, deadline.min(started + inner.commit_timeout)).await;
+        let committed = inner.sessions.commit(txn, deadline.min(started + inner.config.commit_timeout)).await;
         inner.counters.times.add_time(started.elapsed());
-        match &committed {
-            Ok(Outcome::Conflict(..)) => {
-                inner.counters.conflicts.fetch_add(1, Ordering::Relaxed);
-            }
-            Ok(Outcome::Duplicate(_)) => {
-                inner.counters.duplicates.fetch_add(1, Ordering::Relaxed);
-            }
-            Ok(_) => {}
-            Err(_) => {
-                inner.counters.failures.fetch_add(1, Ordering::Relaxed);
-            }
-        }
+        let counter = match &committed {
+            Ok(Outcome::Conflict(..)) => &inner.counters.conflicts,
+            Ok(Outcome::Duplicate(_)) => &inner.counters.duplicates,
+            Ok(_) => return committed,
+            Err(_) => &inner.counters.failures,
+        };
+        counter.fetch_add(1, Ordering::Relaxed);
         committed
     }
 
@@ -209,18 +161,18 @@ impl Store {
     ///
     /// Fails with [`CommitError::Unavailable`] if no leader with a quorum responds in time.
     pub async fn barrier(&self) -> Result<Arc<State>, CommitError> {
-        let deadline = Instant::now() + self.inner.commit_timeout;
+        let deadline = Instant::now() + self.inner.config.commit_timeout;
         let index = loop {
             match timeout_at(deadline, self.inner.read_indexes.index()).await {
-                Ok(Ok(index)) => break index,
-                Ok(Err(_)) if !self.is_running() => return Err(CommitError::Stopping),
-                Ok(Err(_)) if Instant::now() + BARRIER_RETRY < deadline => {
+                Ok(Some(index)) => break index,
+                Ok(None) if !self.is_running() => return Err(CommitError::Stopping),
+                Ok(None) if Instant::now() + BARRIER_RETRY < deadline => {
                     let mut metrics = self.inner.raft.server_metrics();
                     metrics.mark_unchanged();
                     // Woken by a change of leader or a timeout.
                     let _ = timeout(BARRIER_RETRY, metrics.changed()).await;
                 }
-                Ok(Err(_)) | Err(_) => return Err(CommitError::Unavailable),
+                Ok(None) | Err(_) => return Err(CommitError::Unavailable),
             }
         };
         let mut applied = self.inner.published.applied();
@@ -275,7 +227,7 @@ impl Store {
     /// Returns the disk space of the data directory, if available.
     #[must_use]
     pub fn disk_space(&self) -> Option<DiskSpace> {
-        DiskSpace::of(&self.inner.data_dir).ok()
+        DiskSpace::of(&self.inner.config.data_dir).ok()
     }
 
     /// Returns true if Raft is running. It stops permanently after a storage error or a panic.
@@ -302,17 +254,17 @@ impl Store {
             revision,
             snapshot_index: metrics.snapshot.map_or(0, |id| id.index),
             voters: members.voter_ids().collect(),
-            members: members.nodes().map(|(id, info)| (*id, member(info))).collect(),
+            members: members.nodes().map(|(id, info)| (*id, info.clone())).collect(),
             joint: members.get_joint_config().len() > 1,
             quorum: metrics.current_leader.is_some() && inner.health.has_quorum(),
             stalled: inner.health.is_stalled(),
             behind: inner.health.is_behind(),
             clock_synced: inner.clock.is_synced(),
-            electing: !metrics.state.is_leader() && inner.timers.is_electing(inner.commit_timeout),
+            electing: !metrics.state.is_leader() && inner.timers.is_electing(inner.config.commit_timeout),
             running: self.is_running(),
             checkpoint: inner.divergence.checkpoints.newest(),
             diverged_from: inner.divergence.checkpoints.diverged(),
-            supported_level: inner.format_level,
+            supported_level: inner.config.format_level,
             format_level: inner.published.format_level(),
         }
     }
@@ -325,14 +277,14 @@ impl Store {
             .nodes()
             .map(|(id, info)| {
                 let (id, address, peers) = (*id, info.raft_addr.clone(), self.inner.peers.clone());
-                let own = (id == self.inner.node).then(|| local_status_reply(&self.status(), &self.inner));
-                let pending = self.inner.runtime.handle.spawn(async move {
+                let own = (id == self.inner.node).then(|| self.inner.status_reply());
+                let pending = self.runtime.handle.spawn(async move {
                     match own {
                         Some(reply) => Some(reply),
                         None => timeout(STATUS_TIMEOUT, peers.node_status(id, &address)).await.ok()?.ok(),
                     }
                 });
-                (id, member(info), members.voter_ids().any(|voter| voter == id), pending)
+                (id, info.clone(), members.voter_ids().any(|voter| voter == id), pending)
             })
             .collect();
         let mut answers = Vec::with_capacity(pending.len());
@@ -423,7 +375,7 @@ impl Store {
         if self.inner.raft.shutdown().await.is_err() {
             tracing::error!("the Raft core has panicked");
         }
-        let (history, runtime) = (self.inner.history.clone(), self.inner.runtime.take());
+        let (history, runtime) = (self.inner.history.clone(), self.runtime.take());
         let ended = tokio::task::spawn_blocking(move || {
             if let Some(runtime) = runtime {
                 runtime.shutdown_timeout(STOP_TIMEOUT);
@@ -439,7 +391,7 @@ impl Store {
     #[doc(hidden)]
     #[must_use]
     pub fn raft_runtime(&self) -> tokio::runtime::Handle {
-        self.inner.runtime.handle.clone()
+        self.runtime.handle.clone()
     }
 
     /// Returns the most up-to-date other voter if this node is the leader.
@@ -461,7 +413,7 @@ impl Store {
         F: Future<Output = Result<(), ClusterError>> + Send + 'static,
     {
         let work = work(self.inner.membership.clone());
-        self.inner.runtime.handle.spawn(work).await.unwrap_or(Err(ClusterError::Stopping))
+        self.runtime.handle.spawn(work).await.unwrap_or(Err(ClusterError::Stopping))
     }
 }
 
@@ -470,34 +422,6 @@ fn role(state: ServerState) -> Role {
         ServerState::Leader => Role::Leader,
         ServerState::Follower | ServerState::Candidate => Role::Follower,
         ServerState::Learner | ServerState::Shutdown => Role::Learner,
-    }
-}
-
-fn member(info: &crate::type_config::NodeInfo) -> Member {
-    Member { raft_addr: info.raft_addr.clone(), api_url: info.api_url.clone() }
-}
-
-fn local_status_reply(status: &LocalStatus, inner: &Inner) -> proto::NodeStatusReply {
-    use proto::node_status_reply::Role as Wire;
-    let role = match status.role {
-        Role::Leader => Wire::Leader,
-        Role::Follower => Wire::Follower,
-        Role::Learner => Wire::Learner,
-    };
-    proto::NodeStatusReply {
-        role: role.into(),
-        term: status.term,
-        leader: status.leader.unwrap_or_default(),
-        last_log_index: status.last_log_index,
-        applied_index: status.applied_index,
-        snapshot_index: status.snapshot_index,
-        version: crate::status::VERSION.to_owned(),
-        checkpoints: status.checkpoint.into_iter().map(Into::into).collect(),
-        diverged_from: status.diverged_from.clone(),
-        level: status.supported_level,
-        announcement: inner.announcement.load().to_string(),
-        zone: inner.zone.clone(),
-        stalled: status.stalled,
     }
 }
 

@@ -4,10 +4,9 @@
 //! `magic u8 | format version u8 | kind u8 | flags u8 | crc32 u32 | len u32 | body`. The checksum covers the first four
 //! bytes and the body, so a body cannot be misread as another kind.
 
-use serde::{Serialize, de::DeserializeOwned};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use thiserror::Error;
-
-use crate::type_config::{Membership, NodeInfo};
 
 pub(crate) mod reader;
 
@@ -33,13 +32,7 @@ pub enum EnvelopeKind {
     SnapshotHeader = 3,
     /// Last block of a snapshot file.
     SnapshotFooter = 4,
-    /// A request between the Raft instances of two nodes.
-    RaftRequest = 5,
-    RaftReply = 6,
-    /// A transaction or read forwarded to the leader.
-    ForwardRequest = 7,
-    ForwardReply = 8,
-    /// Backup header. The unused numbers below 32 are reserved for node storage and transport.
+    /// Backup header. Numbers 5 to 8 are retired, and the others below 32 are reserved for storage and transport.
     ArchiveHeader = 32,
     ArchiveBlock = 33,
     ArchiveTrailer = 34,
@@ -47,44 +40,15 @@ pub enum EnvelopeKind {
 
 #[derive(Debug, Error)]
 pub enum CodecError {
-    #[error("failed to encode a value of kind {kind:?}")]
-    Encode {
-        kind: Option<EnvelopeKind>,
-        #[source]
-        source: bincode::error::EncodeError,
-    },
-    /// The body is longer than [`MAX_BODY`].
-    #[error("body of {found} bytes exceeds the limit of {limit}")]
-    TooLong { found: usize, limit: usize },
-    #[error("expected an envelope of {needed} bytes, found {found} bytes")]
-    Truncated { needed: usize, found: usize },
-    #[error("expected magic byte {expected:#04x}, found {found:#04x}")]
-    Magic { expected: u8, found: u8 },
-    #[error("expected format version {expected}, found {found}")]
-    Version { expected: u8, found: u8 },
-    #[error("expected kind {expected} ({expected_kind:?}), found kind {found}")]
-    WrongKind { expected: u8, expected_kind: EnvelopeKind, found: u8 },
-    /// Flags are reserved and must be zero.
-    #[error("expected flags 0, found {found:#04x}")]
-    Flags { found: u8 },
-    #[error("expected checksum {expected:08x}, found {found:08x}")]
-    Checksum {
-        /// Checksum stored in the envelope.
-        expected: u32,
-        found: u32,
-    },
-    /// The length field and the number of bytes differ.
-    #[error("expected a body of {expected} bytes, found {found} bytes")]
-    Length {
-        /// Length stored in the envelope.
-        expected: usize,
-        found: usize,
-    },
+    #[error("failed to encode a value")]
+    Encode(#[from] bincode::error::EncodeError),
     #[error("failed to decode the body")]
-    Decode {
-        #[source]
-        source: bincode::error::DecodeError,
-    },
+    Decode(#[from] bincode::error::DecodeError),
+    #[error("body of {0} bytes exceeds the limit of {MAX_BODY}")]
+    TooLong(usize),
+    /// A field of the envelope has the wrong value.
+    #[error("expected {0}")]
+    Expected(String),
     /// A decoding error from the zero-copy reader, which reports no details.
     #[error("the body is not a valid encoding of the expected type")]
     Malformed,
@@ -103,7 +67,7 @@ fn config() -> impl bincode::config::Config {
     bincode::config::standard().with_limit::<MAX_BODY>()
 }
 
-fn checksum(head: &[u8], body: &[u8]) -> u32 {
+pub(crate) fn checksum(head: &[u8], body: &[u8]) -> u32 {
     let mut hasher = crc32fast::Hasher::new();
     hasher.update(head);
     hasher.update(body);
@@ -123,41 +87,39 @@ pub(crate) fn encode_with_capacity<T: Serialize + ?Sized>(
 ) -> Result<Vec<u8>, CodecError> {
     let mut out = Vec::with_capacity(ENVELOPE_LEN + capacity);
     out.resize(ENVELOPE_LEN, 0);
-    bincode::serde::encode_into_std_write(value, &mut out, config())
-        .map_err(|source| CodecError::Encode { kind: Some(kind), source })?;
+    bincode::serde::encode_into_std_write(value, &mut out, config())?;
     let (envelope, body) = out.split_at_mut(ENVELOPE_LEN);
-    let too_long = || CodecError::TooLong { found: body.len(), limit: MAX_BODY };
-    if body.len() > MAX_BODY {
-        return Err(too_long());
-    }
-    let len = u32::try_from(body.len()).map_err(|_| too_long())?;
+    let len = u32::try_from(body.len()).ok().filter(|_| body.len() <= MAX_BODY);
+    let len = len.ok_or(CodecError::TooLong(body.len()))?;
     let head = [MAGIC, FORMAT_VERSION, kind as u8, 0];
     envelope.copy_from_slice([head, checksum(&head, body).to_le_bytes(), len.to_le_bytes()].as_flattened());
     Ok(out)
 }
 
+fn split_envelope(bytes: &[u8]) -> Result<([u8; ENVELOPE_LEN], &[u8]), CodecError> {
+    bytes.split_first_chunk().map(|(head, body)| (*head, body)).ok_or_else(|| {
+        CodecError::Expected(format!("an envelope of {ENVELOPE_LEN} bytes, found {} bytes", bytes.len()))
+    })
+}
+
 /// Validates the envelope header at the start of `bytes` and returns the total length, including the body.
 pub fn envelope_len(kind: EnvelopeKind, bytes: &[u8]) -> Result<usize, CodecError> {
-    let truncated = CodecError::Truncated { needed: ENVELOPE_LEN, found: bytes.len() };
-    let Some((head, _)) = bytes.split_first_chunk::<ENVELOPE_LEN>() else {
-        return Err(truncated);
-    };
-    let [magic, version, found_kind, flags, _, _, _, _, l0, l1, l2, l3] = *head;
+    let [magic, version, found_kind, flags, _, _, _, _, l0, l1, l2, l3] = split_envelope(bytes)?.0;
     if magic != MAGIC {
-        return Err(CodecError::Magic { expected: MAGIC, found: magic });
+        return Err(CodecError::Expected(format!("magic byte {MAGIC:#04x}, found {magic:#04x}")));
     }
     if version != FORMAT_VERSION {
-        return Err(CodecError::Version { expected: FORMAT_VERSION, found: version });
+        return Err(CodecError::Expected(format!("format version {FORMAT_VERSION}, found {version}")));
     }
     if found_kind != kind as u8 {
-        return Err(CodecError::WrongKind { expected: kind as u8, expected_kind: kind, found: found_kind });
+        return Err(CodecError::Expected(format!("kind {} ({kind:?}), found kind {found_kind}", kind as u8)));
     }
     if flags != 0 {
-        return Err(CodecError::Flags { found: flags });
+        return Err(CodecError::Expected(format!("flags 0, found {flags:#04x}")));
     }
-    let len = usize::try_from(u32::from_le_bytes([l0, l1, l2, l3])).map_err(|_| truncated)?;
+    let len = usize::try_from(u32::from_le_bytes([l0, l1, l2, l3])).unwrap_or(usize::MAX);
     if len > MAX_BODY {
-        return Err(CodecError::TooLong { found: len, limit: MAX_BODY });
+        return Err(CodecError::TooLong(len));
     }
     Ok(ENVELOPE_LEN + len)
 }
@@ -169,43 +131,35 @@ pub fn decode<T: DeserializeOwned>(kind: EnvelopeKind, bytes: &[u8]) -> Result<T
 
 /// Verifies the length and checksum of an envelope and returns its body.
 pub(crate) fn body(kind: EnvelopeKind, bytes: &[u8]) -> Result<&[u8], CodecError> {
-    let needed = envelope_len(kind, bytes)?;
-    if bytes.len() != needed {
-        return Err(CodecError::Length {
-            expected: needed - ENVELOPE_LEN,
-            found: bytes.len().saturating_sub(ENVELOPE_LEN),
-        });
+    let needed = envelope_len(kind, bytes)? - ENVELOPE_LEN;
+    let ([m, v, k, f, c0, c1, c2, c3, ..], body) = split_envelope(bytes)?;
+    if body.len() != needed {
+        return Err(CodecError::Expected(format!("a body of {needed} bytes, found {} bytes", body.len())));
     }
-    let Some((&[m, v, k, f, c0, c1, c2, c3, ..], body)) = bytes.split_first_chunk::<ENVELOPE_LEN>() else {
-        return Err(CodecError::Truncated { needed, found: bytes.len() });
-    };
     let expected = u32::from_le_bytes([c0, c1, c2, c3]);
     let found = checksum(&[m, v, k, f], body);
     if expected != found {
-        return Err(CodecError::Checksum { expected, found });
+        return Err(CodecError::Expected(format!("checksum {expected:08x}, found {found:08x}")));
     }
     Ok(body)
 }
 
 /// Encodes a value without an envelope, for use inside a checksummed block.
 pub fn encode_plain<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, CodecError> {
-    bincode::serde::encode_to_vec(value, config()).map_err(|source| CodecError::Encode { kind: None, source })
+    bincode::serde::encode_to_vec(value, config()).map_err(CodecError::Encode)
 }
 
 /// Like [`encode_plain`], but appends to `buffer`. On error, the buffer may contain a partial value.
 pub fn write_plain<T: Serialize + ?Sized>(value: &T, buffer: &mut Vec<u8>) -> Result<(), CodecError> {
-    bincode::serde::encode_into_std_write(value, buffer, config())
-        .map(drop)
-        .map_err(|source| CodecError::Encode { kind: None, source })
+    bincode::serde::encode_into_std_write(value, buffer, config()).map(drop).map_err(CodecError::Encode)
 }
 
 /// Decodes the output of [`encode_plain`]. Trailing bytes are an error.
 pub fn decode_plain<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
     if bytes.len() > MAX_BODY {
-        return Err(CodecError::TooLong { found: bytes.len(), limit: MAX_BODY });
+        return Err(CodecError::TooLong(bytes.len()));
     }
-    let (value, consumed) =
-        bincode::serde::decode_from_slice(bytes, config()).map_err(|source| CodecError::Decode { source })?;
+    let (value, consumed) = bincode::serde::decode_from_slice(bytes, config())?;
     if consumed != bytes.len() {
         return Err(CodecError::TrailingBytes { expected: bytes.len(), consumed });
     }
@@ -221,28 +175,19 @@ pub struct MembershipV1 {
     pub nodes: Vec<(u64, String, String)>,
 }
 
-impl From<&Membership> for MembershipV1 {
-    fn from(membership: &Membership) -> Self {
-        Self {
-            configs: membership.get_joint_config().iter().map(|set| set.iter().copied().collect()).collect(),
-            nodes: membership
-                .nodes()
-                .map(|(id, info)| (*id, info.raft_addr.clone(), info.api_url.clone()))
-                .collect(),
-        }
-    }
+/// Returns the first `length u32 | bytes` record in a block of a snapshot or an archive.
+pub(crate) fn first_record(block: &[u8]) -> Option<&[u8]> {
+    let (length, rest) = block.split_first_chunk::<4>()?;
+    rest.get(..usize::try_from(u32::from_le_bytes(*length)).ok()?)
 }
 
-impl From<MembershipV1> for Membership {
-    fn from(stored: MembershipV1) -> Self {
-        let configs = stored.configs.into_iter().map(|ids| ids.into_iter().collect()).collect();
-        let nodes: std::collections::BTreeMap<u64, NodeInfo> = stored
-            .nodes
-            .into_iter()
-            .map(|(id, raft_addr, api_url)| (id, NodeInfo { raft_addr, api_url }))
-            .collect();
-        Self::new(configs, nodes)
+/// Returns `Some` if the block contains exactly `count` records.
+pub(crate) fn check_record_count(block: &[u8], count: u32) -> Option<()> {
+    let mut rest = block;
+    for _ in 0..count {
+        rest = rest.get(4 + first_record(rest)?.len()..)?;
     }
+    rest.is_empty().then_some(())
 }
 
 #[cfg(test)]
@@ -254,15 +199,11 @@ mod tests {
     }
 
     /// Envelopes of the value `(1u8, "ab")`, computed with Python's `struct` and `zlib.crc32`.
-    const GOLDEN: [(EnvelopeKind, &str); 11] = [
+    const GOLDEN: [(EnvelopeKind, &str); 7] = [
         (EnvelopeKind::Batch, "7e010100436db1d50400000001026162"),
         (EnvelopeKind::Membership, "7e010200ed1f25530400000001026162"),
         (EnvelopeKind::SnapshotHeader, "7e01030048cc79980400000001026162"),
         (EnvelopeKind::SnapshotFooter, "7e010400f0fc7c850400000001026162"),
-        (EnvelopeKind::RaftRequest, "7e010500552f204e0400000001026162"),
-        (EnvelopeKind::RaftReply, "7e010600fb5db4c80400000001026162"),
-        (EnvelopeKind::ForwardRequest, "7e0107005e8ee8030400000001026162"),
-        (EnvelopeKind::ForwardReply, "7e0108008b3cbef20400000001026162"),
         (EnvelopeKind::ArchiveHeader, "7e012000d0bb41190400000001026162"),
         (EnvelopeKind::ArchiveBlock, "7e01210075681dd20400000001026162"),
         (EnvelopeKind::ArchiveTrailer, "7e012200db1a89540400000001026162"),

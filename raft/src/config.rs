@@ -1,10 +1,15 @@
 //! Store configuration.
 
-use std::{fmt, net::SocketAddr, path::PathBuf, time::Duration};
+use std::fmt;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::Duration;
 
 use thiserror::Error;
 
-use crate::{level::FORMAT_LEVEL, transport::parse_cluster_id, type_config::ClusterId};
+use crate::ids::parse_cluster_id;
+use crate::level::FORMAT_LEVEL;
+use crate::type_config::ClusterId;
 
 #[derive(Clone, Debug)]
 pub struct StoreConfig {

@@ -1,8 +1,10 @@
 //! Disk space queries.
 
-use std::{io, path::Path};
+use std::io;
+use std::path::{Path, PathBuf};
 
-use rustix::{fs::statvfs, io::Errno};
+use rustix::fs::statvfs;
+use rustix::io::Errno;
 
 /// Minimum free space for startup. With less, writes during recovery could fail midway.
 pub(crate) const MIN_FREE_BYTES: u64 = 8 * 1024 * 1024;
@@ -34,6 +36,19 @@ impl DiskSpace {
     pub const fn is_low(&self) -> bool {
         self.free < self.total / 10
     }
+}
+
+/// A failed operation on a file or directory.
+#[derive(Debug, thiserror::Error)]
+#[error("failed to {action} {}", path.display())]
+pub struct FileError {
+    action: &'static str,
+    path: PathBuf,
+    pub(crate) source: io::Error,
+}
+
+pub(crate) fn io_error(action: &'static str, path: &Path) -> impl Fn(io::Error) -> FileError {
+    move |source| FileError { action, path: path.to_owned(), source }
 }
 
 #[cfg(test)]

@@ -18,20 +18,19 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use openraft::metrics::RaftServerMetrics;
-use openraft::raft::{VoteRequest, VoteResponse};
+use openraft::raft::VoteRequest;
 use openraft::{Raft, ServerState};
 use tessera_core::state::StateRead;
-use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tonic::Status;
 
 use crate::clock::Clock;
 use crate::config::Timing;
 use crate::health::Health;
+use crate::raft_metrics::{ServerMetrics, is_running, last_log_id, server_metrics, wait_until};
 use crate::state_machine::PublishedState;
-use crate::transport::client::Peers;
-use crate::type_config::{LogId, Membership, NodeId, NodeInfo, TypeConfig, Vote};
+use crate::transport::client::{Peers, VoteTransport};
+use crate::type_config::{LogId, Membership, NodeId, TypeConfig, Vote};
 
 /// Random delay added to the election timeout to avoid split votes.
 const JITTER_MS: std::ops::Range<u64> = 40..200;
@@ -112,28 +111,6 @@ impl ElectionTimers {
     }
 }
 
-/// The part of openraft's metrics that changes rarely.
-pub(crate) type ServerMetrics = RaftServerMetrics<NodeId, NodeInfo>;
-
-/// Returns a copy of the current metrics. Holding the borrow would block the Raft core.
-pub(crate) fn server_metrics(raft: &Raft<TypeConfig>) -> ServerMetrics {
-    raft.server_metrics().borrow().clone()
-}
-
-/// Waits until `condition` is true. Returns false if the sender was dropped, which means that Raft has stopped.
-///
-/// Unlike [`watch::Receiver::wait_for`], this does not return a lock guard.
-pub(crate) async fn wait_until<T>(
-    receiver: &mut watch::Receiver<T>,
-    condition: impl FnMut(&T) -> bool,
-) -> bool {
-    receiver.wait_for(condition).await.is_ok()
-}
-
-pub(crate) fn last_log_id(raft: &Raft<TypeConfig>) -> Option<LogId> {
-    raft.data_metrics().borrow().last_log
-}
-
 /// Returns true if `granted` is a majority of every config. There are two configs during joint consensus.
 pub(crate) fn is_quorum(members: &Membership, granted: &BTreeSet<NodeId>) -> bool {
     let configs = members.get_joint_config();
@@ -155,24 +132,6 @@ pub(crate) fn would_vote(
         && timers.leader_timed_out(health.election_timeout())
         && health.disk().busy_until() <= Some(Instant::now())
         && last_log_id(raft) <= last
-}
-
-/// The RPCs that a candidate sends to other voters.
-pub(crate) trait VoteTransport {
-    /// Asks whether the target would vote for this node, whose log ends at `last`.
-    fn pre_vote(
-        &self,
-        target: NodeId,
-        address: &str,
-        last: Option<LogId>,
-    ) -> impl Future<Output = Result<bool, Status>> + Send;
-
-    fn vote(
-        &self,
-        target: NodeId,
-        address: &str,
-        request: &VoteRequest<NodeId>,
-    ) -> impl Future<Output = Result<VoteResponse<NodeId>, Status>> + Send;
 }
 
 /// Starts an election when the election timeout expires.
@@ -365,12 +324,6 @@ pub(crate) async fn heartbeat_loop(
     }
 }
 
-/// Returns true if the Raft core is running. A panic only closes the metrics channel and leaves its value unchanged.
-pub(crate) fn is_running(raft: &Raft<TypeConfig>) -> bool {
-    let metrics = raft.metrics();
-    metrics.has_changed().is_ok() && metrics.borrow().running_state.is_ok()
-}
-
 pub(crate) fn jitter() -> Duration {
     let mut random = [0; 8];
     // Without randomness, the worst case is a split vote and a retry.
@@ -384,12 +337,13 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
+    use crate::type_config::Member;
 
     fn members(configs: &[&[NodeId]]) -> Membership {
         let configs: Vec<BTreeSet<NodeId>> =
             configs.iter().map(|ids| ids.iter().copied().collect()).collect();
-        let nodes: BTreeMap<NodeId, NodeInfo> =
-            configs.iter().flatten().map(|id| (*id, NodeInfo::default())).collect();
+        let nodes: BTreeMap<NodeId, Member> =
+            configs.iter().flatten().map(|id| (*id, Member::default())).collect();
         Membership::new(configs, nodes)
     }
 

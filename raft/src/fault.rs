@@ -6,7 +6,8 @@
 //!
 //! Release builds ignore the variable, so [`crate::state::State::apply`] remains deterministic.
 
-use std::{io, time::Duration};
+use std::io;
+use std::time::Duration;
 
 /// A stage in processing a log entry. Each runs on its own task or thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,15 +25,15 @@ pub(crate) enum Step {
 /// The currently injected faults.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "independent switches")]
-struct Faults {
-    /// Applies transactions even if their read set has changed.
-    skip_revision_check: bool,
-    /// Disables transaction deduplication.
-    drop_replies: bool,
+pub(crate) struct Faults {
+    /// Injected bug: applies transactions even if their read set has changed, so an OTP can be accepted twice.
+    pub(crate) skip_revision_check: bool,
+    /// Injected bug: disables deduplication, so a retried transaction gets a different outcome.
+    pub(crate) drop_replies: bool,
     /// Reports entries as durable this long before writing them.
     report_before_flush_ms: u64,
     /// Offset added to the wall clock.
-    clock_step_ms: i64,
+    pub(crate) clock_step_ms: i64,
     /// Latency added to every log write.
     sync_delay_ms: u64,
     /// Blocks log writes indefinitely.
@@ -40,30 +41,16 @@ struct Faults {
     /// Fails log writes with `StorageFull`.
     disk_full: bool,
     /// Changing this number triggers a snapshot.
-    snapshot: u64,
+    pub(crate) snapshot: u64,
     /// Overrides the number of log entries retained after a snapshot, unless 0.
     keep_entries: u64,
     /// The stage at which to panic.
     panic: Option<Step>,
 }
 
-/// Injected bug: allows an OTP to be accepted twice.
-pub(crate) fn skips_revision_check() -> bool {
-    current().skip_revision_check
-}
-
-/// Injected bug: a retried transaction gets a different outcome.
-pub(crate) fn drops_replies() -> bool {
-    current().drop_replies
-}
-
 /// Injected bug: acknowledges writes early by the returned duration, so they can be lost.
 pub(crate) fn reports_before_flush() -> Option<Duration> {
     Some(current().report_before_flush_ms).filter(|ms| *ms > 0).map(Duration::from_millis)
-}
-
-pub(crate) fn clock_step_ms() -> i64 {
-    current().clock_step_ms
 }
 
 /// Simulates a slow, hung or full disk.
@@ -82,11 +69,6 @@ pub(crate) fn maybe_panic(step: Step) {
     assert!(current().panic != Some(step), "injected panic: {step:?}");
 }
 
-/// Returns a number that changes whenever a snapshot is requested.
-pub(crate) fn snapshot_number() -> u64 {
-    current().snapshot
-}
-
 pub(crate) fn keep_entries() -> Option<u64> {
     Some(current().keep_entries).filter(|entries| *entries > 0)
 }
@@ -100,12 +82,12 @@ pub(crate) fn pause(time: Duration) {
 }
 
 #[cfg(not(debug_assertions))]
-fn current() -> Faults {
+pub(crate) fn current() -> Faults {
     Faults::default()
 }
 
 #[cfg(debug_assertions)]
-use watcher::current;
+pub(crate) use watcher::current;
 
 #[cfg(debug_assertions)]
 mod watcher {
@@ -125,7 +107,7 @@ mod watcher {
     static WATCHED: LazyLock<Option<Arc<Mutex<Faults>>>> =
         LazyLock::new(|| watch(env::var_os("TESSERA_TEST_FAULTS")?.into()));
 
-    pub(super) fn current() -> Faults {
+    pub(crate) fn current() -> Faults {
         WATCHED.as_ref().map_or_else(Faults::default, |faults| *locked(faults))
     }
 

@@ -11,9 +11,9 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::config::StoreConfig;
-use crate::election::ServerMetrics;
 use crate::latency::{self, RoundTrip};
 use crate::lock::locked;
+use crate::raft_metrics::ServerMetrics;
 use crate::state_machine::PublishedState;
 use crate::type_config::{Membership, NodeId};
 use crate::wal::{DiskActivity, WalMetrics, allowance_for};

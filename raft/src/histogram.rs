@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 /// Latency bucket bounds in microseconds, from a fast fsync up to the commit timeout.
-pub(crate) const LATENCY_BUCKETS_MICROS: [u64; 14] = [
+const LATENCY_BUCKETS_MICROS: [u64; 14] = [
     100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 1_000_000,
     5_000_000,
 ];
@@ -64,6 +64,29 @@ impl Histogram {
             count: count + self.overflow.load(Ordering::Relaxed),
             sum: self.sum.load(Ordering::Relaxed),
         }
+    }
+}
+
+impl Default for Histogram {
+    fn default() -> Self {
+        Self::new(&LATENCY_BUCKETS_MICROS)
+    }
+}
+
+/// A latency histogram with its latest and highest sample, all in microseconds.
+#[derive(Debug, Default)]
+pub(crate) struct Latency {
+    pub(crate) histogram: Histogram,
+    pub(crate) last: AtomicU64,
+    pub(crate) max: AtomicU64,
+}
+
+impl Latency {
+    pub(crate) fn add(&self, time: Duration) {
+        let micros = u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
+        self.histogram.add(micros);
+        self.last.store(micros, Ordering::Relaxed);
+        self.max.fetch_max(micros, Ordering::Relaxed);
     }
 }
 

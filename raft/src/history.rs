@@ -7,15 +7,15 @@
 //! Retention removes rows up to the *anchor*, the number and hash of the last removed row. The anchor is replicated, so
 //! every node removes the same rows and can still verify the rest.
 
+use std::fmt;
 use std::ops::RangeInclusive;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, SyncSender, TrySendError, sync_channel};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
-use std::{fmt, io};
 
 use sha2::{Digest, Sha256};
 use tessera_core::audit::HistoryRow;
@@ -25,9 +25,10 @@ use self::block::{key, number_of, read_block};
 use self::index::Index;
 use self::open::OpenDatabase;
 use self::writer::Writer;
-use crate::blocking::run_blocking;
+use crate::blocking::{lower_priority, run_blocking};
+use crate::codec;
+use crate::disk::{FileError, io_error};
 use crate::lock::locked;
-use crate::{codec, thread_priority};
 
 mod block;
 mod index;
@@ -90,7 +91,8 @@ pub fn chain_row(previous: &ChainHash, number: u64, row: &HistoryRow) -> Result<
 }
 
 /// A position in the hash chain.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+/// Stored in snapshots, so the fields and their order must not change.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct HistoryHead {
     /// Row number, starting at 1. 0 is the position before the first row.
     pub number: u64,
@@ -110,13 +112,8 @@ pub fn chain(previous: &ChainHash, number: u64, row: &[u8]) -> ChainHash {
 
 #[derive(Debug, Error)]
 pub enum HistoryError {
-    #[error("failed to {action} audit log directory {}", path.display())]
-    Io {
-        action: &'static str,
-        path: PathBuf,
-        #[source]
-        source: io::Error,
-    },
+    #[error(transparent)]
+    Io(#[from] FileError),
     #[error("failed to access the audit log")]
     Store(#[from] sled::Error),
     /// sled panics on some kinds of corruption.
@@ -145,8 +142,6 @@ pub struct HistoryStatus {
     pub contiguous: u64,
     /// Number of rows rejected because they did not match the hash chain.
     pub chain_mismatches: u64,
-    /// The last rejected row, or 0 if none.
-    pub last_mismatch: u64,
     /// Batches that could not be written.
     pub failures: u64,
 }
@@ -156,7 +151,6 @@ struct Counters {
     contiguous: AtomicU64,
     anchor: Mutex<HistoryHead>,
     chain_mismatches: AtomicU64,
-    last_mismatch: AtomicU64,
     failures: AtomicU64,
 }
 
@@ -184,7 +178,6 @@ pub struct History {
     requests: SyncSender<Request>,
     thread: Option<JoinHandle<()>>,
     indexer: Option<(SyncSender<()>, JoinHandle<()>)>,
-    moved_aside: Option<PathBuf>,
 }
 
 /// Runs a call into sled and turns a panic into an error.
@@ -195,7 +188,7 @@ fn catch_sled_panic<T>(call: impl FnOnce() -> Result<T, HistoryError>) -> Result
 impl History {
     /// Opens the history in `dir`. A corrupt database is moved aside, because its rows can be fetched from peers.
     pub fn open(dir: &Path) -> Result<Self, HistoryError> {
-        let OpenDatabase { db, reader, meta, moved_aside } = open::open(dir)?;
+        let OpenDatabase { db, reader, meta } = open::open(dir)?;
         let tail = reader.tail()?;
         let (requests, receiver) = sync_channel(QUEUE_CAPACITY);
         let writer = Writer {
@@ -212,15 +205,9 @@ impl History {
         let thread = std::thread::Builder::new()
             .name("history-writer".to_owned())
             .spawn(move || writer.run())
-            .map_err(|source| io_error("start the writer for", dir, source))?;
+            .map_err(io_error("start the writer for", dir))?;
         let indexer = Some(spawn_indexer(reader.clone(), dir)?);
-        Ok(Self { reader, requests, thread: Some(thread), indexer, moved_aside })
-    }
-
-    /// Returns the path to which a corrupt database was moved at startup, if any.
-    #[must_use]
-    pub fn moved_aside(&self) -> Option<&Path> {
-        self.moved_aside.as_deref()
+        Ok(Self { reader, requests, thread: Some(thread), indexer })
     }
 
     #[must_use]
@@ -271,6 +258,15 @@ impl History {
         self.call(Request::Flush)
     }
 
+    /// Runs `work` on a blocking thread.
+    pub(crate) async fn run_blocking<T: Send + 'static>(
+        self: &Arc<Self>,
+        work: impl FnOnce(&Self) -> Result<T, HistoryError> + Send + 'static,
+    ) -> Result<T, HistoryError> {
+        let history = self.clone();
+        tokio::task::spawn_blocking(move || work(&history)).await.unwrap_or(Err(HistoryError::Closed))
+    }
+
     fn call(
         &self,
         request: impl FnOnce(SyncSender<Result<(), HistoryError>>) -> Request,
@@ -307,7 +303,7 @@ fn spawn_indexer(
 ) -> Result<(SyncSender<()>, JoinHandle<()>), HistoryError> {
     let (running, ended) = sync_channel(0);
     let work = move || {
-        thread_priority::lower();
+        lower_priority();
         while ended.recv_timeout(INDEX_INTERVAL) == Err(RecvTimeoutError::Timeout) {
             let done = reader.index.catch_up(&reader).and_then(|()| reader.index.maintain_files(&reader));
             if let Err(error) = done {
@@ -316,7 +312,7 @@ fn spawn_indexer(
         }
     };
     let thread = std::thread::Builder::new().name("history-index".to_owned()).spawn(work);
-    Ok((running, thread.map_err(|source| io_error("start the indexer for", dir, source))?))
+    Ok((running, thread.map_err(io_error("start the indexer for", dir))?))
 }
 
 impl HistoryReader {
@@ -325,7 +321,6 @@ impl HistoryReader {
         HistoryStatus {
             contiguous: self.counters.contiguous.load(Ordering::Acquire),
             chain_mismatches: self.counters.chain_mismatches.load(Ordering::Relaxed),
-            last_mismatch: self.counters.last_mismatch.load(Ordering::Relaxed),
             failures: self.counters.failures.load(Ordering::Relaxed),
         }
     }
@@ -441,8 +436,4 @@ impl HistoryReader {
 fn read_anchor(value: &[u8]) -> Option<HistoryHead> {
     let (number, hash) = value.split_first_chunk::<8>()?;
     Some(HistoryHead { number: u64::from_be_bytes(*number), hash: hash.try_into().ok()? })
-}
-
-fn io_error(action: &'static str, path: &Path, source: io::Error) -> HistoryError {
-    HistoryError::Io { action, path: path.to_owned(), source }
 }

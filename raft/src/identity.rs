@@ -17,7 +17,8 @@ use std::sync::{Arc, OnceLock};
 
 use thiserror::Error;
 
-use crate::transport::parse_cluster_id;
+use crate::disk::{FileError, io_error};
+use crate::ids::{WrongOwner, check_owner, parse_cluster_id};
 use crate::type_config::{ClusterId, NodeId};
 use crate::wal::sync_dir;
 
@@ -30,38 +31,21 @@ pub type RandomId = [u8; 16];
 
 #[derive(Debug, Error)]
 pub enum IdentityError {
-    #[error("failed to {action} {}", path.display())]
-    Io {
-        action: &'static str,
-        path: PathBuf,
-        #[source]
-        source: io::Error,
-    },
+    #[error(transparent)]
+    Io(#[from] FileError),
     #[error(
         "{} is corrupt ({problem}), so this node may have lost acknowledged writes; wipe its data directory and \
          rejoin as a new node (`tessera cluster replace`)", path.display()
     )]
     Corrupt { path: PathBuf, problem: &'static str },
-    /// The directory belongs to another cluster or node.
-    #[error(
-        "{} belongs to node {found_node} of cluster {found_cluster}, but this is node {node} of cluster {cluster}: \
-         correct the configuration or the mount; do not copy data directories between nodes", path.display()
-    )]
-    WrongOwner {
-        path: PathBuf,
-        cluster: ClusterId,
-        node: NodeId,
-        found_cluster: ClusterId,
-        found_node: NodeId,
-    },
-    /// The directory contains data but no identity file.
+    #[error(transparent)]
+    WrongOwner(#[from] WrongOwner),
     #[error(
         "{} is incomplete: the `identity` file is missing; if a restore was interrupted, wipe the directory and \
          restore again; otherwise this node has lost state and must not vote, so wipe the directory and rejoin as a \
          new node (`tessera cluster replace {node}`)", path.display()
     )]
     NoIdentity { path: PathBuf, node: NodeId },
-    /// Part of the data directory is missing.
     #[error(
         "{} is incomplete: {missing} is missing, so this node has lost acknowledged writes and must not vote; \
          wipe the whole directory and rejoin as a new node (`tessera cluster replace {node}`)", path.display()
@@ -90,10 +74,6 @@ pub(crate) struct NodeIdentity {
     claimed: AtomicBool,
 }
 
-fn io_error(action: &'static str, path: &Path) -> impl Fn(io::Error) -> IdentityError {
-    move |source| IdentityError::Io { action, path: path.to_owned(), source }
-}
-
 pub(crate) fn random() -> Result<RandomId, IdentityError> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes).map_err(|_| IdentityError::NoRandomness)?;
@@ -109,19 +89,13 @@ fn unhex(text: &str) -> Option<RandomId> {
 }
 
 impl NodeIdentity {
-    fn new(
-        path: PathBuf,
-        cluster: ClusterId,
-        node: NodeId,
-        incarnation: RandomId,
-        admission: OnceLock<Admission>,
-    ) -> Self {
-        Self { path, cluster, node, incarnation, admission, claimed: AtomicBool::new(false) }
+    fn new(path: PathBuf, cluster: ClusterId, node: NodeId, incarnation: RandomId) -> Self {
+        Self { path, cluster, node, incarnation, admission: OnceLock::new(), claimed: AtomicBool::new(false) }
     }
 
     /// Writes a founder identity into a restored directory. Until then, [`Self::open`] rejects it as incomplete.
     pub(crate) fn create_founder(dir: &Path, cluster: ClusterId, node: NodeId) -> Result<(), IdentityError> {
-        Self::new(dir.join(FILE), cluster, node, random()?, OnceLock::new()).admit(random()?, true)
+        Self::new(dir.join(FILE), cluster, node, random()?).admit(random()?, true)
     }
 
     /// Reads the identity of a data directory, or creates one in an empty directory. Call it before opening anything
@@ -141,21 +115,13 @@ impl NodeIdentity {
                 if has_log {
                     return Err(IdentityError::NoIdentity { path: dir.to_owned(), node });
                 }
-                let fresh = Self::new(path, cluster, node, random()?, OnceLock::new());
+                let fresh = Self::new(path, cluster, node, random()?);
                 fresh.write(None)?;
                 fresh
             }
-            Err(error) => return Err(io_error("read", &path)(error)),
+            Err(error) => return Err(io_error("read", &path)(error).into()),
         };
-        if identity.cluster != cluster || identity.node != node {
-            return Err(IdentityError::WrongOwner {
-                path: identity.path,
-                cluster,
-                node,
-                found_cluster: identity.cluster,
-                found_node: identity.node,
-            });
-        }
+        check_owner(&identity.path, (cluster, node), (identity.cluster, identity.node))?;
         if identity.admission.get().is_some() && !has_log {
             let (path, missing) = (dir.to_owned(), "the write-ahead log");
             return Err(IdentityError::Incomplete { path, missing, node });
@@ -198,7 +164,7 @@ impl NodeIdentity {
             let founder = next("role").ok_or("missing role")? == "founder";
             let _ = admission.set(Admission { genesis, founder });
         }
-        Ok(Self::new(path, cluster, node, incarnation, admission))
+        Ok(Self { admission, ..Self::new(path, cluster, node, incarnation) })
     }
 
     /// Replaces the file atomically and durably.
@@ -212,7 +178,7 @@ impl NodeIdentity {
             fs::rename(&temp_path, &self.path)?;
             self.path.parent().map_or(Ok(()), sync_dir)
         };
-        attempt().map_err(io_error("write", &self.path))
+        Ok(attempt().map_err(io_error("write", &self.path))?)
     }
 
     /// Durably records admission to a cluster. Later calls have no effect.
@@ -309,7 +275,7 @@ mod tests {
         open(dir.path()).unwrap();
         for (cluster, node) in [(ClusterId(8), 4), (CLUSTER, 5)] {
             let error = NodeIdentity::open(dir.path(), cluster, node).unwrap_err();
-            assert!(matches!(error, IdentityError::WrongOwner { found_node: 4, .. }), "{error}");
+            assert!(matches!(error, IdentityError::WrongOwner(WrongOwner { found_node: 4, .. })), "{error}");
         }
         let path = dir.path().join("identity");
         let good = fs::read(&path).unwrap();

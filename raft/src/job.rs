@@ -1,10 +1,13 @@
-//! Supervision of non-critical background jobs.
+//! Supervision of background tasks.
 
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
 use futures::FutureExt as _;
+use openraft::Raft;
 use tokio::time::sleep;
+
+use crate::type_config::TypeConfig;
 
 /// Initial restart delay. It doubles after each panic, because the same data is likely to cause another.
 const BACKOFF_MIN: Duration = Duration::from_millis(250);
@@ -20,6 +23,18 @@ pub async fn supervise<Job: Future<Output = ()>>(name: &'static str, mut start: 
         sleep(pause).await;
         pause = (pause * 2).min(BACKOFF_MAX);
     }
+}
+
+/// Spawns a task and shuts down Raft if it panics, so that the node exits and is restarted. Otherwise the node could
+/// remain leader and report ready without committing anything.
+pub(crate) fn spawn_critical(raft: &Raft<TypeConfig>, task: impl Future<Output = ()> + Send + 'static) {
+    let (raft, task) = (raft.clone(), tokio::spawn(task));
+    tokio::spawn(async move {
+        if task.await.is_err_and(|error| error.is_panic()) {
+            // An error means that Raft has already stopped.
+            let _ = raft.shutdown().await;
+        }
+    });
 }
 
 #[cfg(test)]

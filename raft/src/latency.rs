@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::batcher::IN_FLIGHT_MAX;
-
+/// Maximum number of batches in flight on high-latency links.
+pub(crate) const IN_FLIGHT_MAX: u8 = 32;
 /// Sampling window. Each sample is retained for one to two windows.
 const WINDOW: Duration = Duration::from_secs(30);
 /// An election timeout leaves room for a few lost packets, each of which costs a round trip or more.

@@ -19,7 +19,7 @@ use std::sync::{Arc, Mutex};
 use bytes::Bytes;
 use openraft::raft::AppendEntriesRequest;
 use openraft::storage::{LogFlushed, RaftLogStorage};
-use openraft::{CommittedLeaderId, EntryPayload, LogState, OptionalSend, RaftLogReader, StorageIOError};
+use openraft::{EntryPayload, LogState, OptionalSend, RaftLogReader, StorageIOError};
 use thiserror::Error;
 use tokio::sync::oneshot;
 
@@ -28,8 +28,7 @@ use crate::fault::{self, Step};
 use crate::lock::locked;
 use crate::type_config::{Entry, LogId, Membership, NodeId, Payload, StorageError, TypeConfig, Vote};
 use crate::wal::{
-    Completion, EntryKind, EntryRecord, LogPosition, OpenError, VoteRecord, Wal, WalConfig, WalFailure,
-    WalMetrics,
+    Completion, EntryKind, EntryRecord, OpenError, VoteRecord, Wal, WalConfig, WalFailure, WalMetrics,
 };
 
 /// Maximum bytes of entries per message. Keep-alive pings queue behind the message, so the link must transfer this much
@@ -45,11 +44,7 @@ pub enum LogOpenError {
     #[error(transparent)]
     Wal(#[from] OpenError),
     #[error("failed to decode the membership in log entry {index}")]
-    Membership {
-        index: u64,
-        #[source]
-        source: CodecError,
-    },
+    Membership { index: u64, source: CodecError },
 }
 
 #[derive(Debug, Error)]
@@ -90,7 +85,7 @@ pub(crate) fn size(entry: &Entry) -> usize {
     ENTRY_OVERHEAD
         + match &entry.payload {
             EntryPayload::Blank => 0,
-            EntryPayload::Normal(payload) => payload.len(),
+            EntryPayload::Normal(payload) => payload.0.len(),
             EntryPayload::Membership(_) => MEMBERSHIP_SIZE,
         }
 }
@@ -171,7 +166,7 @@ impl LogStore {
         let node = config.node;
         let (wal, contents) = Wal::open(config)?;
         let mut cache = Cache {
-            purged: contents.purged.map(log_id),
+            purged: contents.purged.map(LogId::from),
             vote: contents.vote.map(|vote| vote_from_record(uncommit_own_vote(node, vote))),
             ..Cache::default()
         };
@@ -199,7 +194,7 @@ impl LogStore {
             vote,
             prev_log_id: cache.last(),
             entries: vec![entry.clone()],
-            leader_commit: self.wal.committed().map(log_id),
+            leader_commit: self.wal.committed().map(LogId::from),
         })
     }
 
@@ -345,13 +340,13 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), StorageError> {
         if let Some(committed) = committed {
-            self.wal.set_committed(log_position(&committed));
+            self.wal.set_committed(committed.into());
         }
         Ok(())
     }
 
     async fn read_committed(&mut self) -> Result<Option<LogId>, StorageError> {
-        Ok(self.wal.committed().map(log_id))
+        Ok(self.wal.committed().map(LogId::from))
     }
 
     async fn append<I>(&mut self, entries: I, callback: LogFlushed<TypeConfig>) -> Result<(), StorageError>
@@ -392,7 +387,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             cache.last()
         };
         let (done, deleted) = completion_channel();
-        self.wal.truncate(log_id.index, last.as_ref().map(log_position), done);
+        self.wal.truncate(log_id.index, last.map(Into::into), done);
         wait(deleted).await.map_err(|error| StorageIOError::write_logs(&error))?;
         Ok(())
     }
@@ -407,7 +402,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         }
         // A purge need not be durable, because entries that reappear are purged again. A failure is fatal to the log
         // and is reported by the next write.
-        self.wal.purge(log_position(&log_id), Box::new(|_| {}));
+        self.wal.purge(log_id.into(), Box::new(|_| {}));
         Ok(())
     }
 }
@@ -425,14 +420,6 @@ async fn wait(receiver: oneshot::Receiver<Result<(), WalFailure>>) -> Result<(),
     Ok(receiver.await.map_err(|_| LogStoreError::WriterExited)??)
 }
 
-fn log_position(log_id: &LogId) -> LogPosition {
-    LogPosition { term: log_id.leader_id.term, node: log_id.leader_id.node_id, index: log_id.index }
-}
-
-fn log_id(position: LogPosition) -> LogId {
-    LogId::new(CommittedLeaderId::new(position.term, position.node), position.index)
-}
-
 fn vote_record(vote: &Vote) -> VoteRecord {
     VoteRecord { term: vote.leader_id.term, node: vote.leader_id.node_id, committed: vote.committed }
 }
@@ -443,11 +430,7 @@ fn uncommit_own_vote(node: NodeId, vote: VoteRecord) -> VoteRecord {
 }
 
 fn vote_from_record(record: VoteRecord) -> Vote {
-    if record.committed {
-        Vote::new_committed(record.term, record.node)
-    } else {
-        Vote::new(record.term, record.node)
-    }
+    Vote { committed: record.committed, ..Vote::new(record.term, record.node) }
 }
 
 fn entry_record(entry: &Entry) -> Result<EntryRecord, CodecError> {
@@ -459,7 +442,7 @@ fn entry_record(entry: &Entry) -> Result<EntryRecord, CodecError> {
             (EntryKind::Membership, codec::encode(EnvelopeKind::Membership, &stored)?.into())
         }
     };
-    Ok(EntryRecord { position: log_position(&entry.log_id), kind, body })
+    Ok(EntryRecord { position: entry.log_id.into(), kind, body })
 }
 
 fn entry_from_record(record: EntryRecord) -> Result<Entry, CodecError> {
@@ -471,11 +454,13 @@ fn entry_from_record(record: EntryRecord) -> Result<Entry, CodecError> {
             EntryPayload::Membership(Membership::from(stored))
         }
     };
-    Ok(Entry { log_id: log_id(record.position), payload })
+    Ok(Entry { log_id: record.position.into(), payload })
 }
 
 #[cfg(test)]
 mod tests {
+    use openraft::CommittedLeaderId;
+
     use super::*;
 
     #[test]

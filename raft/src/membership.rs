@@ -7,16 +7,17 @@ use std::time::Duration;
 use openraft::error::{ClientWriteError, InitializeError, RaftError};
 use openraft::{ChangeMembers, Raft, ServerState};
 use thiserror::Error;
+use tokio::sync::MutexGuard;
 use tokio::time::timeout;
 
 use crate::batcher::Batcher;
 use crate::config::Timing;
-use crate::election::{ServerMetrics, server_metrics, transfer_timeout, wait_until};
+use crate::election::transfer_timeout;
 use crate::identity::IdentityError;
 use crate::log_store::LogReader;
-use crate::status::Member;
+use crate::raft_metrics::{ServerMetrics, server_metrics, wait_until};
 use crate::transport::client::Peers;
-use crate::type_config::{NodeId, NodeInfo, TypeConfig};
+use crate::type_config::{Member, Membership, NodeId, TypeConfig};
 
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
 const TRANSFER_ATTEMPTS: u32 = 3;
@@ -39,16 +40,12 @@ pub enum ClusterError {
     #[error("nodes {0} and {1} have the same address")]
     SameAddress(u64, u64),
     #[error("this node is not the leader{}", leader.map(|id| format!("; the leader is node {id}")).unwrap_or_default())]
-    NotLeader {
-        /// The leader, if known.
-        leader: Option<u64>,
-    },
+    NotLeader { leader: Option<u64> },
     #[error("node {0} is not a member")]
     UnknownNode(u64),
     /// The ID belongs to a member with a different address.
     #[error("node {0} is already a member; node ids cannot be reused")]
     AlreadyAMember(u64),
-    /// The learner is too far behind to be promoted.
     #[error("node {node} is {lag} entries behind; promotion to voter requires a lag below {PROMOTION_LAG}")]
     Lagging { node: u64, lag: u64 },
     /// The leader cannot remove itself.
@@ -84,10 +81,6 @@ pub(crate) struct MembershipManager {
     change_lock: tokio::sync::Mutex<()>,
 }
 
-fn info(member: Member) -> NodeInfo {
-    NodeInfo { raft_addr: member.raft_addr, api_url: member.api_url }
-}
-
 fn check_addresses(members: &[(NodeId, &str)]) -> Result<(), ClusterError> {
     let mut seen = BTreeMap::new();
     for &(id, address) in members {
@@ -117,8 +110,6 @@ impl MembershipManager {
         }
         let addresses: Vec<_> = members.iter().map(|(id, member)| (*id, member.raft_addr.as_str())).collect();
         check_addresses(&addresses)?;
-        let members: BTreeMap<NodeId, NodeInfo> =
-            members.into_iter().map(|(id, member)| (id, info(member))).collect();
         self.raft.initialize(members).await.map_err(|error| match error {
             RaftError::APIError(InitializeError::NotAllowed(_)) => ClusterError::AlreadyInitialized,
             RaftError::APIError(InitializeError::NotInMembers(_)) => ClusterError::NotAMember(self.node),
@@ -133,13 +124,13 @@ impl MembershipManager {
         let members = metrics.membership_config.membership();
         if let Some(known) = members.get_node(&node) {
             // Allow retries after a lost response.
-            let same = *known == info(member);
+            let same = *known == member;
             return if same { Ok(()) } else { Err(ClusterError::AlreadyAMember(node)) };
         }
         let known = members.nodes().map(|(id, info)| (*id, info.raft_addr.as_str()));
         let addresses: Vec<_> = known.chain([(node, member.raft_addr.as_str())]).collect();
         check_addresses(&addresses)?;
-        self.change(ChangeMembers::AddNodes(BTreeMap::from([(node, info(member))]))).await
+        self.change(ChangeMembers::AddNodes(BTreeMap::from([(node, member)]))).await
     }
 
     /// Returns a member's replication lag in entries, or `None` if it is not a replication target.
@@ -152,38 +143,21 @@ impl MembershipManager {
 
     /// Promotes a learner to voter if it has nearly caught up.
     pub(crate) async fn promote(&self, node: NodeId) -> Result<(), ClusterError> {
-        let _guard = self.change_lock.try_lock().map_err(|_| ClusterError::InProgress)?;
-        let metrics = self.require_leader()?;
-        let members = metrics.membership_config.membership();
-        if members.get_node(&node).is_none() {
-            return Err(ClusterError::UnknownNode(node));
-        }
+        let (_guard, members) = self.begin_change(&[node])?;
         if members.voter_ids().any(|id| id == node) {
             return Ok(());
         }
-        let lag = self.lag(node).unwrap_or(u64::MAX);
-        if lag >= PROMOTION_LAG {
-            return Err(ClusterError::Lagging { node, lag });
-        }
+        self.require_caught_up(node)?;
         self.change(ChangeMembers::AddVoterIds(BTreeSet::from([node]))).await
     }
 
     /// Removes a node permanently. Its ID must not be reused.
     pub(crate) async fn remove(&self, node: NodeId) -> Result<(), ClusterError> {
-        let _guard = self.change_lock.try_lock().map_err(|_| ClusterError::InProgress)?;
-        let metrics = self.require_leader()?;
-        let members = metrics.membership_config.membership();
-        if members.get_node(&node).is_none() {
-            return Err(ClusterError::UnknownNode(node));
-        }
+        let (_guard, members) = self.begin_change(&[node])?;
         if node == self.node {
             return Err(ClusterError::IsLeader(node));
         }
-        let voters: BTreeSet<NodeId> = members.voter_ids().collect();
-        if voters.contains(&node) {
-            if voters.len() == 1 {
-                return Err(ClusterError::LastVoter(node));
-            }
+        if members.voter_ids().any(|id| id == node) {
             self.change(ChangeMembers::RemoveVoters(BTreeSet::from([node]))).await?;
         }
         // Keep the node as a learner briefly, so that it sees its removal and starts no elections. This is best effort,
@@ -193,17 +167,12 @@ impl MembershipManager {
     }
 
     pub(crate) async fn set_address(&self, node: NodeId, member: Member) -> Result<(), ClusterError> {
-        let _guard = self.change_lock.try_lock().map_err(|_| ClusterError::InProgress)?;
-        let metrics = self.require_leader()?;
-        let members = metrics.membership_config.membership();
-        if members.get_node(&node).is_none() {
-            return Err(ClusterError::UnknownNode(node));
-        }
+        let (_guard, members) = self.begin_change(&[node])?;
         let others = members.nodes().filter(|(id, _)| **id != node);
         let known = others.map(|(id, info)| (*id, info.raft_addr.as_str()));
         let addresses: Vec<_> = known.chain([(node, member.raft_addr.as_str())]).collect();
         check_addresses(&addresses)?;
-        self.change(ChangeMembers::SetNodes(BTreeMap::from([(node, info(member))]))).await
+        self.change(ChangeMembers::SetNodes(BTreeMap::from([(node, member)]))).await
     }
 
     /// Leaves a joint consensus that the previous leader did not finish. Call this on becoming leader.
@@ -227,19 +196,11 @@ impl MembershipManager {
     /// Swaps voter `old` for learner `new` in one change, so that the quorum size never grows, then removes `old`.
     pub(crate) async fn replace(&self, old: NodeId, new: NodeId) -> Result<(), ClusterError> {
         {
-            let _guard = self.change_lock.try_lock().map_err(|_| ClusterError::InProgress)?;
-            let metrics = self.require_leader()?;
-            let members = metrics.membership_config.membership();
-            if let Some(unknown) = [old, new].into_iter().find(|id| members.get_node(id).is_none()) {
-                return Err(ClusterError::UnknownNode(unknown));
-            }
+            let (_guard, members) = self.begin_change(&[old, new])?;
             if old == self.node {
                 return Err(ClusterError::IsLeader(old));
             }
-            let lag = self.lag(new).unwrap_or(u64::MAX);
-            if lag >= PROMOTION_LAG {
-                return Err(ClusterError::Lagging { node: new, lag });
-            }
+            self.require_caught_up(new)?;
             let voters = members.voter_ids().filter(|id| *id != old).chain([new]).collect();
             self.change(ChangeMembers::ReplaceAllVoters(voters)).await?;
         }
@@ -288,7 +249,15 @@ impl MembershipManager {
         let Ok(_paused) = timeout(CATCH_UP_TIMEOUT, self.batcher.pause()).await else {
             return Err(ClusterError::TransferTimedOut(target));
         };
-        self.trigger_transfer(target, &address).await
+        let mut server = self.raft.server_metrics();
+        let elected = wait_until(&mut server, |metrics| metrics.current_leader == Some(target));
+        let transferred = self.wait_for_catch_up(target).await
+            && matches!(
+                timeout(CATCH_UP_TIMEOUT, self.peers.timeout_now(target, &address)).await,
+                Ok(Ok(()))
+            )
+            && timeout(transfer_timeout(self.timing), elected).await == Ok(true);
+        if transferred { Ok(()) } else { Err(ClusterError::TransferTimedOut(target)) }
     }
 
     /// Waits for a member to replicate the current log. Returns false on timeout.
@@ -302,20 +271,19 @@ impl MembershipManager {
         timeout(CATCH_UP_TIMEOUT, caught_up).await == Ok(true)
     }
 
-    async fn trigger_transfer(&self, target: NodeId, address: &str) -> Result<(), ClusterError> {
-        if !self.wait_for_catch_up(target).await {
-            return Err(ClusterError::TransferTimedOut(target));
+    /// Takes the change lock and returns the membership. Fails unless this node leads and all `nodes` are members.
+    fn begin_change(&self, nodes: &[NodeId]) -> Result<(MutexGuard<'_, ()>, Membership), ClusterError> {
+        let guard = self.change_lock.try_lock().map_err(|_| ClusterError::InProgress)?;
+        let members = self.require_leader()?.membership_config.membership().clone();
+        match nodes.iter().find(|id| members.get_node(id).is_none()) {
+            Some(unknown) => Err(ClusterError::UnknownNode(*unknown)),
+            None => Ok((guard, members)),
         }
-        timeout(CATCH_UP_TIMEOUT, self.peers.timeout_now(target, address))
-            .await
-            .map_err(|_| ClusterError::TransferTimedOut(target))?
-            .map_err(|_| ClusterError::TransferTimedOut(target))?;
-        let mut server = self.raft.server_metrics();
-        let elected = wait_until(&mut server, |metrics| metrics.current_leader == Some(target));
-        if timeout(transfer_timeout(self.timing), elected).await != Ok(true) {
-            return Err(ClusterError::TransferTimedOut(target));
-        }
-        Ok(())
+    }
+
+    fn require_caught_up(&self, node: NodeId) -> Result<(), ClusterError> {
+        let lag = self.lag(node).unwrap_or(u64::MAX);
+        if lag < PROMOTION_LAG { Ok(()) } else { Err(ClusterError::Lagging { node, lag }) }
     }
 
     fn require_leader(&self) -> Result<ServerMetrics, ClusterError> {
@@ -326,7 +294,7 @@ impl MembershipManager {
         Err(ClusterError::NotLeader { leader: metrics.current_leader })
     }
 
-    async fn change(&self, changes: ChangeMembers<NodeId, NodeInfo>) -> Result<(), ClusterError> {
+    async fn change(&self, changes: ChangeMembers<NodeId, Member>) -> Result<(), ClusterError> {
         // Removed voters stay learners until `RemoveNodes` removes them entirely.
         let changed = timeout(CHANGE_TIMEOUT, self.raft.change_membership(changes, true));
         let error = match changed.await {

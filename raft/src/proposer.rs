@@ -6,35 +6,34 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use openraft::{Raft, ServerState};
+use thiserror::Error;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::batch::CommandReply;
 use crate::batcher::{BatchOutcome, Batcher};
-use crate::codec;
-use crate::election::{ServerMetrics, wait_until};
-use crate::transport::forward_client::{self, Forwarder};
-use crate::type_config::{NodeId, NodeInfo, TypeConfig};
+use crate::raft_metrics::{ServerMetrics, wait_until};
+use crate::transport::forward_client::Forwarder;
+use crate::type_config::{Member, NodeId, TypeConfig};
 
 /// Delay between attempts, cut short by a leader change.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 
-/// The final outcome of a proposal, after all retries.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum ProposalOutcome {
-    /// The command was applied.
-    Reply {
-        reply: CommandReply,
-        /// Whether an earlier attempt had an unknown outcome.
-        retried: bool,
-    },
-    /// No attempt reached the log.
-    NotProposed,
-    /// No attempt reached the log: the leader is overloaded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+pub enum CommitError {
+    /// No leader with a quorum was available in time. The transaction was not and will not be applied.
+    #[error("no leader could be reached in time; nothing was written")]
+    Unavailable,
+    /// The transaction may have been applied, or may still be.
+    #[error("the outcome of the transaction is unknown")]
+    OutcomeUnknown,
+    /// The leader is overloaded. The transaction was not applied.
+    #[error("too many transactions are waiting; nothing was written")]
     Busy,
-    /// The command may have been applied, or may still be.
-    Unknown,
-    /// No attempt reached the log: this node is stopping.
+    /// The transaction is too large to be replicated, or cannot be encoded. It was not applied.
+    #[error("the transaction is too large to be replicated")]
+    TooLarge,
+    #[error("the node is stopping")]
     Stopping,
 }
 
@@ -42,20 +41,15 @@ pub(crate) enum ProposalOutcome {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Leader {
     Local,
-    Remote(NodeId, NodeInfo),
+    Remote(NodeId, Member),
     Unknown,
 }
 
 /// Reads the leader from openraft's metrics.
 pub(crate) fn leader_of(metrics: &ServerMetrics) -> Leader {
     match metrics.current_leader {
-        Some(leader) if leader == metrics.id => {
-            if metrics.state == ServerState::Leader {
-                Leader::Local
-            } else {
-                Leader::Unknown
-            }
-        }
+        Some(leader) if leader == metrics.id && metrics.state == ServerState::Leader => Leader::Local,
+        Some(leader) if leader == metrics.id => Leader::Unknown,
         Some(leader) => match metrics.membership_config.membership().get_node(&leader) {
             Some(info) => Leader::Remote(leader, info.clone()),
             None => Leader::Unknown,
@@ -79,32 +73,38 @@ pub(crate) struct Proposer {
 
 impl Proposer {
     /// Proposes a command until its outcome is known or the deadline passes. The command must be idempotent.
-    pub(crate) async fn propose(&self, command: Bytes, deadline: Instant) -> ProposalOutcome {
+    ///
+    /// Returns the reply, and whether an earlier attempt had an unknown outcome.
+    pub(crate) async fn propose(
+        &self,
+        command: Bytes,
+        deadline: Instant,
+    ) -> Result<(CommandReply, bool), CommitError> {
         let mut metrics = self.raft.server_metrics();
         let mut unknown = false;
         loop {
             if metrics.has_changed().is_err() {
-                return if unknown { ProposalOutcome::Unknown } else { ProposalOutcome::Stopping };
+                return Err(if unknown { CommitError::OutcomeUnknown } else { CommitError::Stopping });
             }
             let leader = leader_of(&metrics.borrow_and_update());
             let attempt = pin!(self.attempt(&leader, command.clone()));
             let proposed = tokio::select! {
                 biased;
                 proposed = timeout_at(deadline, attempt) => {
-                    proposed.unwrap_or(if leader == Leader::Unknown { BatchOutcome::NotLeader(None) } else { BatchOutcome::Unknown })
+                    proposed.unwrap_or(if leader == Leader::Unknown { BatchOutcome::NotLeader } else { BatchOutcome::Unknown })
                 }
                 // The command may be in the old leader's log. A retry is either deduplicated or applied for the first
                 // time.
                 () = wait_for_leader_change(&mut metrics, &leader) => BatchOutcome::Unknown,
             };
             match proposed {
-                BatchOutcome::Reply(reply) => return ProposalOutcome::Reply { reply, retried: unknown },
-                BatchOutcome::Busy if !unknown => return ProposalOutcome::Busy,
-                BatchOutcome::Busy | BatchOutcome::NotLeader(_) => {}
+                BatchOutcome::Reply(reply) => return Ok((reply, unknown)),
+                BatchOutcome::Busy if !unknown => return Err(CommitError::Busy),
+                BatchOutcome::Busy | BatchOutcome::NotLeader => {}
                 BatchOutcome::Unknown => unknown |= leader != Leader::Unknown,
             }
             if Instant::now() + RETRY_DELAY >= deadline {
-                return if unknown { ProposalOutcome::Unknown } else { ProposalOutcome::NotProposed };
+                return Err(if unknown { CommitError::OutcomeUnknown } else { CommitError::Unavailable });
             }
             // Wait for a leader change or the retry delay.
             let _ =
@@ -115,20 +115,7 @@ impl Proposer {
     async fn attempt(&self, leader: &Leader, command: Bytes) -> BatchOutcome {
         match leader {
             Leader::Local => self.batcher.propose(command).await,
-            Leader::Remote(node, info) => match self.forwarder.propose(*node, info, command).await {
-                forward_client::LeaderResponse::Result(bytes) => match codec::decode_plain(&bytes) {
-                    Ok(reply) => BatchOutcome::Reply(reply),
-                    Err(error) => {
-                        tracing::error!(leader = node, error = %error, "failed to decode the leader's response");
-                        BatchOutcome::Unknown
-                    }
-                },
-                forward_client::LeaderResponse::NotLeader => BatchOutcome::NotLeader(None),
-                forward_client::LeaderResponse::Busy => BatchOutcome::Busy,
-                forward_client::LeaderResponse::Unknown
-                | forward_client::LeaderResponse::ReadIndex(_)
-                | forward_client::LeaderResponse::Clock(_) => BatchOutcome::Unknown,
-            },
+            Leader::Remote(node, info) => self.forwarder.propose(*node, info, command).await,
             // The caller cancels this once a leader is elected.
             Leader::Unknown => std::future::pending().await,
         }

@@ -8,20 +8,16 @@ use openraft::Raft;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
-use crate::critical_task;
-use crate::election::server_metrics;
+use crate::job::spawn_critical;
 use crate::proposer::{Leader, leader_of};
-use crate::transport::forward_client::{Forwarder, LeaderResponse};
+use crate::raft_metrics::server_metrics;
+use crate::transport::forward_client::Forwarder;
 use crate::type_config::TypeConfig;
 
 const QUEUE_CAPACITY: usize = 16 * 1024;
 const ROUND_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// There is no leader, or the leader has no quorum.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct NoReadIndex;
-
-type Waiter = oneshot::Sender<Result<u64, NoReadIndex>>;
+type Waiter = oneshot::Sender<Option<u64>>;
 
 /// Batches concurrent read index requests.
 #[derive(Clone, Debug)]
@@ -31,14 +27,14 @@ impl ReadIndexBatcher {
     /// Returns the handle and its worker task. `round` fetches one read index.
     fn new<F>(round: impl Fn() -> F + Send + 'static) -> (Self, impl Future<Output = ()> + Send)
     where
-        F: Future<Output = Result<u64, NoReadIndex>> + Send + 'static,
+        F: Future<Output = Option<u64>> + Send + 'static,
     {
         let (sender, mut waiters) = mpsc::channel::<Waiter>(QUEUE_CAPACITY);
         let task = async move {
             let mut waiting = Vec::new();
             while waiters.recv_many(&mut waiting, QUEUE_CAPACITY).await > 0 {
                 // Only readers that were queued before the round started may use its result.
-                let index = timeout(ROUND_TIMEOUT, round()).await.unwrap_or(Err(NoReadIndex));
+                let index = timeout(ROUND_TIMEOUT, round()).await.ok().flatten();
                 for waiter in waiting.drain(..) {
                     // The reader may have given up.
                     let _ = waiter.send(index);
@@ -51,19 +47,19 @@ impl ReadIndexBatcher {
     /// Spawns the worker task. Must be called on the Raft runtime.
     fn start<F>(raft: &Raft<TypeConfig>, round: impl Fn(Raft<TypeConfig>) -> F + Send + 'static) -> Self
     where
-        F: Future<Output = Result<u64, NoReadIndex>> + Send + 'static,
+        F: Future<Output = Option<u64>> + Send + 'static,
     {
         let handle = raft.clone();
         let (indexes, task) = Self::new(move || round(handle.clone()));
-        critical_task::spawn(raft, task);
+        spawn_critical(raft, task);
         indexes
     }
 
     /// Serves read indexes locally. Requests fail unless this node is the leader.
     pub(crate) fn local(raft: &Raft<TypeConfig>) -> Self {
         Self::start(raft, async |raft| {
-            let (index, _) = raft.get_read_log_id().await.map_err(|_| NoReadIndex)?;
-            Ok(index.map_or(0, |id| id.index))
+            let (index, _) = raft.get_read_log_id().await.ok()?;
+            Some(index.map_or(0, |id| id.index))
         })
     }
 
@@ -74,25 +70,19 @@ impl ReadIndexBatcher {
             async move {
                 match leader_of(&server_metrics(&raft)) {
                     Leader::Local => local.index().await,
-                    Leader::Remote(leader, info) => match forwarder.read_index(leader, &info).await {
-                        LeaderResponse::ReadIndex(index) => Ok(index),
-                        LeaderResponse::Result(_)
-                        | LeaderResponse::Clock(_)
-                        | LeaderResponse::NotLeader
-                        | LeaderResponse::Busy
-                        | LeaderResponse::Unknown => Err(NoReadIndex),
-                    },
-                    Leader::Unknown => Err(NoReadIndex),
+                    Leader::Remote(leader, info) => forwarder.read_index(leader, &info).await,
+                    Leader::Unknown => None,
                 }
             }
         })
     }
 
-    /// Returns a log index that covers everything committed before this call.
-    pub(crate) async fn index(&self) -> Result<u64, NoReadIndex> {
+    /// Returns a log index that covers everything committed before this call, or `None` if there is no leader with
+    /// a quorum.
+    pub(crate) async fn index(&self) -> Option<u64> {
         let (sender, index) = oneshot::channel();
-        self.0.send(sender).await.map_err(|_| NoReadIndex)?;
-        index.await.unwrap_or(Err(NoReadIndex))
+        self.0.send(sender).await.ok()?;
+        index.await.ok().flatten()
     }
 }
 
@@ -115,7 +105,7 @@ mod tests {
             async move {
                 let round = rounds.fetch_add(1, Ordering::SeqCst);
                 gate.acquire().await.unwrap().forget();
-                Ok(round)
+                Some(round)
             }
         });
         tokio::spawn(task);
@@ -129,9 +119,9 @@ mod tests {
         let later: Vec<_> = (0..50).map(|_| reads.index()).collect();
         gate.add_permits(2);
         let later = join_all(later).await;
-        assert_eq!(first.await.unwrap(), Ok(0));
+        assert_eq!(first.await.unwrap(), Some(0));
         assert!(
-            later.iter().all(|index| *index == Ok(1)),
+            later.iter().all(|index| *index == Some(1)),
             "readers must not reuse a round that has already started"
         );
         assert_eq!(rounds.load(Ordering::SeqCst), 2);

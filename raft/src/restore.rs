@@ -12,23 +12,22 @@ use std::io::{self, Read};
 use std::path::PathBuf;
 use std::sync::mpsc::sync_channel;
 
-use openraft::CommittedLeaderId;
 use tessera_core::txn::{Outcome, Txn};
 use thiserror::Error;
 
 use crate::archive::{ArchiveError, ArchiveHeader, ArchiveReader};
+use crate::disk::{FileError, io_error};
 use crate::history::{ChainedRow, History, HistoryError};
 use crate::identity::{IdentityError, NodeIdentity};
+use crate::ids::parse_cluster_id;
 use crate::snapshot::{SnapshotDir, SnapshotError};
 use crate::state::State;
 use crate::state_snapshot;
-use crate::status::Member;
-use crate::transport::parse_cluster_id;
-use crate::type_config::{ClusterId, LogId, Membership, NodeInfo, StoredMembership};
+use crate::type_config::{ClusterId, LogId, Member, Membership, StoredMembership};
 use crate::wal::{LogPosition, OpenError, Wal, WalConfig, WalFailure};
 
-/// Index of the synthetic initial membership entry.
-const FIRST_INDEX: u64 = 1;
+/// The synthetic initial membership entry.
+const FIRST_ENTRY: LogPosition = LogPosition { term: 0, node: 0, index: 1 };
 
 /// The node to restore into.
 #[derive(Clone, Debug)]
@@ -55,13 +54,8 @@ pub enum RestoreError {
     SameCluster(String),
     #[error("{0}")]
     InvalidTarget(&'static str),
-    #[error("failed to {action} {}", path.display())]
-    Io {
-        action: &'static str,
-        path: PathBuf,
-        #[source]
-        source: io::Error,
-    },
+    #[error(transparent)]
+    Io(#[from] FileError),
     #[error(transparent)]
     Identity(#[from] IdentityError),
     #[error(transparent)]
@@ -91,7 +85,7 @@ impl RestoreTarget {
             Ok(true) => Err(RestoreError::NotEmpty(path.clone())),
             Ok(false) => Ok(()),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-            Err(source) => Err(RestoreError::Io { action: "read", path: path.clone(), source }),
+            Err(source) => Err(io_error("read", path)(source).into()),
         }
     }
 
@@ -117,29 +111,23 @@ impl RestoreTarget {
 
     /// Writes everything except the identity file.
     fn write(&self, cluster: ClusterId, state: &State, rows: Vec<ChainedRow>) -> Result<(), RestoreError> {
-        let io = |source| RestoreError::Io { action: "create", path: self.data_dir.clone(), source };
-        fs::create_dir_all(&self.data_dir).map_err(io)?;
+        fs::create_dir_all(&self.data_dir).map_err(io_error("create", &self.data_dir))?;
         create_log(WalConfig::new(&self.data_dir, cluster, self.node_id))?;
         let history = History::open(&self.data_dir.join("history"))?;
         history.append(rows)?;
         history.flush()?;
         drop(history);
         let snapshots = SnapshotDir::open(&self.data_dir.join("snapshots"), cluster)?;
-        let first = first_entry();
+        let first = LogId::from(FIRST_ENTRY);
         let membership = StoredMembership::new(Some(first), self.membership());
         state_snapshot::store(&snapshots, state, Some(first), &membership)?;
         Ok(())
     }
 
     fn membership(&self) -> Membership {
-        let Member { raft_addr, api_url } = self.advertised.clone();
-        let nodes = BTreeMap::from([(self.node_id, NodeInfo { raft_addr, api_url })]);
+        let nodes = BTreeMap::from([(self.node_id, self.advertised.clone())]);
         Membership::new(vec![BTreeSet::from([self.node_id])], nodes)
     }
-}
-
-fn first_entry() -> LogId {
-    LogId::new(CommittedLeaderId::new(0, 0), FIRST_INDEX)
 }
 
 /// Creates an empty log that is purged up to the first entry.
@@ -147,7 +135,7 @@ fn create_log(config: WalConfig) -> Result<(), RestoreError> {
     let (wal, _) = Wal::open(config)?;
     let (done, purged) = sync_channel(1);
     wal.purge(
-        LogPosition { term: 0, node: 0, index: FIRST_INDEX },
+        FIRST_ENTRY,
         Box::new(move |outcome| {
             // The receiver waits until this is sent.
             let _ = done.send(outcome);
@@ -164,15 +152,17 @@ mod tests {
     #[test]
     fn interrupted_restore_belongs_to_no_cluster() {
         let dir = tempfile::tempdir().unwrap();
-        let place = Member { raft_addr: "otp1:7580".to_owned(), api_url: "https://otp1:7480".to_owned() };
+        let advertised =
+            Member { raft_addr: "otp1:7580".to_owned(), api_url: "https://otp1:7480".to_owned() };
         let target = RestoreTarget {
             data_dir: dir.path().join("data"),
             cluster_id: "0f8b6d5e-3c1a-4b7e-9a51-7d6d2f2c1b10".to_owned(),
             node_id: 1,
-            advertised: place,
+            advertised,
         };
         let cluster = parse_cluster_id(&target.cluster_id).unwrap();
-        make_log_only(&target, cluster);
+        // The earliest possible interruption.
+        create_log(WalConfig::new(&target.data_dir, cluster, 1)).unwrap();
         let open = || NodeIdentity::open(&target.data_dir, cluster, 1);
         assert!(open().unwrap_err().to_string().contains("restore again"));
         fs::remove_dir_all(&target.data_dir).unwrap();
@@ -184,11 +174,5 @@ mod tests {
         );
         NodeIdentity::create_founder(&target.data_dir, cluster, 1).unwrap();
         assert!(open().unwrap().is_founder());
-    }
-
-    /// Simulates the earliest possible interruption.
-    fn make_log_only(target: &RestoreTarget, cluster: ClusterId) {
-        fs::create_dir_all(&target.data_dir).unwrap();
-        create_log(WalConfig::new(&target.data_dir, cluster, 1)).unwrap();
     }
 }

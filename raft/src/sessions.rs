@@ -15,35 +15,16 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tessera_core::txn::{Outcome, Txn, TxnId};
-use thiserror::Error;
 use tokio::time::Instant;
 
 use crate::batch::{Command, CommandReply, encode_command};
 use crate::lock::locked;
-use crate::proposer::{ProposalOutcome, Proposer};
+use crate::proposer::{CommitError, Proposer};
 use crate::type_config::NodeId;
 
 /// Maximum distance from the oldest pending sequence number. The state machine caches only 4,096 outcomes per session.
 const MAX_SEQUENCE_SPAN: u64 = 4000;
 pub(crate) const MAX_COMMAND_BYTES: usize = 4 * 1024 * 1024;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-pub enum CommitError {
-    /// No leader with a quorum was available in time. The transaction was not and will not be applied.
-    #[error("no leader could be reached in time; nothing was written")]
-    Unavailable,
-    /// The transaction may have been applied, or may still be.
-    #[error("the outcome of the transaction is unknown")]
-    OutcomeUnknown,
-    /// The leader is overloaded. The transaction was not applied.
-    #[error("too many transactions are waiting; nothing was written")]
-    Busy,
-    /// The transaction is too large to be replicated, or cannot be encoded. It was not applied.
-    #[error("the transaction is too large to be replicated")]
-    TooLarge,
-    #[error("the node is stopping")]
-    Stopping,
-}
 
 #[derive(Debug, Default)]
 struct Sequences {
@@ -129,24 +110,13 @@ impl Sessions {
             if bytes.len() > MAX_COMMAND_BYTES {
                 return Err(CommitError::TooLarge);
             }
-            match self.proposer.propose(bytes, deadline).await {
-                ProposalOutcome::Reply { reply: CommandReply::Txn(outcome), retried } => match outcome {
-                    Outcome::UnknownSession if retried => return Err(CommitError::OutcomeUnknown),
-                    Outcome::UnknownSession => unusable = Some(session.clone()),
-                    Outcome::Committed(_) | Outcome::Conflict(..) | Outcome::Duplicate(_) => {
-                        return Ok(outcome);
-                    }
-                },
-                ProposalOutcome::Reply {
-                    reply: CommandReply::Session(_) | CommandReply::Done | CommandReply::Checkpoint(_),
-                    ..
-                }
-                | ProposalOutcome::Unknown => {
+            match self.proposer.propose(bytes, deadline).await? {
+                (CommandReply::Txn(Outcome::UnknownSession), true) => {
                     return Err(CommitError::OutcomeUnknown);
                 }
-                ProposalOutcome::NotProposed => return Err(CommitError::Unavailable),
-                ProposalOutcome::Busy => return Err(CommitError::Busy),
-                ProposalOutcome::Stopping => return Err(CommitError::Stopping),
+                (CommandReply::Txn(Outcome::UnknownSession), false) => unusable = Some(session),
+                (CommandReply::Txn(outcome), _) => return Ok(outcome),
+                _ => return Err(CommitError::OutcomeUnknown),
             }
         }
     }
@@ -181,16 +151,13 @@ impl Sessions {
         let bytes = encode_command(&command).map_err(|_| CommitError::Unavailable)?;
         // Opening a session is idempotent and changes no record, so an unknown outcome is harmless.
         match self.proposer.propose(bytes, deadline).await {
-            ProposalOutcome::Reply { reply: CommandReply::Session(id), .. } => {
+            Ok((CommandReply::Session(id), _)) => {
                 let session = Arc::new(Session::new(id));
                 *locked(&self.current) = Some(session.clone());
                 Ok(session)
             }
-            ProposalOutcome::Busy => Err(CommitError::Busy),
-            ProposalOutcome::Stopping => Err(CommitError::Stopping),
-            ProposalOutcome::Reply { .. } | ProposalOutcome::NotProposed | ProposalOutcome::Unknown => {
-                Err(CommitError::Unavailable)
-            }
+            Ok(_) | Err(CommitError::OutcomeUnknown) => Err(CommitError::Unavailable),
+            Err(error) => Err(error),
         }
     }
 

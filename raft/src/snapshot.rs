@@ -16,8 +16,8 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::codec::{CodecError, MembershipV1};
-use crate::disk::is_fd_exhaustion;
-use crate::type_config::{ClusterId, LogId};
+use crate::disk::{FileError, io_error, is_fd_exhaustion};
+use crate::ids::{ClusterId, LogPosition};
 use crate::wal::sync_dir;
 
 mod reader;
@@ -43,35 +43,13 @@ const TAIL_LEN: u64 = 12;
 const RETAINED_SNAPSHOTS: usize = 2;
 const EXTENSION: &str = "snapshot";
 
-/// A log ID as stored in a snapshot.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct StoredLogId {
-    /// Term of the leader that proposed the entry.
-    pub term: u64,
-    /// ID of the leader that proposed the entry.
-    pub node: u64,
-    pub index: u64,
-}
-
-impl From<LogId> for StoredLogId {
-    fn from(id: LogId) -> Self {
-        Self { term: id.leader_id.term, node: id.leader_id.node_id, index: id.index }
-    }
-}
-
-impl From<StoredLogId> for LogId {
-    fn from(id: StoredLogId) -> Self {
-        Self::new(openraft::CommittedLeaderId::new(id.term, id.node), id.index)
-    }
-}
-
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct SnapshotHeader {
     pub cluster: ClusterId,
     /// The last applied entry.
-    pub last_log_id: Option<StoredLogId>,
+    pub last_log_id: Option<LogPosition>,
     /// The entry that set `membership`.
-    pub membership_log_id: Option<StoredLogId>,
+    pub membership_log_id: Option<LogPosition>,
     /// Members of the cluster at that point.
     pub membership: MembershipV1,
     /// Format level of the state.
@@ -105,21 +83,10 @@ impl SnapshotFile {
 
 #[derive(Debug, Error)]
 pub enum SnapshotError {
-    #[error("failed to {action} snapshot file {}", path.display())]
-    Io {
-        action: &'static str,
-        path: PathBuf,
-        #[source]
-        source: io::Error,
-    },
+    #[error(transparent)]
+    Io(#[from] FileError),
     #[error("snapshot {} has an unreadable {part}", path.display())]
-    Envelope {
-        path: PathBuf,
-        /// `header` or `footer`.
-        part: &'static str,
-        #[source]
-        source: CodecError,
-    },
+    Envelope { path: PathBuf, part: &'static str, source: CodecError },
     #[error("snapshot {} is corrupt: {what}", path.display())]
     Corrupt { path: PathBuf, what: &'static str },
     #[error("snapshot {} belongs to cluster {found}, but this is cluster {expected}", path.display())]
@@ -141,12 +108,8 @@ pub enum SnapshotError {
 impl SnapshotError {
     /// Returns true if the error is caused by a full disk or a lack of file descriptors.
     pub(crate) fn is_transient(&self) -> bool {
-        matches!(self, Self::Io { source, .. } if source.kind() == io::ErrorKind::StorageFull || is_fd_exhaustion(source))
+        matches!(self, Self::Io(FileError { source, .. }) if source.kind() == io::ErrorKind::StorageFull || is_fd_exhaustion(source))
     }
-}
-
-fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> SnapshotError {
-    move |source| SnapshotError::Io { action, path: path.to_owned(), source }
 }
 
 fn corrupt(path: &Path, what: &'static str) -> SnapshotError {
@@ -188,7 +151,7 @@ pub struct SnapshotDir {
 impl SnapshotDir {
     /// Opens or creates the directory and deletes leftover temporary files.
     pub fn open(dir: &Path, cluster: ClusterId) -> Result<Self, SnapshotError> {
-        fs::create_dir_all(dir).map_err(io_error("create the directory of", dir))?;
+        fs::create_dir_all(dir).map_err(io_error("create", dir))?;
         for path in paths(dir, "tmp")? {
             fs::remove_file(&path).map_err(io_error("delete", &path))?;
         }
@@ -233,10 +196,6 @@ impl SnapshotDir {
         }))
     }
 
-    pub fn begin(&self, header: SnapshotHeader) -> Result<SnapshotWriter, SnapshotError> {
-        SnapshotWriter::begin(self.clone(), header)
-    }
-
     pub fn receive(&self) -> Result<SnapshotReceiver, SnapshotError> {
         let temporary = self.temporary_path("receive")?;
         let file = File::create_new(&temporary).map_err(io_error("create", &temporary))?;
@@ -245,7 +204,7 @@ impl SnapshotDir {
 
     /// Renames a synced temporary file into place and prunes old snapshots.
     fn publish(&self, temporary: &TempFile, header: SnapshotHeader) -> Result<SnapshotFile, SnapshotError> {
-        let id = header.last_log_id.unwrap_or(StoredLogId { term: 0, node: 0, index: 0 });
+        let id = header.last_log_id.unwrap_or_default();
         let name = format!("{:020}-{:020}-{:020}.{EXTENSION}", id.index, id.term, id.node);
         let path = self.dir.join(name);
         fs::rename(&temporary.0, &path).map_err(io_error("rename", &path))?;
@@ -279,8 +238,8 @@ impl SnapshotDir {
 /// Lists the files with the given extension in descending name order.
 fn paths(dir: &Path, extension: &str) -> Result<Vec<PathBuf>, SnapshotError> {
     let mut found = Vec::new();
-    for entry in fs::read_dir(dir).map_err(io_error("list the directory of", dir))? {
-        let path = entry.map_err(io_error("list the directory of", dir))?.path();
+    for entry in fs::read_dir(dir).map_err(io_error("list", dir))? {
+        let path = entry.map_err(io_error("list", dir))?.path();
         if path.extension().and_then(OsStr::to_str) == Some(extension) {
             found.push(path);
         }
@@ -300,13 +259,6 @@ impl Drop for TempFile {
     }
 }
 
-fn block_crc(head: &[u8], stored: &[u8]) -> u32 {
-    let mut hasher = crc32fast::Hasher::new();
-    hasher.update(head);
-    hasher.update(stored);
-    hasher.finalize()
-}
-
 /// Receives a snapshot from a peer, chunk by chunk.
 #[derive(Debug)]
 pub struct SnapshotReceiver {
@@ -318,7 +270,7 @@ pub struct SnapshotReceiver {
 impl SnapshotReceiver {
     /// Appends the next bytes of the file.
     pub fn push(&mut self, chunk: &[u8]) -> Result<(), SnapshotError> {
-        self.file.write_all(chunk).map_err(io_error("write", &self.temporary.0))
+        Ok(self.file.write_all(chunk).map_err(io_error("write", &self.temporary.0))?)
     }
 
     /// Syncs and verifies the file, then renames it into place.

@@ -13,15 +13,14 @@ use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Dependency, Expectation, Outcome, Revision, Txn, TxnId};
 
 use crate::batch::{Command, CommandReply, ParsedCommand};
-use crate::codec;
-use crate::fault;
 use crate::history::{ChainedRow, chain};
+use crate::{codec, fault};
+use records::Records;
 
 pub use crate::history::HistoryHead;
 
 pub(crate) use digest::DIGEST_VERSION;
 pub use digest::StateDigest;
-use records::Records;
 pub(crate) use records::{EncodedRecord, RecordLoader};
 pub use session::Session;
 
@@ -34,7 +33,8 @@ pub struct State {
     history: HistoryHead,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+/// Stored in snapshots, so the fields and their order must not change.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Counters {
     /// Revision of the newest change.
     pub revision: u64,
@@ -126,7 +126,7 @@ impl State {
         match self.sessions.get(&id.session) {
             None => return Outcome::UnknownSession,
             Some(session) => {
-                if let Some(first) = session.outcome(id.sequence).filter(|_| !fault::drops_replies()) {
+                if let Some(first) = session.outcome(id.sequence).filter(|_| !fault::current().drop_replies) {
                     return Outcome::Duplicate(Box::new(first.clone()));
                 }
                 if id.sequence < session.floor {
@@ -145,7 +145,7 @@ impl State {
     fn apply_txn(&mut self, txn: Txn) -> Outcome {
         for Expectation { dependency, revision } in txn.expects {
             let current = self.revision_of(&dependency);
-            if current != revision && !fault::skips_revision_check() {
+            if current != revision && !fault::current().skip_revision_check {
                 return Outcome::Conflict(dependency, current);
             }
         }

@@ -15,11 +15,10 @@ use openraft::{
     StorageIOError,
 };
 use tessera_core::txn::Revision;
-use tokio::sync::{oneshot, watch};
+use tokio::sync::{Notify, oneshot, watch};
 
 use crate::batch::{Batch, Command, CommandReply, ParsedCommand};
-use crate::blocking::run_blocking_if_large;
-use crate::checkpoint::CheckpointSlot;
+use crate::blocking::{lower_priority, run_blocking_if_large};
 use crate::error_chain::with_source;
 use crate::fault::{self, Step};
 use crate::history::ChainedRow;
@@ -27,9 +26,9 @@ use crate::lock::locked;
 use crate::snapshot::{SnapshotDir, SnapshotError, SnapshotFile};
 use crate::state::State;
 use crate::type_config::{
-    BatchReply, Entry, LogId, NodeId, NodeInfo, Payload, StorageError, StoredMembership, TypeConfig,
+    BatchReply, Entry, LogId, Member, NodeId, Payload, StorageError, StoredMembership, TypeConfig,
 };
-use crate::{level, log_store, state_snapshot, thread_priority};
+use crate::{level, log_store, state_snapshot};
 
 /// Delay before retrying a snapshot that failed for lack of disk space or file descriptors.
 const SNAPSHOT_RETRY_DELAY: Duration = Duration::from_secs(5);
@@ -52,9 +51,9 @@ pub struct PublishedState {
     state: ArcSwap<State>,
     applied: watch::Sender<AppliedPosition>,
     format_level: AtomicU32,
-    snapshots: SnapshotCounters,
+    pub(crate) snapshots: SnapshotCounters,
     snapshot: Mutex<Option<SnapshotFile>>,
-    checkpoint: CheckpointSlot,
+    pub(crate) checkpoint: CheckpointSlot,
 }
 
 /// Snapshot statistics since startup.
@@ -88,16 +87,8 @@ impl PublishedState {
         locked(&self.snapshot).clone()
     }
 
-    pub(crate) const fn snapshot_counters(&self) -> &SnapshotCounters {
-        &self.snapshots
-    }
-
     pub(crate) fn format_level(&self) -> u32 {
         self.format_level.load(Ordering::Relaxed)
-    }
-
-    pub(crate) const fn checkpoint(&self) -> &CheckpointSlot {
-        &self.checkpoint
     }
 
     fn set_snapshot(&self, file: SnapshotFile) {
@@ -118,7 +109,7 @@ pub struct StateMachine {
 
 impl std::fmt::Debug for StateMachine {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("StateStore").field("last_applied", &self.last_applied).finish_non_exhaustive()
+        f.debug_struct("StateMachine").field("last_applied", &self.last_applied).finish_non_exhaustive()
     }
 }
 
@@ -232,44 +223,19 @@ fn apply_error(log_id: LogId, error: &io::Error) -> StorageError {
     StorageIOError::new(ErrorSubject::Apply(log_id), ErrorVerb::Write, AnyError::new(error)).into()
 }
 
-fn snapshot_error(verb: ErrorVerb) -> impl FnOnce(SnapshotError) -> StorageError {
+fn snapshot_error<E: std::error::Error + 'static>(verb: ErrorVerb) -> impl FnOnce(E) -> StorageError {
     move |error| StorageIOError::new(ErrorSubject::Snapshot(None), verb, AnyError::new(&error)).into()
 }
 
-async fn run_snapshot_io<T: Send + 'static>(
-    verb: ErrorVerb,
-    work: impl FnOnce() -> Result<T, SnapshotError> + Send + 'static,
-) -> Result<T, StorageError> {
-    match tokio::task::spawn_blocking(work).await {
-        Ok(result) => result.map_err(snapshot_error(verb)),
-        Err(error) => {
-            Err(StorageIOError::new(ErrorSubject::Snapshot(None), verb, AnyError::new(&error)).into())
-        }
-    }
-}
-
-/// Like [`run_snapshot_io`], but on a dedicated low-priority thread. Writing a large state takes many seconds and is
-/// not urgent.
-async fn run_low_priority<T: Send + 'static>(
-    verb: ErrorVerb,
-    work: impl FnOnce() -> Result<T, SnapshotError> + Send + 'static,
-) -> Result<T, StorageError> {
-    let (done, written) = oneshot::channel();
-    let failed =
-        |error| -> StorageError { StorageIOError::new(ErrorSubject::Snapshot(None), verb, error).into() };
-    thread::Builder::new()
-        .name("snapshot".to_owned())
-        .spawn(move || {
-            // Best effort: on failure, the snapshot competes with requests for CPU time.
-            thread_priority::lower();
-            // The receiver is gone if Raft has stopped.
-            let _ = done.send(work());
-        })
-        .map_err(|error| failed(AnyError::new(&error)))?;
-    match written.await {
-        Ok(result) => result.map_err(snapshot_error(verb)),
-        Err(error) => Err(failed(AnyError::new(&error))),
-    }
+/// Runs `work` on a dedicated low-priority thread. Writing a large state takes many seconds and is not urgent.
+async fn run_low_priority<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
+    let (done, result) = oneshot::channel();
+    thread::Builder::new().name("snapshot".to_owned()).spawn(move || {
+        lower_priority();
+        // The receiver is gone if Raft has stopped.
+        let _ = done.send(work());
+    })?;
+    result.await.map_err(io::Error::other)
 }
 
 /// Retries `work` on transient errors while the store is open, because returning an error would stop the node.
@@ -319,12 +285,10 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         let (snapshots, last_applied, membership) =
             (self.snapshots.clone(), self.last_applied, self.membership.clone());
         let open = Arc::downgrade(&self.published);
-        let file = run_low_priority(ErrorVerb::Write, move || {
-            retry_transient(&open, "build", || {
-                state_snapshot::store(&snapshots, &state, last_applied, &membership)
-            })
-        })
-        .await?;
+        let store = move || state_snapshot::store(&snapshots, &state, last_applied, &membership);
+        let built = run_low_priority(move || retry_transient(&open, "build", store)).await;
+        let file =
+            built.map_err(snapshot_error(ErrorVerb::Write))?.map_err(snapshot_error(ErrorVerb::Write))?;
         let counters = &self.published.snapshots;
         counters.built.fetch_add(1, Ordering::Relaxed);
         let micros = u64::try_from(started.elapsed().as_micros()).unwrap_or(u64::MAX);
@@ -369,13 +333,14 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 
     async fn install_snapshot(
         &mut self,
-        _meta: &SnapshotMeta<NodeId, NodeInfo>,
+        _meta: &SnapshotMeta<NodeId, Member>,
         snapshot: Box<SnapshotFile>,
     ) -> Result<(), StorageError> {
         let (snapshots, file, level) = (self.snapshots.clone(), (*snapshot).clone(), self.supported_level);
         let open = Arc::downgrade(&self.published);
         let load = move || retry_transient(&open, "read", || state_snapshot::load(&snapshots, &file, level));
-        let loaded = run_snapshot_io(ErrorVerb::Read, load).await?;
+        let loaded = tokio::task::spawn_blocking(load).await.map_err(snapshot_error(ErrorVerb::Read))?;
+        let loaded = loaded.map_err(snapshot_error(ErrorVerb::Read))?;
         let old = std::mem::take(&mut self.state);
         (self.state, self.last_applied, self.membership) = loaded;
         self.published.snapshots.received.fetch_add(1, Ordering::Relaxed);
@@ -388,6 +353,29 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<TypeConfig>>, StorageError> {
         Ok(self.published.snapshot().map(to_raft_snapshot))
+    }
+}
+
+/// Passes the state at a checkpoint from the state machine to the digest task. Only the latest one is kept.
+#[derive(Debug, Default)]
+pub(crate) struct CheckpointSlot {
+    state: Mutex<Option<(u64, State)>>,
+    filled: Notify,
+}
+
+impl CheckpointSlot {
+    pub(crate) fn put(&self, index: u64, state: State) {
+        *locked(&self.state) = Some((index, state));
+        self.filled.notify_one();
+    }
+
+    pub(crate) async fn take(&self) -> (u64, State) {
+        loop {
+            if let Some(pinned) = locked(&self.state).take() {
+                return pinned;
+            }
+            self.filled.notified().await;
+        }
     }
 }
 
@@ -453,7 +441,7 @@ mod tests {
         commands.extend(set_level_commands(1));
         let replies = store.apply(vec![entry(5, commands)]).await.unwrap();
         assert_eq!(replies[0].0[0], CommandReply::Checkpoint(5));
-        let (index, state) = store.published().checkpoint().take().await;
+        let (index, state) = store.published().checkpoint.take().await;
         assert_eq!((index, state.digest()), (5, store.state.digest()));
     }
 }

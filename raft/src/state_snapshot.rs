@@ -3,42 +3,18 @@
 //! Index members and expiries are rebuilt from the records. Index revisions must be stored, because transactions in the
 //! log compare against them.
 
-use std::sync::Arc;
-
-use serde::{Deserialize, Serialize};
 use tessera_core::record::IndexKey;
-use tessera_core::time::UnixMillis;
-use tessera_core::txn::{Outcome, Revision};
+use tessera_core::txn::Revision;
 
 use crate::codec;
 use crate::snapshot::{SnapshotDir, SnapshotError, SnapshotFile, SnapshotHeader, SnapshotReader};
-use crate::state::{Counters, HistoryHead, RecordLoader, Session, State};
+use crate::state::{RecordLoader, State};
 use crate::type_config::{LogId, StoredMembership};
 
 const COUNTERS: u8 = 1;
 const RECORDS: u8 = 2;
 const INDEX_REVISIONS: u8 = 3;
 const SESSIONS: u8 = 4;
-
-#[derive(Serialize, Deserialize)]
-struct CountersV1 {
-    revision: u64,
-    created: u64,
-    sessions: u64,
-    time: UnixMillis,
-    history_number: u64,
-    history_hash: [u8; 32],
-}
-
-#[derive(Serialize, Deserialize)]
-struct SessionV1 {
-    id: u64,
-    node: u64,
-    incarnation: [u8; 16],
-    floor: u64,
-    outcomes: Vec<(u64, Outcome)>,
-    last_used: UnixMillis,
-}
 
 /// Writes a state as a snapshot.
 pub(crate) fn store(
@@ -66,18 +42,7 @@ pub(crate) fn store(
         let bytes = bytes.map_err(SnapshotError::Record)?;
         writer.push(section, &bytes)
     };
-    let counters = state.counters();
-    push(
-        COUNTERS,
-        codec::encode_plain(&CountersV1 {
-            revision: counters.revision,
-            created: counters.created,
-            sessions: counters.sessions,
-            time: counters.time,
-            history_number: state.history().number,
-            history_hash: state.history().hash,
-        }),
-    )?;
+    push(COUNTERS, codec::encode_plain(&(state.counters(), state.history())))?;
     for record in state.records() {
         let mut bytes = Vec::with_capacity(256);
         push(RECORDS, record.write(&mut bytes).map(|()| bytes))?;
@@ -86,15 +51,7 @@ pub(crate) fn store(
         push(INDEX_REVISIONS, codec::encode_plain(&head))?;
     }
     for (id, session) in state.sessions() {
-        let session = SessionV1 {
-            id: *id,
-            node: session.node,
-            incarnation: session.incarnation,
-            floor: session.floor,
-            outcomes: session.outcomes.iter().cloned().collect(),
-            last_used: session.last_used,
-        };
-        push(SESSIONS, codec::encode_plain(&session))?;
+        push(SESSIONS, codec::encode_plain(&(id, session)))?;
     }
     writer.finish()
 }
@@ -131,14 +88,7 @@ fn add(
 ) -> Result<(), codec::CodecError> {
     match section {
         COUNTERS => {
-            let stored: CountersV1 = codec::decode_plain(bytes)?;
-            let counters = Counters {
-                revision: stored.revision,
-                created: stored.created,
-                sessions: stored.sessions,
-                time: stored.time,
-            };
-            let history = HistoryHead { number: stored.history_number, hash: stored.history_hash };
+            let (counters, history) = codec::decode_plain(bytes)?;
             *state = State::restore(counters, history);
         }
         RECORDS => records.add_record(bytes)?,
@@ -148,15 +98,8 @@ fn add(
         }
         // The format level has been checked, so this must be `SESSIONS`.
         _ => {
-            let stored: SessionV1 = codec::decode_plain(bytes)?;
-            let session = Session {
-                node: stored.node,
-                incarnation: stored.incarnation,
-                floor: stored.floor,
-                outcomes: Arc::new(stored.outcomes.into()),
-                last_used: stored.last_used,
-            };
-            state.restore_session(stored.id, session);
+            let (id, session) = codec::decode_plain(bytes)?;
+            state.restore_session(id, session);
         }
     }
     Ok(())
@@ -165,6 +108,7 @@ fn add(
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use tessera_core::time::UnixMillis;
 
     use super::*;
     use crate::state::tests::{any_decision, run};

@@ -2,18 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::{checkpoint::StateCheckpoint, histogram::Distribution};
-
-pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
-
-/// A member's network addresses.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Member {
-    /// `host:port` of the Raft listener.
-    pub raft_addr: String,
-    /// Base URL of the web API.
-    pub api_url: String,
-}
+use crate::checkpoint::StateCheckpoint;
+use crate::histogram::Distribution;
+use crate::type_config::Member;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {

@@ -6,11 +6,10 @@
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
-use std::time::Duration;
 use std::{fmt, io};
 
 use thiserror::Error;
@@ -18,9 +17,10 @@ use thiserror::Error;
 use self::high_water_mark::{HighWaterMark, MarkFile};
 use self::segment::{ActiveSegment, SegmentHeader};
 use self::writer::{Request, Writer, WriterState};
-use crate::histogram::{self, Distribution, Histogram};
+use crate::disk::io_error;
+use crate::histogram::Latency;
+use crate::ids::{ClusterId, NodeId, check_owner};
 use crate::lock::locked;
-use crate::type_config::{ClusterId, NodeId};
 
 mod activity;
 mod high_water_mark;
@@ -95,64 +95,22 @@ impl WalConfig {
     }
 
     fn check_owner(&self, path: &Path, cluster: ClusterId, node: NodeId) -> Result<(), OpenError> {
-        if cluster == self.cluster && node == self.node {
-            return Ok(());
-        }
-        Err(OpenError::WrongOwner {
-            path: path.to_owned(),
-            cluster: self.cluster,
-            node: self.node,
-            found_cluster: cluster,
-            found_node: node,
-        })
+        Ok(check_owner(path, (self.cluster, self.node), (cluster, node))?)
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct WalMetrics {
-    sync_last_nanos: AtomicU64,
-    sync_max_nanos: AtomicU64,
-    syncs: AtomicU64,
+    pub(crate) syncs: Latency,
     bytes_written: AtomicU64,
-    segments: AtomicU64,
-    sync_times: Histogram,
     pub(crate) activity: DiskActivity,
 }
 
-impl Default for WalMetrics {
-    fn default() -> Self {
-        Self {
-            sync_last_nanos: AtomicU64::new(0),
-            sync_max_nanos: AtomicU64::new(0),
-            syncs: AtomicU64::new(0),
-            bytes_written: AtomicU64::new(0),
-            segments: AtomicU64::new(0),
-            sync_times: Histogram::new(&histogram::LATENCY_BUCKETS_MICROS),
-            activity: DiskActivity::default(),
-        }
-    }
-}
-
 impl WalMetrics {
-    /// Returns the fsync latency histogram, in microseconds.
-    pub(crate) fn sync_times(&self) -> Distribution {
-        self.sync_times.read()
-    }
-
-    #[must_use]
-    pub fn sync_last(&self) -> Duration {
-        Duration::from_nanos(self.sync_last_nanos.load(Ordering::Relaxed))
-    }
-
-    /// Returns and resets the maximum fsync latency.
-    pub fn take_sync_max(&self) -> Duration {
-        Duration::from_nanos(self.sync_max_nanos.swap(0, Ordering::Relaxed))
-    }
-
     /// Returns the number of fsyncs since the log was opened.
     #[must_use]
     pub fn syncs(&self) -> u64 {
-        self.syncs.load(Ordering::Relaxed)
+        self.syncs.histogram.read().count
     }
 
     /// Returns the record bytes written since the log was opened.
@@ -160,19 +118,12 @@ impl WalMetrics {
     pub fn bytes_written(&self) -> u64 {
         self.bytes_written.load(Ordering::Relaxed)
     }
-
-    /// Returns the number of segment files.
-    #[must_use]
-    pub fn segments(&self) -> u64 {
-        self.segments.load(Ordering::Relaxed)
-    }
 }
 
 /// State shared between the handle and the writer thread.
 #[derive(Debug, Default)]
 struct Shared {
     committed: Mutex<Option<LogPosition>>,
-    failed: AtomicBool,
     metrics: Arc<WalMetrics>,
 }
 
@@ -201,7 +152,7 @@ impl Wal {
     /// Fails if the directory belongs to another node, is locked, or cannot be proven complete.
     pub fn open(config: WalConfig) -> Result<(Self, LogContents), OpenError> {
         let dir = config.segment_dir();
-        fs::create_dir_all(&dir).map_err(|source| io_error("create", &dir, source))?;
+        fs::create_dir_all(&dir).map_err(io_error("create", &dir))?;
         let lock = lock(&config)?;
         let recovered = recovery::recover(&config)?;
         let contents = recovered.contents;
@@ -218,12 +169,11 @@ impl Wal {
         let sequence = recovered.next_sequence.saturating_sub(1);
         let mark = HighWaterMark::new(config.node, sequence, position.last, position.vote);
         let mark_path = config.mark_path();
-        let create_mark =
-            || MarkFile::create(&mark_path, &mark).map_err(|source| io_error("write", &mark_path, source));
+        let create_mark = || MarkFile::create(&mark_path, &mark).map_err(io_error("write", &mark_path));
         let (active, mark) = match recovered.newest {
             Some((path, number, used, last_index)) => {
                 let active = ActiveSegment::reopen(&path, number, used, last_index)
-                    .map_err(|source| io_error("repair", &path, source))?;
+                    .map_err(io_error("repair", &path))?;
                 (active, create_mark()?)
             }
             None => {
@@ -235,16 +185,14 @@ impl Wal {
                     number: 1,
                     first_sequence: recovered.next_sequence,
                 };
-                let active = ActiveSegment::create(&dir, &header)
-                    .map_err(|source| io_error("create a segment in", &dir, source))?;
+                let active =
+                    ActiveSegment::create(&dir, &header).map_err(io_error("create a segment in", &dir))?;
                 (active, mark)
             }
         };
-        sync_dir(&config.dir).map_err(|source| io_error("sync", &config.dir, source))?;
+        sync_dir(&config.dir).map_err(io_error("sync", &config.dir))?;
         let shared = Arc::new(Shared::default());
         *locked(&shared.committed) = position.committed;
-        let segments = u64::try_from(recovered.sealed.len()).unwrap_or(u64::MAX).saturating_add(1);
-        shared.metrics.segments.store(segments, Ordering::Relaxed);
         let (requests, receiver) = sync_channel(QUEUE_CAPACITY);
         let writer = Writer {
             config,
@@ -260,7 +208,7 @@ impl Wal {
         let thread = std::thread::Builder::new()
             .name("wal-writer".to_owned())
             .spawn(move || writer.run())
-            .map_err(|source| io_error("start the writer thread for", &dir, source))?;
+            .map_err(io_error("start the writer thread for", &dir))?;
         Ok((Self { requests, shared, thread: Some(thread), _lock: lock }, contents))
     }
 
@@ -294,12 +242,6 @@ impl Wal {
         self.shared.committed()
     }
 
-    /// Returns true after a fatal error.
-    #[must_use]
-    pub fn has_failed(&self) -> bool {
-        self.shared.failed.load(Ordering::Acquire)
-    }
-
     #[must_use]
     pub fn metrics(&self) -> Arc<WalMetrics> {
         Arc::clone(&self.shared.metrics)
@@ -307,14 +249,7 @@ impl Wal {
 
     fn send(&self, request: Request) {
         if let Err(unsent) = self.requests.send(request) {
-            let failure = WalFailure(Arc::from("the writer thread has exited"));
-            match unsent.0 {
-                Request::Append { done, .. }
-                | Request::Vote { done, .. }
-                | Request::Truncate { done, .. }
-                | Request::Purge { done, .. } => done(Err(failure)),
-                Request::Close => {}
-            }
+            unsent.0.fail(WalFailure(Arc::from("the writer thread has exited")));
         }
     }
 }
@@ -330,10 +265,6 @@ impl Drop for Wal {
     }
 }
 
-fn io_error(action: &'static str, path: &Path, source: io::Error) -> OpenError {
-    OpenError::Io { action, path: path.to_owned(), source }
-}
-
 /// Locks the data directory. Two processes sharing a log could vote twice.
 fn lock(config: &WalConfig) -> Result<File, OpenError> {
     let path = config.dir.join("wal.lock");
@@ -342,10 +273,10 @@ fn lock(config: &WalConfig) -> Result<File, OpenError> {
         .create(true)
         .truncate(false)
         .open(&path)
-        .map_err(|source| io_error("open", &path, source))?;
+        .map_err(io_error("open", &path))?;
     match file.try_lock() {
         Ok(()) => Ok(file),
         Err(TryLockError::WouldBlock) => Err(OpenError::InUse { path: config.dir.clone() }),
-        Err(TryLockError::Error(source)) => Err(io_error("lock", &path, source)),
+        Err(TryLockError::Error(source)) => Err(io_error("lock", &path)(source).into()),
     }
 }

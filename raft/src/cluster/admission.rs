@@ -9,11 +9,12 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use super::{ClusterError, JoinRequest, Member, RandomId, Store};
-use crate::election::server_metrics;
 use crate::identity::random;
 use crate::lock::locked;
-use crate::transport::proto::join_reply::Reply;
-use crate::transport::proto::order_request::Order;
+use crate::proto::OrderRequest;
+use crate::proto::join_reply::Reply;
+use crate::proto::order_request::Order;
+use crate::raft_metrics::server_metrics;
 use crate::type_config::NodeId;
 
 /// Must exceed the time that the remote node may take to decide on a join request.
@@ -96,12 +97,11 @@ impl Store {
 
     /// Sends a join request to the node at `address`.
     pub async fn request_join(&self, address: &str, token: Option<SecretText>) -> JoinResponse {
-        let (peers, place) = (self.inner.peers.clone(), self.inner.advertised.clone());
+        let (peers, advertised) = (self.inner.peers.clone(), self.inner.advertised.clone());
         let address = address.to_owned();
-        let request =
-            self.inner.runtime.handle.spawn(async move {
-                timeout(JOIN_TIMEOUT, peers.join(&address, token.as_ref(), &place)).await
-            });
+        let request = self.runtime.handle.spawn(async move {
+            timeout(JOIN_TIMEOUT, peers.join(&address, token.as_ref(), &advertised)).await
+        });
         match request.await {
             Ok(Ok(Ok(reply))) => match reply.reply {
                 Some(Reply::Admitted(genesis)) => match RandomId::try_from(genesis.as_ref()) {
@@ -155,12 +155,13 @@ impl Store {
         let info = metrics.membership_config.membership().get_node(&node).cloned();
         let address = info.ok_or(ClusterError::UnknownNode(node))?.raft_addr;
         let peers = Arc::clone(&self.inner.peers);
-        let request = self.inner.runtime.handle.spawn(async move {
-            timeout(ADMIN_COMMAND_TIMEOUT, peers.send_admin_command(node, &address, order)).await
+        let request = self.runtime.handle.spawn(async move {
+            let request = OrderRequest { header: Some(peers.header(node)), order: Some(order) };
+            timeout(ADMIN_COMMAND_TIMEOUT, async { peers.store(node, &address)?.order(request).await }).await
         });
         let reason = match request.await {
-            Ok(Ok(Ok(reason))) if reason.is_empty() => return Ok(()),
-            Ok(Ok(Ok(reason))) => reason,
+            Ok(Ok(Ok(reply))) if reply.get_ref().refused.is_empty() => return Ok(()),
+            Ok(Ok(Ok(reply))) => reply.into_inner().refused,
             Ok(Ok(Err(status))) => status.message().to_owned(),
             Ok(Err(_)) => "request timed out".to_owned(),
             Err(_) => return Err(ClusterError::Stopping),

@@ -7,25 +7,17 @@ use std::time::Duration;
 use openraft::{Raft, ServerState};
 use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
-use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
+use tokio::time::{Instant, Interval, MissedTickBehavior, interval, sleep, timeout};
 
-use super::Inner;
 use crate::batch::{Command, encode_command};
-use crate::checkpoint::{self, DivergenceChecker};
-use crate::clock::{Clock, monotonic_ms};
-use crate::config::StoreConfig;
-use crate::election::{is_running, server_metrics, wait_until};
-use crate::job::supervise;
+use crate::clock::monotonic_ms;
+use crate::context::NodeContext;
+use crate::job::{spawn_critical, supervise};
 use crate::level::TIME_REWIND_LEVEL;
-use crate::log_store::LogReader;
-use crate::membership::MembershipManager;
-use crate::proposer::{Leader, Proposer, leader_of};
-use crate::sessions::Sessions;
-use crate::state_machine::PublishedState;
-use crate::transport::forward_client::{Forwarder, LeaderResponse};
-use crate::type_config::{NodeId, TypeConfig};
-use crate::wal::WalMetrics;
-use crate::{critical_task, fault};
+use crate::proposer::{Leader, leader_of};
+use crate::raft_metrics::{is_running, server_metrics, wait_until};
+use crate::type_config::TypeConfig;
+use crate::{checkpoint, fault, history_repair};
 
 /// Interval between clock synchronization rounds.
 const CLOCK_INTERVAL: Duration = Duration::from_secs(1);
@@ -39,147 +31,94 @@ const SNAPSHOT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const SNAPSHOT_STAGGER: Duration = Duration::from_secs(20);
 
 /// Spawns the tasks on the current runtime. They must not hold the `Store`, because dropping it is what stops them.
-pub(super) fn start(inner: &Inner, config: &StoreConfig, forwarder: &Arc<Forwarder>, proposer: &Proposer) {
-    let raft = &inner.raft;
-    let timekeeper = Timekeeper {
-        raft: raft.clone(),
-        clock: inner.clock.clone(),
-        forwarder: forwarder.clone(),
-        published: inner.published.clone(),
-        proposer: proposer.clone(),
-        commit_timeout: config.commit_timeout,
-        no_rewind_until: Instant::now() + config.clock_grace_period,
-    };
-    critical_task::spawn(raft, timekeeper.run());
-    let parts = Arc::new(JobContext {
-        node: inner.node,
-        raft: raft.clone(),
-        config: config.clone(),
-        clock: inner.clock.clone(),
-        published: inner.published.clone(),
-        wal: inner.wal.clone(),
-        log: inner.log.clone(),
-        proposer: proposer.clone(),
-        sessions: inner.sessions.clone(),
-        membership: inner.membership.clone(),
-        divergence: inner.divergence.clone(),
+pub(super) fn start(context: &Arc<NodeContext>) {
+    spawn_job(context, "audit log repair", history_repair::run);
+    // Right after boot, all clocks may be wrong until NTP corrects them.
+    let no_rewind_until = Instant::now() + context.config.clock_grace_period;
+    spawn_critical(&context.raft, clock_loop(context.clone(), no_rewind_until));
+    spawn_job(context, "snapshots", snapshot_loop);
+    spawn_job(context, "session expiry", expire_sessions);
+    spawn_job(context, "initial session", open_session);
+    spawn_job(context, "membership change", complete_membership_changes);
+    spawn_job(context, "checkpoints", checkpoint_loop);
+    spawn_job(context, "digests", |context| {
+        checkpoint::compute(context.published.clone(), context.divergence.checkpoints.clone())
     });
-    parts.start("snapshots", snapshot_loop);
-    parts.start("session expiry", expire_sessions);
-    parts.start("initial session", open_session);
-    parts.start("membership change", complete_membership_changes);
-    parts.start("checkpoints", checkpoint_loop);
-    parts.start("digests", |parts| {
-        checkpoint::compute(parts.published.clone(), parts.divergence.checkpoints.clone())
-    });
-    parts.start("digest comparison", |parts| parts.divergence.clone().run());
+    spawn_job(context, "digest comparison", |context| context.divergence.clone().run());
 }
 
-struct JobContext {
-    node: NodeId,
-    raft: Raft<TypeConfig>,
-    config: StoreConfig,
-    clock: Arc<Clock>,
-    published: Arc<PublishedState>,
-    wal: Arc<WalMetrics>,
-    log: LogReader,
-    proposer: Proposer,
-    sessions: Arc<Sessions>,
-    membership: Arc<MembershipManager>,
-    divergence: DivergenceChecker,
-}
-
-impl JobContext {
-    fn start<Job>(self: &Arc<Self>, name: &'static str, job: fn(Arc<Self>) -> Job)
-    where
-        Job: Future<Output = ()> + Send + 'static,
-    {
-        let parts = self.clone();
-        tokio::spawn(supervise(name, move || job(parts.clone())));
-    }
+fn spawn_job<Job>(context: &Arc<NodeContext>, name: &'static str, job: fn(Arc<NodeContext>) -> Job)
+where
+    Job: Future<Output = ()> + Send + 'static,
+{
+    let context = context.clone();
+    tokio::spawn(supervise(name, move || job(context.clone())));
 }
 
 /// Maintains the cluster time. Followers poll the leader, and the leader tracks the members' wall clocks.
-struct Timekeeper {
-    raft: Raft<TypeConfig>,
-    clock: Arc<Clock>,
-    forwarder: Arc<Forwarder>,
-    published: Arc<PublishedState>,
-    proposer: Proposer,
-    commit_timeout: Duration,
-    /// Right after boot, all clocks may be wrong until NTP corrects them.
-    no_rewind_until: Instant,
-}
-
-impl Timekeeper {
-    /// Synchronizes every second, and immediately after a leader change.
-    async fn run(self) {
-        let mut metrics = self.raft.server_metrics();
-        loop {
-            let current = metrics.borrow_and_update().clone();
-            let leader = leader_of(&current);
-            match &leader {
-                Leader::Local => {
-                    self.forwarder.leader_changed(None);
-                    let voters = current.membership_config.membership().voter_ids().collect();
-                    if self.clock.leader_tick(&voters, self.state_time()) {
-                        self.rewind_state_time().await;
-                    }
+/// Synchronizes every second, and immediately after a leader change.
+async fn clock_loop(context: Arc<NodeContext>, no_rewind_until: Instant) {
+    let mut metrics = context.raft.server_metrics();
+    loop {
+        let current = metrics.borrow_and_update().clone();
+        let leader = leader_of(&current);
+        match &leader {
+            Leader::Local => {
+                context.forwarder.leader_changed(None);
+                let voters = current.membership_config.membership().voter_ids().collect();
+                if context.clock.leader_tick(&voters, StateRead::time(&*context.published.state())) {
+                    rewind_state_time(&context, no_rewind_until).await;
                 }
-                Leader::Remote(id, info) => {
-                    self.forwarder.leader_changed(Some(*id));
-                    let sent_at = monotonic_ms();
-                    let answer = timeout(CLOCK_INTERVAL, self.forwarder.clock(*id, info)).await;
-                    if let Ok(LeaderResponse::Clock(read)) = answer {
-                        self.clock.record_leader_time(*id, sent_at, monotonic_ms(), read);
-                    }
+            }
+            Leader::Remote(id, info) => {
+                context.forwarder.leader_changed(Some(*id));
+                let sent_at = monotonic_ms();
+                let answer = timeout(CLOCK_INTERVAL, context.forwarder.clock(*id, info)).await;
+                if let Ok(Some(read)) = answer {
+                    context.clock.record_leader_time(*id, sent_at, monotonic_ms(), read);
                 }
-                Leader::Unknown => self.forwarder.leader_changed(None),
             }
-            let interval = if self.clock.is_synced() { CLOCK_INTERVAL } else { INITIAL_CLOCK_INTERVAL };
-            let changed = wait_until(&mut metrics, |metrics| leader_of(metrics) != leader);
-            if timeout(interval, changed).await == Ok(false) {
-                return;
-            }
+            Leader::Unknown => context.forwarder.leader_changed(None),
         }
-    }
-
-    fn state_time(&self) -> UnixMillis {
-        StateRead::time(&*self.published.state())
-    }
-
-    /// Rewinds the state's time if it is in the future. This can happen if an older version trusted the leader's clock,
-    /// or if a majority of the clocks were wrong.
-    async fn rewind_state_time(&self) {
-        let (time, ahead) = (self.clock.now(), self.state_time());
-        if Instant::now() < self.no_rewind_until
-            || ahead.0 <= time.0.saturating_add(MAX_AHEAD_MS)
-            || self.published.format_level() < TIME_REWIND_LEVEL
-        {
+        let interval = if context.clock.is_synced() { CLOCK_INTERVAL } else { INITIAL_CLOCK_INTERVAL };
+        let changed = wait_until(&mut metrics, |metrics| leader_of(metrics) != leader);
+        if timeout(interval, changed).await == Ok(false) {
             return;
         }
-        tracing::warn!(
-            ahead_ms = ahead.0 - time.0,
-            "the time in the replicated state is in the future; rewinding it"
-        );
-        // On failure, the next tick retries.
-        if let Ok(command) = encode_command(&Command::SetTimeBack { time }) {
-            let _ = self.proposer.propose(command, Instant::now() + self.commit_timeout).await;
-        }
+    }
+}
+
+/// Rewinds the state's time if it is in the future. This can happen if an older version trusted the leader's clock,
+/// or if a majority of the clocks were wrong.
+async fn rewind_state_time(context: &NodeContext, no_rewind_until: Instant) {
+    let (time, ahead) = (context.clock.now(), StateRead::time(&*context.published.state()));
+    if Instant::now() < no_rewind_until
+        || ahead.0 <= time.0.saturating_add(MAX_AHEAD_MS)
+        || context.published.format_level() < TIME_REWIND_LEVEL
+    {
+        return;
+    }
+    tracing::warn!(
+        ahead_ms = ahead.0 - time.0,
+        "the time in the replicated state is in the future; rewinding it"
+    );
+    // On failure, the next tick retries.
+    if let Ok(command) = encode_command(&Command::SetTimeBack { time }) {
+        let _ = context.proposer.propose(command, Instant::now() + context.config.commit_timeout).await;
     }
 }
 
 /// Triggers snapshots according to the policy. Also purges the log when it exceeds the byte limit, because the whole
 /// log is kept in memory and read at startup.
-async fn snapshot_loop(parts: Arc<JobContext>) {
-    let JobContext { node, raft, config, published, wal, log, .. } = &*parts;
+async fn snapshot_loop(context: Arc<NodeContext>) {
+    let NodeContext { node, raft, config, published, wal, log, .. } = &*context;
     let policy = config.snapshot;
     let mut ticks = interval(SNAPSHOT_CHECK_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let spread = SNAPSHOT_STAGGER.min(policy.min_interval) / 4 * u32::try_from(node % 4).unwrap_or_default();
     let (mut bytes, mut revision, mut last_snapshot) =
         (wal.bytes_written(), published.applied().borrow().revision.0, Instant::now());
-    let mut last_trigger = fault::snapshot_number();
+    let mut last_trigger = fault::current().snapshot;
     loop {
         ticks.tick().await;
         if !is_running(raft) {
@@ -198,7 +137,7 @@ async fn snapshot_loop(parts: Arc<JobContext>) {
         let due = written >= policy.log_bytes
             || revision_now.saturating_sub(revision) >= policy.transactions
             || (last_snapshot.elapsed() >= policy.interval && revision_now > revision);
-        let trigger = fault::snapshot_number();
+        let trigger = fault::current().snapshot;
         if trigger != last_trigger
             || (due && last_snapshot.elapsed() >= (policy.min_interval + spread) / speedup)
         {
@@ -211,45 +150,42 @@ async fn snapshot_loop(parts: Arc<JobContext>) {
     }
 }
 
-/// Periodically commits a checkpoint on the leader, if anything was applied since the last one.
-async fn checkpoint_loop(parts: Arc<JobContext>) {
-    let JobContext { config, published, divergence: comparison, .. } = &*parts;
-    let mut ticks = interval(config.checkpoint_interval);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+/// Waits for the next tick at which this node is the leader. Returns false once Raft has stopped.
+async fn next_tick_as_leader(raft: &Raft<TypeConfig>, ticks: &mut Interval) -> bool {
     loop {
         ticks.tick().await;
-        if server_metrics(&comparison.raft).state != ServerState::Leader {
-            if !is_running(&comparison.raft) {
-                return;
-            }
-            continue;
+        let is_leader = server_metrics(raft).state == ServerState::Leader;
+        if is_leader || !is_running(raft) {
+            return is_leader;
         }
+    }
+}
+
+/// Periodically commits a checkpoint on the leader, if anything was applied since the last one.
+async fn checkpoint_loop(context: Arc<NodeContext>) {
+    let NodeContext { config, published, raft, divergence, .. } = &*context;
+    let mut ticks = interval(config.checkpoint_interval);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    while next_tick_as_leader(raft, &mut ticks).await {
         let applied = published.applied().borrow().log_id.map(|id| id.index);
-        if applied == comparison.checkpoints.newest().map(|newest| newest.index) {
+        if applied == divergence.checkpoints.newest().map(|newest| newest.index) {
             continue;
         }
         // On failure, the next tick or the next leader retries.
-        if let Err(error) = comparison.checkpoint(Instant::now() + config.commit_timeout).await {
+        if let Err(error) = divergence.checkpoint(Instant::now() + config.commit_timeout).await {
             tracing::debug!(error = %error, "failed to commit a checkpoint");
         }
     }
 }
 
 /// Expires idle sessions on the leader. Proposes nothing if no session is idle.
-async fn expire_sessions(parts: Arc<JobContext>) {
-    let JobContext { raft, config, clock, published, proposer, .. } = &*parts;
+async fn expire_sessions(context: Arc<NodeContext>) {
+    let NodeContext { raft, config, clock, published, proposer, .. } = &*context;
     let idle = config.session_idle;
     let mut ticks = interval((idle / 10).clamp(Duration::from_millis(100), Duration::from_secs(60)));
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let idle_ms = u64::try_from(idle.as_millis()).unwrap_or(u64::MAX);
-    loop {
-        ticks.tick().await;
-        if server_metrics(raft).state != ServerState::Leader {
-            if !is_running(raft) {
-                return;
-            }
-            continue;
-        }
+    while next_tick_as_leader(raft, &mut ticks).await {
         clock.wait_synced().await;
         let idle_since = UnixMillis(clock.now().0.saturating_sub(idle_ms));
         if !published.state().sessions().any(|(_, session)| session.last_used < idle_since) {
@@ -263,23 +199,23 @@ async fn expire_sessions(parts: Arc<JobContext>) {
 }
 
 /// Opens the node's first session as soon as there is a leader.
-async fn open_session(parts: Arc<JobContext>) {
-    let mut metrics = parts.raft.server_metrics();
+async fn open_session(context: Arc<NodeContext>) {
+    let mut metrics = context.raft.server_metrics();
     while wait_until(&mut metrics, |metrics| leader_of(metrics) != Leader::Unknown).await {
-        if parts.sessions.open(parts.config.commit_timeout).await {
+        if context.sessions.open(context.config.commit_timeout).await {
             return;
         }
     }
 }
 
 /// Completes any interrupted membership change when this node becomes leader.
-async fn complete_membership_changes(parts: Arc<JobContext>) {
-    let mut metrics = parts.raft.server_metrics();
+async fn complete_membership_changes(context: Arc<NodeContext>) {
+    let mut metrics = context.raft.server_metrics();
     while wait_until(&mut metrics, |metrics| metrics.state == ServerState::Leader).await {
-        if let Err(error) = parts.membership.complete_joint_change().await {
+        if let Err(error) = context.membership.complete_joint_change().await {
             tracing::warn!(error = %error, "failed to complete the membership change");
             sleep(MEMBERSHIP_RETRY_DELAY).await;
-            if !is_running(&parts.raft) {
+            if !is_running(&context.raft) {
                 return;
             }
             continue;

@@ -1,47 +1,43 @@
 //! Store startup.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use arc_swap::ArcSwap;
-use openraft::error::Fatal;
 use openraft::storage::RaftLogStorage;
 use openraft::{Config, Raft, SnapshotPolicy};
 use thiserror::Error;
 use tokio::net::TcpListener;
+use tokio::task::spawn_blocking;
 
-use super::{CommitCounters, Inner, RaftRuntime, Store, maintenance};
+use super::{RaftRuntime, Store, maintenance};
 use crate::batcher::Batcher;
 use crate::checkpoint::DivergenceChecker;
 use crate::clock::Clock;
 use crate::config::{InvalidConfig, StoreConfig};
+use crate::context::{CommitCounters, NodeContext};
 use crate::disk::{DiskSpace, MIN_FREE_BYTES};
 use crate::election::{self, ElectionDriver, ElectionTimers};
 use crate::health::Health;
 use crate::history::{History, HistoryError};
-use crate::history_repair::HistoryRepair;
 use crate::identity::{IdentityError, NodeIdentity};
-use crate::job::supervise;
-use crate::level::FormatLevels;
-use crate::log_store::{LogOpenError, LogReader, LogStore};
+use crate::job::spawn_critical;
+use crate::log_store::{LogOpenError, LogStore};
 use crate::membership::MembershipManager;
 use crate::proposer::Proposer;
 use crate::read_index::ReadIndexBatcher;
 use crate::sessions::Sessions;
 use crate::snapshot::{SnapshotDir, SnapshotError};
-use crate::state_machine::{HistorySink, PublishedState, StateMachine};
-use crate::status::Member;
+use crate::state_machine::{HistorySink, StateMachine};
 use crate::transport::client::Peers;
 use crate::transport::forward_client::Forwarder;
 use crate::transport::join::JoinQueue;
-use crate::transport::server::{self, Service};
 use crate::transport::{APPEND_TIMEOUT, Network};
-use crate::type_config::{ClusterId, NodeId, TypeConfig};
-use crate::wal::{WalConfig, WalMetrics};
-use crate::{critical_task, fault};
+use crate::type_config::{ClusterId, Member};
+use crate::wal::WalConfig;
+use crate::{fault, server};
 
 #[derive(Debug, Error)]
 pub enum OpenError {
@@ -52,11 +48,7 @@ pub enum OpenError {
     #[error("failed to start the Raft runtime")]
     Runtime(#[source] io::Error),
     #[error("failed to listen for peers on {address}")]
-    Listen {
-        address: SocketAddr,
-        #[source]
-        source: io::Error,
-    },
+    Listen { address: SocketAddr, source: io::Error },
     /// The node would stop at its first write.
     #[error(
         "the disk holding {} is full ({free} bytes free); no data was lost, so free up space and \
@@ -80,22 +72,22 @@ pub enum OpenError {
     Gap {
         /// Last log index in the snapshot, or 0 if there is no snapshot.
         snapshot: u64,
-        /// Last purged log index.
         purged: u64,
     },
     #[error("failed to start Raft: {0}")]
     Raft(String),
 }
 
+fn raft_error(error: impl std::error::Error) -> OpenError {
+    OpenError::Raft(error.to_string())
+}
+
 /// The components loaded from the data directory.
 struct Storage {
     identity: Arc<NodeIdentity>,
     log: LogStore,
-    reader: LogReader,
-    wal: Arc<WalMetrics>,
     snapshots: SnapshotDir,
     state: StateMachine,
-    published: Arc<PublishedState>,
     history: Arc<History>,
 }
 
@@ -103,26 +95,17 @@ fn open_storage(config: &StoreConfig, cluster: ClusterId) -> Result<Storage, Ope
     if let Some(space) = DiskSpace::of(&config.data_dir).ok().filter(|space| space.free < MIN_FREE_BYTES) {
         return Err(OpenError::DiskFull { path: config.data_dir.clone(), free: space.free });
     }
-    let own = NodeIdentity::open(&config.data_dir, cluster, config.node_id)?;
+    let identity = NodeIdentity::open(&config.data_dir, cluster, config.node_id)?;
     let log = LogStore::open(WalConfig::new(&config.data_dir, cluster, config.node_id))?;
     let snapshots = SnapshotDir::open(&config.data_dir.join("snapshots"), cluster)?;
     let history = Arc::new(History::open(&config.data_dir.join("history"))?);
     let state = StateMachine::open(snapshots.clone(), sink(history.clone()), config.format_level)?;
-    Ok(Storage {
-        identity: own,
-        reader: log.reader(),
-        wal: log.metrics(),
-        published: state.published(),
-        log,
-        snapshots,
-        state,
-        history,
-    })
+    Ok(Storage { identity, log, snapshots, state, history })
 }
 
 /// Checks that there is no gap between the latest snapshot and the log.
 async fn check_continuity(disk: &mut Storage) -> Result<(), OpenError> {
-    let log = disk.log.get_log_state().await.map_err(|error| OpenError::Raft(error.to_string()))?;
+    let log = disk.log.get_log_state().await.map_err(raft_error)?;
     match (log.last_purged_log_id, disk.state.last_applied()) {
         (Some(purged), snapshot) if snapshot.is_none_or(|snapshot| snapshot.index < purged.index) => {
             Err(OpenError::Gap { snapshot: snapshot.map_or(0, |id| id.index), purged: purged.index })
@@ -155,7 +138,7 @@ fn raft_config(config: &StoreConfig) -> Result<Arc<Config>, OpenError> {
         enable_heartbeat: false,
         ..Config::default()
     };
-    let raft = raft.validate().map_err(|error| OpenError::Raft(error.to_string()))?;
+    let raft = raft.validate().map_err(raft_error)?;
     // openraft also uses the heartbeat interval as the `AppendEntries` timeout, which is too short for slow links.
     // `election::heartbeat_loop` sends the heartbeats instead, so this value acts only as the timeout.
     let heartbeat_interval = u64::try_from(APPEND_TIMEOUT.as_millis()).unwrap_or(u64::MAX);
@@ -174,197 +157,100 @@ pub(super) async fn open(config: StoreConfig) -> Result<Store, OpenError> {
         .map_err(OpenError::Runtime)?;
     let runtime = RaftRuntime::new(runtime);
     let handle = runtime.handle.clone();
-    handle
-        .spawn(async move { start(config, cluster, runtime).await })
-        .await
-        .map_err(|error| OpenError::Raft(error.to_string()))?
+    let started =
+        async move { Ok(Store { inner: start(config, cluster).await?, runtime: Arc::new(runtime) }) };
+    handle.spawn(started).await.map_err(raft_error)?
 }
 
-/// The inputs to `assemble`.
-struct Components {
-    identity: Arc<NodeIdentity>,
-    config: StoreConfig,
-    runtime: RaftRuntime,
-    listen_addr: SocketAddr,
-    raft: Raft<TypeConfig>,
-    peers: Arc<Peers>,
-    clock: Arc<Clock>,
-    health: Arc<Health>,
-    snapshots: SnapshotDir,
-    published: Arc<PublishedState>,
-    history: Arc<History>,
-    log: LogReader,
-    wal: Arc<WalMetrics>,
-}
-
-async fn start(config: StoreConfig, cluster: ClusterId, runtime: RaftRuntime) -> Result<Store, OpenError> {
-    let mut disk = {
-        let config = config.clone();
-        let opened = tokio::task::spawn_blocking(move || open_storage(&config, cluster)).await;
-        opened.map_err(|error| OpenError::Raft(error.to_string()))??
-    };
+/// Opens the storage, wires up the components and starts their tasks. Must run on the Raft runtime.
+async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContext>, OpenError> {
+    let copy = config.clone();
+    let mut disk = spawn_blocking(move || open_storage(&copy, cluster)).await.map_err(raft_error)??;
     check_continuity(&mut disk).await?;
-    let address = config.listen;
+    let (node, address) = (config.node_id, config.listen);
     let listen_error = |source| OpenError::Listen { address, source };
     let listener = TcpListener::bind(address).await.map_err(listen_error)?;
     let listen_addr = listener.local_addr().map_err(listen_error)?;
     let server = server::server(&config).map_err(|error| OpenError::Certificates(error.into()))?;
-    let levels = FormatLevels::new(config.format_level, disk.published.clone());
-    let clock = Arc::new(Clock::new(config.node_id));
-    let health = Arc::new(Health::new(&config, disk.wal.clone(), disk.published.clone()));
+
+    let (log, wal, published) = (disk.log.reader(), disk.log.metrics(), disk.state.published());
+    let clock = Arc::new(Clock::new(node));
+    let health = Arc::new(Health::new(&config, wal.clone(), published.clone()));
     let peers =
-        Arc::new(Peers::new(&config, cluster, disk.identity.clone(), levels, clock.clone(), health.clone()));
+        Peers::new(&config, cluster, disk.identity.clone(), published.clone(), clock.clone(), health.clone());
+    let peers = Arc::new(peers);
     let sender = peers.clone();
     disk.log.set_send_ahead(Box::new(move |request| sender.send_ahead(request)));
-    let network = Network { peers: peers.clone(), log: disk.reader.clone() };
-    let raft = Raft::new(config.node_id, raft_config(&config)?, network, disk.log, disk.state)
-        .await
-        .map_err(|error: Fatal<NodeId>| OpenError::Raft(error.to_string()))?;
+    let network = Network { peers: peers.clone(), log: log.clone() };
+    let raft =
+        Raft::new(node, raft_config(&config)?, network, disk.log, disk.state).await.map_err(raft_error)?;
     health.watch_metrics(raft.server_metrics());
-    let (store, service) = assemble(
-        Components {
-            identity: disk.identity,
-            config,
-            runtime,
-            listen_addr,
-            raft,
-            peers,
-            clock,
-            health,
-            snapshots: disk.snapshots,
-            published: disk.published,
-            history: disk.history,
-            log: disk.reader,
-            wal: disk.wal,
-        },
-        cluster,
-    );
-    critical_task::spawn(&store.inner.raft, async move {
-        if let Err(error) = server::serve(server, Arc::new(service), listener).await {
-            tracing::error!(error = %error, "the peer listener failed");
-        }
-    });
-    Ok(store)
-}
 
-/// Wires up the components and starts their tasks.
-fn assemble(base: Components, cluster: ClusterId) -> (Store, Service) {
-    let Components {
-        identity: own,
-        config,
-        runtime,
-        raft,
-        peers,
-        clock,
-        health,
-        published,
-        history,
-        log,
-        ..
-    } = base;
-    let (node, timing) = (config.node_id, config.timing);
-    let (heard, announcement) = (Arc::new(ElectionTimers::new()), Arc::new(ArcSwap::default()));
-    let batcher = Batcher::start(node, &raft, clock.clone(), health.clone());
+    let batcher = Batcher::start(&raft, clock.clone(), health.clone());
     peers.set_backlog(batcher.backlog());
-    let forwarder = Arc::new(Forwarder::new(peers.clone(), runtime.handle.clone()));
-    let own_reads = ReadIndexBatcher::local(&raft);
-    let read_indexes = ReadIndexBatcher::via_leader(&raft, own_reads.clone(), forwarder.clone());
+    let forwarder = Arc::new(Forwarder::new(peers.clone(), tokio::runtime::Handle::current()));
+    let local_read_indexes = ReadIndexBatcher::local(&raft);
     let proposer = Proposer { raft: raft.clone(), batcher: batcher.clone(), forwarder: forwarder.clone() };
-    let sessions = Arc::new(Sessions::new(node, proposer.clone()));
-    let membership = Arc::new(MembershipManager::new(
+    let membership = MembershipManager::new(
         node,
-        timing,
+        config.timing,
         raft.clone(),
         batcher.clone(),
         log.clone(),
         peers.clone(),
-    ));
-    let (joining, join_requests) = JoinQueue::new();
-    let comparison = DivergenceChecker::new(node, raft.clone(), peers.clone(), proposer.clone());
-    let service = Service {
-        raft: raft.clone(),
-        cluster,
-        cluster_name: config.cluster_id.clone(),
-        node,
-        timing,
-        identity: own.clone(),
-        peers: peers.clone(),
-        membership: membership.clone(),
-        join_queue: joining,
-        timers: heard.clone(),
-        health: health.clone(),
-        clock: clock.clone(),
-        batcher: batcher.clone(),
-        read_indexes: own_reads,
-        snapshots: base.snapshots,
-        history: history.reader(),
-        checkpoints: comparison.checkpoints.clone(),
-        levels: FormatLevels::new(config.format_level, published.clone()),
-        last_rejections: Mutex::default(),
-        announcement: announcement.clone(),
-        zone: config.zone.clone(),
-        senders: Mutex::new(BTreeMap::new()),
-        snapshot_lock: tokio::sync::Mutex::default(),
-    };
-    let inner = Inner {
-        node,
-        identity: own,
+    );
+    let (join_queue, join_requests) = JoinQueue::new();
+    let context = Arc::new(NodeContext {
         advertised: Member { raft_addr: config.advertise.clone(), api_url: config.api_url.clone() },
+        read_indexes: ReadIndexBatcher::via_leader(&raft, local_read_indexes.clone(), forwarder.clone()),
+        sessions: Sessions::new(node, proposer.clone()),
+        membership: Arc::new(membership),
+        divergence: DivergenceChecker::new(node, raft.clone(), peers.clone(), proposer.clone()),
+        timers: Arc::new(ElectionTimers::new()),
         join_requests: Mutex::new(Some(join_requests)),
-        timing,
-        commit_timeout: config.commit_timeout,
-        listen_addr: base.listen_addr,
-        data_dir: config.data_dir.clone(),
-        format_level: config.format_level,
+        counters: CommitCounters::default(),
+        announcement: ArcSwap::default(),
+        identity: disk.identity,
+        history: disk.history,
+        snapshots: disk.snapshots,
+        node,
+        cluster,
+        config,
+        listen_addr,
+        join_queue,
         raft,
         peers,
         published,
-        history,
         log,
-        wal: base.wal,
-        timers: heard,
+        wal,
         health,
         clock,
         batcher,
-        read_indexes,
-        sessions,
-        membership,
-        divergence: comparison,
+        proposer,
+        local_read_indexes,
         forwarder,
-        counters: CommitCounters::default(),
-        announcement,
-        zone: config.zone.clone(),
-        runtime,
-    };
-    start_drivers(&inner, &config, &proposer);
-    (Store { inner: Arc::new(inner) }, service)
+    });
+    start_tasks(&context);
+    spawn_critical(&context.raft, server::serve(server, context.clone(), listener));
+    Ok(context)
 }
 
 /// Starts the election, heartbeat, history repair and maintenance tasks.
-fn start_drivers(inner: &Inner, config: &StoreConfig, proposer: &Proposer) {
+fn start_tasks(context: &Arc<NodeContext>) {
+    let NodeContext { raft, peers, health, config, .. } = &**context;
     let driver = ElectionDriver {
-        raft: inner.raft.clone(),
-        peers: inner.peers.clone(),
-        timers: inner.timers.clone(),
-        clock: inner.clock.clone(),
-        published: inner.published.clone(),
-        health: inner.health.clone(),
-        timing: inner.timing,
-        node: inner.node,
+        raft: raft.clone(),
+        peers: peers.clone(),
+        timers: context.timers.clone(),
+        clock: context.clock.clone(),
+        published: context.published.clone(),
+        health: health.clone(),
+        timing: config.timing,
+        node: context.node,
         jitter: Box::new(election::jitter),
     };
-    critical_task::spawn(&inner.raft, driver.run());
-    critical_task::spawn(
-        &inner.raft,
-        election::heartbeat_loop(inner.raft.clone(), inner.peers.clone(), inner.health.clone(), inner.timing),
-    );
-    let repair = HistoryRepair {
-        node: inner.node,
-        raft: inner.raft.clone(),
-        peers: inner.peers.clone(),
-        published: inner.published.clone(),
-        history: inner.history.clone(),
-    };
-    tokio::spawn(supervise("audit log repair", move || repair.clone().run()));
-    maintenance::start(inner, config, &inner.forwarder, proposer);
+    spawn_critical(raft, driver.run());
+    let heartbeats = election::heartbeat_loop(raft.clone(), peers.clone(), health.clone(), config.timing);
+    spawn_critical(raft, heartbeats);
+    maintenance::start(context);
 }

@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
-use tokio::{task::spawn_blocking, time::Instant};
-
-use crate::history::VerifyResult;
+use tokio::time::Instant;
 
 use super::{ChainError, CommitError, ComparedState, HistoryError, HistoryHead, StateCheckpoint, Store};
+use crate::history::{History, VerifyResult};
 
 /// The result of verifying the local history hash chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,7 +34,7 @@ impl Store {
     pub async fn compare_states(&self, limit: Duration) -> Result<Vec<ComparedState>, CommitError> {
         let comparison = self.inner.divergence.clone();
         let deadline = Instant::now() + limit;
-        let compared = self.inner.runtime.handle.spawn(async move { comparison.compare_now(deadline).await });
+        let compared = self.runtime.handle.spawn(async move { comparison.compare_now(deadline).await });
         compared.await.unwrap_or(Err(CommitError::Stopping))
     }
 
@@ -54,23 +53,21 @@ impl Store {
 
     /// Waits until all locally applied history rows are readable and flushed.
     pub async fn flush_history(&self) -> Result<(), HistoryError> {
-        let history = self.inner.history.clone();
-        spawn_blocking(move || history.flush()).await.unwrap_or(Err(HistoryError::Closed))
+        self.inner.history.run_blocking(History::flush).await
     }
 
     /// Waits until all locally applied history rows are readable, without flushing them.
     pub async fn wait_for_history(&self) -> Result<(), HistoryError> {
-        let history = self.inner.history.clone();
-        spawn_blocking(move || history.drain()).await.unwrap_or(Err(HistoryError::Closed))
+        self.inner.history.run_blocking(History::drain).await
     }
 
     /// Verifies up to `limit` rows of the local hash chain, starting at `from`. Earlier rows are trusted. The hash of
     /// the latest row must match the replicated state.
     pub async fn verify_history(&self, from: u64, limit: usize) -> Result<HistoryCheck, HistoryError> {
-        let (state, history) = (self.view(), self.inner.history.clone());
+        let state = self.view();
         let (anchor, head) = (state.history_anchor(), state.history());
         drop(state);
-        let verified = spawn_blocking(move || {
+        let verified = self.inner.history.run_blocking(move |history| {
             // Recently applied rows may not have been written yet.
             history.flush()?;
             if anchor.number > history.reader().anchor().number {
@@ -85,7 +82,7 @@ impl Store {
             }
             history.reader().verify(from, head.number, limit)
         });
-        let verified = verified.await.unwrap_or(Err(HistoryError::Closed))?;
+        let verified = verified.await?;
         let mut fault = verified.fault;
         if fault.is_none() && verified.last.number == head.number && verified.last.hash != head.hash {
             fault = Some(ChainError::HeadMismatch(head.number));

@@ -9,16 +9,9 @@ use serde::de::{self, DeserializeSeed, Deserializer, IntoDeserializer as _, Visi
 use serde::forward_to_deserialize_any;
 use tessera_core::encoding::OCTETS;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("invalid encoding for the expected type")]
 pub(crate) struct MalformedInput;
-
-impl fmt::Display for MalformedInput {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("invalid encoding for the expected type")
-    }
-}
-
-impl std::error::Error for MalformedInput {}
 
 impl de::Error for MalformedInput {
     #[cold]

@@ -21,7 +21,7 @@ use crate::level::FORMAT_LEVEL;
 use crate::log_store::memory::MemoryLog;
 use crate::snapshot::SnapshotDir;
 use crate::state_machine::StateMachine;
-use crate::type_config::ClusterId;
+use crate::type_config::{ClusterId, Member};
 use network::{Endpoint, Network, RunningNode};
 
 const NODES: [NodeId; 5] = [1, 2, 3, 4, 5];
@@ -201,7 +201,7 @@ async fn change_voters(leader: NodeId, raft: Raft<TypeConfig>, voters: Vec<NodeI
         _ => voters.into_iter().chain([leader]).collect(),
     };
     for new in voters.iter().filter(|id| members.get_node(id).is_none()) {
-        let _ = raft.add_learner(*new, NodeInfo::default(), false).await;
+        let _ = raft.add_learner(*new, Member::default(), false).await;
     }
     // It may fail in many ways; the invariant is checked afterwards.
     let _ = raft.change_membership(ChangeMembers::ReplaceAllVoters(voters), true).await;

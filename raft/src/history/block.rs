@@ -86,16 +86,14 @@ pub(super) fn put_blocks(batch: &mut sled::Batch, mut rows: Vec<ChainedRow>) -> 
 }
 
 fn put_parts(batch: &mut sled::Batch, first: u64, block: &[u8]) -> Result<(), HistoryError> {
-    let (head, mut rest) = block.split_at_checked(PART_BYTES).unwrap_or((block, &[]));
+    let (head, rest) = block.split_at_checked(PART_BYTES).unwrap_or((block, &[]));
     let count = 1 + rest.len().div_ceil(PART_BYTES);
     let count = u16::try_from(count).map_err(|_| HistoryError::CorruptRow(first))?;
     let mut value = count.to_be_bytes().to_vec();
     value.extend_from_slice(head);
     batch.insert(&key(first, 0), value);
-    for part in 1..count {
-        let (bytes, remaining) = rest.split_at_checked(PART_BYTES).unwrap_or((rest, &[]));
+    for (part, bytes) in (1..count).zip(rest.chunks(PART_BYTES)) {
         batch.insert(&key(first, part), bytes);
-        rest = remaining;
     }
     Ok(())
 }

@@ -9,20 +9,21 @@
 //! and fully expired segments are deleted.
 
 use std::collections::{BTreeMap, HashMap};
+use std::fs;
 use std::ops::RangeInclusive;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
-use std::{fs, io};
 
 use serde::{Deserialize, Serialize};
 use tessera_core::audit::HistoryRowOf;
 use tessera_core::audit::search::{Column, Condition, RowKind, TEXT_COLUMNS, text_columns};
 use tessera_core::time::UnixMillis;
 
-use super::{ChainHash, ChainedRow, HistoryError, HistoryReader, io_error};
+use super::{ChainHash, ChainedRow, HistoryError, HistoryReader};
 use crate::codec;
 use crate::codec::reader::Reader;
+use crate::disk::io_error;
 use crate::lock::locked;
 
 /// Rows per segment. Row offsets and dictionary IDs must fit in 16 bits.
@@ -124,8 +125,8 @@ struct SegmentBuilder {
 impl SegmentBuilder {
     fn new(first: u64) -> Self {
         let texts = TEXT_COLUMNS.iter().map(|_| TextColumn::default()).collect();
-        let places = TEXT_COLUMNS.iter().map(|_| HashMap::new()).collect();
-        Self { segment: Segment { first, columns: texts, ..Segment::default() }, value_ids: places }
+        let value_ids = TEXT_COLUMNS.iter().map(|_| HashMap::new()).collect();
+        Self { segment: Segment { first, columns: texts, ..Segment::default() }, value_ids }
     }
 
     /// Adds the next row. An undecodable row is indexed with empty values, so that it stays visible in the audit log.
@@ -233,7 +234,7 @@ impl Index {
             let complete = history.status().contiguous;
             let first_kept = history.anchor().number.saturating_add(1);
             let mut segments = self.lock();
-            let next = segments.active.as_ref().map(|growing| growing.segment.next());
+            let next = segments.active.as_ref().map(|active| active.segment.next());
             let next = match next.filter(|next| *next >= first_kept) {
                 Some(next) => next,
                 None => {
@@ -248,11 +249,11 @@ impl Index {
             }
             let last = complete.min(*row_range(segment_of(next)).end());
             let rows = history.range(next, last, READ_ROWS)?;
-            let Some(growing) = &mut segments.active else { return Ok(()) };
-            add_all(growing, next, &rows)?;
-            if growing.segment.next() > *row_range(segment_of(next)).end() {
-                let full = SegmentBuilder::new(growing.segment.next());
-                let full = Arc::new(std::mem::replace(growing, full).segment);
+            let Some(active) = &mut segments.active else { return Ok(()) };
+            add_all(active, next, &rows)?;
+            if active.segment.next() > *row_range(segment_of(next)).end() {
+                let full = SegmentBuilder::new(active.segment.next());
+                let full = Arc::new(std::mem::replace(active, full).segment);
                 self.write(segment_of(next), &full);
                 segments.cache(segment_of(next), &full);
             }
@@ -262,8 +263,8 @@ impl Index {
     /// Builds missing segment files and deletes fully expired ones.
     pub(super) fn maintain_files(&self, history: &HistoryReader) -> Result<(), HistoryError> {
         let first = segment_of(history.anchor().number.saturating_add(1));
-        let growing = self.lock().active.as_ref().map_or(0, |growing| segment_of(growing.segment.first));
-        for number in first..growing {
+        let active = self.lock().active.as_ref().map_or(0, |active| segment_of(active.segment.first));
+        for number in first..active {
             self.check_stopped()?;
             if !self.path(number).exists() {
                 self.full_segment(number, history)?;
@@ -291,10 +292,10 @@ impl Index {
     ) -> Result<T, HistoryError> {
         {
             let segments = self.lock();
-            if let Some(growing) = &segments.active
-                && segment_of(growing.segment.first) == number
+            if let Some(active) = &segments.active
+                && segment_of(active.segment.first) == number
             {
-                return Ok(f(&growing.segment));
+                return Ok(f(&active.segment));
             }
         }
         Ok(f(&*self.full_segment(number, history)?))
@@ -357,18 +358,14 @@ impl Index {
 
     fn try_write(&self, number: u64, segment: &Segment) -> Result<(), HistoryError> {
         let plain = codec::encode_plain(segment).map_err(|_| HistoryError::CorruptRow(segment.first))?;
-        let failed = |action, path: &Path| {
-            let path = path.to_owned();
-            move |source: io::Error| io_error(action, &path, source)
-        };
-        let packed = zstd::encode_all(&*plain, ZSTD_LEVEL).map_err(failed("compress", &self.dir))?;
+        let packed = zstd::encode_all(&*plain, ZSTD_LEVEL).map_err(io_error("compress", &self.dir))?;
         let mut bytes = MAGIC.to_vec();
         bytes.extend_from_slice(&crc32fast::hash(&packed).to_le_bytes());
         bytes.extend_from_slice(&packed);
-        fs::create_dir_all(&self.dir).map_err(failed("create", &self.dir))?;
+        fs::create_dir_all(&self.dir).map_err(io_error("create", &self.dir))?;
         let (path, temporary) = (self.path(number), self.dir.join("new"));
-        fs::write(&temporary, bytes).map_err(failed("write", &temporary))?;
-        fs::rename(&temporary, &path).map_err(failed("rename", &path))
+        fs::write(&temporary, bytes).map_err(io_error("write", &temporary))?;
+        Ok(fs::rename(&temporary, &path).map_err(io_error("rename", &path))?)
     }
 }
 

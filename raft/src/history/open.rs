@@ -10,9 +10,9 @@ use std::time::{Duration, Instant};
 use super::index::Index;
 use super::{
     ANCHOR_KEY, BATCH_ROWS, CONTIGUOUS_KEY, Counters, HistoryError, HistoryHead, HistoryReader,
-    catch_sled_panic, io_error, key, number_of, read_anchor,
+    catch_sled_panic, key, number_of, read_anchor,
 };
-use crate::disk::DiskSpace;
+use crate::disk::{DiskSpace, io_error};
 use crate::error_chain::with_source;
 use crate::wal::sync_dir;
 
@@ -29,8 +29,6 @@ pub(super) struct OpenDatabase {
     pub(super) db: sled::Db,
     pub(super) reader: HistoryReader,
     pub(super) meta: sled::Tree,
-    /// The path to which a corrupt database was moved, if any.
-    pub(super) moved_aside: Option<PathBuf>,
 }
 
 /// Opens the database in `dir`. A corrupt one is moved aside, because its rows can be fetched from peers.
@@ -45,9 +43,9 @@ pub(super) fn open(dir: &Path) -> Result<OpenDatabase, HistoryError> {
         remove(&swap_paths(dir).0)?;
         return Ok(opened);
     }
-    let (moved_aside, tail) = (opened.moved_aside.clone(), opened.reader.tail()?);
+    let tail = opened.reader.tail()?;
     drop(opened);
-    Ok(OpenDatabase { moved_aside, ..replace(dir, tail)? })
+    replace(dir, tail)
 }
 
 fn open_or_recover(dir: &Path) -> Result<OpenDatabase, HistoryError> {
@@ -70,7 +68,7 @@ fn open_or_recover(dir: &Path) -> Result<OpenDatabase, HistoryError> {
         error = %with_source(&error),
         "moved the corrupt audit log aside; its rows will be fetched from other nodes"
     );
-    Ok(OpenDatabase { moved_aside: Some(aside), ..try_open(dir)? })
+    try_open(dir)
 }
 
 /// Deletes the files whose names match. Returns true if there were any.
@@ -78,13 +76,13 @@ fn remove_files(dir: &Path, unwanted: impl Fn(&str) -> bool) -> Result<bool, His
     let entries = match fs::read_dir(dir) {
         Ok(entries) => entries,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
-        Err(source) => return Err(io_error("read", dir, source)),
+        Err(source) => return Err(io_error("read", dir)(source).into()),
     };
     let mut removed = false;
     for entry in entries {
-        let path = entry.map_err(|source| io_error("read", dir, source))?.path();
+        let path = entry.map_err(io_error("read", dir))?.path();
         if path.is_file() && path.file_name().is_some_and(|name| unwanted(&name.to_string_lossy())) {
-            fs::remove_file(&path).map_err(|source| io_error("clean up", dir, source))?;
+            fs::remove_file(&path).map_err(io_error("clean up", dir))?;
             removed = true;
         }
     }
@@ -125,7 +123,7 @@ fn try_open(dir: &Path) -> Result<OpenDatabase, HistoryError> {
         let known = if reader.hash(stored)?.is_some() { stored } else { anchor.number };
         let complete = reader.last_contiguous_after(known)?;
         reader.counters.contiguous.store(complete, Ordering::Release);
-        Ok(OpenDatabase { db, reader, meta, moved_aside: None })
+        Ok(OpenDatabase { db, reader, meta })
     })
 }
 
@@ -136,7 +134,7 @@ fn is_corruption(error: &HistoryError) -> bool {
             matches!(error.kind(), io::ErrorKind::UnexpectedEof | io::ErrorKind::InvalidData)
         }
         HistoryError::Store(_) | HistoryError::Panicked | HistoryError::CorruptRow(_) => true,
-        HistoryError::Io { .. }
+        HistoryError::Io(_)
         | HistoryError::ChainMismatch(_)
         | HistoryError::Unverifiable(_)
         | HistoryError::TooManyToSort
@@ -150,7 +148,7 @@ fn move_aside(dir: &Path) -> Result<PathBuf, HistoryError> {
     let free =
         (1u32..).map(|n| dir.with_file_name(format!("{name}.damaged-{n}"))).find(|path| !path.exists());
     let target = free.unwrap_or_else(|| dir.with_extension("damaged"));
-    fs::rename(dir, &target).map_err(|source| io_error("move aside", dir, source))?;
+    fs::rename(dir, &target).map_err(io_error("move aside", dir))?;
     Ok(target)
 }
 
@@ -194,15 +192,15 @@ fn discard(old: &Path, new: &Path) -> Result<(), HistoryError> {
 
 fn remove(path: &Path) -> Result<(), HistoryError> {
     match fs::remove_dir_all(path) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(io_error("remove", path, error)),
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(io_error("remove", path)(error).into()),
         Ok(()) | Err(_) => Ok(()),
     }
 }
 
 fn rename(from: &Path, to: &Path) -> Result<(), HistoryError> {
-    fs::rename(from, to).map_err(|source| io_error("rename", from, source))?;
+    fs::rename(from, to).map_err(io_error("rename", from))?;
     match to.parent() {
-        Some(parent) => sync_dir(parent).map_err(|source| io_error("write", parent, source)),
+        Some(parent) => Ok(sync_dir(parent).map_err(io_error("write", parent))?),
         None => Ok(()),
     }
 }
@@ -211,7 +209,7 @@ fn compact(dir: &Path, opened: &OpenDatabase) -> Result<(), HistoryError> {
     let (new, _) = swap_paths(dir);
     let size = opened.db.size_on_disk()?;
     if DiskSpace::of(dir).is_ok_and(|space| space.free < size) {
-        return Err(io_error("compact", dir, io::ErrorKind::StorageFull.into()));
+        return Err(io_error("compact", dir)(io::ErrorKind::StorageFull.into()).into());
     }
     catch_sled_panic(|| {
         let target = database(&new)?;
@@ -226,7 +224,7 @@ fn compact(dir: &Path, opened: &OpenDatabase) -> Result<(), HistoryError> {
         target.flush()?;
         Ok(())
     })?;
-    sync(&new).map_err(|source| io_error("write", &new, source))
+    Ok(sync(&new).map_err(io_error("write", &new))?)
 }
 
 fn copy(from: sled::Iter, to: &sled::Tree) -> Result<(), HistoryError> {

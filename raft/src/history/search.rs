@@ -156,14 +156,7 @@ impl HistoryReader {
         let all = found
             .iter()
             .flat_map(|(first, offsets)| offsets.iter().map(move |offset| *first + u64::from(*offset)));
-        let numbers = if query.descending {
-            let all = found.iter().rev().flat_map(|(first, offsets)| {
-                offsets.iter().rev().map(move |offset| *first + u64::from(*offset))
-            });
-            page(all, query)
-        } else {
-            page(all, query)
-        };
+        let numbers = if query.descending { page(all.rev(), query) } else { page(all, query) };
         Ok(SearchResult { total, numbers })
     }
 

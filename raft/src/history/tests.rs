@@ -42,7 +42,7 @@ fn rows_survive_reopening_and_are_appended_once() {
     assert_eq!(reader.range(1, u64::MAX, 100).unwrap(), rows(25));
     assert_eq!(reader.range(3, 9, 2).unwrap(), rows(4)[2..]);
     assert_eq!(reader.tail().unwrap(), HistoryHead { number: 25, hash: rows(25)[24].hash });
-    assert_eq!(reader.verify_tail(1).unwrap(), Some((25, rows(25)[24].hash)));
+    assert_eq!(reader.verify(1, 99, 99).unwrap().last, head_at(25));
     assert_eq!(reader.first_gap(25).unwrap(), None);
     assert_eq!(reader.first_gap(30).unwrap(), Some(26..=30));
     assert_eq!(reader.status(), HistoryStatus { contiguous: 25, ..HistoryStatus::default() });
@@ -61,20 +61,19 @@ fn chain_mismatch_is_reported_and_not_stored() {
     let reader = history.reader();
     assert_eq!(reader.range(1, 9, 9).unwrap(), rows(5));
     let status = reader.status();
-    assert_eq!((status.chain_mismatches, status.last_mismatch, status.failures), (2, 6, 0));
+    assert_eq!((status.chain_mismatches, status.failures), (2, 0));
 }
 
 #[test]
 fn gaps_are_filled_only_with_valid_rows() {
-    let dir = tempfile::tempdir().unwrap();
-    let history = History::open(&dir.path().join("history")).unwrap();
+    let (_dir, history) = history_with_rows(0);
     let all = rows(30);
     history.append(all[..10].to_vec()).unwrap();
     history.append(all[15..20].to_vec()).unwrap();
     history.flush().unwrap();
     let reader = history.reader();
     assert_eq!(reader.first_gap(30).unwrap(), Some(11..=15));
-    assert_eq!(reader.verify_tail(1).unwrap().unwrap().0, 10);
+    assert_eq!(reader.verify(1, 99, 99).unwrap().last, head_at(10));
 
     let error = history.insert_verified(all[12..15].to_vec()).unwrap_err();
     assert!(matches!(error, HistoryError::Unverifiable(13)), "{error}");
@@ -91,7 +90,7 @@ fn gaps_are_filled_only_with_valid_rows() {
     assert_eq!(reader.first_gap(30).unwrap(), Some(21..=30));
     history.insert_verified(all[20..].to_vec()).unwrap();
     assert_eq!(reader.first_gap(30).unwrap(), None);
-    assert_eq!(reader.verify_tail(1).unwrap().unwrap().0, 30);
+    assert_eq!(reader.verify(1, 99, 99).unwrap().last, head_at(30));
 }
 
 #[test]
@@ -136,8 +135,7 @@ fn corrupt_row_fails_hash_check() {
     let mut value = reader.rows.get(key(1, 0)).unwrap().unwrap().to_vec();
     *value.last_mut().unwrap() ^= 1;
     reader.rows.insert(key(1, 0), value).unwrap();
-    let error = reader.verify_tail(1).unwrap_err();
-    assert!(matches!(error, HistoryError::ChainMismatch(9)), "{error}");
+    assert_eq!(reader.verify(1, 9, 9).unwrap().fault, Some(ChainError::Modified(9)));
 }
 
 #[test]
@@ -162,9 +160,9 @@ fn a_directory_sled_cannot_open_is_moved_aside() {
     fs::write(path.join("conf"), b"not sled's configuration").unwrap();
     let history = History::open(&path).unwrap();
     assert_eq!(history.reader().first_gap(9).unwrap(), Some(1..=9));
-    assert!(history.moved_aside().unwrap().join("conf").exists());
+    assert!(path.with_extension("damaged-1").join("conf").exists());
     history.insert_verified(rows(9)).unwrap();
-    assert_eq!(history.reader().verify_tail(1).unwrap().unwrap().0, 9);
+    assert_eq!(history.reader().verify(1, 99, 99).unwrap().last, head_at(9));
 }
 
 /// sled writes a snapshot on every open. A full disk leaves that file empty, and a power failure truncates it.
@@ -176,7 +174,7 @@ fn truncated_sled_snapshot_loses_no_rows() {
     for damage in ["snap.7FFFFFFFFFFFFFFF.generating", "snap.7FFFFFFFFFFFFFFF"] {
         fs::write(path.join(damage), b"").unwrap();
         let history = History::open(&path).unwrap();
-        assert_eq!(history.moved_aside(), None, "{damage}");
+        assert!(!path.with_extension("damaged-1").exists(), "{damage}");
         let rows = history.reader().range(1, u64::MAX, 3000).unwrap();
         assert_eq!(rows.len(), 2000, "{damage}");
         assert!(!path.join(damage).exists());
@@ -264,8 +262,7 @@ fn trimmed_history_verifies_from_anchor() {
 
 #[test]
 fn empty_history_resumes_chain_at_anchor() {
-    let dir = tempfile::tempdir().unwrap();
-    let history = History::open(&dir.path().join("history")).unwrap();
+    let (_dir, history) = history_with_rows(0);
     let all = rows(30);
     history.trim(head_at(20)).unwrap();
     assert_eq!(history.reader().tail().unwrap(), head_at(20));
@@ -274,13 +271,13 @@ fn empty_history_resumes_chain_at_anchor() {
     assert!(matches!(error, HistoryError::Unverifiable(25)), "{error}");
     history.insert_verified(all[18..].to_vec()).unwrap();
     assert_eq!(history.reader().range(1, 99, 99).unwrap(), all[20..]);
-    assert_eq!(history.reader().verify_tail(1).unwrap().unwrap().0, 30);
+    assert_eq!(history.reader().verify(1, 99, 99).unwrap().last, head_at(30));
     // Trim all rows.
     history.trim(head_at(30)).unwrap();
     assert_eq!(history.reader().range(1, 99, 99).unwrap(), []);
     history.append(rows(31)[30..].to_vec()).unwrap();
     history.flush().unwrap();
-    assert_eq!(history.reader().verify_tail(1).unwrap(), Some((31, rows(31)[30].hash)));
+    assert_eq!(history.reader().verify(1, 99, 99).unwrap().last, head_at(31));
 }
 
 #[test]
@@ -293,7 +290,7 @@ fn mismatched_anchor_removes_nothing() {
     }
     let reader = history.reader();
     assert_eq!(reader.range(1, 9, 9).unwrap(), rows(9));
-    assert_eq!((reader.status().chain_mismatches, reader.status().last_mismatch), (1, 5));
+    assert_eq!(reader.status().chain_mismatches, 1);
 }
 
 #[test]

@@ -1,21 +1,30 @@
 //! Hash chain verification.
 
-use std::fmt;
-
-use super::{BATCH_ROWS, ChainHash, HistoryError, HistoryHead, HistoryReader, chain};
+use super::{BATCH_ROWS, HistoryError, HistoryHead, HistoryReader, chain};
 
 /// A verification failure and the row at which it occurred.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ChainError {
     /// The row is missing, although later rows or the replicated state imply that it exists.
+    #[error("row {0} is missing")]
     Missing(u64),
     /// The row's hash does not match its contents and the previous hash.
+    #[error("row {0} breaks the hash chain: its contents, hash or position were modified")]
     Modified(u64),
     /// The stored block that begins with this row cannot be read.
+    #[error("the block starting at row {0} is corrupt")]
     Unreadable(u64),
     /// The chain is self-consistent, but the latest row's hash differs from the replicated state.
+    #[error(
+        "the hash of row {0} does not match the replicated state: this or an earlier row was modified and \
+         all later hashes were recomputed"
+    )]
     HeadMismatch(u64),
     /// The local hash of the anchor row differs from the replicated anchor.
+    #[error(
+        "the hash of row {0} does not match the cluster's retention anchor: this or an earlier row was \
+         modified"
+    )]
     AnchorMismatch(u64),
 }
 
@@ -28,28 +37,6 @@ impl ChainError {
             | Self::Unreadable(row)
             | Self::HeadMismatch(row)
             | Self::AnchorMismatch(row) => row,
-        }
-    }
-}
-
-impl fmt::Display for ChainError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Missing(row) => write!(f, "row {row} is missing"),
-            Self::Modified(row) => {
-                write!(f, "row {row} breaks the hash chain: its contents, hash or position were modified")
-            }
-            Self::Unreadable(row) => write!(f, "the block starting at row {row} is corrupt"),
-            Self::HeadMismatch(row) => write!(
-                f,
-                "the hash of row {row} does not match the replicated state: this or an earlier row was modified and \
-                 all later hashes were recomputed"
-            ),
-            Self::AnchorMismatch(row) => write!(
-                f,
-                "the hash of row {row} does not match the cluster's retention anchor: this or an earlier row was \
-                 modified"
-            ),
         }
     }
 }
@@ -100,21 +87,6 @@ impl HistoryReader {
             }
         }
         Ok(VerifyResult { last, fault: None })
-    }
-
-    /// Verifies the chain from row `from` up to the first gap, and returns the last row's number and hash.
-    pub fn verify_tail(&self, from: u64) -> Result<Option<(u64, ChainHash)>, HistoryError> {
-        let verified = self.verify(from, u64::MAX, usize::MAX)?;
-        match verified.fault {
-            Some(
-                ChainError::Modified(row) | ChainError::HeadMismatch(row) | ChainError::AnchorMismatch(row),
-            ) => Err(HistoryError::ChainMismatch(row)),
-            Some(ChainError::Unreadable(row)) => Err(HistoryError::CorruptRow(row)),
-            Some(ChainError::Missing(_)) | None => {
-                let last = verified.last;
-                Ok((last.number >= from.max(1)).then_some((last.number, last.hash)))
-            }
-        }
     }
 }
 

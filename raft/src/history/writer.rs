@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
-use std::sync::mpsc::{Receiver, RecvTimeoutError, TryRecvError, sync_channel};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, TryRecvError};
 use std::thread;
 use std::time::Instant;
 
@@ -36,23 +36,12 @@ impl Writer {
         loop {
             let idle = FLUSH_INTERVAL.saturating_sub(self.flushed_at.elapsed());
             let wait = if self.remove_below > 0 { LINGER.min(idle) } else { idle };
-            match self.requests.recv_timeout(wait) {
-                Ok(Request::Append(rows)) => self.append(rows),
-                Ok(Request::Insert(rows, answer)) => {
-                    // The caller may have gone away.
-                    let _ = answer.send(self.insert(rows));
-                }
-                Ok(Request::Trim(anchor, answer)) => {
-                    let _ = answer.send(self.trim(anchor));
-                }
-                Ok(Request::Drain(answer)) => {
-                    let _ = answer.send(Ok(()));
-                }
-                Ok(Request::Flush(answer)) => {
-                    let _ = answer.send(self.flush());
-                }
-                Ok(Request::Close) | Err(RecvTimeoutError::Disconnected) => break,
-                Err(RecvTimeoutError::Timeout) => {}
+            let is_open = match self.requests.recv_timeout(wait) {
+                Ok(request) => self.handle(request),
+                Err(error) => error == RecvTimeoutError::Timeout,
+            };
+            if !is_open {
+                break;
             }
             if self.remove_below > 0 {
                 self.report_failure(Self::delete_batch);
@@ -71,8 +60,23 @@ impl Writer {
         }
     }
 
-    fn append(&mut self, rows: Vec<ChainedRow>) {
-        let mut rows = rows;
+    /// Handles a request. Returns false after `Close`.
+    fn handle(&mut self, request: Request) -> bool {
+        let (result, answer) = match request {
+            Request::Append(rows) => return self.append(rows).is_none_or(|next| self.handle(next)),
+            Request::Insert(rows, answer) => (self.store(rows, true), answer),
+            Request::Trim(anchor, answer) => (self.trim(anchor), answer),
+            Request::Drain(answer) => (Ok(()), answer),
+            Request::Flush(answer) => (self.flush(), answer),
+            Request::Close => return false,
+        };
+        // The caller may have gone away.
+        let _ = answer.send(result);
+        true
+    }
+
+    /// Stores `rows` together with the appends queued after them. Returns the other request that ended the batch, if any.
+    fn append(&mut self, mut rows: Vec<ChainedRow>) -> Option<Request> {
         let mut deferred = None;
         let mut has_waited = false;
         while rows.len() < BATCH_ROWS && deferred.is_none() {
@@ -92,27 +96,7 @@ impl Writer {
             }
         }
         self.report_failure(|writer| writer.store(rows, false));
-        match deferred {
-            Some(Request::Insert(rows, answer)) => {
-                let _ = answer.send(self.insert(rows));
-            }
-            Some(Request::Trim(anchor, answer)) => {
-                let _ = answer.send(self.trim(anchor));
-            }
-            Some(Request::Drain(answer)) => {
-                let _ = answer.send(Ok(()));
-            }
-            Some(Request::Flush(answer)) => {
-                let _ = answer.send(self.flush());
-            }
-            // `Close` has been consumed, so end the main loop with a disconnected channel.
-            Some(Request::Close) => self.requests = closed(),
-            Some(Request::Append(_)) | None => {}
-        }
-    }
-
-    fn insert(&mut self, rows: Vec<ChainedRow>) -> Result<(), HistoryError> {
-        self.store(rows, true)
+        deferred
     }
 
     /// Verifies rows against the chain and stores the valid ones. If `strict`, one invalid or unverifiable row fails
@@ -127,7 +111,6 @@ impl Writer {
                 Ok(RowStatus::Stored) => continue,
                 Err(HistoryError::ChainMismatch(number)) if !strict => {
                     self.reader.counters.chain_mismatches.fetch_add(1, Ordering::Relaxed);
-                    self.reader.counters.last_mismatch.store(number, Ordering::Relaxed);
                     tracing::error!(history.number = number, "audit log row does not match the hash chain");
                     continue;
                 }
@@ -223,7 +206,6 @@ impl Writer {
             if self.rejected_anchor != anchor.number {
                 self.rejected_anchor = anchor.number;
                 self.reader.counters.chain_mismatches.fetch_add(1, Ordering::Relaxed);
-                self.reader.counters.last_mismatch.store(anchor.number, Ordering::Relaxed);
                 tracing::error!(
                     history.number = anchor.number,
                     "skipping retention because the local audit log differs from the cluster's"
@@ -303,9 +285,4 @@ impl Writer {
 enum RowStatus {
     New,
     Stored,
-}
-
-/// Returns a disconnected receiver.
-fn closed() -> Receiver<Request> {
-    sync_channel(0).1
 }

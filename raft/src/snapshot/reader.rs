@@ -6,10 +6,11 @@ use std::path::Path;
 
 use super::{
     BLOCK_HEADER_LEN, BLOCK_TAG, END_MARKER, Footer, MAX_RECORD, SectionCounts, SnapshotError, SnapshotFile,
-    SnapshotHeader, TAIL_LEN, block_crc, corrupt, io_error,
+    SnapshotHeader, TAIL_LEN, corrupt,
 };
-use crate::codec::{self, EnvelopeKind};
-use crate::type_config::ClusterId;
+use crate::codec::{self, EnvelopeKind, check_record_count, first_record};
+use crate::disk::io_error;
+use crate::ids::ClusterId;
 
 /// Reads a snapshot record by record.
 pub struct SnapshotReader {
@@ -90,7 +91,7 @@ impl SnapshotReader {
                 .decompress(&stored, raw_len)
                 .map_err(|_| corrupt(path, "failed to decompress a block"))?;
             self.block_offset = 0;
-            check_records(&self.block, count)
+            check_record_count(&self.block, count)
                 .ok_or_else(|| corrupt(path, "wrong record count in a block"))?;
         }
         let path = &self.file.path;
@@ -122,7 +123,7 @@ impl SnapshotReader {
         };
         let mut stored = vec![0; usize::try_from(stored_len).map_err(|_| too_long())?];
         self.input.read_exact(&mut stored).map_err(io_error("read", path))?;
-        if block_crc(&covered, &stored) != u32::from_le_bytes(crc) {
+        if codec::checksum(&covered, &stored) != u32::from_le_bytes(crc) {
             return Err(corrupt(path, "block checksum mismatch"));
         }
         self.crcs.update(&crc);
@@ -186,18 +187,4 @@ fn read_envelope<T: serde::de::DeserializeOwned>(
     let body = bytes.get_mut(codec::ENVELOPE_LEN..).unwrap_or_default();
     input.read_exact(body).map_err(io_error("read", path))?;
     Ok((codec::decode(kind, &bytes).map_err(unreadable)?, length_bytes))
-}
-
-fn first_record(block: &[u8]) -> Option<&[u8]> {
-    let (length, rest) = block.split_first_chunk::<4>()?;
-    rest.get(..usize::try_from(u32::from_le_bytes(*length)).ok()?)
-}
-
-/// Returns `Some` if the block contains exactly `count` records.
-fn check_records(block: &[u8], count: u32) -> Option<()> {
-    let mut rest = block;
-    for _ in 0..count {
-        rest = rest.get(4 + first_record(rest)?.len()..)?;
-    }
-    rest.is_empty().then_some(())
 }

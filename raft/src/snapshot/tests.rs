@@ -2,11 +2,17 @@ use super::*;
 
 const CLUSTER: ClusterId = ClusterId(77);
 
+fn empty_dir() -> (tempfile::TempDir, SnapshotDir) {
+    let temporary = tempfile::tempdir().unwrap();
+    let dir = SnapshotDir::open(temporary.path(), CLUSTER).unwrap();
+    (temporary, dir)
+}
+
 fn header(index: u64, counts: Vec<(u8, u64)>) -> SnapshotHeader {
     SnapshotHeader {
         cluster: CLUSTER,
-        last_log_id: Some(StoredLogId { term: 2, node: 1, index }),
-        membership_log_id: Some(StoredLogId { term: 1, node: 1, index: 0 }),
+        last_log_id: Some(LogPosition { term: 2, node: 1, index }),
+        membership_log_id: Some(LogPosition { term: 1, node: 1, index: 0 }),
         membership: MembershipV1 {
             configs: vec![vec![1]],
             nodes: vec![(1, "a:1".to_owned(), "u".to_owned())],
@@ -46,8 +52,7 @@ fn read(file: &SnapshotFile) -> Result<Vec<(u8, Vec<u8>)>, SnapshotError> {
 
 #[test]
 fn snapshot_round_trips() {
-    let temporary = tempfile::tempdir().unwrap();
-    let dir = SnapshotDir::open(temporary.path(), CLUSTER).unwrap();
+    let (_temporary, dir) = empty_dir();
     let file = write(&dir, 10);
     assert_eq!(read(&file).unwrap(), contents());
     assert_eq!(verify(&file.path, CLUSTER).unwrap(), file);
@@ -56,16 +61,14 @@ fn snapshot_round_trips() {
 
 #[test]
 fn empty_snapshot_is_valid() {
-    let temporary = tempfile::tempdir().unwrap();
-    let dir = SnapshotDir::open(temporary.path(), CLUSTER).unwrap();
+    let (_temporary, dir) = empty_dir();
     let file = dir.begin(header(1, Vec::new())).unwrap().finish().unwrap();
     assert_eq!(read(&file).unwrap(), Vec::new());
 }
 
 #[test]
 fn corruption_and_truncation_are_detected() {
-    let temporary = tempfile::tempdir().unwrap();
-    let dir = SnapshotDir::open(temporary.path(), CLUSTER).unwrap();
+    let (_temporary, dir) = empty_dir();
     let mut writer = dir.begin(header(3, vec![(1, 9), (2, 1)])).unwrap();
     for number in 0..9 {
         writer.push(1, &record(number, 40)).unwrap();
@@ -88,8 +91,7 @@ fn corruption_and_truncation_are_detected() {
 
 #[test]
 fn keeps_two_snapshots_and_skips_corrupt_ones() {
-    let temporary = tempfile::tempdir().unwrap();
-    let dir = SnapshotDir::open(temporary.path(), CLUSTER).unwrap();
+    let (_temporary, dir) = empty_dir();
     for index in [10, 20, 9, 300] {
         write(&dir, index);
     }
@@ -113,21 +115,19 @@ fn keeps_two_snapshots_and_skips_corrupt_ones() {
 
 #[test]
 fn an_interrupted_writer_leaves_nothing_behind() {
-    let temporary = tempfile::tempdir().unwrap();
-    let dir = SnapshotDir::open(temporary.path(), CLUSTER).unwrap();
+    let (_temporary, dir) = empty_dir();
     let mut writer = dir.begin(header(5, vec![(1, 1)])).unwrap();
     writer.push(1, b"x").unwrap();
     drop(writer);
-    assert_eq!(fs::read_dir(temporary.path()).unwrap().count(), 0);
-    fs::write(temporary.path().join("build-0.tmp"), b"killed").unwrap();
-    SnapshotDir::open(temporary.path(), CLUSTER).unwrap();
-    assert_eq!(fs::read_dir(temporary.path()).unwrap().count(), 0);
+    assert_eq!(fs::read_dir(&dir.dir).unwrap().count(), 0);
+    fs::write(dir.dir.join("build-0.tmp"), b"killed").unwrap();
+    SnapshotDir::open(&dir.dir, CLUSTER).unwrap();
+    assert_eq!(fs::read_dir(&dir.dir).unwrap().count(), 0);
 }
 
 #[test]
 fn record_count_mismatch_is_rejected() {
-    let temporary = tempfile::tempdir().unwrap();
-    let dir = SnapshotDir::open(temporary.path(), CLUSTER).unwrap();
+    let (_temporary, dir) = empty_dir();
     let mut writer = dir.begin(header(5, vec![(1, 2)])).unwrap();
     writer.push(1, b"x").unwrap();
     assert!(matches!(writer.finish(), Err(SnapshotError::CountMismatch { .. })));

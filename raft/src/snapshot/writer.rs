@@ -5,9 +5,10 @@ use std::io::{BufWriter, Write};
 
 use super::{
     BLOCK_BYTES, BLOCK_HEADER_LEN, BLOCK_TAG, END_MARKER, Footer, MAX_RECORD, SectionCounts, SnapshotDir,
-    SnapshotError, SnapshotFile, SnapshotHeader, TempFile, ZSTD_LEVEL, block_crc, corrupt, io_error,
+    SnapshotError, SnapshotFile, SnapshotHeader, TempFile, ZSTD_LEVEL, corrupt,
 };
 use crate::codec::{self, EnvelopeKind};
+use crate::disk::io_error;
 
 /// Bytes between syncs. A single large sync at the end would stall log writes on the same disk.
 const SYNC_BYTES: usize = 8 * 1024 * 1024;
@@ -35,17 +36,17 @@ impl std::fmt::Debug for SnapshotWriter {
     }
 }
 
-impl SnapshotWriter {
-    pub(super) fn begin(dir: SnapshotDir, header: SnapshotHeader) -> Result<Self, SnapshotError> {
-        let temporary = TempFile(dir.temporary_path("build")?);
+impl SnapshotDir {
+    pub fn begin(&self, header: SnapshotHeader) -> Result<SnapshotWriter, SnapshotError> {
+        let temporary = TempFile(self.temporary_path("build")?);
         let path = &temporary.0;
         let mut file = BufWriter::new(File::create_new(path).map_err(io_error("create", path))?);
         let bytes = codec::encode(EnvelopeKind::SnapshotHeader, &header)
             .map_err(|source| SnapshotError::Envelope { path: path.clone(), part: "header", source })?;
         file.write_all(&bytes).map_err(io_error("write", path))?;
         let compressor = zstd::bulk::Compressor::new(ZSTD_LEVEL).map_err(io_error("prepare", path))?;
-        Ok(Self {
-            dir,
+        Ok(SnapshotWriter {
+            dir: self.clone(),
             header,
             file,
             temporary,
@@ -59,7 +60,9 @@ impl SnapshotWriter {
             crcs: crc32fast::Hasher::new(),
         })
     }
+}
 
+impl SnapshotWriter {
     /// Adds a record of up to 64 MiB. The records of a section must be contiguous.
     pub fn push(&mut self, section: u8, record: &[u8]) -> Result<(), SnapshotError> {
         let length = match u32::try_from(record.len()) {
@@ -88,7 +91,7 @@ impl SnapshotWriter {
         for field in [self.block_records, raw_len, stored_len] {
             head.extend_from_slice(&field.to_le_bytes());
         }
-        let crc = block_crc(&head, &stored).to_le_bytes();
+        let crc = codec::checksum(&head, &stored).to_le_bytes();
         self.crcs.update(&crc);
         for part in [head.as_slice(), &crc, &stored] {
             self.file.write_all(part).map_err(io_error("write", path))?;

@@ -53,10 +53,7 @@ impl State {
     /// Like [`Self::digest`], but periodically calls `step`, which may pause or cancel. Returns `None` if cancelled.
     pub(crate) fn digest_in_steps(&self, step: &mut dyn FnMut() -> ControlFlow<()>) -> Option<StateDigest> {
         let mut parts = DigestBuilder { hasher: Sha256::new(), buffer: Vec::new(), since_step: 0, step };
-        match self.add_parts(&mut parts) {
-            ControlFlow::Continue(()) => Some(parts.hasher.finalize().into()),
-            ControlFlow::Break(()) => None,
-        }
+        self.add_parts(&mut parts).is_continue().then(|| parts.hasher.finalize().into())
     }
 
     fn add_parts(&self, parts: &mut DigestBuilder<'_>) -> ControlFlow<()> {

@@ -9,7 +9,8 @@ use tessera_core::txn::Outcome;
 pub(super) const OUTCOMES_MAX: usize = 4096;
 
 /// A node's session: which of its transactions were applied, and with what outcome.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// Stored in snapshots, so the fields and their order must not change.
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Session {
     pub node: u64,
     /// Random value chosen by the node when it opened the session.

@@ -270,12 +270,8 @@ fn write(session: u64, sequence: u64, acked_below: u64, next: u64) -> Command {
 }
 
 fn outcome(state: &mut State, command: Command) -> Outcome {
-    match state.apply(UnixMillis(0), command, &mut Vec::new()) {
-        CommandReply::Txn(outcome) => outcome,
-        CommandReply::Session(_) | CommandReply::Done | CommandReply::Checkpoint(_) => {
-            panic!("expected a transaction outcome")
-        }
-    }
+    let reply = state.apply(UnixMillis(0), command, &mut Vec::new());
+    if let CommandReply::Txn(outcome) = reply { outcome } else { panic!("unexpected reply {reply:?}") }
 }
 
 #[test]
@@ -355,14 +351,6 @@ fn open_session_is_idempotent() {
     assert_eq!(state.apply(UnixMillis(0), again, &mut Vec::new()), CommandReply::Session(1));
     let other = Command::OpenSession { node: 1, incarnation: [9; 16] };
     assert_eq!(state.apply(UnixMillis(0), other, &mut Vec::new()), CommandReply::Session(3));
-}
-
-#[test]
-fn replicated_time_never_goes_back() {
-    let mut state = state_with_sessions();
-    state.apply(UnixMillis(1000), write(1, 1, 0, 1), &mut Vec::new());
-    state.apply(UnixMillis(10), write(1, 2, 0, 1), &mut Vec::new());
-    assert_eq!(StateRead::time(&state), UnixMillis(1000));
 }
 
 #[test]

@@ -12,24 +12,23 @@ use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity
 use tonic::{Code, Status};
 
 use super::pipeline::{Pipeline, Pipelines, Requests, SentRequest};
-use super::proto::raft_client::RaftClient;
-use super::proto::store_client::StoreClient;
-use super::{CONNECT_TIMEOUT, KEEP_ALIVE, MESSAGE_MAX, convert, header, member_name, node_name, proto};
+use super::{
+    CONNECT_TIMEOUT, CONNECTION_WINDOW, KEEP_ALIVE, MESSAGE_MAX, STREAM_WINDOW, convert, member_name,
+    node_name, required,
+};
 use crate::batcher::Backlog;
 use crate::clock::{Clock, monotonic_ms};
 use crate::config::StoreConfig;
-use crate::election::{VoteTransport, wait_until};
 use crate::health::Health;
 use crate::identity::NodeIdentity;
-use crate::level::FormatLevels;
+use crate::level::VERSION;
 use crate::lock::locked;
-use crate::status::Member;
-use crate::type_config::{ClusterId, LogId, NodeId, TypeConfig, Vote};
-
-/// Flow control window of one stream; a batch must fit into it without waiting for the receiver.
-const STREAM_WINDOW: u32 = 4 * 1024 * 1024;
-/// Flow control window of one connection.
-const CONNECTION_WINDOW: u32 = 8 * 1024 * 1024;
+use crate::proto;
+use crate::proto::raft_client::RaftClient;
+use crate::proto::store_client::StoreClient;
+use crate::raft_metrics::wait_until;
+use crate::state_machine::PublishedState;
+use crate::type_config::{ClusterId, LogId, Member, NodeId, TypeConfig, Vote};
 
 /// Two separate connections to a peer, so that heartbeats do not queue behind snapshot frames.
 #[derive(Clone, Debug)]
@@ -43,7 +42,8 @@ pub(crate) struct Peers {
     cluster: ClusterId,
     cluster_name: String,
     node: NodeId,
-    levels: FormatLevels,
+    supported_level: u32,
+    published: Arc<PublishedState>,
     /// The last rejection from each peer, used to suppress repeated log messages.
     last_rejections: Mutex<BTreeMap<NodeId, String>>,
     ca_cert: Certificate,
@@ -62,31 +62,26 @@ pub(crate) struct Peers {
     channels: Mutex<BTreeMap<NodeId, (String, PeerChannels)>>,
 }
 
-impl std::fmt::Debug for Peers {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Peers").field("node", &self.node).finish_non_exhaustive()
-    }
-}
-
 impl Peers {
     pub(crate) fn new(
         config: &StoreConfig,
         cluster: ClusterId,
-        own: Arc<NodeIdentity>,
-        levels: FormatLevels,
+        node_identity: Arc<NodeIdentity>,
+        published: Arc<PublishedState>,
         clock: Arc<Clock>,
         health: Arc<Health>,
     ) -> Self {
         Self {
             cluster,
-            node_identity: own,
+            node_identity,
             clock,
             health,
             transfer_source: Mutex::default(),
             paused: watch::Sender::new(false),
             cluster_name: config.cluster_id.clone(),
             node: config.node_id,
-            levels,
+            supported_level: config.format_level,
+            published,
             last_rejections: Mutex::default(),
             ca_cert: Certificate::from_pem(&config.tls.ca_pem),
             identity: Identity::from_pem(&config.tls.cert_pem, &config.tls.key_pem),
@@ -110,7 +105,7 @@ impl Peers {
     /// Replicates an entry in parallel with the leader's local write.
     pub(crate) fn send_ahead(&self, request: AppendEntriesRequest<TypeConfig>) {
         if !*self.paused.borrow() {
-            let request = convert::append_to_proto(proto::Header::default(), request);
+            let request = convert::append_to_proto(request);
             self.pipelines.send_ahead(&request, |member, request| self.with_metadata(member, request));
         }
     }
@@ -165,9 +160,15 @@ impl Peers {
     }
 
     pub(crate) fn header(&self, to: NodeId) -> proto::Header {
-        let mut header = header(self.cluster, self.node_identity.genesis(), self.node, to);
-        self.levels.announce(&mut header);
-        header
+        proto::Header {
+            cluster_id: self.cluster.0.to_be_bytes().to_vec().into(),
+            from: self.node,
+            to,
+            genesis: self.node_identity.genesis().map(|genesis| genesis.to_vec().into()).unwrap_or_default(),
+            level: self.supported_level,
+            active_level: self.published.format_level(),
+            version: VERSION.to_owned(),
+        }
     }
 
     /// Marks vote requests as part of a leadership transfer from `former`. `None` clears the mark.
@@ -182,7 +183,7 @@ impl Peers {
 
     pub(super) async fn wait_until_resumed(&self) {
         // The sender lives as long as `self`.
-        let _ = wait_until(&mut self.paused.subscribe(), |silent| !*silent).await;
+        let _ = wait_until(&mut self.paused.subscribe(), |paused| !*paused).await;
     }
 
     /// Logs why a peer rejected this node. openraft would only report the peer as unreachable.
@@ -198,11 +199,7 @@ impl Peers {
     }
 
     /// Returns the channels to a peer, which connect lazily. Must be called on the Raft runtime.
-    pub(super) fn channels(
-        &self,
-        target: NodeId,
-        address: &str,
-    ) -> Result<PeerChannels, tonic::transport::Error> {
+    pub(super) fn channels(&self, target: NodeId, address: &str) -> Result<PeerChannels, Status> {
         let mut channels = locked(&self.channels);
         if let Some((known, peer)) = channels.get(&target)
             && known == address
@@ -224,13 +221,14 @@ impl Peers {
         Ok(peer)
     }
 
-    fn open(&self, name: String, address: &str) -> Result<Channel, tonic::transport::Error> {
+    fn open(&self, name: String, address: &str) -> Result<Channel, Status> {
         let tls = ClientTlsConfig::new()
             .ca_certificate(self.ca_cert.clone())
             .identity(self.identity.clone())
             .domain_name(name);
-        let endpoint = Endpoint::from_shared(format!("https://{address}"))?
-            .tls_config(tls)?
+        let endpoint = Endpoint::from_shared(format!("https://{address}"))
+            .and_then(|endpoint| endpoint.tls_config(tls))
+            .map_err(|error| Status::from_error(error.into()))?
             .tcp_nodelay(true)
             .connect_timeout(CONNECT_TIMEOUT)
             .initial_stream_window_size(STREAM_WINDOW)
@@ -242,13 +240,11 @@ impl Peers {
     }
 
     pub(crate) fn raft(&self, target: NodeId, address: &str) -> Result<RaftClient<Channel>, Status> {
-        self.channels(target, address).map(|peer| peer.raft).map_err(|error| Status::from_error(error.into()))
+        Ok(self.channels(target, address)?.raft)
     }
 
     pub(crate) fn store(&self, target: NodeId, address: &str) -> Result<StoreClient<Channel>, Status> {
-        self.channels(target, address)
-            .map(|peer| peer.store)
-            .map_err(|error| Status::from_error(error.into()))
+        Ok(self.channels(target, address)?.store)
     }
 
     /// Asks the target to start an election.
@@ -265,8 +261,7 @@ impl Peers {
         token: Option<&SecretText>,
         member: &Member,
     ) -> Result<proto::JoinReply, Status> {
-        let failed = |error: tonic::transport::Error| Status::from_error(error.into());
-        let channel = self.open(member_name(&self.cluster_name), address).map_err(failed)?;
+        let channel = self.open(member_name(&self.cluster_name), address)?;
         let request = proto::JoinRequest {
             header: Some(self.header(0)),
             incarnation: self.node_identity.incarnation().to_vec().into(),
@@ -277,17 +272,6 @@ impl Peers {
         Ok(StoreClient::new(channel).join(request).await?.into_inner())
     }
 
-    /// Sends an admin command. Returns the target's error message, or an empty string on success.
-    pub(crate) async fn send_admin_command(
-        &self,
-        target: NodeId,
-        address: &str,
-        order: proto::order_request::Order,
-    ) -> Result<String, Status> {
-        let request = proto::OrderRequest { header: Some(self.header(target)), order: Some(order) };
-        Ok(self.store(target, address)?.order(request).await?.into_inner().refused)
-    }
-
     pub(crate) async fn node_status(
         &self,
         target: NodeId,
@@ -296,18 +280,24 @@ impl Peers {
         let request = proto::NodeStatusRequest { header: Some(self.header(target)) };
         Ok(self.store(target, address)?.node_status(request).await?.into_inner())
     }
+}
 
-    /// Streams history rows `first..=last` from the target.
-    pub(crate) async fn fetch_history(
+/// The RPCs that a candidate sends to other voters.
+pub(crate) trait VoteTransport {
+    /// Asks whether the target would vote for this node, whose log ends at `last`.
+    fn pre_vote(
         &self,
         target: NodeId,
         address: &str,
-        first: u64,
-        last: u64,
-    ) -> Result<tonic::Streaming<proto::HistoryRows>, Status> {
-        let request = proto::FetchHistoryRequest { header: Some(self.header(target)), first, last };
-        Ok(self.store(target, address)?.fetch_history(request).await?.into_inner())
-    }
+        last: Option<LogId>,
+    ) -> impl Future<Output = Result<bool, Status>> + Send;
+
+    fn vote(
+        &self,
+        target: NodeId,
+        address: &str,
+        request: &VoteRequest<NodeId>,
+    ) -> impl Future<Output = Result<VoteResponse<NodeId>, Status>> + Send;
 }
 
 impl VoteTransport for Peers {
@@ -327,13 +317,17 @@ impl VoteTransport for Peers {
         address: &str,
         rpc: &VoteRequest<NodeId>,
     ) -> Result<VoteResponse<NodeId>, Status> {
-        let mut request = convert::vote_to_proto(self.header(target), rpc);
-        request.hand_over = locked(&self.transfer_source).map(Into::into);
-        let reply =
-            convert::vote_reply_from_proto(self.raft(target, address)?.vote(request).await?.get_ref())?;
-        if reply.vote_granted {
+        let request = proto::VoteRequest {
+            header: Some(self.header(target)),
+            vote: Some(rpc.vote.into()),
+            last_log: rpc.last_log_id.map(Into::into),
+            hand_over: locked(&self.transfer_source).map(Into::into),
+        };
+        let reply = self.raft(target, address)?.vote(request).await?.into_inner();
+        let vote = required(reply.vote, "vote")?.into();
+        if reply.granted {
             self.health.record_vote_from(target);
         }
-        Ok(reply)
+        Ok(VoteResponse { vote, vote_granted: reply.granted, last_log_id: reply.last_log.map(Into::into) })
     }
 }

@@ -19,13 +19,13 @@ use tokio::time::timeout;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-use super::client::{PeerChannels, Peers};
+use super::client::{PeerChannels, Peers, VoteTransport as _};
 use super::pipeline::{Ack, Pipeline, SentRequest};
-use super::{SNAPSHOT_FRAME, convert, proto, required};
+use super::{SNAPSHOT_FRAME, convert, required};
 use crate::disk::is_fd_exhaustion;
-use crate::election::VoteTransport as _;
 use crate::log_store::LogReader;
-use crate::type_config::{Entry, NodeId, NodeInfo, TypeConfig, Vote};
+use crate::proto;
+use crate::type_config::{Entry, Member, NodeId, TypeConfig, Vote};
 
 /// Backoff for unreachable peers.
 const BACKOFF_MIN: Duration = Duration::from_millis(50);
@@ -36,10 +36,10 @@ const WITHHOLD_DELAY: Duration = Duration::from_millis(10);
 pub(crate) const APPEND_TIMEOUT: Duration = Duration::from_secs(10);
 
 type AppendReply = AppendEntriesResponse<NodeId>;
-type RpcError<E = RaftError<NodeId>> = RPCError<NodeId, NodeInfo, E>;
+type RpcError<E = RaftError<NodeId>> = RPCError<NodeId, Member, E>;
 
 /// Creates openraft's per-peer connections.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct Network {
     pub(crate) peers: Arc<Peers>,
     pub(crate) log: LogReader,
@@ -48,7 +48,7 @@ pub(crate) struct Network {
 impl RaftNetworkFactory<TypeConfig> for Network {
     type Network = Connection;
 
-    async fn new_client(&mut self, target: NodeId, node: &NodeInfo) -> Connection {
+    async fn new_client(&mut self, target: NodeId, node: &Member) -> Connection {
         let channels = self.peers.channels(target, &node.raft_addr);
         if let Err(error) = &channels {
             tracing::error!(node = target, address = node.raft_addr, error = %error, "invalid member address");
@@ -85,14 +85,13 @@ impl Connection {
     }
 
     fn peer(&self) -> Result<PeerChannels, Unreachable> {
-        self.channels.clone().ok_or_else(invalid_address)
+        self.channels.clone().ok_or_else(|| Unreachable::new(&io::Error::other("invalid node address")))
     }
 
     /// Sends a request through the pipeline if possible, otherwise as a unary RPC.
     async fn append(&mut self, rpc: AppendEntriesRequest<TypeConfig>) -> Result<AppendReply, RpcError> {
         let (target, vote) = (self.target, rpc.vote);
-        let request =
-            self.peers.with_metadata(target, convert::append_to_proto(proto::Header::default(), rpc));
+        let request = self.peers.with_metadata(target, convert::append_to_proto(rpc));
         if let SendMode::Accepted(accepted) = self.mode {
             self.mode = SendMode::Pipelined(self.peers.pipeline(target, self.peer()?.raft, vote, accepted));
         }
@@ -142,10 +141,6 @@ pub(crate) fn withhold_membership(
     let first = rpc.entries.iter().position(is_held_back)?;
     rpc.entries.truncate(first);
     Some(AppendReply::PartialSuccess(rpc.entries.last().map(|entry| entry.log_id).or(rpc.prev_log_id)))
-}
-
-fn invalid_address() -> Unreachable {
-    Unreachable::new(&io::Error::other("invalid node address"))
 }
 
 impl RaftNetwork<TypeConfig> for Connection {

@@ -2,18 +2,19 @@
 //! format.
 
 use openraft::EntryPayload;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest, VoteResponse};
+use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteResponse};
 use tonic::Status;
 
-use super::{proto, required};
-use crate::type_config::{Entry, Membership, NodeId, NodeInfo, Payload, TypeConfig};
+use super::required;
+use crate::proto;
+use crate::type_config::{Entry, Member, Membership, NodeId, Payload, TypeConfig};
 
 impl From<&Membership> for proto::Members {
     fn from(members: &Membership) -> Self {
         let voters = |ids: &std::collections::BTreeSet<NodeId>| proto::members::Voters {
             ids: ids.iter().copied().collect(),
         };
-        let node = |(id, info): (&NodeId, &NodeInfo)| proto::members::Node {
+        let node = |(id, info): (&NodeId, &Member)| proto::members::Node {
             id: *id,
             raft_addr: info.raft_addr.clone(),
             api_url: info.api_url.clone(),
@@ -28,10 +29,10 @@ impl From<&Membership> for proto::Members {
 impl From<proto::Members> for Membership {
     fn from(members: proto::Members) -> Self {
         let configs = members.configs.into_iter().map(|voters| voters.ids.into_iter().collect()).collect();
-        let nodes: std::collections::BTreeMap<NodeId, NodeInfo> = members
+        let nodes: std::collections::BTreeMap<NodeId, Member> = members
             .nodes
             .into_iter()
-            .map(|node| (node.id, NodeInfo { raft_addr: node.raft_addr, api_url: node.api_url }))
+            .map(|node| (node.id, Member { raft_addr: node.raft_addr, api_url: node.api_url }))
             .collect();
         Self::new(configs, nodes)
     }
@@ -55,12 +56,8 @@ fn entry_from_proto(entry: proto::Entry) -> Result<Entry, Status> {
     Ok(Entry { log_id: required(entry.log_id, "entry log id")?.into(), payload })
 }
 
-pub(crate) fn append_to_proto(
-    header: proto::Header,
-    request: AppendEntriesRequest<TypeConfig>,
-) -> proto::AppendRequest {
+pub(crate) fn append_to_proto(request: AppendEntriesRequest<TypeConfig>) -> proto::AppendRequest {
     proto::AppendRequest {
-        header: Some(header),
         vote: Some(request.vote.into()),
         previous: request.prev_log_id.map(Into::into),
         committed: request.leader_commit.map(Into::into),
@@ -120,36 +117,12 @@ pub(crate) fn append_reply_from_proto(
     }
 }
 
-pub(crate) fn vote_to_proto(header: proto::Header, request: &VoteRequest<NodeId>) -> proto::VoteRequest {
-    proto::VoteRequest {
-        header: Some(header),
-        vote: Some(request.vote.into()),
-        last_log: request.last_log_id.map(Into::into),
-        hand_over: None,
-    }
-}
-
-pub(crate) fn vote_from_proto(request: &proto::VoteRequest) -> Result<VoteRequest<NodeId>, Status> {
-    Ok(VoteRequest {
-        vote: required(request.vote, "vote")?.into(),
-        last_log_id: request.last_log.map(Into::into),
-    })
-}
-
 pub(crate) fn vote_reply_to_proto(reply: &VoteResponse<NodeId>) -> proto::VoteReply {
     proto::VoteReply {
         vote: Some(reply.vote.into()),
         granted: reply.vote_granted,
         last_log: reply.last_log_id.map(Into::into),
     }
-}
-
-pub(crate) fn vote_reply_from_proto(reply: &proto::VoteReply) -> Result<VoteResponse<NodeId>, Status> {
-    Ok(VoteResponse {
-        vote: required(reply.vote, "vote")?.into(),
-        vote_granted: reply.granted,
-        last_log_id: reply.last_log.map(Into::into),
-    })
 }
 
 #[cfg(test)]
@@ -177,12 +150,12 @@ mod tests {
     fn round_trip(
         original: AppendEntriesRequest<TypeConfig>,
     ) -> Result<AppendEntriesRequest<TypeConfig>, Status> {
-        append_from_proto(append_to_proto(proto::Header::default(), original))
+        append_from_proto(append_to_proto(original))
     }
 
     #[test]
     fn append_request_round_trips() {
-        let nodes = BTreeMap::from([(1, NodeInfo { raft_addr: "a:1".into(), api_url: "u".into() })]);
+        let nodes = BTreeMap::from([(1, Member { raft_addr: "a:1".into(), api_url: "u".into() })]);
         let members = Membership::new(vec![BTreeSet::from([1]), BTreeSet::from([1])], nodes);
         let entries = vec![
             Entry { log_id: id(5), payload: EntryPayload::Blank },

@@ -17,35 +17,20 @@ use tokio::time::timeout;
 use tonic::{Status, Streaming};
 
 use super::client::Peers;
-use super::proto;
-use super::proto::forward_reply::Reply;
-use super::proto::forward_request::Request;
+use crate::batcher::{BatchOutcome, NOT_LEADER};
 use crate::lock::locked;
+use crate::proto::forward_reply::Reply;
+use crate::proto::forward_request::Request;
 use crate::queue::{PushError, Writer, queue};
-use crate::type_config::{NodeId, NodeInfo};
+use crate::type_config::{Member, NodeId};
+use crate::{codec, proto};
 
 const QUEUE_CAPACITY: usize = 4096;
 /// Size limit for a batch of requests or responses.
-pub(super) const MESSAGE_BYTES: usize = 256 * 1024;
+pub(crate) const MESSAGE_BYTES: usize = 256 * 1024;
 /// Count limit for a batch of requests or responses.
-pub(super) const MAX_ITEMS_PER_MESSAGE: usize = 1024;
+pub(crate) const MAX_ITEMS_PER_MESSAGE: usize = 1024;
 const OPEN_TIMEOUT: Duration = Duration::from_secs(1);
-
-#[derive(Debug)]
-pub(crate) enum LeaderResponse {
-    /// The encoded result of a command.
-    Result(Bytes),
-    /// Covers everything committed before the request.
-    ReadIndex(u64),
-    /// The cluster time in milliseconds since the Unix epoch.
-    Clock(u64),
-    /// Not processed: the target is unreachable or is not the leader.
-    NotLeader,
-    /// Not proposed: too many requests are waiting.
-    Busy,
-    /// The stream broke before the response arrived.
-    Unknown,
-}
 
 fn request_size(request: &proto::ForwardRequest) -> usize {
     match &request.request {
@@ -54,7 +39,7 @@ fn request_size(request: &proto::ForwardRequest) -> usize {
     }
 }
 
-type Pending = BTreeMap<u64, oneshot::Sender<LeaderResponse>>;
+type Pending = BTreeMap<u64, oneshot::Sender<Reply>>;
 
 #[derive(Debug)]
 struct LeaderLink {
@@ -66,29 +51,25 @@ struct LeaderLink {
 }
 
 impl LeaderLink {
-    async fn request(&self, request: Request) -> LeaderResponse {
+    async fn request(&self, request: Request) -> Reply {
         let id = self.next.fetch_add(1, Ordering::Relaxed);
         let (sender, answer) = oneshot::channel();
         {
             let mut pending = locked(&self.pending);
-            let Some(pending) = pending.as_mut() else { return LeaderResponse::NotLeader };
+            let Some(pending) = pending.as_mut() else { return NOT_LEADER };
             pending.insert(id, sender);
         }
         match self.requests.push(proto::ForwardRequest { id, request: Some(request) }) {
             Ok(wake_guard) => wake_guard.wake_after_yield().await,
             Err(refused) => {
                 self.take(id);
-                return if matches!(refused, PushError::Full(_)) {
-                    LeaderResponse::Busy
-                } else {
-                    LeaderResponse::NotLeader
-                };
+                return if matches!(refused, PushError::Full(_)) { Reply::Busy(true) } else { NOT_LEADER };
             }
         }
-        answer.await.unwrap_or(LeaderResponse::Unknown)
+        answer.await.unwrap_or(Reply::Unknown(true))
     }
 
-    fn take(&self, id: u64) -> Option<oneshot::Sender<LeaderResponse>> {
+    fn take(&self, id: u64) -> Option<oneshot::Sender<Reply>> {
         locked(&self.pending).as_mut()?.remove(&id)
     }
 
@@ -106,7 +87,7 @@ impl LeaderLink {
             for reply in message.replies {
                 if let Some(sender) = self.take(reply.id) {
                     // The caller may have gone away.
-                    let _ = sender.send(response_from_proto(reply));
+                    let _ = sender.send(reply.reply.unwrap_or(Reply::Unknown(true)));
                 }
             }
             if self.is_closed() {
@@ -117,25 +98,13 @@ impl LeaderLink {
     }
 }
 
-fn response_from_proto(reply: proto::ForwardReply) -> LeaderResponse {
-    match reply.reply {
-        Some(Reply::Result(bytes)) => LeaderResponse::Result(bytes),
-        Some(Reply::ReadIndex(index)) => LeaderResponse::ReadIndex(index),
-        Some(Reply::Clock(clock)) => LeaderResponse::Clock(clock),
-        Some(Reply::NotLeader(_)) => LeaderResponse::NotLeader,
-        Some(Reply::Busy(_)) => LeaderResponse::Busy,
-        Some(Reply::Unknown(_)) | None => LeaderResponse::Unknown,
-    }
-}
-
 /// Maintains the forwarding stream to the current leader.
-#[derive(Debug)]
 pub(crate) struct Forwarder {
     peers: Arc<Peers>,
     runtime: Handle,
     link: ArcSwapOption<LeaderLink>,
     opening: tokio::sync::Mutex<()>,
-    counters: ForwardCounters,
+    pub(crate) counters: ForwardCounters,
 }
 
 /// Commands sent to the leader, by result.
@@ -157,40 +126,47 @@ impl Forwarder {
         }
     }
 
-    pub(crate) const fn counters(&self) -> &ForwardCounters {
-        &self.counters
-    }
-
     /// Asks the leader to commit an encoded command.
-    pub(crate) async fn propose(&self, leader: NodeId, info: &NodeInfo, command: Bytes) -> LeaderResponse {
-        let answer = self.request(leader, info, Request::Propose(command)).await;
-        let counter = match answer {
-            LeaderResponse::Result(_) => &self.counters.answered,
-            LeaderResponse::NotLeader | LeaderResponse::Busy => &self.counters.refused,
-            LeaderResponse::Unknown | LeaderResponse::ReadIndex(_) | LeaderResponse::Clock(_) => {
-                &self.counters.unknown
+    pub(crate) async fn propose(&self, leader: NodeId, info: &Member, command: Bytes) -> BatchOutcome {
+        let (counter, outcome) = match self.request(leader, info, Request::Propose(command)).await {
+            Reply::Result(bytes) => {
+                let reply = codec::decode_plain(&bytes).inspect_err(|error| {
+                    tracing::error!(leader, error = %error, "failed to decode the leader's response");
+                });
+                (&self.counters.answered, reply.map_or(BatchOutcome::Unknown, BatchOutcome::Reply))
+            }
+            Reply::NotLeader(_) => (&self.counters.refused, BatchOutcome::NotLeader),
+            Reply::Busy(_) => (&self.counters.refused, BatchOutcome::Busy),
+            Reply::Unknown(_) | Reply::ReadIndex(_) | Reply::Clock(_) => {
+                (&self.counters.unknown, BatchOutcome::Unknown)
             }
         };
         counter.fetch_add(1, Ordering::Relaxed);
-        answer
+        outcome
     }
 
     /// Asks the leader for a read index.
-    pub(crate) async fn read_index(&self, leader: NodeId, info: &NodeInfo) -> LeaderResponse {
-        self.request(leader, info, Request::ReadIndex(true)).await
+    pub(crate) async fn read_index(&self, leader: NodeId, info: &Member) -> Option<u64> {
+        let reply = self.request(leader, info, Request::ReadIndex(true)).await;
+        if let Reply::ReadIndex(index) = reply { Some(index) } else { None }
     }
 
-    /// Asks the leader for its clock.
-    pub(crate) async fn clock(&self, leader: NodeId, info: &NodeInfo) -> LeaderResponse {
-        self.request(leader, info, Request::Clock(true)).await
+    /// Asks the leader for the cluster time, in milliseconds since the Unix epoch.
+    pub(crate) async fn clock(&self, leader: NodeId, info: &Member) -> Option<u64> {
+        let reply = self.request(leader, info, Request::Clock(true)).await;
+        if let Reply::Clock(time) = reply { Some(time) } else { None }
     }
 
-    async fn request(&self, leader: NodeId, info: &NodeInfo, request: Request) -> LeaderResponse {
-        match self.link(leader, info).await {
+    async fn request(&self, leader: NodeId, info: &Member, request: Request) -> Reply {
+        let link = match self.current_link(leader) {
+            Some(link) => Ok(link),
+            None => Box::pin(self.new_link(leader, info)).await,
+        };
+        match link {
             Ok(link) => link.request(request).await,
             Err(status) => {
                 tracing::debug!(leader, error = %status, "failed to open a stream to the leader");
-                LeaderResponse::NotLeader
+                NOT_LEADER
             }
         }
     }
@@ -208,21 +184,14 @@ impl Forwarder {
         self.link.load_full().filter(|link| link.leader == leader && !link.is_closed())
     }
 
-    async fn link(&self, leader: NodeId, info: &NodeInfo) -> Result<Arc<LeaderLink>, Status> {
-        match self.current_link(leader) {
-            Some(link) => Ok(link),
-            None => Box::pin(self.new_link(leader, info)).await,
-        }
-    }
-
-    async fn new_link(&self, leader: NodeId, info: &NodeInfo) -> Result<Arc<LeaderLink>, Status> {
+    async fn new_link(&self, leader: NodeId, info: &Member) -> Result<Arc<LeaderLink>, Status> {
         let _guard = self.opening.lock().await;
         if let Some(link) = self.current_link(leader) {
             return Ok(link);
         }
-        let (peers, runtime, address) = (self.peers.clone(), self.runtime.clone(), info.raft_addr.clone());
+        let (peers, address) = (self.peers.clone(), info.raft_addr.clone());
         let opened = self.runtime.spawn(async move {
-            timeout(OPEN_TIMEOUT, open(&peers, &runtime, leader, &address))
+            timeout(OPEN_TIMEOUT, open(&peers, leader, &address))
                 .await
                 .unwrap_or_else(|_| Err(Status::deadline_exceeded("timeout opening the stream")))
         });
@@ -234,12 +203,7 @@ impl Forwarder {
     }
 }
 
-async fn open(
-    peers: &Peers,
-    runtime: &Handle,
-    leader: NodeId,
-    address: &str,
-) -> Result<Arc<LeaderLink>, Status> {
+async fn open(peers: &Peers, leader: NodeId, address: &str) -> Result<Arc<LeaderLink>, Status> {
     let (requests, queued) = queue(QUEUE_CAPACITY);
     let header = peers.header(leader);
     let messages = stream::unfold(queued, async |queued| {
@@ -255,6 +219,6 @@ async fn open(
     let replies = peers.store(leader, address)?.forward(outgoing).await?.into_inner();
     let pending = Mutex::new(Some(Pending::new()));
     let link = Arc::new(LeaderLink { leader, requests, pending, next: AtomicU64::new(1) });
-    runtime.spawn(link.clone().read(replies));
+    tokio::spawn(link.clone().read(replies));
     Ok(link)
 }

@@ -7,11 +7,10 @@ use tessera_core::secret::SecretText;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
-use super::proto;
-use super::proto::join_reply::Reply;
 use crate::identity::{NodeIdentity, RandomId};
-use crate::status::Member;
-use crate::type_config::NodeId;
+use crate::proto;
+use crate::proto::join_reply::Reply;
+use crate::type_config::{Member, NodeId};
 
 const QUEUE_CAPACITY: usize = 64;
 /// Maximum length of an address, URL or token.

@@ -27,11 +27,11 @@ use tokio::time::Instant;
 use tokio_stream::wrappers::UnboundedReceiverStream;
 use tonic::Status;
 
-use super::proto::{self, append_reply};
-use crate::batcher::IN_FLIGHT_MAX;
 use crate::clock::monotonic_ms;
+use crate::latency::IN_FLIGHT_MAX;
 use crate::lock::locked;
 use crate::log_store::READ_BUDGET;
+use crate::proto::{self, append_reply};
 
 /// For this long after a request that expects a response, commit index updates are sent without requesting another.
 const COMMIT_NOTICE_WINDOW: Duration = Duration::from_millis(10);

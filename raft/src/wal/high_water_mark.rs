@@ -11,7 +11,9 @@ use std::io::{self, Read};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
-use super::record::{FieldReader, LogPosition, VoteRecord};
+use bytes::{Buf as _, BufMut as _};
+
+use super::record::{LogPosition, VoteRecord};
 use super::segment::sync_dir;
 
 pub(super) const MARK_LEN: usize = 64;
@@ -46,12 +48,10 @@ impl HighWaterMark {
         }
         body.extend_from_slice(&[flags, 0, 0, 0, 0, 0, 0, 0]);
         let mut out = [0; MARK_LEN];
-        if let Some((head, tail)) = out.split_at_mut_checked(8) {
-            let (magic, crc) = head.split_at_mut(4);
-            magic.copy_from_slice(&MAGIC);
-            crc.copy_from_slice(&crc32fast::hash(&body).to_le_bytes());
-            tail.copy_from_slice(&body);
-        }
+        let mut rest = out.as_mut_slice();
+        rest.put_slice(&MAGIC);
+        rest.put_u32_le(crc32fast::hash(&body));
+        rest.put_slice(&body);
         out
     }
 
@@ -59,14 +59,14 @@ impl HighWaterMark {
         if bytes.len() != MARK_LEN {
             return None;
         }
-        let mut fields = FieldReader(bytes);
-        let (magic, crc) = (fields.array::<4>()?, fields.u32()?);
-        if magic != MAGIC || crc != crc32fast::hash(fields.0) {
+        let mut fields = bytes.strip_prefix(&MAGIC)?;
+        let crc = fields.get_u32_le();
+        if crc != crc32fast::hash(fields) {
             return None;
         }
-        let (node, sequence) = (fields.u64()?, fields.u64()?);
-        let (last_index, last_term) = (fields.u64()?, fields.u64()?);
-        let (term, voted_for, flags) = (fields.u64()?, fields.u64()?, fields.u8()?);
+        let (node, sequence) = (fields.get_u64_le(), fields.get_u64_le());
+        let (last_index, last_term) = (fields.get_u64_le(), fields.get_u64_le());
+        let (term, voted_for, flags) = (fields.get_u64_le(), fields.get_u64_le(), fields.get_u8());
         let vote = VoteRecord { term, node: voted_for, committed: flags & 4 != 0 };
         Some(Self {
             node,

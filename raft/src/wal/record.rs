@@ -10,22 +10,16 @@
 
 use std::fmt;
 
-use bytes::Bytes;
+use bytes::{Buf as _, BufMut as _, Bytes};
 use thiserror::Error;
+
+use crate::codec::checksum;
+
+pub use crate::ids::LogPosition;
 
 pub const RECORD_HEADER_LEN: usize = 45;
 /// Maximum body size in bytes.
 pub const MAX_RECORD_BODY: usize = 64 * 1024 * 1024;
-
-/// A log ID that does not depend on openraft's types.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct LogPosition {
-    /// Term of the leader that proposed the entry.
-    pub term: u64,
-    /// ID of the leader that proposed the entry.
-    pub node: u64,
-    pub index: u64,
-}
 
 /// A persisted vote. The field order defines the ordering, and a node's vote never decreases.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
@@ -74,10 +68,7 @@ pub enum Record {
     /// Entries up to here are known to be committed.
     Committed(LogPosition),
     /// Entries from this index on were deleted.
-    Truncate {
-        /// First index deleted.
-        from: u64,
-    },
+    Truncate { from: u64 },
     /// Entries up to this one were deleted because a snapshot contains them.
     Purge(LogPosition),
 }
@@ -93,7 +84,6 @@ pub struct DecodedRecord {
     pub len: usize,
 }
 
-/// An error decoding a record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum RecordError {
     #[error("truncated record")]
@@ -158,12 +148,12 @@ impl Record {
         };
         let mut head = [0u8; RECORD_HEADER_LEN - 8];
         let mut rest = head.as_mut_slice();
-        put(&mut rest, &sequence.to_le_bytes());
-        put(&mut rest, &index_in_write.to_le_bytes());
-        put(&mut rest, &position.index.to_le_bytes());
-        put(&mut rest, &position.term.to_le_bytes());
-        put(&mut rest, &position.node.to_le_bytes());
-        put(&mut rest, &[kind]);
+        rest.put_slice(&sequence.to_le_bytes());
+        rest.put_slice(&index_in_write.to_le_bytes());
+        rest.put_slice(&position.index.to_le_bytes());
+        rest.put_slice(&position.term.to_le_bytes());
+        rest.put_slice(&position.node.to_le_bytes());
+        rest.put_slice(&[kind]);
         let mut hasher = crc32fast::Hasher::new();
         hasher.update(&len.to_le_bytes());
         hasher.update(&head);
@@ -186,21 +176,19 @@ impl Record {
             return Err(RecordError::Length(stored_len));
         }
         let covered = rest.get(..RECORD_HEADER_LEN - 8 + len).ok_or(RecordError::Truncated)?;
-        let mut hasher = crc32fast::Hasher::new();
-        hasher.update(len_bytes);
-        hasher.update(covered);
-        let (expected, found) = (u32::from_le_bytes(*crc_bytes), hasher.finalize());
+        let (expected, found) = (u32::from_le_bytes(*crc_bytes), checksum(len_bytes, covered));
         if expected != found {
             return Err(RecordError::Checksum { expected, found });
         }
-        let mut fields = FieldReader(covered);
-        let sequence = fields.u64().ok_or(RecordError::Truncated)?;
-        let index_in_write = fields.u32().ok_or(RecordError::Truncated)?;
-        let index = fields.u64().ok_or(RecordError::Truncated)?;
-        let term = fields.u64().ok_or(RecordError::Truncated)?;
-        let node = fields.u64().ok_or(RecordError::Truncated)?;
-        let kind = fields.u8().ok_or(RecordError::Truncated)?;
-        let record = Self::from_parts(kind, LogPosition { term, node, index }, fields.0)?;
+        // `covered` is at least as long as these fields.
+        let mut fields = covered;
+        let sequence = fields.get_u64_le();
+        let index_in_write = fields.get_u32_le();
+        let index = fields.get_u64_le();
+        let term = fields.get_u64_le();
+        let node = fields.get_u64_le();
+        let kind = fields.get_u8();
+        let record = Self::from_parts(kind, LogPosition { term, node, index }, fields)?;
         Ok(DecodedRecord { record, sequence, index_in_write, len: RECORD_HEADER_LEN + len })
     }
 
@@ -232,40 +220,5 @@ impl Record {
 /// Reads the sequence number without validating the record. Avoids computing a checksum at every offset of a corrupt
 /// file.
 pub(super) fn peek_sequence(bytes: &[u8]) -> Option<u64> {
-    FieldReader(bytes.get(8..)?).u64()
-}
-
-fn put(rest: &mut &mut [u8], bytes: &[u8]) {
-    let taken = std::mem::take(rest);
-    if let Some((head, tail)) = taken.split_at_mut_checked(bytes.len()) {
-        head.copy_from_slice(bytes);
-        *rest = tail;
-    }
-}
-
-/// Reads little-endian fields from the front of a slice.
-pub(super) struct FieldReader<'a>(pub(super) &'a [u8]);
-
-impl FieldReader<'_> {
-    pub(super) fn array<const N: usize>(&mut self) -> Option<[u8; N]> {
-        let (head, rest) = self.0.split_first_chunk::<N>()?;
-        self.0 = rest;
-        Some(*head)
-    }
-
-    pub(super) fn u8(&mut self) -> Option<u8> {
-        self.array::<1>().map(|[byte]| byte)
-    }
-
-    pub(super) fn u32(&mut self) -> Option<u32> {
-        self.array().map(u32::from_le_bytes)
-    }
-
-    pub(super) fn u64(&mut self) -> Option<u64> {
-        self.array().map(u64::from_le_bytes)
-    }
-
-    pub(super) fn u128(&mut self) -> Option<u128> {
-        self.array().map(u128::from_le_bytes)
-    }
+    bytes.get(8..)?.first_chunk().copied().map(u64::from_le_bytes)
 }

@@ -6,8 +6,8 @@
 //! Records from the *same* write may follow, because a power failure can persist the pages of one write in any order.
 
 use std::collections::VecDeque;
-use std::path::{Path, PathBuf};
-use std::{fs, io};
+use std::fs;
+use std::path::PathBuf;
 
 use thiserror::Error;
 
@@ -15,7 +15,8 @@ use super::WalConfig;
 use super::high_water_mark::{HighWaterMark, MarkFile};
 use super::record::{EntryRecord, LogPosition, Record, RecordError, VoteRecord, peek_sequence};
 use super::segment::{HeaderError, SEGMENT_HEADER_LEN, SealedSegment, SegmentHeader, list_segments};
-use crate::type_config::ClusterId;
+use crate::disk::{FileError, io_error};
+use crate::ids::WrongOwner;
 
 /// Operator instructions for a corrupt log.
 pub const RECOVERY_HINT: &str = "this node may have lost acknowledged writes and must not vote again: wipe its data directory \
@@ -23,23 +24,12 @@ and rejoin with a new node id (`tessera cluster join`)";
 
 #[derive(Debug, Error)]
 pub enum OpenError {
-    #[error("failed to {action} {}", path.display())]
-    Io {
-        action: &'static str,
-        path: PathBuf,
-        #[source]
-        source: io::Error,
-    },
-    /// Another process has the log open.
+    #[error(transparent)]
+    Io(#[from] FileError),
     #[error("the write-ahead log in {} is in use by another process", path.display())]
     InUse { path: PathBuf },
-    /// The directory belongs to another cluster or node.
-    #[error(
-        "{} belongs to node {found_node} of cluster {found_cluster}, but this is node {node} of cluster {cluster}: \
-         correct the configuration or the mount; do not copy data directories between nodes", path.display()
-    )]
-    WrongOwner { path: PathBuf, cluster: ClusterId, node: u64, found_cluster: ClusterId, found_node: u64 },
-    /// Records are corrupt or missing.
+    #[error(transparent)]
+    WrongOwner(#[from] WrongOwner),
     #[error("the write-ahead log is corrupt: {} at byte {offset}: {corruption}; {RECOVERY_HINT}", path.display())]
     Corrupt { path: PathBuf, offset: u64, corruption: Corruption },
 }
@@ -48,12 +38,7 @@ pub enum OpenError {
 pub enum Corruption {
     /// An invalid record that cannot be explained by a torn write.
     #[error("{fault}, but record {later} of a later write follows")]
-    BadRecord {
-        fault: RecordError,
-        /// Sequence number of the later record.
-        later: u64,
-    },
-    /// An invalid record in a sealed segment.
+    BadRecord { fault: RecordError, later: u64 },
     #[error("{0}, but a newer segment exists")]
     BadRecordInSealedSegment(RecordError),
     /// A record this version cannot read.
@@ -61,37 +46,21 @@ pub enum Corruption {
     Unreadable(RecordError),
     #[error("{0}")]
     Header(HeaderError),
-    /// A record out of order.
     #[error("expected record {expected}, found record {found}")]
     Sequence { expected: u64, found: u64 },
     /// A segment file is missing or has the wrong name.
     #[error("expected segment {expected}, found segment {found}")]
     SegmentMissing { expected: u64, found: u64 },
-    /// There are no segments although records had been written.
     #[error("all segments are missing, but the high-water mark is at record {0}")]
     SegmentsMissing(u64),
-    /// The log ends before the high-water mark.
     #[error("the log ends with record {found}, but record {acknowledged} had been acknowledged")]
-    BelowMark {
-        /// Sequence number of the last good record.
-        found: u64,
-        /// Sequence number of the high-water mark.
-        acknowledged: u64,
-    },
+    BelowMark { found: u64, acknowledged: u64 },
     /// The log ends at the high-water mark, but its last entry differs.
     #[error("the last entry is {found:?} (term, index), but {acknowledged:?} had been acknowledged")]
-    MarkMismatch {
-        found: Option<(u64, u64)>,
-        /// Last entry according to the mark.
-        acknowledged: Option<(u64, u64)>,
-    },
+    MarkMismatch { found: Option<(u64, u64)>, acknowledged: Option<(u64, u64)> },
     /// The vote is older than one that was already acknowledged.
     #[error("the vote is {found:?}, but {acknowledged:?} had been acknowledged")]
-    VoteRolledBack {
-        found: Option<VoteRecord>,
-        /// Vote according to the mark.
-        acknowledged: VoteRecord,
-    },
+    VoteRolledBack { found: Option<VoteRecord>, acknowledged: VoteRecord },
     /// The high-water mark is absent although segments exist.
     #[error("the high-water mark is missing")]
     MarkMissing,
@@ -104,12 +73,7 @@ pub enum Corruption {
     #[error(
         "the log was truncated at index {from}, but entries up to {purged} were already applied and purged"
     )]
-    TruncatedBelowPurged {
-        /// First index deleted.
-        from: u64,
-        /// Last index purged.
-        purged: u64,
-    },
+    TruncatedBelowPurged { from: u64, purged: u64 },
 }
 
 /// The result of replaying the records.
@@ -212,8 +176,7 @@ impl Replay {
 /// Reads the log of a data directory.
 pub(super) fn recover(config: &WalConfig) -> Result<RecoveredLog, OpenError> {
     let dir = config.segment_dir();
-    let io = |action, path: &Path, source| OpenError::Io { action, path: path.to_owned(), source };
-    let segments = list_segments(&dir).map_err(|source| io("list", &dir, source))?;
+    let segments = list_segments(&dir).map_err(io_error("list", &dir))?;
     let mark = read_mark(config, !segments.is_empty())?;
     let mut replay = Replay::default();
     let mut sealed = VecDeque::new();
@@ -224,8 +187,8 @@ pub(super) fn recover(config: &WalConfig) -> Result<RecoveredLog, OpenError> {
     let first_segment = segments.first().map_or(1, |(number, _)| *number);
     let segment_count = segments.len();
     for (position, (number, path)) in segments.into_iter().enumerate() {
-        let bytes = fs::read(&path).map_err(|source| io("read", &path, source))?;
-        let corrupt = |offset, damage| OpenError::Corrupt { path: path.clone(), offset, corruption: damage };
+        let bytes = fs::read(&path).map_err(io_error("read", &path))?;
+        let corrupt = |offset, corruption| OpenError::Corrupt { path: path.clone(), offset, corruption };
         let header = SegmentHeader::decode(&bytes).map_err(|fault| corrupt(0, Corruption::Header(fault)))?;
         config.check_owner(&path, header.cluster, header.node)?;
         let expected = next_number.unwrap_or(number);
@@ -240,7 +203,7 @@ pub(super) fn recover(config: &WalConfig) -> Result<RecoveredLog, OpenError> {
         }
         let is_newest = position + 1 == segment_count;
         let read = read_segment(&bytes, sequence, is_newest, &mut replay)
-            .map_err(|(offset, damage)| corrupt(offset, damage))?;
+            .map_err(|(offset, corruption)| corrupt(offset, corruption))?;
         next_sequence = Some(read.next_sequence);
         next_number = Some(number.saturating_add(1));
         torn_bytes = read.torn_bytes;
@@ -250,7 +213,7 @@ pub(super) fn recover(config: &WalConfig) -> Result<RecoveredLog, OpenError> {
             sealed.push_back(SealedSegment { path, last_index: read.last_index });
         }
     }
-    let corrupt = |damage| OpenError::Corrupt { path: dir.clone(), offset: 0, corruption: damage };
+    let corrupt = |corruption| OpenError::Corrupt { path: dir.clone(), offset: 0, corruption };
     let mut contents = replay.finish(first_segment).map_err(corrupt)?;
     contents.torn_bytes = torn_bytes;
     let next_sequence = next_sequence.unwrap_or(1);
@@ -260,12 +223,8 @@ pub(super) fn recover(config: &WalConfig) -> Result<RecoveredLog, OpenError> {
 
 fn read_mark(config: &WalConfig, segments_exist: bool) -> Result<HighWaterMark, OpenError> {
     let path = config.mark_path();
-    let corrupt = |damage| OpenError::Corrupt { path: path.clone(), offset: 0, corruption: damage };
-    let bytes = MarkFile::read(&path).map_err(|source| OpenError::Io {
-        action: "read",
-        path: path.clone(),
-        source,
-    })?;
+    let corrupt = |corruption| OpenError::Corrupt { path: path.clone(), offset: 0, corruption };
+    let bytes = MarkFile::read(&path).map_err(io_error("read", &path))?;
     let mark = match bytes {
         Some(bytes) => HighWaterMark::decode(&bytes).ok_or_else(|| corrupt(Corruption::MarkUnreadable))?,
         None if segments_exist => return Err(corrupt(Corruption::MarkMissing)),
@@ -322,13 +281,13 @@ fn read_segment(
         match Record::decode(rest) {
             Ok(decoded) => {
                 if decoded.sequence != sequence {
-                    let damage = Corruption::Sequence { expected: sequence, found: decoded.sequence };
-                    return Err((offset, damage));
+                    let corruption = Corruption::Sequence { expected: sequence, found: decoded.sequence };
+                    return Err((offset, corruption));
                 }
                 if let Record::Entry(entry) = &decoded.record {
                     last_index = last_index.max(Some(entry.position.index));
                 }
-                replay.apply(decoded.record).map_err(|damage| (offset, damage))?;
+                replay.apply(decoded.record).map_err(|corruption| (offset, corruption))?;
                 sequence = sequence.saturating_add(1);
                 at += decoded.len;
             }

@@ -11,8 +11,9 @@ use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
-use super::record::FieldReader;
-use crate::type_config::ClusterId;
+use bytes::Buf as _;
+
+use crate::ids::ClusterId;
 
 pub(super) const SEGMENT_HEADER_LEN: usize = 64;
 const SEGMENT_HEADER_BYTES: u64 = 64;
@@ -62,21 +63,17 @@ impl SegmentHeader {
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, HeaderError> {
         let head = bytes.get(..SEGMENT_HEADER_LEN).ok_or(HeaderError::Corrupt)?;
         let covered = head.get(..SEGMENT_HEADER_LEN - 8).ok_or(HeaderError::Corrupt)?;
-        let read = || {
-            let mut fields = FieldReader(head);
-            let magic = fields.array::<8>()?;
-            let format = fields.u32()?;
-            let reserved = fields.u32()?;
-            let header = Self {
-                cluster: ClusterId(fields.u128()?),
-                node: fields.u64()?,
-                number: fields.u64()?,
-                first_sequence: fields.u64()?,
-            };
-            Some((magic, format, reserved, header, fields.u32()?, fields.u32()?))
+        let mut fields = head.strip_prefix(&MAGIC).ok_or(HeaderError::Corrupt)?;
+        let format = fields.get_u32_le();
+        let reserved = fields.get_u32_le();
+        let header = Self {
+            cluster: ClusterId(fields.get_u128_le()),
+            node: fields.get_u64_le(),
+            number: fields.get_u64_le(),
+            first_sequence: fields.get_u64_le(),
         };
-        let (magic, format, reserved, header, crc, padding) = read().ok_or(HeaderError::Corrupt)?;
-        if magic != MAGIC || reserved != 0 || padding != 0 || crc != crc32fast::hash(covered) {
+        let (crc, padding) = (fields.get_u32_le(), fields.get_u32_le());
+        if reserved != 0 || padding != 0 || crc != crc32fast::hash(covered) {
             return Err(HeaderError::Corrupt);
         }
         if format != FORMAT {
@@ -213,14 +210,11 @@ pub(super) fn list_segments(dir: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
         let extension = path.extension().and_then(OsStr::to_str);
         if extension == Some("tmp") {
             fs::remove_file(&path)?;
-            continue;
-        }
-        if extension != Some(EXTENSION) {
-            continue;
-        }
-        let number = path.file_stem().and_then(OsStr::to_str).and_then(|stem| stem.parse().ok());
-        if let Some(number) = number {
-            found.push((number, path));
+        } else if extension == Some(EXTENSION) {
+            let number = path.file_stem().and_then(OsStr::to_str).and_then(|stem| stem.parse().ok());
+            if let Some(number) = number {
+                found.push((number, path));
+            }
         }
     }
     found.sort_unstable();

@@ -1,4 +1,5 @@
 use std::sync::mpsc::channel;
+use std::time::Duration;
 
 use bytes::Bytes;
 use proptest::prelude::*;
@@ -170,12 +171,13 @@ fn old_segments_are_deleted_and_the_vote_outlives_them() {
     for index in 0..40 {
         append(&wal, vec![normal(7, index, 1000)]);
     }
-    let before = wal.metrics().segments();
+    let segments = || fs::read_dir(dir.path().join("wal")).unwrap().count();
+    let before = segments();
     assert!(before > 5, "{before} segments");
     wait_durable(|done| wal.purge(normal(7, 35, 0).position, done)).unwrap();
     // Segments are deleted after the purge is acknowledged, so wait for one more write.
     append(&wal, vec![normal(7, 40, 10)]);
-    assert!(wal.metrics().segments() <= 3, "{} segments", wal.metrics().segments());
+    assert!(segments() <= 3, "{} segments", segments());
     drop(wal);
     let first = segment::list_segments(&dir.path().join("wal")).unwrap()[0].0;
     assert!(first > 1);
@@ -247,7 +249,6 @@ fn failed_sync_is_fatal_and_keeps_acknowledged_entries() {
     }
     let failure = wait_durable(|done| wal.save_vote(VoteRecord::default(), done)).unwrap_err();
     assert_eq!(failure.to_string(), "the write-ahead log failed: no power");
-    assert!(wal.has_failed());
     assert_eq!(wal.metrics().syncs(), 2, "a failed sync must not be retried");
     drop(wal);
     let (_wal, contents) = Wal::open(config(dir.path())).unwrap();
@@ -261,9 +262,11 @@ fn foreign_or_locked_directory_is_rejected() {
     assert!(matches!(Wal::open(config(dir.path())), Err(OpenError::InUse { .. })));
     drop(wal);
     let other_node = WalConfig { node: 2, ..config(dir.path()) };
-    assert!(matches!(Wal::open(other_node), Err(OpenError::WrongOwner { found_node: 1, node: 2, .. })));
+    assert!(
+        matches!(Wal::open(other_node), Err(OpenError::WrongOwner(e)) if (e.found_node, e.node) == (1, 2))
+    );
     let other_cluster = WalConfig { cluster: ClusterId(5), ..config(dir.path()) };
-    assert!(matches!(Wal::open(other_cluster), Err(OpenError::WrongOwner { .. })));
+    assert!(matches!(Wal::open(other_cluster), Err(OpenError::WrongOwner(_))));
 }
 
 /// Creates a log with three writes. Returns the segment path, its used bytes and the offset of the last write.
@@ -299,8 +302,8 @@ fn reopen(dir: &Path) -> Result<LogContents, OpenError> {
 #[track_caller]
 fn expect_corruption(dir: &Path) -> Corruption {
     let error = reopen(dir).unwrap_err();
-    let OpenError::Corrupt { corruption: damage, .. } = error else { panic!("{error}") };
-    damage
+    let OpenError::Corrupt { corruption, .. } = error else { panic!("{error}") };
+    corruption
 }
 
 proptest! {

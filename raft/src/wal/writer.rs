@@ -10,7 +10,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::Receiver;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 use std::{fs, io};
 
 use super::high_water_mark::{HighWaterMark, MarkFile};
@@ -31,6 +31,18 @@ pub(super) enum Request {
     Truncate { from: u64, last: Option<LogPosition>, done: Completion },
     Purge { upto: LogPosition, done: Completion },
     Close,
+}
+
+impl Request {
+    pub(super) fn fail(self, failure: WalFailure) {
+        match self {
+            Self::Append { done, .. }
+            | Self::Vote { done, .. }
+            | Self::Truncate { done, .. }
+            | Self::Purge { done, .. } => done(Err(failure)),
+            Self::Close => {}
+        }
+    }
 }
 
 /// The net effect of the records written so far, to be written into a new segment and into the mark.
@@ -71,8 +83,8 @@ impl Writer {
                 .or_else(|| self.delete_purged().err().map(|error| WalFailure(Arc::from(error.to_string()))));
             if let Some(failure) = failed {
                 tracing::error!(error = %failure, "the write-ahead log failed; rejecting all further writes");
-                self.shared.failed.store(true, Ordering::Release);
-                return fail_all(&self.requests, &failure);
+                let rest = self.requests.iter().take_while(|request| !matches!(request, Request::Close));
+                return rest.for_each(|request| request.fail(failure.clone()));
             }
             if close {
                 return;
@@ -174,7 +186,9 @@ impl Writer {
             hook.0()?;
         }
         active.sync()?;
-        self.shared.metrics.record_sync(started.elapsed(), self.buffer.len());
+        self.shared.metrics.syncs.add(started.elapsed());
+        let bytes = u64::try_from(self.buffer.len()).unwrap_or(u64::MAX);
+        self.shared.metrics.bytes_written.fetch_add(bytes, Ordering::Relaxed);
         self.write_mark()?;
         if self.buffer.capacity() > MAX_RETAINED_BUFFER {
             self.buffer = Vec::new();
@@ -207,7 +221,6 @@ impl Writer {
             first_sequence: self.position.next_sequence,
         };
         self.active = Some(draft.complete(&header)?);
-        self.shared.metrics.segments.store(self.segment_count(), Ordering::Relaxed);
         let WriterState { vote, purged, committed, .. } = self.position;
         let carried = [vote.map(Record::Vote), purged.map(Record::Purge), committed.map(Record::Committed)];
         for record in carried.into_iter().flatten() {
@@ -234,35 +247,6 @@ impl Writer {
             dir.sync_all()?;
             self.sealed.pop_front();
         }
-        self.shared.metrics.segments.store(self.segment_count(), Ordering::Relaxed);
         Ok(())
-    }
-
-    fn segment_count(&self) -> u64 {
-        u64::try_from(self.sealed.len()).unwrap_or(u64::MAX).saturating_add(1)
-    }
-}
-
-/// Fails every remaining request with the fatal error.
-fn fail_all(requests: &Receiver<Request>, failure: &WalFailure) {
-    while let Ok(request) = requests.recv() {
-        match request {
-            Request::Append { done, .. }
-            | Request::Vote { done, .. }
-            | Request::Truncate { done, .. }
-            | Request::Purge { done, .. } => done(Err(failure.clone())),
-            Request::Close => return,
-        }
-    }
-}
-
-impl super::WalMetrics {
-    fn record_sync(&self, latency: Duration, bytes: usize) {
-        let nanos = u64::try_from(latency.as_nanos()).unwrap_or(u64::MAX);
-        self.sync_last_nanos.store(nanos, Ordering::Relaxed);
-        self.sync_max_nanos.fetch_max(nanos, Ordering::Relaxed);
-        self.syncs.fetch_add(1, Ordering::Relaxed);
-        self.sync_times.add_time(latency);
-        self.bytes_written.fetch_add(u64::try_from(bytes).unwrap_or(u64::MAX), Ordering::Relaxed);
     }
 }

@@ -178,8 +178,8 @@ async fn lagging_node_receives_snapshot_and_history() {
     assert_eq!(counter(&*state, "t"), 50);
     wait_until("the node has installed a snapshot", || restarted.status().snapshot_index >= 50).await;
     wait_until("the history is complete", || restarted.history().status().contiguous == 51).await;
-    let verified = restarted.history().verify_tail(1).unwrap().unwrap();
-    assert_eq!(verified, (51, state.history().hash));
+    assert_eq!(restarted.history().verify(1, u64::MAX, usize::MAX).unwrap().last, state.history());
+    assert_eq!(state.history().number, 51);
 }
 
 #[tokio::test]

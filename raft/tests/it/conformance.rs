@@ -12,7 +12,7 @@ use tessera_raft::{
     log_store::{LogReader, LogStore},
     snapshot::SnapshotDir,
     state_machine::StateMachine,
-    type_config::{ClusterId, Membership, NodeInfo, TypeConfig},
+    type_config::{ClusterId, Member, Membership, TypeConfig},
     wal::{VoteRecord, Wal, WalConfig},
 };
 
@@ -140,9 +140,8 @@ fn entries_vote_and_membership_survive_reopen() {
     use openraft::storage::RaftLogStorageExt;
 
     let dir = tempfile::tempdir().unwrap();
-    let node =
-        |id: u64| NodeInfo { raft_addr: format!("node{id}:7000"), api_url: format!("https://node{id}") };
-    let nodes: std::collections::BTreeMap<u64, NodeInfo> = (1..=4).map(|id| (id, node(id))).collect();
+    let node = |id: u64| Member { raft_addr: format!("node{id}:7000"), api_url: format!("https://node{id}") };
+    let nodes: std::collections::BTreeMap<u64, Member> = (1..=4).map(|id| (id, node(id))).collect();
     let voters = vec![[1, 2, 3].into(), [2, 3, 4].into()];
     let members = Membership::new(voters, nodes);
     let entries = [

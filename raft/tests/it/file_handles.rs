@@ -45,17 +45,23 @@ fn the_log_is_written_while_no_file_can_be_opened() {
     let (wal, _) = Wal::open(config.clone()).unwrap();
     (0..3).for_each(|index| append(&wal, index));
 
+    // Opened while that is still possible. The entries are read only when they are counted.
+    let segments = dir.path().join("wal").read_dir().unwrap();
     let limit = getrlimit(Resource::Nofile);
     setrlimit(Resource::Nofile, Rlimit { current: Some(0), ..limit }).unwrap();
     assert!(File::open(dir.path()).is_err());
     wait_durable(|done| wal.purge(position(1), done));
     (3..6).for_each(|index| append(&wal, index));
-    assert_eq!(wal.metrics().segments(), 3, "no segment was added or deleted");
+    assert_eq!(segments.count(), 3, "no segment was added or deleted");
     setrlimit(Resource::Nofile, limit).unwrap();
 
     append(&wal, 6);
     drop(wal);
-    let (wal, contents) = Wal::open(config).unwrap();
+    let (_wal, contents) = Wal::open(config).unwrap();
     assert!(contents.entries.iter().map(|entry| entry.position.index).eq(2..=6));
-    assert_eq!(wal.metrics().segments(), 2, "the deferred rollover and deletion have run");
+    assert_eq!(
+        dir.path().join("wal").read_dir().unwrap().count(),
+        2,
+        "the deferred rollover and deletion have run"
+    );
 }

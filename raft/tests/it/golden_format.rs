@@ -22,8 +22,9 @@ use tessera_core::time::UnixMillis;
 use tessera_core::user::Owner;
 use tessera_raft::{
     codec::{self, MembershipV1},
-    snapshot::{SnapshotHeader, StoredLogId},
+    snapshot::SnapshotHeader,
     type_config::ClusterId,
+    wal::LogPosition,
 };
 
 const NOW: UnixMillis = UnixMillis(1_795_293_000_000);
@@ -481,7 +482,7 @@ fn record_fields_match_golden_bytes() {
 fn snapshot_header_matches_golden_bytes() {
     let header = SnapshotHeader {
         cluster: ClusterId(0x0f8f_ad5b_d9cb_469f_a165_7086_7728_950e),
-        last_log_id: Some(StoredLogId { term: 2, node: 1, index: 300 }),
+        last_log_id: Some(LogPosition { term: 2, node: 1, index: 300 }),
         membership_log_id: None,
         membership: MembershipV1 {
             configs: vec![vec![1, 2]],

@@ -21,7 +21,8 @@ use tessera_raft::{
     restore::RestoreTarget,
     wal,
 };
-use tokio::{net::TcpSocket, time::Instant};
+use tessera_test_ports::free_ports;
+use tokio::time::Instant;
 
 pub(crate) const CLUSTER: &str = "0f8fad5b-d9cb-469f-a165-70867728950e";
 /// All nodes of a test belong to one cluster from the start.
@@ -59,15 +60,6 @@ pub(crate) async fn open(config: StoreConfig) -> Result<Store, OpenError> {
     }
 }
 
-/// Binds a free port without listening. Connections are refused and no other test gets the port, but a node can
-/// listen on it because both sockets have `SO_REUSEADDR`.
-fn reserve_port() -> TcpSocket {
-    let socket = TcpSocket::new_v4().unwrap();
-    socket.set_reuseaddr(true).unwrap();
-    socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
-    socket
-}
-
 /// A test CA that issues node certificates.
 pub(crate) struct Pki {
     issuer: Issuer<'static, KeyPair>,
@@ -101,7 +93,7 @@ pub(crate) struct TestCluster {
     pub(crate) pki: Pki,
     dir: TempDir,
     addresses: BTreeMap<u64, SocketAddr>,
-    ports: Mutex<BTreeMap<u64, TcpSocket>>,
+    ports: Mutex<BTreeMap<u64, u16>>,
     running: BTreeMap<u64, Store>,
     configure: Arc<dyn Fn(&mut StoreConfig) + Send + Sync>,
 }
@@ -119,8 +111,8 @@ impl TestCluster {
     }
 
     pub(crate) fn config(&self, node: u64) -> StoreConfig {
-        let listen =
-            self.ports.lock().unwrap().entry(node).or_insert_with(reserve_port).local_addr().unwrap();
+        let port = *self.ports.lock().unwrap().entry(node).or_insert_with(|| free_ports(1));
+        let listen = SocketAddr::from(([127, 0, 0, 1], port));
         let tls = self.pki.node(node, CLUSTER);
         let mut config = StoreConfig::new(self.data_dir(node), CLUSTER.into(), node, listen, tls);
         config.commit_timeout = TEST_TIMEOUT;

@@ -14,12 +14,13 @@ use openraft::{OptionalSend, Raft, Snapshot};
 use tokio::time::sleep;
 use tonic::Status;
 
-use crate::election::{ElectionTimers, VoteTransport, would_vote};
+use crate::election::{ElectionTimers, would_vote};
 use crate::health::Health;
 use crate::lock::locked;
 use crate::log_store::LogReader;
+use crate::transport::client::VoteTransport;
 use crate::transport::withhold_membership;
-use crate::type_config::{LogId, NodeId, NodeInfo, TypeConfig, Vote};
+use crate::type_config::{LogId, Member, NodeId, TypeConfig, Vote};
 
 const DELAY_MS: Range<u64> = 1..10;
 
@@ -140,12 +141,12 @@ impl VoteTransport for Endpoint {
 impl RaftNetworkFactory<TypeConfig> for Endpoint {
     type Network = Self;
 
-    async fn new_client(&mut self, target: NodeId, _: &NodeInfo) -> Self {
+    async fn new_client(&mut self, target: NodeId, _: &Member) -> Self {
         Self { target, ..self.clone() }
     }
 }
 
-type RpcError = RPCError<NodeId, NodeInfo, RaftError<NodeId>>;
+type RpcError = RPCError<NodeId, Member, RaftError<NodeId>>;
 
 impl RaftNetwork<TypeConfig> for Endpoint {
     async fn append_entries(

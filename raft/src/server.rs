@@ -1,14 +1,14 @@
 //! The server side of the transport.
 
+mod forward;
+
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use arc_swap::ArcSwap;
 use futures::{Stream, StreamExt, TryStreamExt as _};
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest};
-use openraft::{CommittedLeaderId, Raft, ServerState};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
@@ -19,34 +19,25 @@ use tonic::{Code, Request, Response, Status, Streaming};
 use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::FromDer;
 
-use super::client::Peers;
-use super::join::JoinQueue;
-use super::proto::order_request::Order;
-use super::proto::raft_server::RaftServer;
-use super::proto::snapshot_frame::Frame;
-use super::proto::store_server::StoreServer;
-use super::{KEEP_ALIVE, MESSAGE_MAX, convert, forward_server, parse_node_name, proto, required};
-use crate::batcher::Batcher;
-use crate::checkpoint::Checkpoints;
-use crate::clock::{Clock, wall_clock};
-use crate::config::{StoreConfig, Timing};
+use crate::clock::wall_clock;
+use crate::config::StoreConfig;
+use crate::context::NodeContext;
 use crate::disk::is_fd_exhaustion;
-use crate::election::{self, ElectionTimers, server_metrics};
-use crate::health::Health;
 use crate::history::{ChainedRow, HistoryReader};
-use crate::identity::NodeIdentity;
-use crate::level::FormatLevels;
 use crate::lock::locked;
-use crate::membership::MembershipManager;
-use crate::read_index::ReadIndexBatcher;
-use crate::snapshot::{SnapshotDir, SnapshotFile, SnapshotReceiver};
+use crate::proto::order_request::Order;
+use crate::proto::raft_server::RaftServer;
+use crate::proto::snapshot_frame::Frame;
+use crate::proto::store_server::StoreServer;
+use crate::raft_metrics::{last_log_id, server_metrics};
+use crate::snapshot::{SnapshotFile, SnapshotReceiver};
 use crate::state_machine::to_raft_snapshot;
-use crate::status;
-use crate::type_config::{ClusterId, LogId, NodeId, TypeConfig, Vote};
+use crate::transport::{
+    CONNECTION_WINDOW, KEEP_ALIVE, MESSAGE_MAX, STREAM_WINDOW, convert, parse_node_name, required,
+};
+use crate::type_config::{LogId, NodeId, Vote};
+use crate::{election, level, proto};
 
-/// Flow control windows, same as the client's.
-const STREAM_WINDOW: u32 = 4 * 1024 * 1024;
-const CONNECTION_WINDOW: u32 = 8 * 1024 * 1024;
 /// Limit on streams that a peer may reset before this node accepts them.
 ///
 /// Many accumulate while a node is paused. The default of 20 would close the connection and delay catch-up. A high
@@ -59,34 +50,14 @@ const HISTORY_ROWS: usize = 256;
 const CERTIFICATE_CACHE_SIZE: usize = 64;
 
 /// Shared state of the gRPC handlers.
-pub(crate) struct Service {
-    pub(crate) raft: Raft<TypeConfig>,
-    pub(crate) cluster: ClusterId,
-    pub(crate) cluster_name: String,
-    pub(crate) node: NodeId,
-    pub(crate) timing: Timing,
-    pub(crate) identity: Arc<NodeIdentity>,
-    pub(crate) peers: Arc<Peers>,
-    pub(crate) membership: Arc<MembershipManager>,
-    pub(crate) join_queue: JoinQueue,
-    pub(crate) timers: Arc<ElectionTimers>,
-    pub(crate) health: Arc<Health>,
-    pub(crate) clock: Arc<Clock>,
-    pub(crate) batcher: Batcher,
-    pub(crate) read_indexes: ReadIndexBatcher,
-    pub(crate) snapshots: SnapshotDir,
-    pub(crate) history: HistoryReader,
-    pub(crate) checkpoints: Arc<Checkpoints>,
-    pub(crate) levels: FormatLevels,
+struct Service {
+    context: Arc<NodeContext>,
     /// The last rejection for each peer, used to suppress repeated log messages.
-    pub(crate) last_rejections: Mutex<BTreeMap<NodeId, String>>,
-    /// Opaque application data included in status replies.
-    pub(crate) announcement: Arc<ArcSwap<String>>,
-    pub(crate) zone: Option<String>,
+    last_rejections: Mutex<BTreeMap<NodeId, String>>,
     /// Node ids by certificate, so that certificates are not parsed for every message.
-    pub(crate) senders: Mutex<BTreeMap<Vec<u8>, Option<NodeId>>>,
+    senders: Mutex<BTreeMap<Vec<u8>, Option<NodeId>>>,
     /// One snapshot is received at a time.
-    pub(crate) snapshot_lock: tokio::sync::Mutex<()>,
+    snapshot_lock: tokio::sync::Mutex<()>,
 }
 
 /// Builds a server configured for mutual TLS.
@@ -104,11 +75,13 @@ pub(crate) fn server(config: &StoreConfig) -> Result<Server, tonic::transport::E
 }
 
 /// Serves peer requests until the runtime shuts down.
-pub(crate) async fn serve(
-    mut server: Server,
-    service: Arc<Service>,
-    listener: TcpListener,
-) -> Result<(), tonic::transport::Error> {
+pub(crate) async fn serve(mut server: Server, context: Arc<NodeContext>, listener: TcpListener) {
+    let service = Arc::new(Service {
+        context,
+        last_rejections: Mutex::default(),
+        senders: Mutex::default(),
+        snapshot_lock: tokio::sync::Mutex::default(),
+    });
     let raft = RaftServer::new(service.clone())
         .max_decoding_message_size(MESSAGE_MAX)
         .max_encoding_message_size(MESSAGE_MAX);
@@ -121,7 +94,9 @@ pub(crate) async fn serve(
         }
         accepted
     });
-    server.add_service(raft).add_service(store).serve_with_incoming(incoming).await
+    if let Err(error) = server.add_service(raft).add_service(store).serve_with_incoming(incoming).await {
+        tracing::error!(error = %error, "the peer listener failed");
+    }
 }
 
 /// Returns the node ID in a certificate issued for this cluster.
@@ -145,7 +120,7 @@ impl Service {
         if let Some(sender) = senders.get(certificate.as_ref()) {
             return sender.ok_or_else(refused);
         }
-        let sender = node_id_from_certificate(certificate, &self.cluster_name);
+        let sender = node_id_from_certificate(certificate, &self.context.config.cluster_id);
         if senders.len() >= CERTIFICATE_CACHE_SIZE {
             senders.clear();
         }
@@ -153,28 +128,33 @@ impl Service {
         sender.ok_or_else(refused)
     }
 
-    /// Rejects messages with the wrong cluster or recipient, a spoofed sender, or an incompatible format level.
-    fn check_header(&self, sender: NodeId, header: Option<proto::Header>) -> Result<NodeId, Status> {
+    fn check_cluster(&self, header: Option<proto::Header>) -> Result<proto::Header, Status> {
         let header = required(header, "header")?;
-        if *header.cluster_id != self.cluster.0.to_be_bytes() {
+        if *header.cluster_id != self.context.cluster.0.to_be_bytes() {
             return Err(Status::failed_precondition("the message is meant for another cluster"));
         }
-        if header.to != self.node {
+        Ok(header)
+    }
+
+    /// Rejects messages with the wrong cluster or recipient, a spoofed sender, or an incompatible format level.
+    fn check_header(&self, sender: NodeId, header: Option<proto::Header>) -> Result<NodeId, Status> {
+        let header = self.check_cluster(header)?;
+        if header.to != self.context.node {
             return Err(Status::failed_precondition(format!(
                 "the message is meant for node {}, but this is node {}",
-                header.to, self.node
+                header.to, self.context.node
             )));
         }
         let sender = check_sender(sender, header.from)?;
         // A node must not vote before admission, because it may have voted before its directory was wiped.
-        let own = self.identity.genesis();
+        let own = self.context.identity.genesis();
         if !header.genesis.is_empty() && own.is_none_or(|own| *header.genesis != own) {
-            self.identity.mark_claimed();
+            self.context.identity.mark_claimed();
         }
         let Some(genesis) = own else {
             return Err(Status::failed_precondition(format!(
                 "node {} has an empty data directory and has not been admitted to the cluster",
-                self.node
+                self.context.node
             )));
         };
         if *header.genesis != genesis {
@@ -182,7 +162,13 @@ impl Service {
                 "the sender belongs to a different cluster that was created with the same cluster id",
             ));
         }
-        self.levels.check(sender, &header).inspect_err(|status| self.log_rejection(sender, status))?;
+        level::check_peer(
+            sender,
+            &header,
+            self.context.config.format_level,
+            self.context.published.format_level(),
+        )
+        .inspect_err(|status| self.log_rejection(sender, status))?;
         Ok(sender)
     }
 
@@ -192,23 +178,20 @@ impl Service {
     /// them. An append request with the candidate's vote and an impossible `prev_log_id` clears the lease and changes
     /// nothing else. The vote is then decided as usual.
     async fn expire_leader_lease(&self, former: &Vote, request: &VoteRequest<NodeId>) -> Result<(), Status> {
-        let metrics = server_metrics(&self.raft);
+        let metrics = server_metrics(&self.context.raft);
         let known = former.is_committed() && metrics.vote == *former;
         let newer = !request.vote.is_committed() && request.vote > *former;
-        if !known || !newer || election::last_log_id(&self.raft) > request.last_log_id {
+        if !known || !newer || last_log_id(&self.context.raft) > request.last_log_id {
             return Ok(());
         }
-        let impossible_log_id = LogId::new(
-            CommittedLeaderId::new(request.vote.leader_id.term, request.vote.leader_id.node_id),
-            u64::MAX,
-        );
+        let impossible_log_id = LogId::new(request.vote.leader_id, u64::MAX);
         let append = AppendEntriesRequest {
             vote: request.vote,
             prev_log_id: Some(impossible_log_id),
             entries: Vec::new(),
             leader_commit: None,
         };
-        self.raft.append_entries(append).await.map(drop).map_err(|error| stopped(&error))
+        self.context.raft.append_entries(append).await.map(drop).map_err(|error| stopped(&error))
     }
 
     /// Validates an `AppendEntries` request and passes it to Raft.
@@ -224,16 +207,17 @@ impl Service {
         self.check_vote(sender, &request.vote)?;
         // Record leader contact both before and after the append, which a slow disk may delay.
         if self.is_current(&request.vote) {
-            self.timers.record_leader_contact();
-            self.health.record_leader_request(majority_age, request.leader_commit.map(|id| id.index));
-            self.health.set_round_trip_to_leader(round_trip);
+            self.context.timers.record_leader_contact();
+            self.context.health.record_leader_request(majority_age, request.leader_commit.map(|id| id.index));
+            self.context.health.set_round_trip_to_leader(round_trip);
         }
-        let reply = self.raft.append_entries(request).await.map_err(|error| stopped(&error))?;
+        let reply = self.context.raft.append_entries(request).await.map_err(|error| stopped(&error))?;
         if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
-            self.timers.record_leader_contact();
+            self.context.timers.record_leader_contact();
         }
         let reply = convert::append_reply_to_proto(&reply);
-        let sync_us = u32::try_from(self.health.disk().last_write_duration().as_micros()).unwrap_or(u32::MAX);
+        let sync_us =
+            u32::try_from(self.context.health.disk().last_write_duration().as_micros()).unwrap_or(u32::MAX);
         Ok(proto::AppendReply { wall_clock: wall_clock(), sync_us, ..reply })
     }
 
@@ -259,7 +243,7 @@ impl Service {
 
     /// Returns true if `vote` belongs to the current leader or a newer one.
     fn is_current(&self, vote: &Vote) -> bool {
-        vote.is_committed() && *vote >= self.raft.server_metrics().borrow().vote
+        vote.is_committed() && *vote >= self.context.raft.server_metrics().borrow().vote
     }
 }
 
@@ -277,10 +261,7 @@ fn stopped(error: &dyn std::error::Error) -> Status {
 
 #[tonic::async_trait]
 impl proto::raft_server::Raft for Arc<Service> {
-    async fn append(
-        &self,
-        request: Request<proto::AppendRequest>,
-    ) -> Result<Response<proto::AppendReply>, Status> {
+    async fn append(&self, request: Request<proto::AppendRequest>) -> RpcResult<proto::AppendReply> {
         let sender = self.authenticate(&request)?;
         self.handle_append(sender, request.into_inner()).await.map(Response::new)
     }
@@ -290,7 +271,7 @@ impl proto::raft_server::Raft for Arc<Service> {
     async fn replicate(
         &self,
         request: Request<Streaming<proto::AppendRequest>>,
-    ) -> Result<Response<Self::ReplicateStream>, Status> {
+    ) -> RpcResult<Self::ReplicateStream> {
         let sender = self.authenticate(&request)?;
         let service = self.clone();
         let answer = move |request: proto::AppendRequest| {
@@ -300,63 +281,63 @@ impl proto::raft_server::Raft for Arc<Service> {
         Ok(Response::new(Box::pin(request.into_inner().try_filter_map(answer))))
     }
 
-    async fn vote(&self, request: Request<proto::VoteRequest>) -> Result<Response<proto::VoteReply>, Status> {
+    async fn vote(&self, request: Request<proto::VoteRequest>) -> RpcResult<proto::VoteReply> {
         let sender = self.authenticate(&request)?;
         let mut request = request.into_inner();
         self.check_header(sender, request.header.take())?;
         let former: Option<Vote> = request.hand_over.take().map(Into::into);
-        let request = convert::vote_from_proto(&request)?;
+        let request =
+            VoteRequest::new(required(request.vote, "vote")?.into(), request.last_log.map(Into::into));
         self.check_vote(sender, &request.vote)?;
         // Record the election first, because a slow disk may delay the vote.
-        self.timers.record_election();
+        self.context.timers.record_election();
         if let Some(former) = former {
             self.expire_leader_lease(&former, &request).await?;
         }
-        let reply = self.raft.vote(request).await.map_err(|error| stopped(&error))?;
+        let reply = self.context.raft.vote(request).await.map_err(|error| stopped(&error))?;
         if reply.vote_granted {
-            self.timers.record_vote();
+            self.context.timers.record_vote();
         }
         Ok(Response::new(convert::vote_reply_to_proto(&reply)))
     }
 
-    async fn pre_vote(
-        &self,
-        request: Request<proto::PreVoteRequest>,
-    ) -> Result<Response<proto::PreVoteReply>, Status> {
+    async fn pre_vote(&self, request: Request<proto::PreVoteRequest>) -> RpcResult<proto::PreVoteReply> {
         let sender = self.authenticate(&request)?;
         let mut request = request.into_inner();
         self.check_header(sender, request.header.take())?;
         let last = request.last_log.map(LogId::from);
-        let granted = election::would_vote(&self.raft, &self.timers, &self.health, last);
+        let granted =
+            election::would_vote(&self.context.raft, &self.context.timers, &self.context.health, last);
         Ok(Response::new(proto::PreVoteReply { granted, wall_clock: wall_clock() }))
     }
 
     async fn timeout_now(
         &self,
         request: Request<proto::TimeoutNowRequest>,
-    ) -> Result<Response<proto::TimeoutNowReply>, Status> {
+    ) -> RpcResult<proto::TimeoutNowReply> {
         let sender = self.authenticate(&request)?;
         let proto::TimeoutNowRequest { header, clock } = request.into_inner();
         let from = self.check_header(sender, header)?;
-        let metrics = server_metrics(&self.raft);
+        let metrics = server_metrics(&self.context.raft);
         if metrics.current_leader != Some(from) {
             return Err(Status::permission_denied("only the leader can transfer leadership"));
         }
-        self.clock.inherit(clock);
-        if !metrics.membership_config.membership().voter_ids().any(|id| id == self.node) {
+        self.context.clock.inherit(clock);
+        if !metrics.membership_config.membership().voter_ids().any(|id| id == self.context.node) {
             return Err(Status::failed_precondition("this node is not a voter"));
         }
         tokio::spawn(election::campaign_for_transfer(
-            self.raft.clone(),
-            self.peers.clone(),
-            self.node,
+            self.context.raft.clone(),
+            self.context.peers.clone(),
+            self.context.node,
             metrics.vote,
-            self.timing,
+            self.context.config.timing,
         ));
         Ok(Response::new(proto::TimeoutNowReply {}))
     }
 }
 
+type RpcResult<T> = Result<Response<T>, Status>;
 type Replies<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
 
 #[tonic::async_trait]
@@ -364,7 +345,7 @@ impl proto::store_server::Store for Service {
     async fn snapshot(
         &self,
         request: Request<Streaming<proto::SnapshotFrame>>,
-    ) -> Result<Response<proto::SnapshotReply>, Status> {
+    ) -> RpcResult<proto::SnapshotReply> {
         let sender = self.authenticate(&request)?;
         let mut frames = request.into_inner();
         let Some(Frame::Start(mut start)) = frames.message().await?.and_then(|frame| frame.frame) else {
@@ -379,9 +360,10 @@ impl proto::store_server::Store for Service {
             .map_err(|_| Status::unavailable("another snapshot is being received"))?;
         let file = self.receive_snapshot(&vote, start.bytes, frames).await?;
         let snapshot = to_raft_snapshot(file);
-        let reply = self.raft.install_full_snapshot(vote, snapshot).await.map_err(|error| stopped(&error))?;
+        let reply =
+            self.context.raft.install_full_snapshot(vote, snapshot).await.map_err(|error| stopped(&error))?;
         if self.is_current(&vote) {
-            self.timers.record_leader_contact();
+            self.context.timers.record_leader_contact();
         }
         Ok(Response::new(proto::SnapshotReply { vote: Some(reply.vote.into()) }))
     }
@@ -391,13 +373,13 @@ impl proto::store_server::Store for Service {
     async fn forward(
         &self,
         request: Request<Streaming<proto::ForwardRequests>>,
-    ) -> Result<Response<Self::ForwardStream>, Status> {
+    ) -> RpcResult<Self::ForwardStream> {
         let sender = self.authenticate(&request)?;
         let mut incoming = request.into_inner();
         let first =
             incoming.message().await?.ok_or_else(|| Status::invalid_argument("the stream is empty"))?;
         self.check_header(sender, first.header)?;
-        Ok(Response::new(Box::pin(forward_server::replies(self, first.requests, incoming).map(Ok))))
+        Ok(Response::new(Box::pin(forward::replies(self.context.clone(), first.requests, incoming).map(Ok))))
     }
 
     type FetchHistoryStream = Replies<proto::HistoryRows>;
@@ -405,40 +387,34 @@ impl proto::store_server::Store for Service {
     async fn fetch_history(
         &self,
         request: Request<proto::FetchHistoryRequest>,
-    ) -> Result<Response<Self::FetchHistoryStream>, Status> {
+    ) -> RpcResult<Self::FetchHistoryStream> {
         let sender = self.authenticate(&request)?;
         let request = request.into_inner();
         self.check_header(sender, request.header)?;
         let (sender, rows) = mpsc::channel(4);
-        let history = self.history.clone();
+        let history = self.context.history.reader();
         drop(spawn_blocking(move || send_history(&history, request.first, request.last, &sender)));
         Ok(Response::new(Box::pin(ReceiverStream::new(rows))))
     }
 
-    async fn join(&self, request: Request<proto::JoinRequest>) -> Result<Response<proto::JoinReply>, Status> {
+    async fn join(&self, request: Request<proto::JoinRequest>) -> RpcResult<proto::JoinReply> {
         let sender = self.authenticate(&request)?;
         let mut request = request.into_inner();
-        let header = required(request.header.take(), "header")?;
-        if *header.cluster_id != self.cluster.0.to_be_bytes() {
-            return Err(Status::failed_precondition("the message is meant for another cluster"));
-        }
+        let header = self.check_cluster(request.header.take())?;
         let sender = check_sender(sender, header.from)?;
-        if sender == self.node {
+        if sender == self.context.node {
             return Err(Status::failed_precondition(format!("node {sender} cannot join itself")));
         }
-        Ok(Response::new(self.join_queue.decide(&self.identity, sender, request).await))
+        Ok(Response::new(self.context.join_queue.decide(&self.context.identity, sender, request).await))
     }
 
-    async fn order(
-        &self,
-        request: Request<proto::OrderRequest>,
-    ) -> Result<Response<proto::OrderReply>, Status> {
+    async fn order(&self, request: Request<proto::OrderRequest>) -> RpcResult<proto::OrderReply> {
         let sender = self.authenticate(&request)?;
         let mut request = request.into_inner();
         self.check_header(sender, request.header.take())?;
         let done = match required(request.order, "order")? {
-            Order::HandOverTo(target) => self.membership.transfer_leadership(target).await,
-            Order::Snapshot(_) => self.membership.snapshot().await,
+            Order::HandOverTo(target) => self.context.membership.transfer_leadership(target).await,
+            Order::Snapshot(_) => self.context.membership.snapshot().await,
         };
         let refused = done.err().map(|error| error.to_string()).unwrap_or_default();
         Ok(Response::new(proto::OrderReply { refused }))
@@ -447,30 +423,10 @@ impl proto::store_server::Store for Service {
     async fn node_status(
         &self,
         request: Request<proto::NodeStatusRequest>,
-    ) -> Result<Response<proto::NodeStatusReply>, Status> {
+    ) -> RpcResult<proto::NodeStatusReply> {
         let sender = self.authenticate(&request)?;
         self.check_header(sender, request.into_inner().header)?;
-        let metrics = self.raft.metrics().borrow().clone();
-        let role = match metrics.state {
-            ServerState::Leader => proto::node_status_reply::Role::Leader,
-            ServerState::Follower | ServerState::Candidate => proto::node_status_reply::Role::Follower,
-            ServerState::Learner | ServerState::Shutdown => proto::node_status_reply::Role::Learner,
-        };
-        Ok(Response::new(proto::NodeStatusReply {
-            role: role.into(),
-            term: metrics.current_term,
-            leader: metrics.current_leader.unwrap_or_default(),
-            last_log_index: metrics.last_log_index.unwrap_or_default(),
-            applied_index: metrics.last_applied.map_or(0, |id| id.index),
-            snapshot_index: metrics.snapshot.map_or(0, |id| id.index),
-            version: status::VERSION.to_owned(),
-            checkpoints: self.checkpoints.own().into_iter().map(Into::into).collect(),
-            diverged_from: self.checkpoints.diverged(),
-            level: self.levels.supported(),
-            announcement: self.announcement.load().to_string(),
-            stalled: self.health.is_stalled(),
-            zone: self.zone.clone(),
-        }))
+        Ok(Response::new(self.context.status_reply()))
     }
 }
 
@@ -483,7 +439,7 @@ impl Service {
         mut frames: Streaming<proto::SnapshotFrame>,
     ) -> Result<SnapshotFile, Status> {
         let failed = |error: &dyn std::error::Error| Status::new(Code::Internal, error.to_string());
-        let snapshots = self.snapshots.clone();
+        let snapshots = self.context.snapshots.clone();
         let (chunks, mut queue) = mpsc::channel::<bytes::Bytes>(4);
         let (complete, completed) = tokio::sync::oneshot::channel::<()>();
         let writer = spawn_blocking(move || {
@@ -504,8 +460,8 @@ impl Service {
                 break;
             }
             if self.is_current(vote) {
-                self.timers.record_leader_contact();
-                self.health.record_leader_request(Duration::ZERO, None);
+                self.context.timers.record_leader_contact();
+                self.context.health.record_leader_request(Duration::ZERO, None);
             }
         }
         drop(chunks);

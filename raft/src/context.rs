@@ -1,0 +1,104 @@
+//! The components of a running node, shared by the store, the peer server and the background tasks.
+
+use std::net::SocketAddr;
+use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, Mutex};
+
+use arc_swap::ArcSwap;
+use openraft::{Raft, ServerState};
+use tokio::sync::mpsc;
+
+use crate::batcher::Batcher;
+use crate::checkpoint::DivergenceChecker;
+use crate::clock::Clock;
+use crate::config::StoreConfig;
+use crate::election::ElectionTimers;
+use crate::health::Health;
+use crate::histogram::Histogram;
+use crate::history::History;
+use crate::identity::NodeIdentity;
+use crate::level::VERSION;
+use crate::log_store::LogReader;
+use crate::membership::MembershipManager;
+use crate::proposer::Proposer;
+use crate::proto;
+use crate::read_index::ReadIndexBatcher;
+use crate::sessions::Sessions;
+use crate::snapshot::SnapshotDir;
+use crate::state_machine::PublishedState;
+use crate::transport::client::Peers;
+use crate::transport::forward_client::Forwarder;
+use crate::transport::join::{JoinQueue, JoinRequest};
+use crate::type_config::{ClusterId, Member, NodeId, TypeConfig};
+use crate::wal::WalMetrics;
+
+/// Tasks hold the context until the Raft runtime shuts down. To avoid a reference cycle, the context must not own that
+/// runtime, and no component may hold the context.
+pub(crate) struct NodeContext {
+    pub(crate) node: NodeId,
+    pub(crate) cluster: ClusterId,
+    pub(crate) config: StoreConfig,
+    pub(crate) advertised: Member,
+    pub(crate) listen_addr: SocketAddr,
+    pub(crate) identity: Arc<NodeIdentity>,
+    pub(crate) join_queue: JoinQueue,
+    pub(crate) join_requests: Mutex<Option<mpsc::Receiver<JoinRequest>>>,
+    pub(crate) raft: Raft<TypeConfig>,
+    pub(crate) peers: Arc<Peers>,
+    pub(crate) published: Arc<PublishedState>,
+    pub(crate) history: Arc<History>,
+    pub(crate) snapshots: SnapshotDir,
+    pub(crate) log: LogReader,
+    pub(crate) wal: Arc<WalMetrics>,
+    pub(crate) timers: Arc<ElectionTimers>,
+    pub(crate) health: Arc<Health>,
+    pub(crate) clock: Arc<Clock>,
+    pub(crate) batcher: Batcher,
+    pub(crate) proposer: Proposer,
+    /// Serves forwarded reads, which must not be forwarded again.
+    pub(crate) local_read_indexes: ReadIndexBatcher,
+    pub(crate) read_indexes: ReadIndexBatcher,
+    pub(crate) sessions: Sessions,
+    pub(crate) membership: Arc<MembershipManager>,
+    pub(crate) divergence: DivergenceChecker,
+    pub(crate) forwarder: Arc<Forwarder>,
+    pub(crate) counters: CommitCounters,
+    /// Opaque application data included in status replies.
+    pub(crate) announcement: ArcSwap<String>,
+}
+
+/// Counters for commits requested on this node.
+#[derive(Debug, Default)]
+pub(crate) struct CommitCounters {
+    pub(crate) commits: AtomicU64,
+    pub(crate) conflicts: AtomicU64,
+    pub(crate) duplicates: AtomicU64,
+    pub(crate) failures: AtomicU64,
+    pub(crate) times: Histogram,
+}
+
+impl NodeContext {
+    pub(crate) fn status_reply(&self) -> proto::NodeStatusReply {
+        let metrics = self.raft.metrics().borrow().clone();
+        let role = match metrics.state {
+            ServerState::Leader => proto::node_status_reply::Role::Leader,
+            ServerState::Follower | ServerState::Candidate => proto::node_status_reply::Role::Follower,
+            ServerState::Learner | ServerState::Shutdown => proto::node_status_reply::Role::Learner,
+        };
+        proto::NodeStatusReply {
+            role: role.into(),
+            term: metrics.current_term,
+            leader: metrics.current_leader.unwrap_or_default(),
+            last_log_index: metrics.last_log_index.unwrap_or_default(),
+            applied_index: metrics.last_applied.map_or(0, |id| id.index),
+            snapshot_index: metrics.snapshot.map_or(0, |id| id.index),
+            version: VERSION.to_owned(),
+            checkpoints: self.divergence.checkpoints.own().into_iter().map(Into::into).collect(),
+            diverged_from: self.divergence.checkpoints.diverged(),
+            level: self.config.format_level,
+            announcement: self.announcement.load().to_string(),
+            stalled: self.health.is_stalled(),
+            zone: self.config.zone.clone(),
+        }
+    }
+}

@@ -1,0 +1,88 @@
+//! The leader's side of the forwarding stream; see [`crate::transport::forward_client`].
+
+use std::sync::Arc;
+
+use futures::{Stream, stream};
+use tokio::sync::mpsc;
+use tonic::Streaming;
+
+use crate::batch::ParsedCommand;
+use crate::batcher::{NOT_LEADER, Responder};
+use crate::blocking::run_blocking_if_large;
+use crate::context::NodeContext;
+use crate::proto;
+use crate::proto::forward_reply::Reply;
+use crate::proto::forward_request::Request;
+use crate::sessions::MAX_COMMAND_BYTES;
+use crate::transport::forward_client::{MAX_ITEMS_PER_MESSAGE, MESSAGE_BYTES};
+
+/// Maximum number of responses buffered per peer.
+const REPLY_QUEUE: usize = 16 * 1024;
+
+/// Handles `first` and all later requests, and returns a stream of batched responses.
+pub(super) fn replies(
+    context: Arc<NodeContext>,
+    first: Vec<proto::ForwardRequest>,
+    mut incoming: Streaming<proto::ForwardRequests>,
+) -> impl Stream<Item = proto::ForwardReplies> + Send + use<> {
+    let (replies, queue) = mpsc::channel(REPLY_QUEUE);
+    tokio::spawn(async move {
+        let mut requests = first;
+        loop {
+            for request in requests {
+                handle(&context, request, replies.clone());
+            }
+            // If the peer disconnects, the requests already submitted are still processed.
+            let Ok(Some(message)) = incoming.message().await else { return };
+            requests = message.requests;
+        }
+    });
+    stream::unfold(queue, async |mut queue| {
+        let first = queue.recv().await?;
+        let mut bytes = reply_size(&first);
+        let mut replies = vec![first];
+        while bytes < MESSAGE_BYTES && replies.len() < MAX_ITEMS_PER_MESSAGE {
+            let Ok(next) = queue.try_recv() else { break };
+            bytes += reply_size(&next);
+            replies.push(next);
+        }
+        Some((proto::ForwardReplies { replies }, queue))
+    })
+}
+
+fn reply_size(reply: &proto::ForwardReply) -> usize {
+    match &reply.reply {
+        Some(Reply::Result(bytes)) => bytes.len() + 16,
+        _ => 16,
+    }
+}
+
+fn handle(context: &NodeContext, request: proto::ForwardRequest, replies: mpsc::Sender<proto::ForwardReply>) {
+    let id = request.id;
+    let reply = match request.request {
+        Some(Request::Propose(command)) => {
+            // An undecodable entry would stop every node that applies it.
+            if command.len() <= MAX_COMMAND_BYTES
+                && run_blocking_if_large(command.len(), || ParsedCommand::read(&command).is_ok())
+            {
+                drop(context.batcher.submit(command, Responder::Stream { id, replies }));
+                return;
+            }
+            tracing::error!("failed to decode a forwarded command; check for a version mismatch");
+            NOT_LEADER
+        }
+        Some(Request::ReadIndex(_)) => {
+            let read_indexes = context.local_read_indexes.clone();
+            tokio::spawn(async move {
+                let reply = read_indexes.index().await.map_or(NOT_LEADER, Reply::ReadIndex);
+                // The peer may be gone.
+                let _ = replies.send(proto::ForwardReply { id, reply: Some(reply) }).await;
+            });
+            return;
+        }
+        Some(Request::Clock(_)) if context.clock.is_synced() => Reply::Clock(context.clock.now().0),
+        Some(Request::Clock(_)) | None => Reply::Unknown(true),
+    };
+    // A dropped reply is harmless because the peer asks again.
+    let _ = replies.try_send(proto::ForwardReply { id, reply: Some(reply) });
+}
