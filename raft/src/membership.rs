@@ -48,6 +48,8 @@ pub enum ClusterError {
     AlreadyAMember(u64),
     #[error("node {node} is {lag} entries behind; promotion to voter requires a lag below {PROMOTION_LAG}")]
     Lagging { node: u64, lag: u64 },
+    #[error("node {0} has not acknowledged any log entry; check that it is running and reachable")]
+    NoResponse(u64),
     /// The leader cannot remove itself.
     #[error("node {0} is the leader; transfer leadership first")]
     IsLeader(u64),
@@ -282,6 +284,11 @@ impl MembershipManager {
     }
 
     fn require_caught_up(&self, node: NodeId) -> Result<(), ClusterError> {
+        // While the log is short, even a node that has no entry at all is within the limit.
+        let replication = self.raft.data_metrics().borrow().replication.clone().unwrap_or_default();
+        if replication.get(&node).is_none_or(Option::is_none) {
+            return Err(ClusterError::NoResponse(node));
+        }
         let lag = self.lag(node).unwrap_or(u64::MAX);
         if lag < PROMOTION_LAG { Ok(()) } else { Err(ClusterError::Lagging { node, lag }) }
     }

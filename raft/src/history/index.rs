@@ -182,21 +182,18 @@ struct Segments {
     active: Option<SegmentBuilder>,
     /// Cache of full segments.
     full: BTreeMap<u64, Arc<Segment>>,
-    bytes: usize,
 }
 
 impl Segments {
     /// Caches a segment and evicts the oldest ones if the cache is over budget.
     fn cache(&mut self, number: u64, segment: &Arc<Segment>) {
-        self.bytes += segment.bytes();
-        if let Some(known) = self.full.insert(number, segment.clone()) {
-            self.bytes = self.bytes.saturating_sub(known.bytes());
-        }
-        while self.bytes > CACHE_BYTES
+        self.full.insert(number, segment.clone());
+        let mut bytes: usize = self.full.values().map(|cached| cached.bytes()).sum();
+        while bytes > CACHE_BYTES
             && self.full.len() > 1
             && let Some((_, oldest)) = self.full.pop_first()
         {
-            self.bytes = self.bytes.saturating_sub(oldest.bytes());
+            bytes -= oldest.bytes();
         }
     }
 }
@@ -205,13 +202,16 @@ impl Segments {
 pub(super) struct Index {
     dir: PathBuf,
     segments: Mutex<Segments>,
+    /// Searches and the indexer both write segments through this file.
+    temporary: Mutex<PathBuf>,
     stopping: AtomicBool,
 }
 
 impl Index {
     /// Creates an index in `dir`. The directory is created lazily.
     pub(super) fn new(dir: PathBuf) -> Self {
-        Self { dir, segments: Mutex::default(), stopping: AtomicBool::new(false) }
+        let temporary = Mutex::new(dir.join("new"));
+        Self { dir, temporary, segments: Mutex::default(), stopping: AtomicBool::new(false) }
     }
 
     /// Cancels background indexing.
@@ -363,9 +363,9 @@ impl Index {
         bytes.extend_from_slice(&crc32fast::hash(&packed).to_le_bytes());
         bytes.extend_from_slice(&packed);
         fs::create_dir_all(&self.dir).map_err(io_error("create", &self.dir))?;
-        let (path, temporary) = (self.path(number), self.dir.join("new"));
-        fs::write(&temporary, bytes).map_err(io_error("write", &temporary))?;
-        Ok(fs::rename(&temporary, &path).map_err(io_error("rename", &path))?)
+        let (path, temporary) = (self.path(number), locked(&self.temporary));
+        fs::write(&*temporary, bytes).map_err(io_error("write", &temporary))?;
+        Ok(fs::rename(&*temporary, &path).map_err(io_error("rename", &path))?)
     }
 }
 
@@ -381,4 +381,19 @@ fn add_all(builder: &mut SegmentBuilder, next: u64, rows: &[ChainedRow]) -> Resu
         builder.add(row);
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn expired_segments_free_their_share_of_the_cache() {
+        let half = Arc::new(Segment { times: vec![0; CACHE_BYTES / 18], ..Segment::default() });
+        let mut segments = Segments::default();
+        segments.cache(0, &half);
+        segments.full.clear();
+        (1..=3).for_each(|number| segments.cache(number, &half));
+        assert!(segments.full.keys().eq(&[2, 3]));
+    }
 }

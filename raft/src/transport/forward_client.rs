@@ -57,6 +57,10 @@ impl LeaderLink {
         {
             let mut pending = locked(&self.pending);
             let Some(pending) = pending.as_mut() else { return NOT_LEADER };
+            // The leader may drop a reply, so cancelled requests would otherwise stay until the stream closes.
+            while pending.first_key_value().is_some_and(|(_, oldest)| oldest.is_closed()) {
+                pending.pop_first();
+            }
             pending.insert(id, sender);
         }
         match self.requests.push(proto::ForwardRequest { id, request: Some(request) }) {
@@ -221,4 +225,19 @@ async fn open(peers: &Peers, leader: NodeId, address: &str) -> Result<Arc<Leader
     let link = Arc::new(LeaderLink { leader, requests, pending, next: AtomicU64::new(1) });
     tokio::spawn(link.clone().read(replies));
     Ok(link)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn cancelled_requests_do_not_accumulate() {
+        let ((requests, _queued), pending) = (queue(9), Mutex::new(Some(Pending::new())));
+        let link = LeaderLink { leader: 1, requests, pending, next: AtomicU64::new(1) };
+        for _ in 0..3 {
+            assert!(timeout(Duration::ZERO, link.request(Request::Clock(true))).await.is_err());
+        }
+        assert_eq!(locked(&link.pending).as_ref().map(Pending::len), Some(1));
+    }
 }

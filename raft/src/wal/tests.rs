@@ -256,6 +256,20 @@ fn failed_sync_is_fatal_and_keeps_acknowledged_entries() {
 }
 
 #[test]
+fn failed_sync_at_close_does_not_hang() {
+    let dir = tempfile::tempdir().unwrap();
+    let hook = SyncHook(Arc::new(|| Err(io::ErrorKind::StorageFull.into())));
+    let (wal, _) = Wal::open(WalConfig { before_sync: Some(hook), ..config(dir.path()) }).unwrap();
+    wal.set_committed(POSITION);
+    let (sender, closed) = channel();
+    std::thread::spawn(move || {
+        drop(wal);
+        sender.send(())
+    });
+    closed.recv_timeout(TEST_TIMEOUT).unwrap();
+}
+
+#[test]
 fn foreign_or_locked_directory_is_rejected() {
     let dir = tempfile::tempdir().unwrap();
     let (wal, _) = Wal::open(config(dir.path())).unwrap();

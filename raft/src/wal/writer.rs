@@ -73,7 +73,7 @@ impl Writer {
     pub(super) fn run(mut self) {
         let (mut waiting, metrics) = (Vec::new(), self.shared.metrics.clone());
         while let Ok(request) = self.requests.recv() {
-            let (outcome, close) = metrics.activity.track(|| self.write_batch(request, &mut waiting));
+            let (outcome, mut close) = metrics.activity.track(|| self.write_batch(request, &mut waiting));
             let outcome = outcome.map_err(|error| WalFailure(Arc::from(error.to_string())));
             let failed = outcome.as_ref().err().cloned();
             for done in waiting.drain(..) {
@@ -83,8 +83,12 @@ impl Writer {
                 .or_else(|| self.delete_purged().err().map(|error| WalFailure(Arc::from(error.to_string()))));
             if let Some(failure) = failed {
                 tracing::error!(error = %failure, "the write-ahead log failed; rejecting all further writes");
-                let rest = self.requests.iter().take_while(|request| !matches!(request, Request::Close));
-                return rest.for_each(|request| request.fail(failure.clone()));
+                // After `Close`, the handle is waiting for this thread and sends nothing more.
+                while !close && let Ok(request) = self.requests.recv() {
+                    close = matches!(request, Request::Close);
+                    request.fail(failure.clone());
+                }
+                return;
             }
             if close {
                 return;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tessera_raft::cluster::Role;
+use tessera_raft::cluster::{ClusterError, Role};
 
 use crate::support::{
     FrozenRuntime, TestCluster, assert_committed, assert_stays_true, counter, quick_elections, set,
@@ -17,7 +17,21 @@ async fn three_voters_and_a_learner() -> TestCluster {
     nodes.get(1).add_learner(4, nodes.member(4)).await.unwrap();
     assert_committed(nodes.get(1).commit(set("t", 1)).await);
     nodes.converged_state().await;
+    wait_until("the learner has caught up", || nodes.get(1).lag(4) == Some(0)).await;
     nodes
+}
+
+#[tokio::test]
+async fn learner_that_never_responded_is_not_promoted() {
+    let mut nodes = TestCluster::bootstrap(2, |_| {}).await;
+    nodes.start(3).await;
+    nodes.kill(3).await;
+    let (leader, follower) = (nodes.get(nodes.leader().await), nodes.any_follower().await);
+    assert_committed(leader.commit(set("t", 1)).await);
+    leader.add_learner(3, nodes.member(3)).await.unwrap();
+    wait_until("the learner is a member", || leader.status().members.contains_key(&3)).await;
+    assert!(matches!(leader.promote(3).await, Err(ClusterError::NoResponse(3))));
+    assert!(matches!(leader.replace(follower, 3).await, Err(ClusterError::NoResponse(3))));
 }
 
 #[tokio::test]

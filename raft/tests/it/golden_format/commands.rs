@@ -136,7 +136,8 @@ fn every_row_kind_decodes_inside_a_command() {
 
 #[test]
 fn unknown_command_fails_to_decode() {
-    for number in 4..=250 {
-        assert!(decode_command(&[number]).is_err());
+    assert!(decode_command(&[4, 0]).is_ok(), "the last known command");
+    for number in 5..=250 {
+        assert!(decode_command(&[number]).is_err() && decode_command(&[number, 0]).is_err());
     }
 }
