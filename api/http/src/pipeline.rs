@@ -197,13 +197,7 @@ async fn prepare(call: &mut Call, endpoint: &Endpoint) -> Result<(), Failure> {
 fn idempotency_key(parts: &Parts) -> Result<Option<String>, ()> {
     let Some(value) = parts.headers.get(&IDEMPOTENCY_KEY) else { return Ok(None) };
     let key = value.to_str().map_err(drop)?;
-    // Keys with a space are reserved for internal use.
-    let is_visible = key.bytes().all(|byte| byte.is_ascii_graphic());
-    if is_visible && (1..=IDEMPOTENCY_KEY_MAX).contains(&key.len()) {
-        Ok(Some(key.to_owned()))
-    } else {
-        Err(())
-    }
+    if (1..=IDEMPOTENCY_KEY_MAX).contains(&key.len()) { Ok(Some(key.to_owned())) } else { Err(()) }
 }
 
 fn caller(

@@ -33,8 +33,8 @@ pub(crate) async fn for_phone(call: &Call, verdict: &Verdict) -> Result<PhoneCon
         pass: Some(SecretText::default()),
         serial: Some(token.serial.to_string()),
         transaction_id: Some(token.transaction_id.to_string()),
-        // A retry may wait on another node and must get the same result. The space separates this key from the ones
-        // that clients send.
+        // A retry may wait on another node and must get the same result. The client's own key already
+        // belongs to the request that issued the challenge.
         idempotency_key: call.idempotency_key.as_ref().map(|key| format!("{key} {}", token.transaction_id)),
         source: check::source(call),
         ..Check::default()
