@@ -4,20 +4,19 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::SetResolver;
+use super::parameters::plain_text;
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::facts::{LongList, Question, ResolverRef, ResolverTest};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Parameter, ResolverV1};
+use crate::record::ResolverV1;
 use crate::resolver_failure::ResolverFailure;
 use crate::resolver_name::spec;
 use crate::user::{ResolverName, UserEntry};
 
 /// The name of a draft. It is too short for a stored resolver, so a test never affects that resolver's connections.
 const NAME: &str = "new";
-/// Number of users in the preview.
 const SAMPLE_SIZE: usize = 5;
-/// Parameters that identify the servers.
 const SERVERS: [&str; 4] = ["LDAPURI", "Server", "Database", "Connect"];
 
 /// Lists users with an unsaved definition, given as for `system/setResolver` except that the name is optional.
@@ -26,19 +25,15 @@ const SERVERS: [&str; 4] = ["LDAPURI", "Server", "Database", "Connect"];
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TestResolverDraft(pub SetResolver);
 
-/// A preview of a resolver's users.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UserSample {
-    /// The first users.
     pub first: Vec<Arc<UserEntry>>,
-    /// The total number of users.
     pub users: u64,
     /// A warning about the users, or empty if there is none.
     pub problem: String,
 }
 
 impl Request for TestResolverDraft {
-    /// The preview, or the resolver's error.
     type Reply = Result<UserSample, ResolverFailure>;
     /// Requires write access, because a draft can make the nodes connect to any host.
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
@@ -99,11 +94,7 @@ fn probe_shared_servers(cx: &mut Context<'_>, draft: &ResolverRef) -> Result<(),
 }
 
 fn servers(definition: &ResolverV1) -> BTreeSet<&str> {
-    let text = |name: &&str| match definition.parameters.get(*name) {
-        Some(Parameter::Plain(text)) => Some(&**text),
-        Some(Parameter::Secret(_)) | None => None,
-    };
-    let all = SERVERS.iter().filter_map(text).flat_map(|text| text.split(','));
+    let all = SERVERS.iter().flat_map(|name| plain_text(definition, name).split(','));
     all.map(str::trim).filter(|server| !server.is_empty()).collect()
 }
 
@@ -117,6 +108,7 @@ mod tests {
 
     use super::*;
     use crate::decide::users::resolver::GetResolvers;
+    use crate::decide::users::resolver::tests::ldap;
     use crate::decision::Refusal;
     use crate::test_state::TestState;
 
@@ -129,23 +121,7 @@ mod tests {
     }
 
     fn directory(name: &str, previous: &str, uri: &str, password: &str) -> SetResolver {
-        let parameters = [
-            ("LDAPURI", uri),
-            ("LDAPBASE", "dc=example"),
-            ("BINDDN", "cn=otp,dc=example"),
-            ("BINDPW", password),
-            ("LOGINNAMEATTRIBUTE", "uid"),
-            ("LDAPFILTER", "(uid=%s)"),
-            ("LDAPSEARCHFILTER", "(uid=*)"),
-            ("USERINFO", "{\"username\": \"uid\"}"),
-        ];
-        SetResolver {
-            name: Some(name.to_owned()),
-            kind: Some("ldapresolver".to_owned()),
-            previous_name: Some(previous.to_owned()),
-            readonly: None,
-            parameters: parameters.map(|(name, text)| (name.to_owned(), text.to_owned())).into(),
-        }
+        ldap(name, previous, &[("LDAPURI", Some(uri)), ("BINDPW", Some(password))])
     }
 
     #[test]

@@ -7,7 +7,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::is_valid_name;
-use super::parameters::{changes_user_ids, destination_parameters, field_type, plain, secret_identity};
+use super::parameters::{
+    changes_tls, changes_user_ids, destination_parameters, field_type, plain, plain_text, secret_identity,
+};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::fields::FieldType;
@@ -17,7 +19,6 @@ use crate::secret::{Purpose, constant_time_eq};
 use crate::settings::stored_key;
 use crate::user::ResolverName;
 
-/// A parameter of a resolver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ResolverField {
     kind: ResolverKind,
@@ -64,8 +65,8 @@ impl ResolverField {
         if previous.as_ref() == Some(&parameter) {
             return Ok(());
         }
-        if previous.is_some() {
-            self.clear_secrets(&mut after);
+        if let Some(before) = &before {
+            self.clear_secrets(before, &mut after);
         }
         if let Some(before) = before.filter(|before| {
             before.parameters.contains_key(&self.parameter) && changes_user_ids(self.kind, before, &after)
@@ -84,7 +85,7 @@ impl ResolverField {
             return Ok(());
         }
         self.check_not_in_use(cx, &before, "belongs to a resolver that is still used by a realm")?;
-        self.clear_secrets(&mut after);
+        self.clear_secrets(&before, &mut after);
         let key = Key::Resolver(self.name.clone());
         if after.parameters.is_empty() {
             cx.view.delete(key);
@@ -129,11 +130,13 @@ impl ResolverField {
         Ok(Some(Parameter::Secret(sealed)))
     }
 
-    /// Clears the secrets if this field determines where they are sent, so that only a caller who knows them can
+    /// Clears the secrets if the change affects where or how they are sent, so that only a caller who knows them can
     /// redirect them.
-    fn clear_secrets(&self, definition: &mut ResolverV1) {
-        if destination_parameters(self.kind).contains(&&*self.parameter) {
-            definition.parameters.retain(|_, parameter| matches!(parameter, Parameter::Plain(_)));
+    fn clear_secrets(&self, before: &ResolverV1, after: &mut ResolverV1) {
+        let is_redirected = before.parameters.contains_key(&self.parameter)
+            && destination_parameters(self.kind).contains(&&*self.parameter);
+        if is_redirected || changes_tls(before, |name| plain_text(after, name)) {
+            after.parameters.retain(|_, parameter| matches!(parameter, Parameter::Plain(_)));
         }
     }
 

@@ -35,6 +35,20 @@ pub(super) const fn destination_parameters(kind: ResolverKind) -> &'static [&'st
     }
 }
 
+/// The parameters that control TLS. Weakening it exposes a secret just as redirecting it does.
+const TLS_PARAMETERS: [&str; 5] =
+    ["EnforceTLS", "only_trusted_certs", "CACERTIFICATE", "conParams", "Connect"];
+
+/// Returns true if the values from `new` change the effective TLS settings. Older definitions omit defaults, clients
+/// spell booleans differently, and browsers rewrite line endings; none of these is a change.
+pub(super) fn changes_tls<'a>(old: &ResolverV1, new: impl Fn(&str) -> &'a str) -> bool {
+    fields(old.kind).iter().filter(|field| TLS_PARAMETERS.contains(&field.key)).any(|field| {
+        let (old, new) = (plain_text(old, field.key).trim(), new(field.key).trim());
+        let flag = |text: &str| parse_bool(text).or_else(|| parse_bool(field.default_value()));
+        if field.value_type == Switch { flag(old) != flag(new) } else { old.lines().ne(new.lines()) }
+    })
+}
+
 /// Returns the parameter that names the account for a secret. Without an account there is no secret.
 fn account(kind: ResolverKind) -> &'static str {
     by_role(fields(kind), Role::Account).map_or("", |field| field.key)
@@ -47,12 +61,11 @@ pub(super) struct PreviousResolver<'a> {
     pub(super) definition: &'a ResolverV1,
 }
 
-impl PreviousResolver<'_> {
-    fn text(&self, parameter: &str) -> &str {
-        match self.definition.parameters.get(parameter) {
-            Some(Parameter::Plain(text)) => text,
-            Some(Parameter::Secret(_)) | None => "",
-        }
+/// Returns an empty string if the parameter is absent or secret.
+pub(super) fn plain_text<'a>(definition: &'a ResolverV1, parameter: &str) -> &'a str {
+    match definition.parameters.get(parameter) {
+        Some(Parameter::Plain(text)) => text,
+        Some(Parameter::Secret(_)) | None => "",
     }
 }
 
@@ -61,7 +74,6 @@ pub(super) fn secret_identity(name: &ResolverName, parameter: &str) -> String {
     format!("{name}/{parameter}")
 }
 
-/// Parses the submitted parameters of a resolver.
 #[derive(Debug)]
 pub(super) struct ParameterReader<'a> {
     pub(super) name: &'a ResolverName,
@@ -158,7 +170,10 @@ impl ParameterReader<'_> {
     fn destination_changed(&self) -> bool {
         let sent = |name: &str| self.sent.get(name).map_or("", |text| text.trim());
         self.previous.is_none_or(|old| {
-            destination_parameters(self.kind).iter().any(|name| old.text(name) != sent(name))
+            destination_parameters(self.kind)
+                .iter()
+                .any(|name| plain_text(old.definition, name) != sent(name))
+                || changes_tls(old.definition, sent)
         })
     }
 }
@@ -205,18 +220,13 @@ pub(super) fn renamed(
 
 /// Returns true if the user ID attribute or column has changed.
 pub(super) fn changes_user_ids(kind: ResolverKind, old: &ResolverV1, new: &ResolverV1) -> bool {
-    let text = |resolver: &ResolverV1, parameter: &str| match resolver.parameters.get(parameter) {
-        Some(Parameter::Plain(text)) => text.to_string(),
-        Some(Parameter::Secret(_)) | None => String::new(),
-    };
     match kind {
         ResolverKind::Passwd => false,
-        ResolverKind::Ldap => !text(old, "UIDTYPE").eq_ignore_ascii_case(&text(new, "UIDTYPE")),
-        ResolverKind::Sql => id_column(&text(old, "Map")) != id_column(&text(new, "Map")),
+        ResolverKind::Ldap => !plain_text(old, "UIDTYPE").eq_ignore_ascii_case(plain_text(new, "UIDTYPE")),
+        ResolverKind::Sql => id_column(plain_text(old, "Map")) != id_column(plain_text(new, "Map")),
     }
 }
 
-/// Returns the user id's column in the mapping of an SQL resolver.
 fn id_column(map: &str) -> Option<String> {
     let map = map.trim().trim_matches(['\'', '"']);
     let map: BTreeMap<String, serde_json::Value> = serde_json::from_str(map).ok()?;

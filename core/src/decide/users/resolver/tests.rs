@@ -291,7 +291,7 @@ fn parses_all_spec_formats() {
 type Changes<'a> = &'a [(&'a str, Option<&'a str>)];
 
 /// Returns an LDAP resolver as LinOTP's web interface sends it.
-fn ldap(name: &str, previous: &str, changes: Changes<'_>) -> SetResolver {
+pub(super) fn ldap(name: &str, previous: &str, changes: Changes<'_>) -> SetResolver {
     let mut parameters: BTreeMap<String, String> = [
         ("LDAPURI", "ldap://a.example, ldaps://b.example"),
         ("LDAPBASE", "dc=example"),
@@ -550,4 +550,30 @@ fn rejects_invalid_fields() {
     }
     let refused = state.run(&DelConfig { key: Some("ldapresolver.TIMEOUT.corp".to_owned()) });
     assert!(matches!(refused, Err(Refusal::InvalidParameter { .. })), "{refused:?}");
+}
+
+#[test]
+fn password_is_kept_only_for_the_same_tls_settings() {
+    for (key, stored, sent, is_kept) in [
+        ("EnforceTLS", Some("True"), "False", false),
+        ("EnforceTLS", Some("False"), "0", true),
+        ("EnforceTLS", None, "true", true),
+        ("only_trusted_certs", None, "False", false),
+        ("CACERTIFICATE", None, "", true),
+        ("CACERTIFICATE", None, "a", false),
+        ("CACERTIFICATE", Some("a"), "", false),
+        ("CACERTIFICATE", Some("a\nb"), "a\nc", false),
+        ("CACERTIFICATE", Some("a\nb"), "a\r\nb\r\n", true),
+    ] {
+        let mut state = TestState::with_users();
+        state.run(&ldap("corp", "", &[(key, stored)])).unwrap();
+        if stored.is_none() {
+            state.run(&DelConfig { key: Some(format!("ldapresolver.{key}.corp")) }).unwrap();
+        }
+        let result = state.run(&ldap("corp", "corp", &[("BINDPW", None), (key, Some(sent))]));
+        assert_eq!(result.err(), (!is_kept).then_some(Refusal::MissingParameter("BINDPW")), "{key}={sent}");
+        assert_eq!(secret(&state, "corp", "BINDPW"), "geheim");
+        configure(&mut state, &[(key, sent)]).unwrap();
+        assert_eq!(data(&mut state, "corp").unwrap().data.contains_key("BINDPW"), is_kept, "{key}={sent}");
+    }
 }
