@@ -23,7 +23,6 @@ pub struct AuditRowOf<Text> {
     /// Serials of the affected tokens, separated by spaces.
     pub serial: Text,
     pub token_type: Text,
-    /// Login of the affected user.
     pub user: Text,
     pub realm: Text,
     /// The administrator, `login@realm (resolver)`, or empty.
@@ -33,13 +32,11 @@ pub struct AuditRowOf<Text> {
     pub info: Text,
     /// Host name of the node that handled the request.
     pub server: Text,
-    /// Address of the client.
     pub client: Text,
     /// The request's id, as in the log and in the reply's header `X-Request-Id`.
     pub request_id: Text,
 }
 
-/// An audit row with owned strings.
 pub type AuditRowV1 = AuditRowOf<SmolStr>;
 
 /// Maximum characters in a path, name or address.
@@ -89,7 +86,6 @@ impl AuditRowV1 {
 /// A token count, recorded whenever it changes if a `reporting` policy requests it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportRowV1 {
-    /// When the count changed.
     pub at: UnixMillis,
     /// The event that changed the count, such as `token_init` for `admin/init`.
     pub event: Box<str>,
@@ -152,7 +148,6 @@ impl LoginLabels {
     }
 }
 
-/// A history row with owned strings.
 pub type HistoryRow = HistoryRowOf<SmolStr>;
 
 /// A row of the append-only history. With `Text = &str`, audit rows are decoded without copying.

@@ -28,10 +28,8 @@ pub struct Configuration {
     /// Resolvers keyed by the specification that realms and token owners use.
     pub sources: BTreeMap<ResolverSpec, ResolverRef>,
     pub providers: BTreeMap<(Channel, ProviderName), Arc<ProviderV1>>,
-    /// The RADIUS clients, by name.
     pub radius_clients: Vec<RadiusClientEntry>,
     pub policies: PolicySet,
-    /// The time zone for policy time conditions.
     pub zone: Zone,
 }
 
@@ -60,7 +58,6 @@ impl Configuration {
         configuration
     }
 
-    /// Returns a copy with the policy changes applied.
     #[must_use]
     pub fn with_policy_changes(&self, changes: &PolicyChanges) -> Self {
         let mut preview = Self { policies: self.policies.with_changes(changes), ..self.clone() };

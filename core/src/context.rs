@@ -15,7 +15,6 @@ use crate::view::View;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// A request that can be decided.
 pub trait Request: Send + Sync {
     type Reply: Send;
 
@@ -99,7 +98,6 @@ impl Context<'_> {
         self.subjects.extend(subject);
     }
 
-    /// Records that a token was verified.
     pub(crate) fn note_verified(&mut self, serial: &Serial) {
         self.verified = self.subject_of(serial);
     }
@@ -229,7 +227,6 @@ impl Answer {
         if let Self::Unavailable(problem) = self { Ok(problem) } else { Err(Defect::Answer(expected)) }
     }
 
-    /// Returns the result of a resolver test, or the resolver's failure.
     pub(crate) fn tested(&self) -> Result<Result<ResolverTest, ResolverFailure>, Defect> {
         if let Self::ResolverTested(result) = self {
             return Ok(Ok(result.clone()));

@@ -35,7 +35,6 @@ pub struct Decision<R> {
     pub subjects: BTreeSet<LoginSubject>,
 }
 
-/// The target of a login attempt.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LoginSubject {
     /// A user or an administrator, with all their tokens.
@@ -53,7 +52,6 @@ pub enum Effect {
     Await(TransactionId),
 }
 
-/// Why decision making stopped early.
 #[derive(Debug)]
 pub enum Stop {
     /// A question has to be answered first.
@@ -154,7 +152,6 @@ pub enum Refusal {
     AuditSearchFailed(String),
     #[error("{0}")]
     InvalidSeed(SeedError),
-    /// A resolver cannot be loaded.
     #[error("{0}")]
     ResolverFailed(ResolverFailure),
     /// Any refusal without its own error code.
@@ -163,10 +160,8 @@ pub enum Refusal {
     /// Denied by a policy.
     #[error("{0}")]
     NotAllowed(String),
-    /// The user has reached a policy's token limit.
     #[error("{0}")]
     TooManyTokens(String),
-    /// The user has reached a policy's limit for this token type.
     #[error("{0}")]
     TooManyTokensOfType(String),
     /// The realm has reached a policy's token limit. Administrators get [`Self::NotAllowed`] instead.
@@ -178,12 +173,10 @@ pub enum Refusal {
     /// The session is missing or does not permit this action.
     #[error("No valid session")]
     NoSession,
-    /// The user must verify a second factor first.
     #[error(
         "The policy settings do not allow you to do this without a fresh second factor: verify a token first"
     )]
     StaleFactor,
-    /// The PIN that the user chose violates a policy.
     #[error("Error: {0}")]
     InvalidPin(String),
     #[error("'{0}' is not a policy name: only letters, digits and '_' are allowed")]

@@ -14,7 +14,6 @@ use crate::secret::{Keyring, SecretText};
 use crate::time::UnixMillis;
 use crate::user::{Owner, ResolverSpec, Serial, UserEntry, UserId};
 
-/// An authenticated administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Administrator {
     /// The login as spelled in the resolver.
@@ -55,7 +54,6 @@ pub struct Caller {
     pub latin1: bool,
 }
 
-/// A resolver that a question is addressed to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResolverRef {
     pub spec: ResolverSpec,
@@ -132,7 +130,6 @@ pub enum Question {
         resolver: ResolverRef,
         user_id: UserId,
     },
-    /// Checks a user's password against the resolver.
     CheckPassword {
         resolver: ResolverRef,
         user_id: UserId,
@@ -147,7 +144,6 @@ pub enum Question {
     LoadResolver {
         resolver: ResolverRef,
     },
-    /// Connects to a resolver and counts its users.
     TestResolver {
         resolver: ResolverRef,
     },
@@ -178,7 +174,6 @@ pub enum Question {
         secret: SecretText,
         otp: SecretText,
     },
-    /// Forwards a login to another server.
     ForwardLogin {
         /// The servers; the next one is asked only if the previous one cannot be reached.
         servers: Vec<RemoteServer>,
@@ -218,9 +213,7 @@ pub struct SerialPage {
     pub serials: Vec<Serial>,
     /// The 1-based page number.
     pub number: u64,
-    /// Tokens per page.
     pub size: u64,
-    /// Number of pages.
     pub pages: u64,
     /// Number of tokens on all pages.
     pub tokens: u64,
@@ -228,7 +221,6 @@ pub struct SerialPage {
     pub groups: [u64; 6],
 }
 
-/// A server that logins can be forwarded to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RemoteServer {
     /// A server with LinOTP's HTTP API.
@@ -240,7 +232,6 @@ pub enum RemoteServer {
     Radius {
         /// Name or address; an IPv6 address without brackets.
         host: String,
-        /// UDP port.
         port: u16,
         secret: SecretText,
         /// The name that Tessera sends to identify itself.
@@ -258,11 +249,9 @@ pub struct ForwardedLogin {
     pub pass: SecretText,
     /// The remote server's transaction ID, when answering a challenge.
     pub transaction: Option<String>,
-    /// Additional HTTP parameters.
     pub parameters: Vec<(String, String)>,
 }
 
-/// The response to a forwarded login.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RemoteReply {
     /// The raw body of an HTTP 200 response.
@@ -275,7 +264,6 @@ pub enum RemoteReply {
     Challenged {
         /// `State`, to be sent with the answer.
         state: String,
-        /// `Reply-Message`.
         message: String,
     },
 }
@@ -297,7 +285,6 @@ pub enum Answer {
     SigningKey(SecretText),
     /// Answers `ValidateYubico`.
     Yubico {
-        /// The nonce that was sent.
         nonce: String,
         body: String,
     },
@@ -384,7 +371,6 @@ impl Random {
 
 pub(crate) const API_KEYS: &str = "useridresolver.ApiKeyResolver.IdResolver.api-keys";
 
-/// Returns true if the administrator authenticated with an API key.
 pub(crate) fn is_api_key(administrator: &Administrator) -> bool {
     administrator.resolver.as_str() == API_KEYS
 }

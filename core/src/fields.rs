@@ -7,33 +7,26 @@
 pub mod provider;
 pub mod resolver;
 
-/// The type of a field's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FieldType {
     /// One line of text.
     Text,
     /// Several lines of text, such as a PEM certificate.
     Multiline,
-    /// A whole number.
     Number,
-    /// A boolean.
     Switch,
     /// A value that is stored encrypted and never shown.
     Secret,
     /// A JSON object whose values are strings.
     Mapping,
-    /// Any JSON value.
     Json,
     /// Text for which forms offer these values.
     Choice(&'static [&'static str]),
 }
 
-/// Whether a field must be given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Presence {
-    /// The field must have a value.
     Required,
-    /// The field must be sent, but may be empty.
     MayBeEmpty,
     /// The field may be omitted and then has this default, which may be empty.
     Optional(&'static str),
@@ -44,17 +37,12 @@ pub enum Presence {
 pub enum Role {
     /// The host name or URL of the server.
     Server,
-    /// The account to log in with.
     Account,
-    /// The password of that account.
     Password,
-    /// The sender of messages.
     Sender,
-    /// The switch for STARTTLS.
     StartTls,
     /// The switch for TLS from the start of the connection.
     ImplicitTls,
-    /// The certificate authorities to trust.
     CaCertificate,
 }
 
@@ -71,7 +59,6 @@ pub struct Field {
     pub is_advanced: bool,
     /// Whether the field determines who can read a provider's secrets: the server, the route to it, or TLS.
     pub is_destination: bool,
-    /// The label in a form or prompt.
     pub label: &'static str,
     /// An explanation or example; may be empty.
     pub help: &'static str,

@@ -29,10 +29,8 @@ pub const TOKENS_MAX: usize = 1_000_000;
 /// Maximum line length in bytes.
 pub const LINE_MAX: usize = 16 * 1024;
 
-/// Default description for imported tokens.
 const DESCRIPTION: &str = "imported";
 
-/// A token read from a file.
 #[derive(Clone, Debug)]
 pub struct Row {
     /// The 1-based line where the token starts, or its element number.
@@ -71,7 +69,6 @@ impl Row {
     }
 }
 
-/// A row that contains no importable token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SkippedRow {
     pub line_number: usize,
@@ -137,7 +134,6 @@ impl ParsedTokens {
         cells.map_err(|problem| self.fail(problem)).ok().map(|cells| (line_number, cells))
     }
 
-    /// Records a parsed token or its error.
     fn add_result(&mut self, row: Result<Row, ImportError>) -> Result<(), ImportError> {
         match row {
             Ok(row) => self.add(row),

@@ -21,7 +21,6 @@ const GRACE: u64 = 2;
 
 const DAY: u64 = 86_400;
 
-/// A subscription file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Licence {
     /// The entries in file order.

@@ -59,7 +59,6 @@ impl std::fmt::Debug for ManagedUser {
 }
 
 impl ManagedUser {
-    /// Returns the field with the given name.
     fn field(&mut self, name: &str) -> Option<&mut String> {
         Some(match name {
             "userid" => &mut self.userid,

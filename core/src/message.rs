@@ -37,7 +37,6 @@ pub struct ProviderRef {
     pub definition: Arc<ProviderV1>,
 }
 
-/// A message that is ready for delivery.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OutgoingMessage {
     /// The challenge's ID, or a separate ID for messages without a challenge.

@@ -8,7 +8,6 @@ const UPPER: &str = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const DIGITS: &str = "0123456789";
 const SPECIAL: &str = "!#$%&()*+,-./:;<=>?@[]^_";
 
-/// Maximum length in characters.
 pub const LENGTH_MAX: u32 = 255;
 
 /// Returns the alphabet for a policy value: `c` lowercase, `C` uppercase, `n` digits, `s` special characters. Defaults

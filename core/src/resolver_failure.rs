@@ -19,7 +19,6 @@ pub enum FailureCause {
     CertificateInvalid,
     /// The TLS handshake failed, or the server does not speak the expected protocol.
     TlsFailed,
-    /// The host name cannot be resolved.
     UnknownHost,
     /// Nothing listens on the port.
     ConnectionRefused,
@@ -67,7 +66,6 @@ impl FailureCause {
     }
 }
 
-/// A resolver's failure, for administrators.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct ResolverFailure {

@@ -7,7 +7,6 @@ use crate::user::ResolverSpec;
 /// The resolver of the local administrators, created at the first start; it cannot be changed or deleted.
 pub const LOCAL_ADMIN_RESOLVER: &str = "LinOTP_local_admins";
 
-/// The parameter that holds a passwd resolver's file name.
 pub(crate) const PASSWD_PARAMETER: &str = "fileName";
 
 /// Each resolver kind with its API `type`, its class name and aliases for that class.
@@ -57,7 +56,6 @@ pub fn parse_spec(text: &str) -> Option<(ResolverKind, &str)> {
     (!name.is_empty()).then_some((known.0, name))
 }
 
-/// Extracts the resolver name from a specification.
 #[must_use]
 pub fn name_of(spec: &ResolverSpec) -> &str {
     name_in(spec.as_str())

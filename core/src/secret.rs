@@ -136,7 +136,6 @@ impl Purpose {
 /// A secret as it is stored and replicated: AES-256-GCM ciphertext with tag, nonce and the id of the key.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sealed {
-    /// The key used for encryption.
     pub key: KeyId,
     /// The GCM nonce, never used twice under one key.
     #[serde(deserialize_with = "encoding::octets")]
@@ -178,7 +177,6 @@ impl fmt::Debug for Sealed {
 pub struct PinHash {
     /// The cluster key from which the MAC key was derived.
     pub key: KeyId,
-    /// Random salt of this PIN.
     #[serde(deserialize_with = "encoding::octets")]
     pub salt: [u8; 16],
     /// `HMAC-SHA-256(pin key, salt || PIN as UTF-8)`.
@@ -262,7 +260,6 @@ fn derive(master: &[u8; 32], label: &str) -> Zeroizing<[u8; 32]> {
 }
 
 impl Keyring {
-    /// Creates a keyring with one key.
     #[must_use]
     pub fn new(active: KeyId, master: &[u8; 32]) -> Self {
         let mut ring = Self::empty(active);
@@ -310,7 +307,6 @@ impl Keyring {
         self.active = id;
     }
 
-    /// Returns the ID of the key used for new secrets.
     #[must_use]
     pub const fn active(&self) -> KeyId {
         self.active
@@ -331,7 +327,6 @@ impl Keyring {
         })
     }
 
-    /// Returns each key's ID and [check value](Self::check_value).
     pub fn check_values(&self) -> impl Iterator<Item = (KeyId, [u8; 8])> {
         self.keys.iter().map(|(id, key)| (*id, key.check))
     }

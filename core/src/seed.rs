@@ -42,7 +42,6 @@ pub fn clean_hex(input: &SecretText) -> Result<SecretText, SeedError> {
     Ok(SecretText::new(digits))
 }
 
-/// Decodes a hex seed.
 pub fn key_bytes(hex: &[u8]) -> Result<Zeroizing<Vec<u8>>, SeedError> {
     if hex.is_empty() {
         return Err(SeedError::Empty);

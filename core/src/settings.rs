@@ -32,7 +32,6 @@ pub(crate) const DEFAULT_REALM: &str = "DefaultRealm";
 /// The default duration of a token lock. Policies can override it.
 const LOCK_ENDS: &str = "DefaultLockEnds";
 
-/// Retention limits for the audit log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct AuditRetention {
     /// Age in days after which a row is removed; `None` for never.
@@ -55,9 +54,7 @@ pub struct Settings {
 /// Whether and how precisely login times are recorded (`token.last_access`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LastAccess<'a> {
-    /// Not recorded.
     Off,
-    /// Recorded to the second.
     Exact,
     /// Recorded with only the precision of this strftime format.
     Coarse(&'a str),
@@ -76,7 +73,6 @@ pub fn is_always_secret(key: &str) -> bool {
     ALWAYS_SECRET.contains(&key) || key.starts_with("SecretKey.Partition.")
 }
 
-/// Normalizes a value for storage.
 #[must_use]
 pub fn stored_value<'a>(key: &str, value: &'a str) -> Cow<'a, str> {
     match stored_key(key) {
@@ -161,7 +157,6 @@ impl Settings {
     }
 }
 
-/// Accessors for individual settings.
 impl Settings {
     /// `DefaultMaxFailCount`: fail counter limit of new tokens.
     #[must_use]
@@ -243,13 +238,11 @@ impl Settings {
         self.text("hotp.hashlib").unwrap_or("sha1")
     }
 
-    /// `totp.hashlib`: the hash of new TOTP tokens.
     #[must_use]
     pub fn totp_hash(&self) -> &str {
         self.text("totp.hashlib").unwrap_or("sha1")
     }
 
-    /// `totp.timeStep` of new tokens in seconds.
     #[must_use]
     pub fn totp_time_step_seconds(&self) -> u32 {
         self.number("totp.timeStep", 30)
@@ -261,7 +254,6 @@ impl Settings {
         self.number("totp.timeWindow", 180)
     }
 
-    /// `totp.timeShift` of new tokens in seconds.
     #[must_use]
     pub fn totp_time_shift_seconds(&self) -> i64 {
         self.text("totp.timeShift").and_then(|text| text.trim().parse().ok()).unwrap_or(0)

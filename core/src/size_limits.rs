@@ -179,7 +179,6 @@ fn visit_info(info: &TokenInfo, visit: FieldVisitor<'_>) {
     visit("token information", total, TEXT_MAX);
 }
 
-/// Returns the plaintext length.
 fn length(sealed: &Sealed) -> usize {
     sealed.ciphertext.len().saturating_sub(TAG_BYTES)
 }

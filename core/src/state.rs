@@ -10,7 +10,6 @@ use std::sync::Arc;
 /// A record with its metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Slot {
-    /// The revision of the last write.
     pub revision: Revision,
     /// The creation sequence number, which is stable while the key exists.
     pub created: u64,

@@ -25,7 +25,6 @@ use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Dependency, Outcome, Revision, Txn};
 use tessera_core::user::{RealmName, ResolverName, ResolverSpec, Serial, SettingKey, UserEntry, UserId};
 
-/// A user of the test directory.
 #[derive(Clone, Debug)]
 pub(crate) struct DirectoryUser {
     pub(crate) resolver: ResolverSpec,
@@ -53,9 +52,7 @@ pub(crate) struct TestState {
     created: u64,
     time: UnixMillis,
     entropy: u64,
-    /// All committed audit rows.
     pub(crate) audit: Vec<AuditRowV1>,
-    /// All committed reporting rows.
     pub(crate) reports: Vec<ReportRowV1>,
     /// The time for the next decision.
     pub(crate) now: UnixMillis,
@@ -71,7 +68,6 @@ pub(crate) struct TestState {
     pub(crate) asked: Vec<Question>,
     /// All list permits that were requested.
     pub(crate) permits: Vec<LongList>,
-    /// Peak number of concurrent questions.
     pub(crate) max_concurrent_questions: usize,
     /// All messages that were delivered.
     pub(crate) messages: Vec<OutgoingMessage>,
@@ -217,7 +213,6 @@ impl TestState {
         self.put(Key::Setting(SettingKey::from(key)), Record::Setting(Arc::new(setting)));
     }
 
-    /// Sets the cluster's format level.
     pub(crate) fn set_level(&mut self, level: u32) {
         self.put(Key::FormatLevel, Record::FormatLevel(level));
     }

@@ -61,7 +61,6 @@ use crate::user_input::strip_whitespace;
 
 /// Type-specific token behavior. The default methods suit most types.
 pub trait TokenRules: Sync {
-    /// Returns the type's static properties.
     fn profile(&self) -> &'static Profile;
 
     /// Initializes the type-specific parts of a token, such as seed, digits and info.
@@ -226,7 +225,6 @@ pub trait TokenRules: Sync {
         None
     }
 
-    /// Called after a successful login with this token.
     fn after_login(
         &self,
         cx: &mut Context<'_>,
@@ -256,7 +254,6 @@ pub trait TokenRules: Sync {
         settings.text(&key).unwrap_or(self.profile().prompt).to_owned()
     }
 
-    /// Creates a challenge for this token.
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
         let message = self.challenge_prompt(&cx.view.configuration().settings);
         let data = serde_json::json!({ "serial": trigger.serial.as_str() }).to_string();
@@ -328,7 +325,6 @@ impl From<TokenError> for Stop {
 /// The prompt for types whose OTP is read from a device.
 const OTP_PROMPT: &str = "Please enter your otp value: ";
 
-/// Updates the automatic resync state.
 pub fn apply_resync_update(usage: &mut UsageV1, update: ResyncUpdate) {
     match update {
         ResyncUpdate::Keep => {}
@@ -412,7 +408,6 @@ impl TokenType {
         self.rules().profile().name
     }
 
-    /// Returns the name shown in token lists.
     #[must_use]
     pub fn stored_name(self) -> &'static str {
         self.rules().profile().stored_name

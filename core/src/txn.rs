@@ -18,7 +18,6 @@ pub struct Revision(pub u64);
 pub enum Dependency {
     /// A record, or its absence.
     Record(Key),
-    /// The members of an index.
     Index(IndexKey),
 }
 
@@ -39,7 +38,6 @@ pub struct Txn {
     pub expects: Vec<Expectation>,
     /// Records to store, or to remove where the record is `None`. A key occurs at most once.
     pub writes: Vec<(Key, Option<Record>)>,
-    /// Rows to append to the history.
     pub history: Vec<HistoryRow>,
 }
 
@@ -53,7 +51,6 @@ pub struct TxnId {
     pub sequence: u64,
 }
 
-/// The outcome of a transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
     /// Applied at this revision.

@@ -2,7 +2,6 @@
 
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
-/// The mask displayed instead of a secret.
 pub const SECRET_MASK: &str = "********";
 
 /// A URL split around its password.
@@ -35,7 +34,6 @@ impl<'a> UrlParts<'a> {
         Some(Self { before: url.get(..begin + user.len())?, password, after: behind })
     }
 
-    /// Returns the percent-decoded password.
     #[must_use]
     pub fn decoded_password(&self) -> Option<String> {
         self.password.map(|text| percent_decode_str(text).decode_utf8_lossy().into_owned())

@@ -59,7 +59,6 @@ names! {
     TransactionId;
     /// Key of the system configuration without the `linotp.` prefix.
     SettingKey;
-    /// Login of a local administrator.
     AdminLogin;
     /// Name of a policy: letters, digits and `_`.
     PolicyName;
@@ -114,21 +113,18 @@ impl ResolverSpec {
 /// The status of an account in Active Directory. Accounts of other resolvers are always [`Self::ENABLED`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AccountStatus {
-    /// Whether an administrator of the directory has disabled the account.
     pub is_disabled: bool,
     /// When the account expires, if ever.
     pub expires_at: Option<UnixMillis>,
 }
 
 impl AccountStatus {
-    /// An account that is enabled and never expires.
     pub const ENABLED: Self = Self { is_disabled: false, expires_at: None };
 }
 
 /// A user as returned by a resolver. Never contains a password or its hash.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UserEntry {
-    /// Id inside the resolver.
     pub user_id: UserId,
     /// Login name as the resolver spells it.
     pub login: String,

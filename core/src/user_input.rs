@@ -10,7 +10,6 @@ use zeroize::Zeroizing;
 
 use crate::secret::SecretText;
 
-/// Removes all whitespace from an OTP.
 #[must_use]
 pub fn strip_whitespace(otp: &str) -> SecretText {
     // Preallocate, because reallocating would leave copies of the secret in memory.

@@ -118,17 +118,14 @@ impl<'a> View<'a> {
         self.writes.insert(key, Some(record));
     }
 
-    /// Stores a token's definition.
     pub fn put_token(&mut self, serial: &Serial, token: TokenV1) {
         self.put(Key::Token(serial.clone()), Record::Token(Arc::new(token)));
     }
 
-    /// Stores a token's usage.
     pub fn put_usage(&mut self, serial: &Serial, usage: UsageV1) {
         self.put(Key::Usage(serial.clone()), Record::Usage(Arc::new(usage)));
     }
 
-    /// Removes a record.
     pub fn delete(&mut self, key: Key) {
         self.writes.insert(key, None);
     }
@@ -140,7 +137,6 @@ impl<'a> View<'a> {
         self.state
     }
 
-    /// Returns the pending changes to token definitions.
     pub(crate) fn token_changes(&self) -> Vec<TokenChange> {
         let token = |record: Option<Record>| match record {
             Some(Record::Token(token)) => Some(token),

@@ -18,7 +18,6 @@ pub(super) trait BlockHash<const BLOCK: usize>: Digest {
     type State: Copy + Zeroize;
     const INITIAL_STATE: Self::State;
 
-    /// Absorbs a block.
     fn compress(state: &mut Self::State, block: &[u8; BLOCK]);
 
     /// Writes the digest over the beginning of a block.

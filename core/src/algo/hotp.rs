@@ -73,7 +73,6 @@ enum KeyedMac {
     Sha512(CounterMac<Sha512, 128>),
 }
 
-/// An HOTP generator for one seed.
 #[derive(Clone)]
 pub struct Hotp {
     mac: KeyedMac,

@@ -8,7 +8,6 @@ use subtle::ConstantTimeEq;
 
 use super::hotp::find_first;
 
-/// Length of a time slot in seconds.
 pub const SLOT_SECONDS: u64 = 10;
 
 /// Maximum OTP length: a full MD5 digest in hex.

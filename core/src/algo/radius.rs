@@ -59,7 +59,6 @@ impl<'a> Packet<'a> {
         (filled == attributes.len()).then_some(packet)
     }
 
-    /// Returns the type and value of each attribute.
     pub fn attributes(&self) -> impl Iterator<Item = (u8, &'a [u8])> + use<'a> {
         let mut rest = self.attributes;
         std::iter::from_fn(move || {
@@ -75,7 +74,6 @@ impl<'a> Packet<'a> {
         self.attributes().filter(move |(kind, _)| *kind == attribute).map(|(_, value)| value)
     }
 
-    /// Returns the first value of an attribute.
     #[must_use]
     pub fn get(&self, attribute: u8) -> Option<&'a [u8]> {
         self.all(attribute).next()

@@ -8,7 +8,6 @@ use ring::signature::{KeyPair as _, RSA_PKCS1_2048_8192_SHA256, RSA_PKCS1_SHA256
 use super::der::PublicKey;
 use crate::base64url;
 
-/// The object identifier of RSA keys.
 const RSA: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x01, 0x01];
 /// Maximum encoded key size in bytes; enough for 8192 bits.
 const KEY_MAX: usize = 1200;

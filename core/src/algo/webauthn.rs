@@ -19,7 +19,6 @@ use self::key::Key;
 
 /// Maximum size of the client data and the attestation object. Browsers send a few kilobytes.
 const BYTES_MAX: usize = 64 * 1024;
-/// Maximum length of a credential ID.
 const ID_MAX: usize = 1023;
 
 const USER_PRESENT: u8 = 0x01;
@@ -62,10 +61,8 @@ impl From<Malformed> for WebauthnError {
     }
 }
 
-/// The requirements that a response must meet.
 #[derive(Clone, Copy, Debug)]
 pub struct Requirements<'a> {
-    /// The domain that the credential is for.
     pub rp_id: &'a str,
     /// Origins allowed in addition to `https://<rp_id>`, such as `https://portal.example.net`.
     pub origins: &'a [&'a str],
@@ -86,10 +83,8 @@ pub struct AuthenticatorStatus {
     pub is_backed_up: bool,
 }
 
-/// A newly registered credential.
 #[derive(Clone, Debug)]
 pub struct Credential<'a> {
-    /// The origin that requested the credential.
     pub origin: String,
     pub id: &'a [u8],
     /// The CBOR-encoded public key, as received.
@@ -97,11 +92,8 @@ pub struct Credential<'a> {
     pub algorithm: Algorithm,
     /// The authenticator's self-reported AAGUID.
     pub model: [u8; 16],
-    /// The attestation statement format.
     pub format: &'a str,
-    /// The first attestation certificate.
     pub certificate: Option<&'a [u8]>,
-    /// The raw flags from the authenticator data.
     pub flags: u8,
     pub status: AuthenticatorStatus,
 }

@@ -22,7 +22,6 @@ pub enum InvalidOtp {
     Checksum,
 }
 
-/// The decrypted contents of an OTP.
 #[derive(Clone, PartialEq, Eq)]
 pub struct OtpPayload {
     pub private_id: [u8; 6],
@@ -48,7 +47,6 @@ pub fn is_modhex(text: &str) -> bool {
     text.bytes().all(|byte| b"cbdefghijklnrtuv".contains(&byte))
 }
 
-/// Decodes lowercase modhex.
 #[must_use]
 pub fn decode_modhex(text: &str) -> Option<Vec<u8>> {
     modhex()?.decode(text.as_bytes()).ok()

@@ -48,31 +48,20 @@ reasons! {
     MissingPass = "missing_pass", "the parameter 'pass' is missing";
     /// The token is locked after too many failed logins.
     TokenLocked = "token_locked", "Failcounter exceeded";
-    /// The token is disabled.
     TokenDisabled = "token_disabled", "Token inactive";
-    /// The token's validity period has not begun.
     TokenNotYetValid = "token_not_yet_valid", "Authentication validity period mismatch!";
-    /// The token's validity period has ended.
     TokenExpired = "token_expired", "Authentication validity period exceeded";
-    /// The token has reached its limit of login attempts.
     TokenUseLimit = "token_use_limit", "Authentication counter exceeded";
-    /// The token has reached its limit of successful logins.
     TokenSuccessLimit = "token_success_limit", "Authentication sucess counter exceeded";
-    /// The token is not in the user's realm.
     TokenRealmMismatch = "token_realm_mismatch", "Realm mismatch for token and user";
     /// The user has not opened the token's enrollment link yet.
     TokenNotSetUp = "token_not_set_up", "the token has to be set up by its link first";
-    /// No usable token matches the request.
     NoMatchingToken = "no_matching_token", "no token found!";
-    /// The user has no token.
     UserHasNoToken = "user_has_no_token", "User has no tokens assigned";
     /// Automatic enrollment needs a phone number or e-mail address, and the user has neither.
     NoEnrollmentAddress = "no_enrollment_address", "no token was enrolled: the user store has neither number nor address";
-    /// No resolver knows the user.
     UnknownUser = "unknown_user", "User not found";
-    /// The account is disabled in Active Directory.
     AccountDisabled = "account_disabled", "the account is disabled in the directory";
-    /// The account has expired in Active Directory.
     AccountExpired = "account_expired", "the account has expired in the directory";
     /// No `authorize` policy allows the user to log in from this client.
     ClientNotAuthorized = "client_not_authorized", "the user is not authorized to log in from this client";
@@ -80,31 +69,22 @@ reasons! {
     TokenTypeNotAuthorized = "token_type_not_authorized", "failed due to authorization/tokentype policy";
     /// A `serial` policy forbids the token.
     SerialNotAuthorized = "serial_not_authorized", "failed due to authorization/serial policy";
-    /// The resolver did not answer.
     ResolverUnavailable = "resolver_unavailable", "no answer from the user store";
     /// The remote server that verifies the token's OTPs did not answer.
     OtpServerUnavailable = "otp_server_unavailable", "no answer from the server that checks the OTP";
-    /// The server that the login was forwarded to rejected the login.
     ForwardRejected = "forward_rejected", "Forwarded, result False";
-    /// The server that the login was forwarded to did not answer.
     ForwardUnavailable = "forward_unavailable", "no answer from the server the login was forwarded to";
     /// The `forward_server` policy names no usable server.
     ForwardMisconfigured = "forward_misconfigured", "forward_server names no server that can be asked";
     /// The login was not forwarded because characters of the PIN or password were lost in transit.
     NotForwarded = "not_forwarded", "not forwarded";
-    /// The transaction has no challenge.
     UnknownTransaction = "unknown_transaction", "No challenge for transaction '{}' found";
-    /// The challenge has expired.
     ChallengeExpired = "challenge_expired", "the challenge has expired";
-    /// The challenge has already been answered.
     ChallengeAlreadyAnswered = "challenge_already_answered", "the challenge was answered before";
     /// The caller may not see any challenge of the transaction.
     ChallengeNotVisible = "challenge_not_visible", "no challenge of this transaction can be shown";
-    /// No provider accepted the message with the OTP.
     MessageNotSent = "message_not_sent", "the message with the OTP could not be sent";
-    /// The user has not confirmed the login on the phone.
     PushNotConfirmed = "push_not_confirmed", "not confirmed on the phone";
-    /// The user pressed the wrong button on the phone.
     PushWrongButton = "push_wrong_button", "declined on the phone: wrong button";
     /// The phone answered a request that does not exist.
     PushUnknownRequest = "push_unknown_request", "there is no such request";
@@ -112,13 +92,9 @@ reasons! {
     PushAlreadyAnswered = "push_already_answered", "it was answered before";
     /// The request does not contain a passkey assertion.
     PasskeyMalformed = "passkey_malformed", "what was sent is not the answer of a passkey";
-    /// No token has the passkey.
     PasskeyUnknown = "passkey_unknown", "no token has this passkey";
-    /// The owner of the passkey cannot be found.
     PasskeyOwnerUnknown = "passkey_owner_unknown", "the owner of the passkey cannot be found";
-    /// No token has the refill token for offline OTPs.
     RefillTokenUnknown = "refill_token_unknown", "no token has this refill token";
-    /// The token may not be used offline.
     OfflineNotAllowed = "offline_not_allowed", "the token may not be used offline any more";
     /// The RADIUS client did not send a user name and a PAP password.
     RadiusPapRequired = "radius_pap_required", "the gateway has to send user name and password by PAP";
@@ -158,7 +134,6 @@ impl FailureReason {
         format!("*{}", self.sentence_with("*"))
     }
 
-    /// Returns the sentence with its variable part filled in.
     pub(crate) fn sentence_with(self, value: &str) -> String {
         self.sentence().replacen(PLACEHOLDER, value, 1)
     }

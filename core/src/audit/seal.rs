@@ -12,7 +12,6 @@ pub struct SealV1 {
     pub at: UnixMillis,
     /// The last row signed.
     pub number: u64,
-    /// The chain hash of that row.
     pub hash: [u8; 32],
     /// Ed25519 signature of [`SealV1::message`].
     pub signature: Box<[u8]>,

@@ -12,10 +12,8 @@ use crate::time::UnixMillis;
 
 pub use self::pattern::{Condition, Pattern};
 
-/// A column of the history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Column {
-    /// The row's number in the chain.
     Number,
     Date,
     /// Request path without the leading slash.
@@ -31,7 +29,6 @@ pub enum Column {
     Administrator,
     Info,
     Server,
-    /// The client's address.
     Client,
     /// Always [`LOG_LEVEL`].
     LogLevel,
@@ -41,7 +38,6 @@ pub enum Column {
 
 /// The log level of every row; kept for programs that expect it.
 pub const LOG_LEVEL: &str = "INFO";
-/// The clearance level of every row.
 pub const CLEARANCE_LEVEL: u32 = 0;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -156,7 +152,6 @@ pub struct Query {
     /// The column to sort by. [`Column::Date`] sorts by row number, because timestamps never decrease.
     pub sort: Column,
     pub descending: bool,
-    /// Matching rows to skip.
     pub skip: u64,
     /// Maximum number of rows to return.
     pub take: u64,

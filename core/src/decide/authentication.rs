@@ -13,7 +13,6 @@ const STATION_MAX: usize = 253;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LoginSource {
     pub entry: EntryPoint,
-    /// The name of the RADIUS client.
     pub radius_client: Option<String>,
     /// The end user's device or host, as reported by the client.
     pub station: Option<Station>,
@@ -47,15 +46,12 @@ impl Station {
     }
 }
 
-/// The context of one authentication.
 #[derive(Clone, Copy, Debug)]
 pub struct AuthContext<'a> {
     pub entry: EntryPoint,
     /// The user with resolver, id and realm; `None` if the request names only a token or a transaction.
     pub user: Option<&'a KnownUser>,
-    /// The client's address.
     pub client: &'a str,
-    /// The name of the RADIUS client.
     pub radius_client: Option<&'a str>,
     /// The end user's device or host, as reported by the client.
     pub station: Option<&'a str>,

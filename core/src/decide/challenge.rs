@@ -132,7 +132,6 @@ pub(crate) fn consume(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone
     }
 }
 
-/// Closes a challenge that the user declined on the phone.
 pub(crate) fn decline(cx: &mut Context<'_>, answered: &StoredChallenge) {
     update(cx, answered, |record| {
         record.open = false;
@@ -173,11 +172,7 @@ pub enum ChallengeReply {
     /// One token was challenged. It is returned directly as `detail`.
     One(ChallengedToken),
     /// Several tokens were challenged under one root transaction.
-    Several {
-        /// The root transaction.
-        transaction_id: TransactionId,
-        challenges: Vec<ChallengedToken>,
-    },
+    Several { transaction_id: TransactionId, challenges: Vec<ChallengedToken> },
 }
 
 impl ChallengeReply {
@@ -200,7 +195,6 @@ impl ChallengeReply {
     }
 }
 
-/// One challenged token in a reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChallengedToken {
     pub transaction_id: TransactionId,

@@ -18,7 +18,6 @@ use crate::user_input::{composed, decomposed, has_single_form, unicode_forms};
 /// The result of looking up one user in a resolver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UserLookup {
-    /// The user exists.
     Entry(Arc<UserEntry>),
     /// The resolver does not know the user.
     Absent,
@@ -101,7 +100,6 @@ pub(crate) fn prefetch_login(cx: &mut Context<'_>, specs: &[&ResolverSpec], logi
     cx.ask_all(questions)
 }
 
-/// Looks up a token owner by user id.
 pub fn user_by_id(cx: &mut Context<'_>, owner: &Owner) -> Result<UserLookup, Stop> {
     if is_local_admins(&owner.resolver) {
         return Ok(local_admin(cx, owner.user_id.as_str()));
@@ -229,7 +227,6 @@ fn with_composed_login(entry: &Arc<UserEntry>) -> Arc<UserEntry> {
     }
 }
 
-/// Returns the resolver with its stored definition.
 pub(crate) fn resolver_ref(cx: &mut Context<'_>, spec: &ResolverSpec) -> Option<ResolverRef> {
     let mut resolver = cx.view.configuration().sources.get(spec).cloned()?;
     if !cx.may_use_cache() {

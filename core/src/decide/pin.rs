@@ -66,12 +66,10 @@ pub(crate) fn policy_realms(cx: &mut Context<'_>, serials: &[Serial]) -> Vec<Rea
     realms
 }
 
-/// A credential split into PIN and OTP.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Split<'p> {
     pub pin: &'p str,
     pub otp: &'p str,
-    /// Whether the PIN comes first.
     pub pin_first: bool,
     /// Whether there is no OTP at all, as with `spass`.
     pub pin_only: bool,
@@ -138,7 +136,6 @@ impl<'p> Split<'p> {
         (!self.pin_only && pin.len() < self.pin.len()).then_some(pin)
     }
 
-    /// Treats the whole input as the PIN.
     #[must_use]
     pub const fn pin_only(submitted: &'p str) -> Self {
         Self { pin: submitted, otp: "", pin_first: true, pin_only: true }

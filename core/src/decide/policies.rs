@@ -19,7 +19,6 @@ use crate::resolver_name::{name_of, spec};
 use crate::user::{Owner, RealmName, ResolverName, UserEntry};
 use crate::zone::WallTime;
 
-/// The user and realm that a policy lookup applies to.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct PolicyTarget<'a> {
     pub(crate) user: Option<Identity<'a>>,

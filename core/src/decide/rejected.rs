@@ -13,7 +13,6 @@ pub struct RejectedRequest {
     pub refusal: Refusal,
     /// The serial parameter of the request, or empty.
     pub serial: String,
-    /// The user parameters of the request.
     pub user: UserParams,
 }
 

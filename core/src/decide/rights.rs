@@ -26,7 +26,6 @@ pub use global::{Permission, Right};
 pub(crate) use global::{has_cluster_right, require};
 pub use upgrade::lost_by_upgrade;
 
-/// Requires a permission on the system configuration.
 pub(crate) fn require_system(cx: &mut Context<'_>, right: SystemRight) -> Result<(), Stop> {
     require(cx, right.action())
 }
@@ -74,7 +73,6 @@ pub(crate) fn visible_realms(
     Ok(result)
 }
 
-/// The realms in which an administrator has a permission.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum GrantedRealms {
     /// Everywhere, including tokens without a realm.
@@ -83,7 +81,6 @@ pub(crate) enum GrantedRealms {
     Within {
         /// The realms listed in the policies, in lower case. They may not all exist.
         realms: BTreeSet<Box<str>>,
-        /// The resolvers of the realms that exist.
         resolvers: BTreeSet<Box<str>>,
     },
 }
@@ -189,7 +186,6 @@ impl GrantedRealms {
     }
 }
 
-/// Builds a permission error.
 pub(crate) fn denied(action: &str, what: &str) -> Stop {
     Refusal::NotAllowed(format!("you do not have the right '{action}' for {what}")).into()
 }
@@ -249,12 +245,10 @@ pub(crate) fn require_card(cx: &mut Context<'_>, serial: &Serial, token: &TokenV
     Err(denied(&name, &format!("token {serial}")))
 }
 
-/// Builds a permission error for an action on a user.
 pub(crate) fn denied_user(action: &Action<bool>, params: &UserParams) -> Stop {
     denied(action.name, &describe(params))
 }
 
-/// Requires permission for an action on a user.
 pub(crate) fn require_user(
     cx: &mut Context<'_>,
     action: &Action<bool>,

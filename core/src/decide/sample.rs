@@ -14,6 +14,7 @@ use crate::user::{AdminLogin, Owner, PolicyName, RealmName, ResolverName, Serial
 
 use crate::decide::directory::user::UserParams;
 use crate::decide::rights::selection::Selection;
+use crate::decide::system::policy::SetPolicy;
 use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 
 /// Stores a HOTP token; the owner is `(resolver, user id)`.
@@ -51,7 +52,6 @@ pub(crate) fn four_tokens() -> TestState {
     state
 }
 
-/// Selects tokens by `serial` and `user`.
 pub(crate) fn selection(serial: &str, user: &str) -> Selection {
     Selection { user: UserParams::login(user), ..Selection::serial(serial) }
 }
@@ -69,7 +69,6 @@ pub(crate) fn token_exists(state: &TestState, serial: &str) -> bool {
     exists(state, &Key::Token(Serial::from(serial)))
 }
 
-/// Stores a challenge of a token.
 pub(crate) fn add_challenge(state: &mut TestState, id: &str, serial: &str) {
     let challenge = ChallengeV1 {
         serial: Serial::from(serial),
@@ -128,4 +127,16 @@ pub(crate) fn add_policy_for(state: &mut TestState, name: &str, scope: &str, act
     let (scope, action, user) = (scope.into(), action.into(), user.into());
     let policy = PolicyV1 { scope, action, user, realm: "*".into(), ..PolicyV1::default() };
     state.put(Key::Policy(PolicyName::from(name)), Record::Policy(Arc::new(policy)));
+}
+
+pub(crate) fn draft(scope: &str, action: &str, user: &str, realm: &str) -> SetPolicy {
+    let some = |text: &str| Some(text.to_owned());
+    SetPolicy {
+        name: some("p"),
+        scope: some(scope),
+        action: some(action),
+        user: some(user),
+        realm: some(realm),
+        ..SetPolicy::default()
+    }
 }

@@ -5,7 +5,6 @@ use super::table::{self, column_name, without_apostrophe};
 use super::{ImportError, TOKENS_MAX};
 use crate::secret::SecretText;
 
-/// A token and its new owner.
 #[derive(Clone, Debug)]
 pub struct Assignment {
     pub serial: String,

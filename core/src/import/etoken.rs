@@ -38,7 +38,6 @@ fn continuation(line: &str) -> Option<&str> {
     (!is_entry && !more.trim().is_empty()).then_some(more)
 }
 
-/// A token being read.
 #[derive(Default)]
 struct Block {
     /// The line of the first entry, or 0 if there is none yet.
@@ -47,7 +46,6 @@ struct Block {
     key: Option<String>,
     kind: Option<&'static str>,
     rest: Device,
-    /// The first error in this block.
     problem: Option<ImportError>,
 }
 

@@ -50,7 +50,6 @@ impl Format {
     }
 }
 
-/// Format-specific import options.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
     /// `aladdin_hashlib`: the hash for all tokens in a `SafeNet` file. If `auto` or empty, it is inferred from the

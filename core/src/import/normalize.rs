@@ -8,11 +8,9 @@ use zeroize::Zeroizing;
 use super::table::{column_name, is_spreadsheet_error, without_apostrophe};
 use crate::secret::SecretText;
 
-/// Accepted headers for the serial column.
 pub(super) const SERIAL: [&str; 7] =
     ["serial", "serialnumber", "serialno", "serialnr", "tokenserial", "tokenserialnumber", "seriennummer"];
 
-/// Accepted headers for the user column.
 pub(super) const OWNER: [&str; 12] = [
     "upn",
     "userprincipalname",
@@ -28,7 +26,6 @@ pub(super) const OWNER: [&str; 12] = [
     "besitzer",
 ];
 
-/// Accepted headers for the PIN column.
 pub(super) const PIN: [&str; 3] = ["pin", "otppin", "tokenpin"];
 
 /// Unpadded base32 that ignores trailing bits, because some vendors generate seeds as random characters.

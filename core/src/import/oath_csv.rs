@@ -10,7 +10,6 @@ use super::table::{self, column_name, without_apostrophe};
 use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, hash_by_length, normalize};
 use crate::record::TokenType;
 
-/// The column of each value.
 #[derive(Clone, Copy)]
 struct Columns {
     serial: usize,
@@ -28,7 +27,6 @@ struct Columns {
     is_base32: bool,
     /// Whether the file is for Microsoft Entra, where tokens without a hash use SHA-1 whatever the length of the key.
     is_entra: bool,
-    /// The number of columns.
     count: usize,
 }
 

@@ -109,7 +109,6 @@ impl<'a> Document<'a> {
         Ok(None)
     }
 
-    /// Reads an element and all its descendants.
     fn read_subtree(&mut self, start: &BytesStart<'_>) -> Result<Element, ImportError> {
         let mut open = vec![self.element(start)?];
         let (mut elements, mut length) = (1, 0);

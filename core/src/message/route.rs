@@ -7,7 +7,6 @@ use crate::user::ProviderName;
 /// The outcome of one delivery attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SendOutcome {
-    /// The provider accepted the message.
     Sent,
     /// The provider was reached but reported a failure. There is no failover, because the message may have been sent.
     Refused,

@@ -9,7 +9,6 @@ use crate::secret::{SecretText, in_clear};
 /// The placeholder of the OTP in SMS and e-mails.
 pub const OTP: &str = "<otp>";
 
-/// The values for a message's placeholders.
 #[derive(Clone, Copy, Debug)]
 pub struct MessageValues<'a> {
     pub otp: &'a SecretText,
@@ -99,7 +98,6 @@ impl SmsText {
         })
     }
 
-    /// Expands the placeholders.
     #[must_use]
     pub fn fill(&self, placeholders: MessageValues<'_>) -> SecretText {
         SecretText::new(fill(&self.0, |name| match name {
@@ -167,7 +165,6 @@ pub struct Headers<'a> {
     pub date: &'a str,
     /// The unique id of the e-mail (RFC 5322 section 3.6.4).
     pub id: &'a str,
-    /// The provider's subject.
     pub subject: Option<&'a str>,
 }
 

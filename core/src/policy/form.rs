@@ -28,7 +28,6 @@ fn kind(scope: Option<Scope>, key: &str) -> ValueType {
     scope.and_then(|scope| catalogue::find(scope, key)).map_or(ValueType::Bool, |definition| definition.kind)
 }
 
-/// Converts a raw value to its form value.
 #[must_use]
 pub fn value(scope: Option<Scope>, key: &str, raw: &RawValue) -> String {
     let is_known = scope.is_some_and(|scope| catalogue::find(scope, key).is_some());

@@ -21,7 +21,6 @@ const REQUIRE_AUTHENTICATOR: &str = "require_message_authenticator";
 /// Why the secrets of an action field could not be replaced.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ForwardError<E> {
-    /// The field cannot be parsed.
     #[error(transparent)]
     Items(#[from] ActionParseError),
     #[error("failed to encrypt the secret")]

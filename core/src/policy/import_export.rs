@@ -44,7 +44,6 @@ pub enum ImportError {
     Missing { policy: String, key: &'static str },
 }
 
-/// Writes policies as a file.
 #[must_use]
 pub fn export<'a, P: IntoIterator<Item = &'a Policy>>(policies: P) -> String {
     let mut file = String::new();

@@ -25,7 +25,6 @@ pub struct ActionMap(BTreeMap<Box<str>, RawValue>);
 /// Why an action field cannot be parsed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ActionParseError {
-    /// A quote is never closed.
     #[error(
         "unclosed quote ({0}); to use this character in a value, enclose the value in the other kind of quotes"
     )]

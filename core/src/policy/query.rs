@@ -30,9 +30,7 @@ pub struct Identity<'a> {
     pub lowercase_login: Option<&'a str>,
     /// The realm, in lower case.
     pub realm: Option<&'a str>,
-    /// The resolver in which the user was found.
     pub resolver: Option<&'a str>,
-    /// The user's entry in that resolver.
     pub entry: Option<&'a UserEntry>,
 }
 
@@ -105,7 +103,6 @@ pub struct Subject<'a> {
     pub time: Option<WallTime>,
 }
 
-/// An action's value and the policy that set it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PolicyValue<T> {
     pub value: T,
@@ -173,7 +170,6 @@ pub enum Applicability {
     Broken(String),
 }
 
-/// A policy query.
 #[derive(Clone, Copy, Debug)]
 pub struct Lookup<'a> {
     pub scope: Scope,

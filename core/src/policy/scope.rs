@@ -7,21 +7,16 @@ use std::fmt;
 pub enum Scope {
     /// Administrators' rights over tokens and users.
     Admin,
-    /// Access to the audit log.
     Audit,
-    /// How users are authenticated.
     Authentication,
     /// Access control after authentication, and the details returned to the client.
     Authorization,
-    /// Cluster management rights.
     Cluster,
     /// Properties of new tokens and limits on their number.
     Enrollment,
     /// Retrieval of a token's OTP values.
     GetToken,
-    /// Access to monitoring data.
     Monitoring,
-    /// User notifications.
     Notification,
     /// Legacy scope that is stored but never evaluated.
     Ocra,
@@ -116,7 +111,6 @@ impl Scope {
         self.allows_wildcard_action()
     }
 
-    /// Returns the conditions that this scope deliberately ignores.
     #[must_use]
     pub const fn ignored_conditions(self) -> IgnoredConditions {
         match self {

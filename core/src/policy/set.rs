@@ -78,7 +78,6 @@ pub enum ColumnError {
     Time(#[from] InvalidTime),
 }
 
-/// A compiled policy.
 #[derive(Clone, Debug)]
 pub struct Policy {
     pub name: PolicyName,
@@ -122,13 +121,11 @@ impl Policy {
         policy
     }
 
-    /// Returns the first parse error.
     #[must_use]
     pub fn first_error(&self) -> Option<&ColumnError> {
         self.errors().next()
     }
 
-    /// Returns the parse errors of all columns.
     pub fn errors(&self) -> impl Iterator<Item = &ColumnError> {
         let faults = [
             self.items.as_ref().err(),

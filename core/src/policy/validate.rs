@@ -163,10 +163,8 @@ fn expectation(definition: &Definition) -> String {
 /// Why a change of a system policy may lock administrators out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Lockout {
-    /// The policy names no user.
     #[error("the policy has no user")]
     NoUser,
-    /// The policy names no realm.
     #[error("the policy has no realm")]
     NoRealm,
     /// No administrator could change the configuration anymore.

@@ -94,12 +94,10 @@ pub fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split_whitespace()
 }
 
-/// A number, or a duration in seconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IntOrDuration {
     /// A number whose unit depends on the action.
     Int(i64),
-    /// A duration in seconds.
     Seconds(u64),
 }
 
@@ -124,14 +122,11 @@ fn is_digits(text: &str) -> bool {
 /// The credential that accompanies the OTP.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum OtpPinMode {
-    /// The token's PIN.
     #[default]
     TokenPin,
-    /// The user's resolver password.
     Password,
     /// Nothing: everything submitted is the OTP.
     OnlyOtp,
-    /// Any PIN is accepted.
     IgnorePin,
 }
 

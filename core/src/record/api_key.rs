@@ -11,7 +11,6 @@ pub struct ApiKeyV1 {
     /// Scopes from [`crate::decide::admins::api_key::SCOPES`], with a `:read` suffix for read-only access.
     pub scopes: Vec<Box<str>>,
     pub created_at: UnixMillis,
-    /// The administrator who created the key.
     pub created_by: Box<str>,
     /// `None` if the key never expires.
     pub expires_at: Option<UnixMillis>,

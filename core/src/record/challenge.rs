@@ -7,10 +7,8 @@ use crate::secret::PinHash;
 use crate::time::UnixMillis;
 use crate::user::{Serial, TransactionId};
 
-/// A challenge sent to a user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChallengeV1 {
-    /// The token that was challenged.
     pub serial: Serial,
     /// The prompt, URL or message returned to the client.
     pub message: Box<str>,
@@ -25,7 +23,6 @@ pub struct ChallengeV1 {
     pub confirmed: Option<bool>,
     /// Number of answers so far, right or wrong.
     pub received_count: u32,
-    /// An answer has arrived.
     pub received: bool,
     /// The last answer was correct.
     pub valid: bool,
@@ -53,13 +50,11 @@ pub struct ReplyV1 {
     pub request: PinHash,
     /// When the record may be removed; it is not used after that.
     pub expires_at: UnixMillis,
-    /// Whether the login was accepted.
     pub accepted: bool,
     /// Lengths of PIN and OTP in the order they were sent, if the client requested them.
     pub auth_info: Option<Vec<(Box<str>, u32)>>,
     /// The root transaction, if several tokens were challenged.
     pub root: Option<TransactionId>,
-    /// The tokens that were challenged.
     pub challenges: Vec<ChallengedV1>,
     /// Additional details that policies disclose to the client, as JSON.
     pub detail: Option<Box<str>>,
@@ -79,7 +74,6 @@ pub struct ChallengedV1 {
     pub attributes: Vec<(Box<str>, ChallengeAttributeV1)>,
 }
 
-/// An additional attribute in a challenge reply.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ChallengeAttributeV1 {
     Text(Box<str>),

@@ -13,9 +13,7 @@ use crate::user::RealmName;
 pub struct HistoryAnchorV1 {
     /// Number of the last row removed.
     pub number: u64,
-    /// That row's chain hash.
     pub hash: [u8; 32],
-    /// When the anchor was set.
     pub at: UnixMillis,
 }
 

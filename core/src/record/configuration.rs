@@ -14,10 +14,8 @@ pub struct RealmV1 {
     pub resolvers: Vec<ResolverSpec>,
 }
 
-/// A resolver's backend.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum ResolverKind {
-    /// A file in passwd format.
     Passwd,
     /// LDAP or Active Directory.
     Ldap,
@@ -25,7 +23,6 @@ pub enum ResolverKind {
     Sql,
 }
 
-/// A parameter of a resolver.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Parameter {
     /// Shown to administrators.
@@ -34,7 +31,6 @@ pub enum Parameter {
     Secret(Sealed),
 }
 
-/// A resolver definition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResolverV1 {
     pub kind: ResolverKind,
@@ -44,7 +40,6 @@ pub struct ResolverV1 {
     pub readonly: bool,
 }
 
-/// A value of the system configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SettingValue {
     /// Stored and shown in plaintext.
@@ -53,7 +48,6 @@ pub enum SettingValue {
     Secret(Sealed),
 }
 
-/// An entry of the system configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SettingV1 {
     pub value: SettingValue,
@@ -62,7 +56,6 @@ pub struct SettingV1 {
     pub description: Box<str>,
 }
 
-/// A local administrator.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AdminV1 {
     /// The encrypted argon2id password hash in PHC format.

@@ -13,13 +13,11 @@ pub enum EntryPoint {
     /// `/validate`, which the PAM module uses too.
     #[default]
     Validate,
-    /// The RADIUS server.
     Radius,
     /// The portal, `/selfservice`.
     Portal,
     /// `/userservice`, for LinOTP's self-service applications.
     Userservice,
-    /// Administrator sign-in.
     Admin,
     /// `/privacyidea`, for privacyIDEA's plug-ins.
     Plugin,
@@ -31,9 +29,7 @@ pub struct ChallengeOriginV1 {
     pub entry: EntryPoint,
     /// `None` if the login specified only a token.
     pub user: Option<(Owner, RealmName)>,
-    /// The client's address.
     pub client: Box<str>,
-    /// The name of the RADIUS client.
     pub radius_client: Option<Box<str>>,
     /// The end user's address: Calling-Station-Id or `PAM_RHOST`.
     pub station: Option<Box<str>>,
@@ -44,7 +40,6 @@ pub struct ChallengeOriginV1 {
 /// Timestamps of recent messages to a user, oldest first, for rate limiting.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QuotaV1 {
-    /// Push prompts.
     pub prompts: Vec<UnixMillis>,
     /// Messages with an OTP or a link.
     pub messages: Vec<UnixMillis>,

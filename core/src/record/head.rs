@@ -86,7 +86,6 @@ pub struct TokenHead<'a> {
     pin: (),
     #[serde(deserialize_with = "pass_sealed")]
     user_pin: (),
-    /// The owner, if assigned.
     #[serde(borrow)]
     pub owner: Option<OwnerHead<'a>>,
     /// The names of the realms, in order.
@@ -107,10 +106,8 @@ pub struct TokenHead<'a> {
 /// A borrowed [`Owner`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 pub struct OwnerHead<'a> {
-    /// The specification of the user's resolver.
     #[serde(borrow)]
     pub resolver: RawStr<'a>,
-    /// The user's id inside that resolver.
     #[serde(borrow)]
     pub user_id: RawStr<'a>,
 }

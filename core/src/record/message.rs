@@ -53,7 +53,6 @@ impl Channel {
         Self::ALL.into_iter().find(|channel| channel.name().eq_ignore_ascii_case(name))
     }
 
-    /// Returns the configuration key for the channel's default provider.
     #[must_use]
     pub const fn default_key(self) -> &'static str {
         match self {
@@ -64,7 +63,6 @@ impl Channel {
         }
     }
 
-    /// Returns the configuration key prefix for the channel's providers.
     #[must_use]
     pub const fn config_key(self) -> &'static str {
         match self {

@@ -15,7 +15,6 @@ pub struct NodesV1 {
     pub nodes: BTreeMap<u64, NodeEntry>,
 }
 
-/// The state of a node ID.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NodeEntry {
     /// An initial node, listed in the bootstrap node's configuration. It may register once, without a token.
@@ -34,18 +33,15 @@ pub struct InvitationV1 {
     /// SHA-256 of the token.
     pub token_hash: [u8; 32],
     pub expires_at: UnixMillis,
-    /// The member that the new node replaces.
     pub replaces: Option<u64>,
 }
 
-/// A node that belongs to the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeMemberV1 {
     /// A random ID of the data directory. A wiped directory gets a new one and is rejected.
     pub incarnation: [u8; 16],
     /// The `host:port` for cluster traffic.
     pub raft_addr: Box<str>,
-    /// Base URL of the HTTP API.
     pub api_url: Box<str>,
     pub joined_at: UnixMillis,
     /// The member to remove once this one becomes a voter.

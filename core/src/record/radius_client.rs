@@ -32,7 +32,6 @@ pub struct CachedLoginV1 {
     pub serial: Serial,
     /// The nonce of the token's encrypted seed, which changes on re-enrollment.
     pub seed_nonce: Option<[u8; 12]>,
-    /// When the OTP was accepted.
     pub accepted_at: UnixMillis,
     pub expires_at: UnixMillis,
     /// How many times the credential has been reused.

@@ -12,7 +12,6 @@ pub struct SessionV1 {
     pub owner: Owner,
     /// The login as spelled in the resolver.
     pub login: Box<str>,
-    /// The realm that the user has signed in to.
     pub realm: RealmName,
     /// The client address that started the session.
     pub client: Box<str>,
@@ -21,7 +20,6 @@ pub struct SessionV1 {
     pub stage: SessionStage,
     /// When a second factor was last verified.
     pub confirmed_at: Option<UnixMillis>,
-    /// The challenge that the session is waiting on.
     pub pending_challenge: Option<TransactionId>,
     /// The token being enrolled in this session.
     pub setting_up: Option<Serial>,

@@ -15,7 +15,6 @@ pub enum TokenType {
     Hmac,
     /// Time-based OTP, RFC 6238.
     Totp,
-    /// A fixed password.
     Pw,
     /// The PIN alone.
     Spass,
@@ -23,11 +22,9 @@ pub enum TokenType {
     Motp,
     /// A password of the day.
     Dpw,
-    /// A Yubikey in AES mode.
     Yubikey,
     /// Challenge-response, RFC 6287.
     Ocra2,
-    /// Delegates to another token.
     Forward,
     /// A Yubikey that Yubico's server checks.
     Yubico,
@@ -53,7 +50,6 @@ pub enum TokenType {
     Tan,
 }
 
-/// The OTP PIN of a token.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Pin {
     /// Never set: only the empty PIN matches.
@@ -67,9 +63,7 @@ pub enum Pin {
 /// One value of the free-form token information.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum InfoValue {
-    /// A JSON string.
     Text(Box<str>),
-    /// A JSON integer.
     Integer(i64),
     /// Any other JSON value, as validated JSON text.
     Json(Box<str>),
@@ -78,17 +72,14 @@ pub enum InfoValue {
 /// Free-form token info, using LinOTP's keys. Updates preserve unknown keys.
 pub type TokenInfo = BTreeMap<Box<str>, InfoValue>;
 
-/// A token's definition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TokenV1 {
     pub token_type: TokenType,
     /// The seed as entered (hex for OATH types), encrypted with [`crate::secret::Purpose::Seed`].
     pub seed: Option<Sealed>,
-    /// The OTP PIN.
     pub pin: Pin,
     /// The encrypted device PIN (mOTP, OCRA).
     pub user_pin: Option<Sealed>,
-    /// The owner, if assigned.
     pub owner: Option<Owner>,
     /// The realms, ordered by name.
     pub realms: Vec<RealmName>,
@@ -128,7 +119,6 @@ impl TokenV1 {
         self.active || (has_phone && is_being_paired())
     }
 
-    /// Returns the credential ID of a passkey.
     #[must_use]
     pub fn credential_id(&self) -> Option<&str> {
         match self.info.get(CREDENTIAL_ID) {
@@ -156,7 +146,6 @@ pub struct UsageV1 {
     pub fail_count: u32,
     /// TOTP: drift of the device's clock in seconds (`timeShift`).
     pub time_shift: i64,
-    /// An automatic resync in progress.
     pub auto_resync: Option<AutoResync>,
     /// Number of authentications (`count_auth`); `None` until first counted.
     pub count_auth: Option<u32>,

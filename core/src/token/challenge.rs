@@ -13,7 +13,6 @@ use std::sync::Arc;
 /// Challenge lifetime in seconds if the configured value is invalid.
 pub(crate) const VALIDITY_DEFAULT: u64 = 120;
 
-/// Returns the lifetime of this token's challenges.
 pub(crate) fn validity_seconds(settings: &Settings, token: &TokenV1) -> u64 {
     let own = token_info::integer(&token.info, "challenge_validity_time");
     match own {
@@ -33,7 +32,6 @@ pub(crate) fn capitalised(name: &str) -> String {
         .collect()
 }
 
-/// Stores an open challenge.
 pub(crate) fn store(
     cx: &mut Context<'_>,
     serial: &Serial,

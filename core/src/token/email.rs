@@ -21,7 +21,6 @@ use crate::token::init::Init;
 
 pub(super) struct Email;
 
-/// Token info key for the address.
 const ADDRESS: &str = "email_address";
 /// Challenge data key for the counter of the OTP that was sent.
 const COUNTER: &str = "counter_value";

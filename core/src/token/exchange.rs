@@ -14,7 +14,6 @@ use crate::token::init::EnrollmentDetail;
 use crate::token_info::InvalidTokenInfo;
 use crate::user::Serial;
 
-/// The login modes that a token type supports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LoginModes {
     /// PIN and OTP in one request.
@@ -59,7 +58,6 @@ impl<'a> Attempt<'a> {
     }
 }
 
-/// A challenge that an attempt answers.
 #[derive(Clone, Copy, Debug)]
 pub struct AnsweredChallenge<'a> {
     /// The type-specific data stored with the challenge.
@@ -83,11 +81,9 @@ pub struct OtpPair<'a> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cooldown {
     pub seconds: u32,
-    /// The message returned during the cooldown.
     pub message: &'static str,
 }
 
-/// A challenge created by a token type.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NewChallenge {
     /// The prompt or URL returned to the client.
@@ -122,7 +118,6 @@ pub enum ResyncUpdate {
     Forget,
 }
 
-/// The confirmation status of a phone challenge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PhoneStatus {
     Pending,
@@ -182,7 +177,6 @@ pub enum Verification {
     Refused(ResyncUpdate),
     /// The remote server responded with a challenge.
     Challenged(NewChallenge),
-    /// The owner declined the login.
     Declined {
         reason: DeclineReason,
     },
@@ -202,14 +196,12 @@ pub enum TokenError {
     Seal(#[from] SealError),
     #[error("the token has no seed")]
     NoSeed,
-    /// The seed is invalid for the algorithm.
     #[error("{0}")]
     Seed(#[from] SeedError),
     #[error("{0}")]
     Digits(#[from] UnsupportedDigits),
     #[error("{0}")]
     Length(#[from] UnsupportedLength),
-    /// The token info is invalid for this type.
     #[error("{0}")]
     Info(#[from] InvalidTokenInfo),
     /// Any other problem with the stored token.
@@ -227,7 +219,6 @@ pub struct TokenDraft {
     pub usage: UsageV1,
     /// The new seed, as it will be stored. Setting one resets the counters.
     pub seed: Option<SecretText>,
-    /// The new device PIN.
     pub device_pin: Option<SecretText>,
     /// The seed to include in the reply. `None` for types whose seed never leaves the server.
     pub reply_seed: Option<SecretText>,
@@ -240,7 +231,6 @@ pub struct TokenDraft {
 }
 
 impl TokenDraft {
-    /// Sets the seed and includes it in the reply.
     pub fn set_and_reveal_seed(&mut self, seed: SecretText) {
         self.reply_seed = Some(seed.clone());
         self.seed = Some(seed);

@@ -72,7 +72,6 @@ impl TokenRules for Forward {
 /// LinOTP's key for the target.
 pub(crate) const FORWARD_SERIAL: &str = "forward.serial";
 
-/// The token that a forward token delegates to.
 #[derive(Clone, Debug)]
 pub(crate) struct Target {
     pub(crate) serial: Serial,

@@ -36,12 +36,10 @@ pub(super) struct Ocra2;
 
 /// LinOTP's key for the suite.
 const SUITE: &str = "ocrasuite";
-/// Bytes of a generated seed.
 const SEED_BYTES: usize = 20;
 /// Digits of a value that is not truncated.
 const DIGITS_WHOLE: u32 = 10;
 
-/// The data stored with a challenge.
 #[derive(Deserialize)]
 struct ChallengeData {
     challenge: String,
@@ -121,7 +119,7 @@ impl TokenRules for Ocra2 {
     }
 
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
-        let suite = stored_suite(trigger.token).map_err(|fault| Refusal::Other(fault.to_string()))?;
+        let suite = stored_suite(trigger.token)?;
         let option =
             |name: &str| trigger.options.get(name).map(String::as_str).filter(|text| !text.is_empty());
         let input =

@@ -23,7 +23,6 @@ pub(crate) const WAS_PAIRED: &str = "was_paired";
 pub(super) const KEY_RECEIVED: &str = "pairing_response_received";
 pub(super) const CHALLENGE_SENT: &str = "pairing_challenge_sent";
 
-/// Returns the app's URL scheme.
 pub(super) fn scheme(settings: &Settings) -> &str {
     settings.text("mobile_app_protocol_id").map(str::trim).filter(|name| !name.is_empty()).unwrap_or("lseqr")
 }

@@ -34,14 +34,12 @@ pub struct Profile {
     /// Whether a wrong answer counts only against the challenges of its own transaction.
     pub binds_transactions: bool,
     pub response_mode: ResponseMode,
-    /// The default challenge prompt.
     pub prompt: &'static str,
     /// The minimum format level for this type.
     pub format_level: u32,
 }
 
 impl Profile {
-    /// Creates a profile with default properties.
     pub(super) const fn new(
         name: &'static str,
         stored_name: &'static str,

@@ -48,7 +48,6 @@ const ACTIVE: &str = "active";
 const APP: &str = "push_app";
 const PRIVACYIDEA_APP: &str = "privacyidea";
 
-/// The data stored with a push challenge.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct PushChallengeData {
@@ -72,7 +71,6 @@ impl PushChallengeData {
     }
 }
 
-/// The user's signed decision.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct PushResponse {
@@ -83,7 +81,6 @@ pub(crate) struct PushResponse {
     /// The button that was pressed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) answer: Option<String>,
-    /// The reason for declining.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) reason: Option<String>,
 }

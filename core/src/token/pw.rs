@@ -19,7 +19,6 @@ pub(super) struct Pw;
 /// Maximum password length in characters. Login input is limited separately.
 const LENGTH_MAX: u32 = 255;
 
-/// Version tag of the stored hash.
 const FORMAT_TAG: &str = "pin-hash-1";
 
 impl TokenRules for Pw {

@@ -124,8 +124,7 @@ impl TokenRules for Qr {
     }
 
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
-        let (token_id, public_key) =
-            phone_of(trigger.token).map_err(|fault| Refusal::Other(fault.to_string()))?;
+        let (token_id, public_key) = phone_of(trigger.token)?;
         let callback =
             Callback::from_policies(cx, trigger.token, &QRTOKEN_CHALLENGE_URL, Some(&QRTOKEN_CHALLENGE_SMS))?;
         let is_login = trigger.options.get("content_type").is_some_and(|kind| kind == "2");

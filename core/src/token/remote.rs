@@ -65,7 +65,6 @@ pub(super) trait Upstream: Sync {
         draft: &mut TokenDraft,
     ) -> Result<Option<bool>, Refusal>;
 
-    /// Builds the query for the remote server.
     fn build_query(&self, attempt: &Attempt<'_>, checks_pin: bool) -> Result<Question, TokenError>;
 }
 

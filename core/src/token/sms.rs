@@ -33,7 +33,6 @@ pub(super) const PHONE: &str = "phone";
 const UNTIL: &str = "until";
 /// The hash for sent OTPs. LinOTP verifies them with the token's own hash, so any other hash never matches there.
 pub(super) const HASH: &str = "sha1";
-/// The length of a generated seed.
 const SEED_BYTES: usize = 20;
 
 impl TokenRules for Sms {

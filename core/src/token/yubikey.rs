@@ -25,7 +25,6 @@ const PRIVATE_ID: &str = "yubikey.tokenid";
 /// LinOTP's key for the public identity, which precedes each OTP.
 const PUBLIC_ID: &str = "public_uid";
 
-/// Bytes of the AES key.
 const KEY_BYTES: usize = 16;
 /// The OTP length of a key whose public identity is unknown: the usual one has 16 characters.
 const CHARS_DEFAULT: u32 = 48;

@@ -24,7 +24,6 @@ impl<K: Ord, V> SmallMap<K, V> {
         }
     }
 
-    /// Inserts or replaces a value.
     pub(super) fn insert(&mut self, key: K, value: V) {
         if self.tree.is_some() || self.list.len() == LIST_MAX {
             self.tree.get_or_insert_with(|| self.list.drain(..).collect()).insert(key, value);

@@ -2,7 +2,6 @@
 
 use crate::algo::HashAlgorithm;
 
-/// The alphabet of a challenge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ChallengeFormat {
     /// `A`: text.
@@ -23,7 +22,6 @@ impl ChallengeFormat {
         }
     }
 
-    /// Returns the characters used in generated challenges.
     #[must_use]
     pub const fn alphabet(self) -> &'static str {
         match self {

@@ -16,14 +16,11 @@ const HAS_URL: u32 = 0x04;
 const HAS_SMS: u32 = 0x08;
 const HAS_LENGTH: u32 = 0x10;
 
-/// The contents of a pairing URL.
 #[derive(Clone, Copy, Debug)]
 pub struct Pairing<'a> {
     pub kind: PhoneTokenType,
-    /// The number of the server's key pair.
     pub partition: u32,
     pub serial: &'a str,
-    /// URL that receives the phone's response.
     pub callback_url: Option<&'a str>,
     /// Phone number that receives the response by SMS.
     pub callback_sms: Option<&'a str>,
@@ -72,12 +69,10 @@ const LOGIN_MAX: usize = 255;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PairingResponse {
     pub kind: PhoneTokenType,
-    /// The token's number on the phone.
     pub token_id: u32,
     /// The phone's key: X25519 for `qr`, Ed25519 for `push`.
     pub public_key: [u8; 32],
     pub serial: String,
-    /// The user name reported by the phone.
     pub login: String,
     /// The phone's address at its push service.
     pub address: String,
@@ -97,7 +92,6 @@ fn read(answer: &str) -> Result<Vec<u8>, PhoneError> {
 }
 
 impl PairingResponse {
-    /// Decrypts and parses a pairing response.
     pub fn open(answer: &str, key: &ServerKey) -> Result<Self, PhoneError> {
         let bytes = read(answer)?;
         let (head, rest) = bytes.split_first_chunk::<5>().ok_or(PhoneError::Malformed)?;
@@ -110,7 +104,6 @@ impl PairingResponse {
         Self::parse(&opened.map_err(|_| PhoneError::Decryption)?)
     }
 
-    /// Parses a decrypted pairing response.
     pub fn parse(inner: &[u8]) -> Result<Self, PhoneError> {
         let (kind, rest) = inner.split_first().ok_or(PhoneError::Malformed)?;
         let kind =

@@ -13,7 +13,6 @@ const VERSION: u8 = 2;
 const LOGIN_MAX: usize = 127;
 const HOST_MAX: usize = 255;
 
-/// The action that the user is asked to approve.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PushContent<'a> {
     /// An arbitrary message.
@@ -33,7 +32,6 @@ pub struct PushChallenge<'a> {
     pub transaction: u64,
     /// The current time in seconds.
     pub now: u64,
-    /// URL that receives the user's decision.
     pub callback_url: &'a str,
 }
 
@@ -81,14 +79,12 @@ impl PushChallenge<'_> {
     }
 }
 
-/// The user's choice on the phone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Decision {
     Accept,
     Deny,
 }
 
-/// Verifies the phone's signature on `decision`.
 #[must_use]
 pub fn verify_decision(public_key: &[u8; 32], signed: &[u8], decision: Decision, signature: &[u8]) -> bool {
     let word: &[u8] = match decision {

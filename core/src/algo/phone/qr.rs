@@ -16,7 +16,6 @@ const HAS_SMS: u8 = 0x04;
 /// Set only during pairing: the challenge is signed, and the phone must store the callback URL.
 const IS_SIGNED: u8 = 0x08 | 0x10;
 
-/// The content displayed on the phone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum QrContent<'a> {
     /// An arbitrary message.
@@ -32,7 +31,6 @@ pub struct QrChallenge<'a> {
     pub content: QrContent<'a>,
     /// The transaction ID in the app's numeric form.
     pub transaction: u64,
-    /// URL that receives the phone's response.
     pub callback_url: Option<&'a str>,
     /// Phone number that receives the response by SMS.
     pub callback_sms: Option<&'a str>,
@@ -40,13 +38,11 @@ pub struct QrChallenge<'a> {
 
 #[derive(Clone, Copy, Debug)]
 pub struct PairedPhone<'a> {
-    /// The token's ID on the phone.
     pub token_id: u32,
     /// The phone's X25519 key.
     pub public_key: &'a [u8; 32],
 }
 
-/// An encrypted challenge and its expected response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EncryptedChallenge {
     /// The content of the QR code.

@@ -7,7 +7,6 @@ use ring::signature::{
 use super::WebauthnError;
 use super::cbor::{Item, Malformed, Reader};
 
-/// A credential's signature algorithm.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Algorithm {
     /// ECDSA with P-256 and SHA-256.
@@ -22,7 +21,6 @@ impl Algorithm {
     /// All algorithms, in order of preference.
     pub const ALL: [Self; 3] = [Self::Es256, Self::EdDsa, Self::Rs256];
 
-    /// Returns the COSE algorithm identifier.
     #[must_use]
     pub const fn number(self) -> i64 {
         match self {

@@ -42,7 +42,6 @@ impl Pattern {
         })
     }
 
-    /// Creates a pattern without wildcards.
     #[must_use]
     pub fn exactly(text: &str) -> Self {
         Self::new(text, |byte| Token::Byte(byte.to_ascii_lowercase()))

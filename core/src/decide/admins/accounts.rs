@@ -14,11 +14,9 @@ use std::sync::Arc;
 pub const PASSWORD_LENGTH_MIN: usize = 8;
 const LOGIN_LENGTH_MAX: usize = 64;
 
-/// Lists the local administrators.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ListAdmins;
 
-/// Creates a local administrator.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AddAdmin {
     pub login: Option<String>,
@@ -38,7 +36,6 @@ pub struct RemoveAdmin {
     pub login: Option<String>,
 }
 
-/// Formats an administrator for the audit log.
 pub(crate) fn audit_name(administrator: &Administrator) -> String {
     let Administrator { login, realm, resolver, .. } = administrator;
     format!("{login}@{realm} ({})", resolver.resolver())
@@ -161,7 +158,6 @@ impl Request for RemoveAdmin {
     }
 }
 
-/// Stores an administrator with this password.
 pub(crate) fn put_admin(cx: &mut Context<'_>, login: &str, password: &SecretText) -> Result<(), Stop> {
     if login.trim().is_empty() || password.expose().is_empty() {
         return Err(Refusal::invalid("admin", "an administrator needs a login and a password").into());

@@ -103,7 +103,6 @@ impl Request for CreateApiKey {
     }
 }
 
-/// Parses, sorts and deduplicates scopes.
 fn parse_scopes(given: &[String]) -> Result<Vec<String>, Refusal> {
     let words = given.iter().flat_map(|text| text.split(',')).map(str::trim).filter(|word| !word.is_empty());
     let mut scopes: Vec<String> = words.map(str::to_lowercase).collect();
@@ -154,10 +153,8 @@ impl Request for RevokeApiKey {
     }
 }
 
-/// An API key that has been presented and verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VerifiedApiKey {
-    /// The administrator that the key acts as.
     pub administrator: Administrator,
     record: Arc<ApiKeyV1>,
 }

@@ -7,7 +7,6 @@ use crate::decision::{Refusal, Stop};
 use crate::resolver_name::is_local_admins;
 use crate::secret::SecretText;
 
-/// Gives the calling administrator a new password.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ChangeOwnPassword {
     /// `old_password`.

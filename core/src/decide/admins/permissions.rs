@@ -14,13 +14,10 @@ use crate::policy::{Scope, Subject};
 use crate::resolver_name::name_of;
 use crate::user::RealmName;
 
-/// Scopes whose permissions are granted per realm.
 const REALM_SCOPES: [Scope; 2] = [Scope::Admin, Scope::ReportingAccess];
-/// Scopes whose permissions are global.
 const GLOBAL_SCOPES: [Scope; 5] =
     [Scope::Audit, Scope::Cluster, Scope::Monitoring, Scope::System, Scope::Tools];
 
-/// Returns the calling administrator's attributes and permissions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct AdminContext;
 
@@ -31,7 +28,6 @@ pub struct OwnRights;
 /// An administrator's identity and permissions. Permissions have the form `scope/action`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AdminView {
-    /// User attributes from the resolver.
     pub attributes: BTreeMap<String, String>,
     pub realm: String,
     pub resolver: String,
@@ -39,11 +35,9 @@ pub struct AdminView {
     pub in_realm: BTreeMap<RealmName, BTreeSet<String>>,
     /// Permissions that apply in all realms.
     pub any_realm: BTreeSet<String>,
-    /// Permissions that are independent of realms.
     pub global: BTreeSet<String>,
 }
 
-/// The realms in which an action is allowed.
 enum AllowedRealms {
     Everywhere,
     In(BTreeSet<Box<str>>),

@@ -54,9 +54,7 @@ pub struct AuthenticatedAdmin {
     ///
     /// `None` if the resolver did not provide it, and for local administrators, who use `session_fingerprint` instead.
     pub credential: Option<SecretText>,
-    /// The administrator's id in the resolver.
     pub user_id: UserId,
-    /// When the session starts.
     pub at: UnixMillis,
 }
 
@@ -153,7 +151,6 @@ impl AdminLogin {
         }))
     }
 
-    /// Returns true if the password matches the local administrator's.
     pub(crate) fn local_password_matches(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let key = Key::Admin(Login::from(self.login.as_str()));
         let Some(Record::Admin(admin)) = cx.view.get(&key) else {
@@ -234,12 +231,10 @@ pub fn session_fingerprint(
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RevalidateAdmin(pub Administrator);
 
-/// The current status of a logged-in administrator's account.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdminStatus {
     /// The account was deleted, is disabled or has expired.
     Gone,
-    /// The resolver is unavailable.
     Unknown,
     /// The account is valid. Contains what a fresh login would return; the session may have started with fewer
     /// permissions or a different spelling of the login.
@@ -292,7 +287,6 @@ pub fn signing_key(
     cluster_secret(state, keyring, SIGNING_KEY)
 }
 
-/// Decrypts the cluster secret with the given name.
 pub fn cluster_secret(
     state: &dyn StateRead,
     keyring: &Keyring,

@@ -20,7 +20,6 @@ use crate::user::{RealmName, Serial, TransactionId};
 /// How long an origin outlives its challenges, so that no challenge is ever left unbound.
 const MARGIN_SECONDS: u64 = 60;
 
-/// The sender of an answer to a challenge.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Responder {
     /// The client that the user is logging in through.

@@ -23,7 +23,6 @@ pub fn signing_secret(
     cluster_secret(state, keyring, SEAL_KEY)
 }
 
-/// Generates the signing secret for a new cluster.
 pub(crate) fn generate_signing_secret(cx: &mut Context<'_>) -> Result<(), Stop> {
     let secret = Zeroizing::new(cx.random.bytes::<32>());
     put_cluster_secret(cx, SEAL_KEY, secret.as_slice())

@@ -63,7 +63,6 @@ const SETTINGS: [(&str, &str); 37] = [
     ("user_lookup_cache.expiration", "64800"),
 ];
 
-/// Returns the value of a setting in a new cluster, if it has one.
 #[must_use]
 pub fn initial_setting(key: &str) -> Option<&'static str> {
     SETTINGS.iter().find(|(known, _)| *known == key).map(|(_, value)| *value)

@@ -23,7 +23,6 @@ use crate::txn::Revision;
 /// Prefix of the names of stored PIN keys; the number of the cluster key follows.
 const PIN_KEY: &str = "pin-key-";
 
-/// Returns the record key of the key check.
 pub(crate) fn key_check() -> Key {
     Key::ClusterSecret(KEY_CHECK.into())
 }

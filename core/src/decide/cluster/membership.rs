@@ -18,7 +18,6 @@ use crate::time::UnixMillis;
 
 pub const TOKEN_LIFETIME_SECONDS: u64 = 3600;
 pub const TOKEN_LIFETIME_SECONDS_MAX: u64 = 7 * 24 * 3600;
-/// Random bytes of a join token.
 const TOKEN_BYTES: usize = 20;
 /// Maximum cluster size. This also bounds the size of the registry record.
 const MEMBERS_MAX: usize = 64;
@@ -26,7 +25,6 @@ const MEMBERS_MAX: usize = 64;
 /// Creates the node registry of a new cluster, unless it already exists.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InitNodeRegistry {
-    /// The registration of the bootstrap node.
     pub bootstrap_node: RegisterNode,
     /// The other initial nodes, which register without a join token.
     pub expected: Vec<u64>,
@@ -35,7 +33,6 @@ pub struct InitNodeRegistry {
 /// `cluster/token`: reserves the next node ID and issues a single-use join token for it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct InviteNode {
-    /// The member that the new node replaces.
     pub replaces: Option<u64>,
     /// Defaults to [`TOKEN_LIFETIME_SECONDS`].
     pub lifetime_seconds: Option<u64>,
@@ -56,11 +53,9 @@ pub struct RegisterNode {
     pub node: u64,
     /// Generated randomly when the data directory was created.
     pub incarnation: [u8; 16],
-    /// The join token, if any.
     pub token: Option<SecretText>,
     /// The node's cluster address as `host:port`.
     pub raft_addr: String,
-    /// Base URL of the node's HTTP API.
     pub api_url: String,
 }
 

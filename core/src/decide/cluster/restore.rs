@@ -29,7 +29,6 @@ pub struct Restore {
 pub struct RestoreSummary {
     /// Number of challenges, revocations and cached replies that were dropped.
     pub dropped: u64,
-    /// Tokens whose counter was advanced.
     pub advanced: u64,
     /// Tokens whose counter should have been advanced but that are unusable anyway.
     pub unusable: u64,

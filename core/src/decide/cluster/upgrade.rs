@@ -22,7 +22,6 @@ use crate::record::{IndexKey, Key, PolicyV1, Record, TokenType, UpgradesV1};
 use crate::state::StateRead;
 use crate::token::with_sealed_server;
 
-/// The migration that fixes token realms.
 pub const TOKEN_REALMS: &str = "token-realms";
 
 /// The migration that encrypts passwords in URLs.
@@ -41,7 +40,6 @@ pub fn is_done(state: &dyn StateRead, name: &str) -> bool {
     )
 }
 
-/// Marks a migration as complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CompleteMigration {
     pub name: &'static str,

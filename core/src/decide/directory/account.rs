@@ -15,7 +15,6 @@ use crate::facts::Question;
 use crate::resolver_name::is_active_directory;
 use crate::user::{Owner, ResolverSpec, Serial, UserEntry};
 
-/// Why an account cannot log in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BlockReason {
     Disabled,

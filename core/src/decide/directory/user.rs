@@ -36,7 +36,6 @@ pub struct ParsedUser<'a> {
     pub realm: Option<&'a str>,
     /// The resolver name from `resConf`.
     pub resolver: Option<&'a str>,
-    /// Whether the realm was sent as a separate parameter.
     pub has_realm_param: bool,
 }
 
@@ -49,7 +48,6 @@ pub struct RequestUser {
     pub realm: Option<RealmName>,
 }
 
-/// A user found by a resolver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KnownUser {
     /// The resolver's canonical login name. Several spellings may match the same user.
@@ -58,7 +56,6 @@ pub struct KnownUser {
     pub submitted_login: String,
     /// The lowercase login name, if the resolver is case-insensitive.
     pub lowercase_login: Option<String>,
-    /// The realm the user was found in.
     pub realm: RealmName,
     /// The realm name for display: as submitted, or else as stored.
     pub display_realm: String,
@@ -69,10 +66,8 @@ pub struct KnownUser {
     pub entry: Arc<UserEntry>,
 }
 
-/// The outcome of identifying a user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UserResolution {
-    /// The request names no user.
     NoUser,
     /// The user is in none of the realm's resolvers, or the realm does not exist.
     Unknown(RequestUser),
@@ -82,7 +77,6 @@ pub enum UserResolution {
 }
 
 impl UserParams {
-    /// Creates parameters with only a login name.
     #[must_use]
     pub fn login(user: &str) -> Self {
         Self { user: user.to_owned(), ..Self::default() }
@@ -175,7 +169,6 @@ impl KnownUser {
         std::iter::once(&self.owner).chain(&self.aliases)
     }
 
-    /// Returns the user as policies see them.
     pub(crate) fn identity(&self) -> Identity<'_> {
         Identity {
             login: &self.login,
@@ -191,7 +184,6 @@ impl KnownUser {
         self.owners().any(|own| own == owner)
     }
 
-    /// Returns true if the user is in the admin realm.
     #[must_use]
     pub fn is_administrator(&self) -> bool {
         self.realm.as_str() == ADMIN_REALM

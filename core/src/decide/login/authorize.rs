@@ -71,7 +71,6 @@ pub struct SuccessDetail {
     pub serial: Option<String>,
 }
 
-/// The user who is attempting to log in.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LoginUser {
     /// The lookup result in the effective realm.
@@ -83,7 +82,6 @@ pub(crate) struct LoginUser {
 }
 
 impl LoginUser {
-    /// Creates the placeholder for a request without a user.
     pub(crate) fn anonymous(cx: &mut Context<'_>) -> Self {
         let default_realm = cx.view.configuration().settings.default_realm();
         Self { resolution: UserResolution::NoUser, default_realm, signs_in_as_administrator: false }
@@ -94,7 +92,6 @@ impl LoginUser {
         Self { resolution: UserResolution::Known(user), default_realm: None, signs_in_as_administrator: true }
     }
 
-    /// Returns the value of a policy action for this login.
     fn value<T: ActionValue>(&self, cx: &mut Context<'_>, action: &Action<T>) -> Result<Option<T>, Stop> {
         match self.signs_in_as_administrator {
             true => value_at(cx, EntryPoint::Admin, action, self.policy_subject()),
@@ -148,7 +145,6 @@ impl LoginUser {
         }
     }
 
-    /// Records the user as the subject of this login.
     pub(crate) fn record_login(&self, cx: &mut Context<'_>) {
         if let Some(user) = self.known() {
             let owners = user.owners();
@@ -156,7 +152,6 @@ impl LoginUser {
         }
     }
 
-    /// Returns the subject for policy matching.
     pub(crate) fn policy_subject(&self) -> PolicyTarget<'_> {
         match &self.resolution {
             UserResolution::NoUser => PolicyTarget { user: None, realm: self.default_realm.as_ref() },

@@ -38,7 +38,6 @@ const TOKENS_MAX: usize = 10_000;
 /// Maximum number of upstream servers to query per login.
 const SERVERS_MAX: usize = 3;
 
-/// The token that matches the submitted OTP.
 struct TokenMatch {
     serial: Serial,
     token: Arc<TokenV1>,

@@ -109,7 +109,6 @@ pub(super) fn is_enabled(
     Ok(offered_types(cx, user, owned)?.is_some())
 }
 
-/// Returns the token types that a policy offers to the user.
 fn offered_types(
     cx: &mut Context<'_>,
     user: &KnownUser,

@@ -56,28 +56,21 @@ pub enum DiagnosisReason {
     OutOfScope,
     /// The token's limits cannot be parsed, or its forward target no longer exists.
     Corrupt,
-    /// The user has no token for this realm.
     NoToken,
     /// A policy does not let the user log in.
     UserForbidden,
-    /// The user's logins are forwarded to another server.
     Forwarded,
-    /// The user is in none of the realm's resolvers.
     UnknownUser,
-    /// Several users share the login name.
     AmbiguousUser,
     /// A resolver is unavailable, so the result may be incomplete.
     ResolverUnavailable,
-    /// Active Directory has disabled the account.
     AccountDisabled,
-    /// The account has expired in Active Directory.
     AccountExpired,
 }
 
 macro_rules! reason_names {
     ($($variant:ident = $name:literal,)*) => {
         impl DiagnosisReason {
-            /// Returns the name used in replies.
             #[must_use]
             pub const fn name(self) -> &'static str {
                 match self { $(Self::$variant => $name,)* }

@@ -27,7 +27,6 @@ const UNIQUE_ID_LENGTH: usize = 16;
 pub(crate) enum TokenOwnership {
     #[default]
     NoTokens,
-    /// All of the person's tokens are in other realms.
     OtherRealms,
     /// A resolver is unavailable, or a user of the same name in the realm has a token. Nothing is waived.
     Unknown,
@@ -66,14 +65,11 @@ pub(crate) struct Enrollment {
     pub(crate) any: TokenOwnership,
     /// Also excludes devices that were never paired. Used for self-service, where users pair them.
     pub(crate) completed: TokenOwnership,
-    /// The fully enrolled tokens in other realms.
     in_other_realms: Vec<(Serial, Arc<TokenV1>)>,
-    /// The tokens that are valid in this realm.
     in_realm: Vec<Serial>,
 }
 
 impl Enrollment {
-    /// Looks up the user's tokens.
     pub(crate) fn of(cx: &mut Context<'_>, user: &KnownUser) -> Result<Self, Stop> {
         let mut found = Self::default();
         for owner in user.owners() {

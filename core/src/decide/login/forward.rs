@@ -29,7 +29,6 @@ pub(crate) fn try_forward(
     query_servers(cx, user, check)
 }
 
-/// Returns true if all of the user's logins are forwarded.
 pub(crate) fn is_forwarded(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     let who = PolicyTarget::user(user);
     Ok(!is_on(cx, &FORWARD_ON_NO_TOKEN, who)? && value(cx, &FORWARD_SERVER, who)?.is_some())

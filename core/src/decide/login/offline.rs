@@ -59,7 +59,6 @@ pub(crate) fn data(
     Ok(info.map(|info| OfflineData { serial: serial.clone(), token_type, info }))
 }
 
-/// Returns true if a policy allows offline use of the token.
 pub(super) fn is_allowed(cx: &mut Context<'_>, who: PolicyTarget<'_>, token: &TokenV1) -> Result<bool, Stop> {
     let WordList(allowed) = value(cx, &SUPPORT_OFFLINE, who)?.unwrap_or_default();
     Ok(allowed.iter().any(|name| **name == *token.token_type.name()))

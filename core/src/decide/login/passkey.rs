@@ -39,7 +39,6 @@ pub struct BeginPasskey {
 pub struct PasskeyChallenge {
     /// The challenge, which doubles as the transaction id.
     pub challenge: String,
-    /// The relying party id.
     pub rp_id: String,
     /// Always required, because the passkey is the only factor.
     pub user_verification: &'static str,
@@ -109,7 +108,6 @@ pub struct CheckPasskey {
     pub answer: SecretText,
     /// The expected owner, if any. A client that names a user assumes that a success applies to that user.
     pub user: UserParams,
-    /// The expected token, if any.
     pub serial: Option<String>,
     /// Whether the encoded challenge string was signed instead of its raw bytes, as privacyIDEA's plugins do.
     pub signs_text: bool,
@@ -123,7 +121,6 @@ pub struct PasskeyVerdict {
     pub user: Option<PasskeyUser>,
 }
 
-/// A user authenticated by a passkey.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PasskeyUser {
     pub login: String,
@@ -248,7 +245,6 @@ impl CheckPasskey {
         Ok(Some(ticket))
     }
 
-    /// Returns the passkey's owner and token serial.
     fn find_owner(&self, cx: &mut Context<'_>) -> Result<Option<(KnownUser, Serial)>, Stop> {
         let Some(answer) = Assertion::read(self.answer.expose()) else {
             cx.note_failure(FailureReason::PasskeyMalformed);

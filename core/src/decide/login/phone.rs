@@ -23,7 +23,6 @@ use std::sync::Arc;
 /// `validate/pair`: a phone sends its key, for `qr` and for `push` with LinOTP's app.
 #[derive(Clone, Debug, Default)]
 pub struct Pair {
-    /// `pairing_response`.
     pub response: Option<String>,
 }
 
@@ -63,10 +62,8 @@ impl Request for Pair {
 /// signature is valid.
 #[derive(Clone, Debug, Default)]
 pub struct LinotpPushResponse {
-    /// `transactionid`.
     pub transaction_id: Option<String>,
     pub signature: Option<String>,
-    /// Whether the user approved the login.
     pub accepts: bool,
 }
 
@@ -123,7 +120,6 @@ fn verify_response(
 #[derive(Clone, Debug, Default)]
 pub struct EnrollPhone {
     pub serial: String,
-    /// `enrollment_credential`.
     pub credential: SecretText,
     /// `pubkey`.
     pub public_key: String,
@@ -153,7 +149,6 @@ const POLL_SKEW_SECONDS: u64 = 60;
 /// Allowed clock skew when a phone updates its push address.
 const ADDRESS_SKEW_SECONDS: u64 = 300;
 
-/// A phone's poll for pending push requests.
 #[derive(Clone, Debug, Default)]
 pub struct Poll {
     pub serial: String,
@@ -203,7 +198,6 @@ impl Request for Poll {
     }
 }
 
-/// A push response from the privacyIDEA Authenticator.
 #[derive(Clone, Debug, Default)]
 pub struct PrivacyideaPushResponse {
     pub serial: String,
@@ -219,7 +213,6 @@ pub struct PrivacyideaPushResponse {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PushResponseResult {
-    /// Whether the server accepted the response.
     pub is_accepted: bool,
     /// The code for the phone to display, which the user then enters at the login prompt.
     pub code: Option<String>,

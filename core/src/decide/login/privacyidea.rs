@@ -35,11 +35,9 @@ pub enum Credential {
     Passkey(CheckPasskey),
 }
 
-/// A login through a plugin.
 #[derive(Clone, Debug)]
 pub struct PluginCheck {
     pub credential: Credential,
-    /// Whether the plugin supports offline logins.
     pub supports_offline: bool,
 }
 

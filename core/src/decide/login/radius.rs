@@ -20,7 +20,6 @@ use crate::secret::SecretText;
 use crate::token::parse_push_prompt;
 use crate::user::TransactionId;
 
-/// The audit log action for RADIUS logins.
 pub const ACTION: &str = "validate/radius";
 /// Maximum size in bytes of policy-defined attributes. The rest of the packet is reserved for proxies.
 const ATTRIBUTES_MAX: usize = PACKET_MAX - 512;
@@ -30,7 +29,6 @@ const PROMPT_MAX: usize = 1000;
 /// An Access-Request from a known RADIUS client.
 #[derive(Clone, Debug, Default)]
 pub struct RadiusLogin {
-    /// The name of the RADIUS client.
     pub radius_client: String,
     /// User-Name.
     pub user: String,
@@ -161,7 +159,6 @@ fn attributes(
     Ok(Ok(all.into_iter().map(|(_, name, value)| (name, value)).collect()))
 }
 
-/// The response to an Access-Request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RadiusAnswer {
     /// Access-Accept, with attribute names and values.

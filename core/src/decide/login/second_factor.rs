@@ -26,7 +26,6 @@ pub struct SecondFactor {
     pub administrator: Administrator,
     /// The OTP, preceded by the PIN if the token has one.
     pub otp: Option<SecretText>,
-    /// The challenge being answered.
     pub transaction: Option<String>,
 }
 
@@ -38,9 +37,7 @@ pub enum SecondFactorResult {
     Rejected,
     /// A second factor is required and has not been provided yet.
     Needed {
-        /// The prompt, if a challenge was issued.
         prompt: String,
-        /// The challenge's transaction id.
         transaction: Option<String>,
     },
 }

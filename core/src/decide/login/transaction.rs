@@ -51,7 +51,6 @@ pub enum TransactionVerdict {
     Unknown(Option<LoginDetail>),
     /// The challenges belong to tokens of other types. Holds the details that policies allow.
     OtherType(Option<LoginDetail>),
-    /// The tokens were checked.
     Checked {
         verdict: Box<Verdict>,
         /// The serial and type name of the token that matched, or else of the last one checked.
@@ -143,9 +142,7 @@ pub struct CheckStatus {
     pub transaction_id: Option<String>,
     /// `pass`: the PIN, which authorizes the query.
     pub pass: Option<SecretText>,
-    /// Only tokens of this user.
     pub user: UserParams,
-    /// Only this token.
     pub serial: Option<String>,
     /// `use_offline`: whether to return data for offline use.
     pub offline: bool,
@@ -155,15 +152,11 @@ pub struct CheckStatus {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChallengeStatus {
     pub transaction_id: TransactionId,
-    /// Number of answers received.
     pub received_count: u32,
-    /// An answer has arrived.
     pub received: bool,
     /// The last answer was correct.
     pub valid: bool,
-    /// The prompt.
     pub message: String,
-    /// Whether it can still be answered.
     pub open: bool,
     /// Whether the user confirmed or declined, for token types that support this.
     pub confirmed: Option<bool>,
@@ -283,7 +276,6 @@ pub struct YubikeyVerdict {
     pub accepted: bool,
     /// Login and realm of the token's owner after a success; empty if the token has no owner.
     pub owner: Option<(String, String)>,
-    /// The details that policies allow.
     pub detail: Option<LoginDetail>,
 }
 

@@ -81,7 +81,6 @@ const SAML_ATTRIBUTES: [&str; 5] = ["surname", "mobile", "phone", "givenname", "
 #[derive(Clone, Debug, Default)]
 pub struct CheckSerial(pub Check);
 
-/// The token that a verdict refers to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UsedToken {
     pub serial: Serial,
@@ -105,7 +104,6 @@ pub struct Verdict {
     pub auth_info: Option<Vec<(String, u32)>>,
     /// The challenges that were triggered. If set, `accepted` is false.
     pub challenge: Option<ChallengeReply>,
-    /// Whether the user declined on the phone.
     pub declined: bool,
     /// A warning to show after a successful login, for example that few recovery codes are left.
     pub warning: Option<String>,
@@ -115,7 +113,6 @@ pub struct Verdict {
     pub attributes: Vec<(String, String)>,
     /// How long to hold the request for a push response, in seconds.
     pub wait: Option<u64>,
-    /// The details that policies allow.
     pub detail: Option<LoginDetail>,
     /// The token involved, if there is exactly one. Cleared when the details are added.
     pub token: Option<UsedToken>,
@@ -193,7 +190,6 @@ impl Request for Check {
 }
 
 impl Check {
-    /// Runs the login and returns the verdict and the user.
     fn log_in(&self, cx: &mut Context<'_>) -> Result<(Verdict, LoginUser), Stop> {
         let (verdict, login_user) = self.check_and_authorize(cx)?;
         Ok((add_detail(cx, &login_user, verdict)?, login_user))

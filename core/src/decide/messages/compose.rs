@@ -169,7 +169,6 @@ pub fn mail_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<MailText
     })
 }
 
-/// Returns the text for a voice call.
 pub fn call_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<CallText, Stop> {
     let mut given = |action: &Action<Box<str>>| -> Result<Option<Box<str>>, Stop> {
         Ok(value(cx, action, recipient.policy_subject())?.filter(|text| !text.trim().is_empty()))

@@ -25,7 +25,6 @@ use crate::secret::{Purpose, Sealed, SecretText};
 use crate::token_info;
 use crate::user::{ProviderName, Serial, TransactionId};
 
-/// Timeout for delivering a message.
 pub const DELIVERY_SECONDS: u64 = 10;
 /// Duration of a node's claim on a message. Must exceed the delivery timeout.
 const CLAIM_SECONDS: u64 = DELIVERY_SECONDS + 3;
@@ -36,7 +35,6 @@ const MESSAGE_TTL_SECONDS: u64 = 120;
 const PIN_SUBJECT: &str = "Your new token";
 const PIN_TEXT: &str = "The token <serial> was enrolled for you. Its PIN is: <otp>";
 
-/// An OTP to be sent to a user.
 #[derive(Debug)]
 pub(crate) struct OtpMessage<'a> {
     pub(crate) channel: Channel,
@@ -47,7 +45,6 @@ pub(crate) struct OtpMessage<'a> {
     pub(crate) address_key: &'static str,
 }
 
-/// When a message is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DeliveryMode {
     /// Before the client gets its reply; the challenge is removed if no provider accepts the message.
@@ -84,7 +81,6 @@ pub(crate) fn send(
     enqueue(cx, PreparedMessage { channel, providers: names, content, enrolled }, when)
 }
 
-/// A message that is ready to be queued.
 #[derive(Debug)]
 pub(crate) struct PreparedMessage {
     pub(crate) channel: Channel,
@@ -94,7 +90,6 @@ pub(crate) struct PreparedMessage {
     pub(crate) enrolled: Option<Serial>,
 }
 
-/// Adds a message to the outbox.
 pub(crate) fn enqueue(
     cx: &mut Context<'_>,
     prepared: PreparedMessage,
@@ -187,7 +182,6 @@ fn existing_providers(cx: &mut Context<'_>, channel: Channel, names: &[ProviderN
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FinishDelivery {
     pub id: TransactionId,
-    /// Whether a provider accepted the message.
     pub sent: bool,
 }
 
@@ -305,9 +299,7 @@ pub fn unclaimed(state: &dyn crate::state::StateRead, now: crate::time::UnixMill
 pub struct Trigger<'a> {
     pub serial: &'a Serial,
     pub token: &'a TokenV1,
-    /// The parameters of the request.
     pub options: &'a BTreeMap<String, String>,
-    /// The id of the challenge.
     pub transaction_id: &'a TransactionId,
     pub auth: AuthContext<'a>,
 }

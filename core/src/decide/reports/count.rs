@@ -8,7 +8,6 @@ use crate::record::{IndexKey, Key, OwnerHead, Record, TokenHead};
 use crate::state::StateRead;
 use crate::user::{Owner, RealmName};
 
-/// A category of tokens to count.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TokenStatus {
     /// Count owners instead of tokens.
@@ -18,9 +17,7 @@ pub struct TokenStatus {
 }
 
 impl TokenStatus {
-    /// All tokens.
     pub const TOTAL: Self = Self { users: false, active: None, assigned: None };
-    /// All users with tokens.
     pub const USERS: Self = Self { users: true, active: None, assigned: None };
 
     /// Every state that can be requested.
@@ -100,7 +97,6 @@ impl TokenStatus {
 
 pub type Counts = BTreeMap<TokenStatus, u64>;
 
-/// Counts tokens one by one.
 #[derive(Debug, Default)]
 pub(crate) struct Tally {
     tokens: Counts,
@@ -133,10 +129,8 @@ pub(crate) fn is_in_realm(token: &TokenHead<'_>, realm: &RealmName) -> bool {
     token.realms.contains(&realm.as_str().into()) || (token.realms.is_empty() && realm.as_str() == NO_REALM)
 }
 
-/// Called with a token and its serial.
 type TokenVisitor<'a> = &'a mut dyn FnMut(&str, &TokenHead<'_>);
 
-/// Visits all tokens of a state.
 pub(crate) fn each_token(state: &dyn StateRead, visit: TokenVisitor<'_>) {
     state.tokens("", &mut |serial, _, token, _| {
         visit(serial, &token);
@@ -144,7 +138,6 @@ pub(crate) fn each_token(state: &dyn StateRead, visit: TokenVisitor<'_>) {
     });
 }
 
-/// Visits the tokens counted under a realm.
 pub(crate) fn each_token_of(state: &dyn StateRead, realm: &RealmName, visit: TokenVisitor<'_>) {
     if realm.as_str() == NO_REALM {
         return each_token(state, &mut |serial, token| {

@@ -71,7 +71,6 @@ fn affects_counts(change: &TokenChange) -> bool {
     }
 }
 
-/// Returns the realms a token is counted under.
 fn counted_realms(token: &TokenV1) -> Vec<RealmName> {
     if token.realms.is_empty() { vec![RealmName::from(NO_REALM)] } else { token.realms.clone() }
 }
@@ -82,7 +81,6 @@ pub(crate) fn token_count(cx: &Context<'_>) -> usize {
     TokenType::ALL.iter().map(|known| state.index_len(&IndexKey::TokensOfType(*known))).sum()
 }
 
-/// Formats a token count for an audit row.
 pub(crate) fn format_token_count(tokens: usize) -> String {
     format!("tokennum = {tokens}")
 }
@@ -262,8 +260,8 @@ impl Request for DeleteReports {
 mod tests {
     use super::*;
     use crate::decide::directory::user::UserParams;
+    use crate::decide::sample::add_policy;
     use crate::policy::catalogue::access::{DELETE_ALL, SHOW};
-    use crate::record::PolicyV1;
     use crate::test_state::TestState;
     use crate::token::init::{Init, SeedSource};
 
@@ -284,26 +282,15 @@ mod tests {
         state.run(&init).unwrap();
     }
 
-    fn add_policy(state: &mut TestState, name: &str, realm: &str, action: &str) {
-        let policy = PolicyV1 {
-            active: "True".into(),
-            scope: "reporting".into(),
-            action: action.into(),
-            realm: realm.into(),
-            ..PolicyV1::default()
-        };
-        state.put(Key::Policy(name.into()), Record::Policy(Arc::new(policy)));
-    }
-
     #[test]
     fn counts_are_reported_when_a_policy_requires_it() {
         let mut state = TestState::with_users();
         enroll(&mut state, "H1", "alice");
         assert_eq!(&*state.last_audit().action_detail, "tokennum = 1");
         assert_eq!(reports(&state), []);
-        add_policy(&mut state, "all", "*", "token_total");
+        add_policy(&mut state, "all", "reporting", "token_total", "*");
         let action = "token_status=active&assigned, token_status=inactive, token_total";
-        add_policy(&mut state, "corp", "corp", action);
+        add_policy(&mut state, "corp", "reporting", action, "corp");
         enroll(&mut state, "H2", "bob");
         assert_eq!(
             reports(&state),

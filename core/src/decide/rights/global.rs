@@ -45,7 +45,6 @@ impl Request for Permission {
     }
 }
 
-/// Requires a global permission.
 pub(crate) fn require(cx: &mut Context<'_>, action: &Action<bool>) -> Result<(), Stop> {
     if is_granted(cx, action)? {
         return Ok(());
@@ -53,7 +52,6 @@ pub(crate) fn require(cx: &mut Context<'_>, action: &Action<bool>) -> Result<(),
     Err(Refusal::NotAllowed(format!("you do not have the right to {}", describe_action(action))).into())
 }
 
-/// Describes an action for a permission error.
 fn describe_action(action: &Action<bool>) -> String {
     let Action { scope, name, .. } = action;
     match scope {

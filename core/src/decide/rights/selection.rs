@@ -18,12 +18,10 @@ use crate::user::{RealmName, Serial};
 /// Tokens changed per transaction, chosen so that their records and preconditions fit in one log entry.
 const BATCH_SIZE: usize = 4000;
 
-/// The parameters that select tokens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Selection {
     /// `serial`, possibly with `*`; empty counts as absent.
     pub serial: Option<String>,
-    /// The owner.
     pub user: UserParams,
     /// Restricts wildcard matches to this range.
     pub range: Option<SerialRange>,
@@ -38,7 +36,6 @@ pub struct SerialRange {
     pub last: Option<Serial>,
 }
 
-/// A request that modifies the selected tokens.
 pub trait ChangesTokens: Request {
     /// Returns the permissions required for each token.
     fn actions(&self) -> Vec<&'static Action<bool>>;
@@ -53,7 +50,6 @@ pub struct SplitSelection {
     pub actions: Vec<&'static Action<bool>>,
 }
 
-/// The tokens a selection matches.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SelectedTokens {
     /// Serials of existing tokens; a token selected by serial and by user occurs twice.

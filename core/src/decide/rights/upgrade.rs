@@ -85,7 +85,6 @@ fn lost_token_access(policies: &PolicySet) -> Vec<String> {
     messages
 }
 
-/// Returns the active policies that grant administrators something.
 fn admin_policies(policies: &PolicySet) -> impl Iterator<Item = &Policy> {
     let scopes = Scope::ALL.into_iter().filter(|scope| scope.applies_to_administrators());
     scopes.flat_map(|scope| granting(policies, scope, None))
@@ -151,7 +150,6 @@ fn command(policies: &PolicySet, preferred_name: &str, columns: &[&str]) -> Stri
     format!("tessera policy set {name} {}", columns.join(" "))
 }
 
-/// Quotes a string as a single shell argument.
 fn shell_quote(text: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '.' | '@');
     if text.chars().all(is_plain) { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
@@ -178,7 +176,6 @@ mod tests {
         }))
     }
 
-    /// Returns the proposed commands.
     fn commands(policies: &[[&str; 5]]) -> Vec<String> {
         let messages = lost_by_upgrade(&compile(policies));
         let command = |text: String| text.split_once(": tessera policy set ").unwrap().1.to_owned();

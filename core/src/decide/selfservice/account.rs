@@ -37,7 +37,6 @@ const HIDDEN_INFO_PREFIXES: [&str; 7] =
 #[derive(Clone, Copy, Debug)]
 pub struct ShowAccount;
 
-/// The account of a signed-in user.
 #[derive(Clone, Debug)]
 pub struct Account {
     /// The public settings, which are also available before sign-in.
@@ -48,11 +47,9 @@ pub struct Account {
     pub tokens: Vec<OwnToken>,
     /// The tokens that the user can verify as a second factor. They may be in another realm.
     pub second_factors: Vec<OwnToken>,
-    /// The actions that are allowed.
     pub actions: BTreeSet<&'static str>,
     /// The subset of `actions` reported to LinOTP's frontends.
     pub advertised_actions: Vec<&'static str>,
-    /// The actions that have a value.
     pub values: BTreeMap<&'static str, Value>,
     /// `maxtoken`.
     pub tokens_max: Option<i64>,
@@ -66,14 +63,11 @@ pub struct Account {
     pub needs_step_up: bool,
     /// Whether another server checks the user's codes.
     pub is_verified_upstream: bool,
-    /// Whether login times are recorded.
     pub tracks_last_login: bool,
 }
 
-/// A token as its owner sees it.
 #[derive(Clone, Debug)]
 pub struct OwnToken {
-    /// The token's row as shown in token lists.
     pub row: TokenRow,
     pub token_type: TokenType,
     /// The target's type for a forward token, otherwise the token's own type.
@@ -87,7 +81,6 @@ pub struct OwnToken {
     /// The reason the token cannot be used to sign in, if any.
     pub unusable_reason: Option<UnusableReason>,
     pub has_pin: bool,
-    /// How many recovery codes are left.
     pub codes_left: Option<usize>,
 }
 
@@ -112,7 +105,6 @@ impl OwnToken {
 }
 
 impl Account {
-    /// Returns true if the action is allowed.
     #[must_use]
     pub fn may(&self, action: &Action<bool>) -> bool {
         self.actions.contains(action.name)

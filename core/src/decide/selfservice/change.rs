@@ -39,13 +39,10 @@ pub enum Change {
     /// Disables a lost device and ends all other sessions, since the device may be signed in.
     Block,
     Delete,
-    /// Resets the fail counter.
     Reset,
     /// Unassigns the token, and sets or clears its PIN.
     Unassign(Option<SecretText>),
-    /// Sets the token's PIN.
     Pin(Option<SecretText>),
-    /// Sets the PIN of all tokens.
     AllPins(SecretText),
     /// Sets the PIN that is typed into an mOTP app.
     DevicePin(Option<SecretText>),

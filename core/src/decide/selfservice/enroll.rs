@@ -43,7 +43,6 @@ pub enum EnrollmentStep {
     /// `userservice/fido2_activate_finish`.
     Register {
         serial: Option<String>,
-        /// The browser's attestation response.
         attestation: Option<String>,
         /// The PIN of a token that is being set up.
         pin: Option<SecretText>,

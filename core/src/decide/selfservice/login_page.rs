@@ -30,9 +30,7 @@ pub struct LoginPageInfo {
     pub requires_mfa: bool,
     /// `mfa_3_fields`.
     pub has_code_field: bool,
-    /// Whether a login may assign a token.
     pub auto_assigns: bool,
-    /// Whether a login may enroll a token.
     pub auto_enrolls: bool,
     /// `footer_text`.
     pub footer: Option<Box<str>>,

@@ -26,7 +26,6 @@ use crate::user_input::composed;
 /// not a special character.
 const GROUPS: [(char, &str); 3] = [('c', "[a-zA-Z]"), ('n', "[0-9]"), ('s', "[.:,;-_<>+*!/()=?$§%&#~^]")];
 
-/// The requirements for a PIN.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PinRule {
     pub min_length: usize,
@@ -35,7 +34,6 @@ pub struct PinRule {
     pub groups: String,
     /// Whether every listed class is required, rather than at least one.
     pub requires_all: bool,
-    /// Whether unlisted classes are forbidden.
     pub forbids_others: bool,
 }
 
@@ -140,7 +138,6 @@ pub(super) fn set_first_pin(
     set_pin(cx, session, serial, pin.ok_or_else(|| Refusal::InvalidPin("a PIN is required".to_owned()))?)
 }
 
-/// Copies the PIN from one token to another.
 pub(super) fn inherit_pin(
     cx: &mut Context<'_>,
     (from, token): (&Serial, &TokenV1),

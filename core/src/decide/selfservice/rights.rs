@@ -32,7 +32,6 @@ pub(super) fn most_specific_actions(
     Ok(items.flat_map(|items| items.iter().map(|(name, _)| name.to_owned())).collect())
 }
 
-/// Returns the action that permits enrolling this token type.
 pub(super) fn enroll_action(token_type: TokenType) -> String {
     format!("enroll{}", token_type.name().to_uppercase())
 }

@@ -25,7 +25,6 @@ use crate::user::{Serial, TransactionId};
 /// How long a verified second factor stays fresh, unless a policy overrides it.
 const FRESH_SECONDS: u64 = 300;
 
-/// The session secret sent with a request.
 #[derive(Clone, Debug)]
 pub struct SessionCredential {
     pub kind: SessionKind,
@@ -33,11 +32,9 @@ pub struct SessionCredential {
     pub secret: SecretText,
 }
 
-/// An action that a user performs within a session.
 pub trait SelfServiceAction: Send + Sync {
     type Reply: Send;
 
-    /// Whether the action is written to the audit log.
     const AUDITED: bool = true;
 
     /// Returns true if the action is allowed at this stage of an incomplete sign-in.
@@ -56,7 +53,6 @@ pub trait SelfServiceAction: Send + Sync {
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Self::Reply, Stop>;
 }
 
-/// A self-service action together with its session credential.
 #[derive(Clone, Debug)]
 pub struct InSession<E>(pub SessionCredential, pub E);
 
@@ -82,7 +78,6 @@ impl<E: SelfServiceAction> Request for InSession<E> {
     }
 }
 
-/// A validated session.
 #[derive(Debug)]
 pub struct Session {
     pub(super) user: KnownUser,

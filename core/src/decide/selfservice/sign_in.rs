@@ -23,7 +23,6 @@ use crate::record::{EntryPoint, SessionStage, SessionV1};
 use crate::secret::SecretText;
 use crate::user::{RealmName, Serial};
 
-/// Starts a session.
 #[derive(Clone, Debug)]
 pub struct SignIn {
     pub kind: SessionKind,
@@ -36,7 +35,6 @@ pub enum Credentials {
     Password(SignInFields),
     /// `userservice/auth`: password, PIN and OTP in a single request.
     SingleStep(SignInFields),
-    /// A passkey that has verified its user.
     Passkey(CheckPasskey),
 }
 
@@ -45,7 +43,6 @@ pub struct SignInFields {
     /// The login, possibly with its realm.
     pub login: String,
     pub realm: Option<String>,
-    /// The user's resolver password.
     pub password: SecretText,
     /// The OTP; may be empty.
     pub otp: SecretText,
@@ -76,7 +73,6 @@ impl Request for SignIn {
     }
 }
 
-/// How far a sign-in has been authenticated.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum AuthLevel {
     AwaitingFactor,

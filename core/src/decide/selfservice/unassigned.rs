@@ -70,7 +70,6 @@ impl SelfServiceAction for ClaimToken {
 #[derive(Clone, Debug, Default)]
 pub struct FindUnassigned {
     pub otp: Option<SecretText>,
-    /// Only tokens of this type.
     pub token_type: Option<String>,
 }
 

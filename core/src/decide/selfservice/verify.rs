@@ -53,7 +53,6 @@ pub enum VerifyStep {
     Collect,
 }
 
-/// Verifies a second factor.
 #[derive(Clone, Debug)]
 pub struct VerifyFactor {
     pub purpose: VerifyPurpose,
@@ -62,7 +61,6 @@ pub struct VerifyFactor {
     pub serial: Option<String>,
     /// Restricts a sign-in to tokens of this effective type.
     pub effective_type: Option<TokenType>,
-    /// The challenge being answered.
     pub transaction: Option<String>,
     /// The PIN of a token that is being set up.
     pub pin: Option<SecretText>,
@@ -71,9 +69,7 @@ pub struct VerifyFactor {
 #[derive(Clone, Debug, Default)]
 pub struct VerifyOutcome {
     pub accepted: bool,
-    /// The next prompt for the user.
     pub prompt: Option<FactorPrompt>,
-    /// The session's new secret.
     pub new_session: Option<IssuedSession>,
     /// The resulting fail counter, if exactly one token was checked.
     pub fail_count: u32,
@@ -172,7 +168,6 @@ impl SelfServiceAction for VerifyFactor {
 }
 
 impl VerifyFactor {
-    /// Creates a step without a transaction.
     #[must_use]
     pub const fn new(purpose: VerifyPurpose, step: VerifyStep, serial: Option<String>) -> Self {
         Self { purpose, step, serial, effective_type: None, transaction: None, pin: None }

@@ -19,7 +19,6 @@ const NOTICES_MAX: usize = 30;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum QuotaKind {
-    /// A push prompt.
     Prompt,
     /// An SMS, an email or a call with an OTP or a link.
     Message,

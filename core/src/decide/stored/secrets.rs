@@ -17,7 +17,6 @@ pub(crate) fn cluster_secret(cx: &mut Context<'_>, name: &str) -> Result<Option<
     Ok(Some(cx.facts.keyring.open(Purpose::Cluster, name, &secret.secret)?))
 }
 
-/// Stores a secret.
 pub(crate) fn put_cluster_secret(cx: &mut Context<'_>, name: &str, secret: &[u8]) -> Result<(), Stop> {
     let secret = cx.seal(Purpose::Cluster, name, secret)?;
     cx.view.put(Key::ClusterSecret(name.into()), Record::ClusterSecret(Arc::new(ClusterSecretV1 { secret })));

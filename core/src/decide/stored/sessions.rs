@@ -22,7 +22,6 @@ const SESSIONS_MAX: usize = 16;
 pub enum SessionKind {
     /// `/userservice`, for LinOTP's frontends.
     Userservice,
-    /// The built-in portal.
     Portal,
     /// A one-time enrollment link.
     Link,
@@ -36,7 +35,6 @@ impl SessionKind {
         }
     }
 
-    /// Returns the storage key of the session with this secret.
     pub(crate) fn key(self, secret: &SecretText) -> Key {
         let prefix = match self {
             Self::Userservice => "calls ",

@@ -11,7 +11,6 @@ use std::sync::Arc;
 /// The key of the configuration's last-modified timestamp.
 pub(crate) const STAMP: &str = "Config";
 
-/// Stores a plain setting.
 pub(crate) fn set_plain(cx: &mut Context<'_>, key: &str, value: &str) {
     let setting = SettingV1 {
         value: SettingValue::Plain(value.into()),
@@ -21,7 +20,6 @@ pub(crate) fn set_plain(cx: &mut Context<'_>, key: &str, value: &str) {
     cx.view.put(Key::Setting(SettingKey::from(key)), Record::Setting(Arc::new(setting)));
 }
 
-/// Stores an encrypted setting.
 pub(crate) fn set_secret(cx: &mut Context<'_>, key: &str, value: &str) -> Result<(), Stop> {
     let sealed = cx.seal(Purpose::Setting, key, value.as_bytes())?;
     let setting = SettingV1 {
@@ -33,7 +31,6 @@ pub(crate) fn set_secret(cx: &mut Context<'_>, key: &str, value: &str) -> Result
     Ok(())
 }
 
-/// Removes a setting if it exists.
 pub(crate) fn remove_setting(cx: &mut Context<'_>, key: &str) {
     let key = Key::Setting(SettingKey::from(key));
     if cx.view.get(&key).is_some() {

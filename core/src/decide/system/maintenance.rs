@@ -12,7 +12,6 @@ use crate::record::{HistoryAnchorV1, Key, Record};
 pub struct TrimHistory {
     /// Number of the last row to remove.
     pub number: u64,
-    /// Its hash in the chain.
     pub hash: [u8; 32],
 }
 

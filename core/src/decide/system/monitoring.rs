@@ -148,12 +148,10 @@ impl Request for CheckEncryption {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CheckLicense;
 
-/// The state of the subscription.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LicenseUsage {
     /// No licence is installed, and none is required.
     None,
-    /// The licence is invalid for the given reason.
     Invalid(String),
     /// The licensed volume and its usage, or `None` if the licence has no limit.
     Valid(Option<(Volume, u64)>),

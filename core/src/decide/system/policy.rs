@@ -34,7 +34,6 @@ pub use update::{PolicyUpdateOutcome, UpdatePolicy};
 pub use validation::{PolicyField, PolicyFieldError};
 pub use writers::PolicyWriters;
 
-/// Maximum length of a policy field.
 const FIELD_BYTES_MAX: usize = 64 * 1024;
 
 const NAME_BYTES_MAX: usize = 255;
@@ -121,7 +120,6 @@ impl Writer {
         unchanged.chain(changed).filter(move |policy| policy.name != *name)
     }
 
-    /// Checks a policy and writes it.
     fn write(
         &mut self,
         cx: &mut Context<'_>,
@@ -227,7 +225,6 @@ fn validate_fields(name: &str, record: &PolicyV1) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Encrypts the secrets in an action string.
 pub(crate) fn seal(cx: &mut Context<'_>, action: &str) -> Result<String, Stop> {
     let passwords = seals_urls(cx);
     let keyring = cx.facts.keyring;

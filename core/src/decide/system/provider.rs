@@ -29,7 +29,6 @@ const NAME_MAX: usize = 255;
 /// Maximum size of a provider configuration in bytes.
 const CONFIG_MAX: usize = 64 * 1024;
 
-/// The request parameters that identify a provider.
 #[derive(Clone, Debug, Default)]
 pub struct ProviderParams {
     /// `type`.
@@ -58,16 +57,12 @@ pub struct SetProvider {
 #[derive(Clone, Debug, Default)]
 pub struct GetProvider(pub ProviderParams);
 
-/// A provider as administrators see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProviderView {
-    /// `Class`.
     pub class: String,
-    /// `Timeout`.
     pub timeout: String,
     /// `Config`, with passwords masked. `None` for a managed provider.
     pub config: Option<String>,
-    /// `Default`.
     pub is_default: bool,
 }
 

@@ -175,7 +175,6 @@ fn parse_networks(text: &str) -> Result<Vec<Box<str>>, Refusal> {
     words.into_iter().map(read).collect()
 }
 
-/// Lists the RADIUS clients by name.
 #[derive(Clone, Copy, Debug)]
 pub struct ListRadiusClients;
 
@@ -189,7 +188,6 @@ impl Request for ListRadiusClients {
     }
 }
 
-/// Removes the RADIUS client with this name.
 #[derive(Clone, Debug)]
 pub struct RemoveRadiusClient(pub String);
 

@@ -44,7 +44,6 @@ const RESERVED: [(&[&str], &str); 5] = [
     (&["sql_data_model_version"], "this setting is read-only"),
 ];
 
-/// The time zone for time conditions in policies.
 const TIME_ZONE: &str = "policy_time_zone";
 
 /// The keys of `system/setDefault`.
@@ -61,13 +60,10 @@ const DEFAULTS: [&str; 5] = [
 pub enum SetConfig {
     /// The parameter `key` is present.
     Single {
-        /// `key`.
         key: String,
-        /// `value`.
         value: Option<String>,
         /// `type`.
         kind: Option<String>,
-        /// `description`.
         description: Option<String>,
     },
     /// Every parameter is a key; `<key>.type` and `<key>.desc` belong to `<key>`.
@@ -111,13 +107,11 @@ pub struct DelConfig {
     pub key: Option<String>,
 }
 
-/// An entry about to be stored.
 struct Entry<'a> {
     key: &'a str,
     value: &'a str,
     kind: &'a str,
     description: &'a str,
-    /// The currently stored value.
     stored: Option<&'a SettingValue>,
 }
 
@@ -169,7 +163,6 @@ impl Entry<'_> {
     }
 }
 
-/// Normalizes a key and checks that it is writable.
 fn writable_key(key: &str) -> Result<&str, Refusal> {
     let stored = stored_key(key);
     let reserved = RESERVED.iter().find(|(prefixes, _)| prefixes.iter().any(|text| stored.starts_with(text)));
@@ -216,7 +209,6 @@ impl Request for SetConfig {
 }
 
 impl SetConfig {
-    /// Returns the value that this request sets for a key.
     fn value_of(&self, requested: &str) -> Option<&str> {
         match self {
             Self::Single { key, value, .. } => value.as_deref().filter(|_| stored_key(key) == requested),
@@ -297,7 +289,6 @@ impl Request for DelConfig {
     }
 }
 
-/// Removes an entry if it exists.
 fn remove(cx: &mut Context<'_>, key: &str) -> Result<(), Stop> {
     if let Some(field) = ResolverField::of(key) {
         field.delete(cx)?;

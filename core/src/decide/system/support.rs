@@ -24,25 +24,21 @@ const PUBLIC_KEY: &str = "license.public_key";
 /// Length of the signature prefix that identifies a file.
 const SIGNATURE_PREFIX_LEN: usize = 500;
 
-/// Installs a subscription file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetSupport {
     /// `license`: the text of the file.
     pub licence: Option<String>,
 }
 
-/// Returns the contents of the subscription file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct GetSupportInfo;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct IsSupportValid;
 
-/// Returns the subscription details for the admin UI.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ShowSubscription;
 
-/// A subscription and how much of it is used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Subscription {
     pub licence: Licence,

@@ -27,7 +27,6 @@ pub struct CheckStatus {
     pub include_closed: bool,
 }
 
-/// A token with challenges.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TokenChallenges {
     /// The token, without information about its owner.
@@ -36,7 +35,6 @@ pub struct TokenChallenges {
     pub challenges: Vec<ChallengeView>,
 }
 
-/// A challenge as administrators see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChallengeView {
     /// Increases with every record created, so it orders challenges by age.

@@ -9,14 +9,12 @@ use crate::decision::{Stop, required};
 use crate::policy::catalogue::{Action, admin};
 use crate::user::Serial;
 
-/// The source and the target token.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CopyParams {
     pub from: Option<String>,
     pub to: Option<String>,
 }
 
-/// Copies the PIN of one token to another.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CopyPin(pub CopyParams);
 

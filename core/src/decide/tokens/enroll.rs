@@ -261,7 +261,6 @@ impl Init {
     }
 }
 
-/// Creates a draft of a new token with default settings.
 pub(crate) fn new_draft(
     serial: &Serial,
     token_type: TokenType,

@@ -28,7 +28,6 @@ use crate::user::{RealmName, Serial};
 /// additions and removals cause a conflict.
 const EXACT_COUNT_MAX: usize = 512;
 
-/// The longest random PIN.
 const PIN_LENGTH_MAX: i64 = 99;
 /// The shortest PIN that is sent by email.
 const MAILED_PIN_LENGTH: i64 = 6;

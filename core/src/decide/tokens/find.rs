@@ -19,7 +19,6 @@ use crate::user::{RealmName, ResolverSpec, Serial};
 
 /// Number of upcoming OTPs compared per token.
 const WINDOW: u32 = 10;
-/// The default window of a look-up.
 const LOOKUP_WINDOW: &str = "24h";
 /// The widest window of a look-up, in seconds: 31 days are 89,280 steps.
 const LOOKUP_WINDOW_MAX: u64 = 31 * 86_400;
@@ -36,13 +35,11 @@ pub struct SerialByOtp {
     pub assigned: Option<bool>,
 }
 
-/// The token that generated an OTP, and its owner.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OtpOwner {
     pub serial: Serial,
     /// Login of its owner, if there is one.
     pub login: String,
-    /// The resolver of the owner.
     pub resolver: Option<ResolverSpec>,
 }
 
@@ -140,7 +137,6 @@ pub struct TotpLookup {
     pub window: Option<String>,
 }
 
-/// The time step in which an OTP was generated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OtpTimeStep {
     pub serial: Serial,
@@ -148,7 +144,6 @@ pub struct OtpTimeStep {
     pub counter: u64,
     /// Start of the time step in Unix seconds.
     pub seconds: u64,
-    /// Length of the time step in seconds.
     pub span: u64,
 }
 

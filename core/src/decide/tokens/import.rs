@@ -34,13 +34,11 @@ use owners::{ResolvedOwners, Rights};
 /// Token rows in file order.
 pub type Rows = Arc<[Row]>;
 
-/// Imports one batch of tokens.
 #[derive(Clone, Debug, Default)]
 pub struct ImportBatch {
     pub rows: Rows,
     /// The target realm, which must exist.
     pub realm: Option<RealmName>,
-    /// Whether to enable the tokens.
     pub enable: bool,
     /// Reports what would happen without changing anything.
     pub dry_run: bool,
@@ -52,7 +50,6 @@ pub struct ImportBatch {
 pub struct BatchReport {
     /// A row for each token.
     pub rows: Vec<RowReport>,
-    /// Tokens added by this batch.
     pub added: AddedTokens,
 }
 
@@ -64,7 +61,6 @@ struct Target<'r> {
     import: GrantedRealms,
 }
 
-/// The outcome of importing one token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ImportOutcome {
     Created,
@@ -77,7 +73,6 @@ pub enum ImportOutcome {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RowReport {
-    /// The line number in the file.
     pub line: usize,
     pub serial: String,
     pub outcome: ImportOutcome,

@@ -28,7 +28,6 @@ const TYPES: [TokenType; 5] =
 pub struct Invite {
     /// The token to prepare. A user is required, the type defaults to `totp`, and serial and seed are always generated.
     pub token: Init,
-    /// Whether to email the link to the user.
     pub send_email: bool,
 }
 

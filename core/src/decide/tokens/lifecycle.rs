@@ -46,9 +46,7 @@ pub struct SetActive {
 pub struct Assign {
     /// Serials, without wildcards.
     pub serials: Vec<String>,
-    /// The new owner.
     pub user: UserParams,
-    /// The new OTP PIN.
     pub pin: Option<SecretText>,
 }
 
@@ -123,7 +121,6 @@ fn to_serials(serials: &[String]) -> Vec<Serial> {
     serials.iter().map(|serial| Serial::from(serial.as_str())).collect()
 }
 
-/// Checks that all serials exist and returns them.
 fn existing_serials(cx: &mut Context<'_>, serials: &[String]) -> Result<Vec<Serial>, Refusal> {
     serials.iter().map(|serial| existing_token(cx, serial).map(|_| Serial::from(serial.as_str()))).collect()
 }
@@ -197,7 +194,6 @@ fn disable(token: &mut TokenV1) {
     token.active = false;
 }
 
-/// Hashes an OTP PIN for storage.
 pub(crate) fn hashed_pin(cx: &mut Context<'_>, pin: &SecretText) -> Result<Pin, Stop> {
     let salt = cx.random.bytes();
     Ok(Pin::Hashed(cx.facts.keyring.hash_pin(pin.expose(), salt)?))

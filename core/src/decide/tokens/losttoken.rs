@@ -26,7 +26,6 @@ use crate::{random_text, serial};
 /// Replaces a lost token with a temporary password, or with OTPs sent by email or SMS.
 #[derive(Clone, Debug, Default)]
 pub struct LostToken {
-    /// The lost token.
     pub serial: Option<String>,
     /// `type`: `password`, `email` or `sms`; anything else is `password`.
     pub kind: Option<String>,
@@ -46,17 +45,13 @@ pub struct Replacement {
     pub password: SecretText,
     /// The last valid minute, as `DD/MM/YY HH:MM` in UTC.
     pub end_date: String,
-    /// Whether the replacement has the PIN of the lost token.
     pub copies_pin: bool,
 }
 
-/// Policy settings for replacement tokens.
 struct Rules {
-    /// Password length.
     length: u32,
     /// Character classes of the password.
     contents: Box<str>,
-    /// Validity in days or as a duration.
     valid: IntOrDuration,
 }
 

@@ -81,7 +81,6 @@ pub(crate) fn discard(
     Ok(())
 }
 
-/// Marks a new token as pending.
 pub(crate) fn mark_pending(
     cx: &mut Context<'_>,
     serial: &Serial,

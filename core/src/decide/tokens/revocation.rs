@@ -27,7 +27,6 @@ use crate::view::TokenChange;
 /// Pairing state in which a token cannot be paired until it is enabled or unpaired.
 const PAIRING_WITHDRAWN: &str = "pairing_withdrawn";
 
-/// The tokens that a decision revokes.
 #[derive(Default)]
 struct RevokedTokens {
     /// Tokens that no longer authenticate their owners as before.

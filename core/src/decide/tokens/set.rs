@@ -18,7 +18,6 @@ const WINDOW_MAX: u32 = 100_000;
 
 const DIGITS_MAX: u32 = 64;
 
-/// Changes properties of the selected tokens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetProperties {
     pub selection: Selection,
@@ -31,15 +30,10 @@ pub struct SetProperties {
 pub enum TokenProperty {
     /// `pin`: the OTP PIN.
     Pin(SecretText),
-    /// `MaxFailCount`.
     MaxFailCount(u32),
-    /// `SyncWindow`.
     SyncWindow(u32),
-    /// `description`.
     Description(String),
-    /// `CounterWindow`.
     CounterWindow(u32),
-    /// `OtpLen`.
     OtpLen(u32),
     /// `hashlib`: `sha1`, `sha256` or `sha512`.
     Hashlib(String),
@@ -49,19 +43,14 @@ pub enum TokenProperty {
     TimeStep(u32),
     /// `timeShift` in seconds.
     TimeShift(i64),
-    /// `countAuth`.
     CountAuth(u32),
-    /// `countAuthMax`.
     CountAuthMax(u32),
-    /// `countAuthSuccess`.
     CountAuthSuccess(u32),
-    /// `countAuthSuccessMax`.
     CountAuthSuccessMax(u32),
     /// `validityPeriodStart`, `DD/MM/YY HH:MM`.
     ValidityPeriodStart(String),
     /// `validityPeriodEnd`, `DD/MM/YY HH:MM`.
     ValidityPeriodEnd(String),
-    /// `phone`.
     Phone(String),
 }
 
@@ -268,7 +257,6 @@ impl SetProperties {
     }
 }
 
-/// Applies one property to one token.
 fn apply(cx: &mut Context<'_>, serial: &Serial, change: &TokenProperty) -> Result<(), Stop> {
     match change {
         TokenProperty::Pin(pin) => {

@@ -48,7 +48,6 @@ pub struct ShowTokens {
     /// `viewrealm`, which overrides `realm` as the realm filter.
     pub view_realm: Option<String>,
     pub filter: Option<String>,
-    /// `sortby`.
     pub sort_by: Option<String>,
     /// `sortdir` is `desc`.
     pub descending: bool,
@@ -76,9 +75,7 @@ pub struct ShowTokens {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TokenPage<R = Vec<TokenRow>> {
     pub rows: R,
-    /// Number of pages.
     pub pages: u64,
-    /// Rows per page.
     pub page_size: u64,
     /// Number of tokens on all pages.
     pub tokens: u64,

@@ -12,7 +12,6 @@ use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
 use crate::user::{RealmName, Serial};
 
-/// Replaces the realms of a token.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetTokenRealms {
     pub serial: Option<String>,

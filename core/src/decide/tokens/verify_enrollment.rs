@@ -18,7 +18,6 @@ use crate::secret::SecretText;
 use crate::token::{Attempt, Verification};
 use crate::user::Serial;
 
-/// Token info key that marks an unverified token.
 const UNVERIFIED_KEY: &str = "first_code";
 
 /// Returns true if the token is disabled pending its first valid OTP.

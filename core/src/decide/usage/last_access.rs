@@ -16,7 +16,6 @@ pub(crate) fn timestamp(settings: &Settings, now: UnixMillis) -> Option<UnixMill
     }
 }
 
-/// The time fields that a format includes.
 #[derive(Clone, Copy, Default)]
 struct FormatFields {
     year: bool,

@@ -8,21 +8,16 @@ use crate::token_info::{self, InvalidTokenInfo};
 use crate::user::RealmName;
 use crate::validity::parse_validity;
 
-/// The reason a token cannot be used for a login.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UnusableReason {
-    /// The user's realm is not one of the token's.
     RealmMismatch,
-    /// Disabled.
     Inactive,
     /// Too many failures.
     Locked,
     /// The token's scope excludes this entry point.
     OutOfScope,
     NotYetValid,
-    /// The limit on attempts has been reached.
     CountExceeded,
-    /// The limit on successful logins has been reached.
     SuccessCountExceeded,
     Expired,
 }
@@ -62,7 +57,6 @@ impl UnusableReason {
 pub struct UsageContext<'a> {
     /// Cluster time.
     pub now: UnixMillis,
-    /// The realm of the user, if there is one.
     pub realm: Option<&'a RealmName>,
     /// The entry point, which the token's scope may exclude.
     pub entry: EntryPoint,
@@ -148,7 +142,6 @@ impl UsageLimits {
     }
 }
 
-/// Adds one to a usage counter.
 pub fn count(counter: &mut Option<u32>) {
     *counter = Some(counter.unwrap_or(0).saturating_add(1));
 }

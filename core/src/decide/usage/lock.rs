@@ -33,11 +33,9 @@ pub const TRIES_AFTER_LOCK: u32 = 3;
 /// Maximum lock duration, unless a policy sets a longer initial one. A user attacked overnight can log in the next day.
 pub const LOCK_SECONDS_MAX: u64 = 86_400;
 
-/// Whether a token is locked, and until when.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lock {
     Unlocked,
-    /// Locked until this time.
     Until(UnixMillis),
     /// Locked until the fail counter is reset, or until a later login applies a policy that sets an expiry.
     UntilReset,
@@ -56,7 +54,6 @@ impl Lock {
         }
     }
 
-    /// Returns the expiry time of a temporary lock.
     #[must_use]
     pub const fn end(self) -> Option<UnixMillis> {
         match self {
@@ -209,7 +206,6 @@ fn by_policy(
     Ok(None)
 }
 
-/// Formats a time for the audit log.
 fn format_time(at: UnixMillis) -> String {
     at.format("%F %T UTC")
 }

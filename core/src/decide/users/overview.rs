@@ -28,7 +28,6 @@ pub struct ResolverOverview {
     /// Resolvers with the realms they are in.
     pub resolvers: Vec<(ResolverView, Vec<RealmName>)>,
     pub realms: Vec<RealmView>,
-    /// The error from each unavailable resolver.
     pub unavailable: BTreeMap<ResolverSpec, ResolverFailure>,
 }
 

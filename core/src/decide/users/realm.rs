@@ -46,7 +46,6 @@ pub struct SetDefaultRealm {
     pub realm: Option<String>,
 }
 
-/// A realm as administrators see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RealmView {
     pub name: RealmName,
@@ -54,9 +53,7 @@ pub struct RealmView {
     pub entry: String,
     /// Its resolvers in look-up order.
     pub resolvers: Vec<ResolverSpec>,
-    /// Whether this is the default realm.
     pub default: bool,
-    /// Whether its members are administrators.
     pub admin: bool,
 }
 

@@ -14,24 +14,19 @@ use crate::policy::catalogue::admin;
 use crate::resolver_name::spec;
 use crate::user::{Owner, RealmName, ResolverName, ResolverSpec, UserId};
 
-/// Lists the users of a resolver.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ResolverUsers {
-    /// Name of the resolver.
     pub resolver: String,
     /// Search fields with their patterns; all must match.
     pub terms: Vec<SearchTerm>,
 }
 
-/// Looks up a user by ID.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ResolverUser {
-    /// Name of the resolver.
     pub resolver: String,
     pub user_id: String,
 }
 
-/// Lists the resolvers with the realms they are in.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ListResolvers;
 

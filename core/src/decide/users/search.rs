@@ -35,7 +35,6 @@ pub struct UserSearchHit {
 pub struct UserSearchResult {
     /// The matching users, ordered by realm.
     pub users: Vec<UserSearchHit>,
-    /// Names of the resolvers that were unavailable.
     pub unavailable: Vec<String>,
 }
 

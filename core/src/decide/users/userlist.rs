@@ -13,7 +13,6 @@ use crate::policy::catalogue::admin;
 use crate::resolver_name::{name_of, spec};
 use crate::user::{RealmName, ResolverSpec, UserEntry};
 
-/// Lists users.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UserList {
     /// Selects the resolvers by realm (wildcards allowed), the login's realm suffix or the default realm, narrowed by
@@ -25,7 +24,6 @@ pub struct UserList {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListedUser {
-    /// The resolver the user belongs to.
     pub resolver: ResolverSpec,
     pub entry: Arc<UserEntry>,
 }

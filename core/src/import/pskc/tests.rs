@@ -198,7 +198,6 @@ fn derived_and_mac_keys_match_vectors() {
     }
 }
 
-/// An OCRA card file.
 #[test]
 fn card_with_a_suite_is_read() {
     let text = encrypted(

@@ -6,7 +6,6 @@ use ipnet::IpNet;
 
 use super::{Specificity, entries, split_negation};
 
-/// Addresses and networks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClientCondition {
     matches_all: bool,
@@ -14,7 +13,6 @@ pub struct ClientCondition {
     networks: Vec<(bool, IpNet)>,
 }
 
-/// An entry that is neither an address nor a network.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "'{0}' is neither an address such as 10.1.2.3 nor a network such as 10.0.0.0/8, 10.0.0.0/255.0.0.0 or 2001:db8::/32"

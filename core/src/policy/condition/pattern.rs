@@ -114,7 +114,6 @@ impl Pattern {
     }
 }
 
-/// An unanchored regex.
 #[derive(Clone, Debug)]
 pub struct UnanchoredRegex(Regex);
 

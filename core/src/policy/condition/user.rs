@@ -10,7 +10,6 @@ use crate::policy::query::{Directory, Identity, LiteralName};
 use crate::user::UserEntry;
 use crate::user_input::composed;
 
-/// Conditions on users, tried in order.
 #[derive(Clone, Debug)]
 pub struct UserCondition {
     entries: Vec<Entry>,
@@ -25,7 +24,6 @@ pub enum InvalidUser {
     /// A resolver condition does not end with a colon.
     #[error("'{0}' is not a resolver condition such as 'resolver:' or 'login.resolver:'")]
     Resolver(Box<str>),
-    /// An attribute condition has no attribute.
     #[error("'{0}' has no attribute name after the '#'")]
     NoAttribute(Box<str>),
     /// An attribute condition has several operators.
@@ -295,7 +293,6 @@ impl UserCondition {
         Ok(Self { entries: conditions(text).into_iter().map(parse).collect::<Result<_, InvalidUser>>()? })
     }
 
-    /// Returns the attributes that the condition uses.
     pub fn attributes(&self) -> impl Iterator<Item = &str> {
         self.entries.iter().filter_map(|entry| match &entry.form {
             Matcher::Attribute { attribute, .. } => Some(&**attribute),

@@ -53,7 +53,6 @@ impl StoredCredential {
         if stored.credential_id.is_empty() || stored.rp_id.is_empty() { Err(CORRUPT) } else { Ok(stored) }
     }
 
-    /// Decodes the public key.
     pub(super) fn key(&self) -> Result<Vec<u8>, TokenError> {
         base64url::decode(&self.public_key).ok_or(CORRUPT)
     }

@@ -75,7 +75,6 @@ impl<'a> AuthenticatorSelection<'a> {
     }
 }
 
-/// The client extensions to request.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Extensions {

@@ -63,7 +63,6 @@ fn owner_of(cx: &mut Context<'_>, draft: &TokenDraft) -> Result<KnownUser, Stop>
     resolve_owner(cx, &draft.token)?.ok_or_else(|| Refusal::MissingParameter("user").into())
 }
 
-/// The policy settings for a user's new passkeys.
 struct RegistrationPolicy {
     rp_id: String,
     rp_name: String,
@@ -258,7 +257,6 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
     Ok(())
 }
 
-/// Formats an AAGUID as a UUID.
 fn format_aaguid(model: &[u8; 16]) -> String {
     let hex = data_encoding::HEXLOWER.encode(model);
     let parts = [0..8, 8..12, 12..16, 16..20, 20..32].map(|part| hex.get(part).unwrap_or_default());

@@ -30,7 +30,6 @@ struct Properties {
     is_resident: Option<bool>,
 }
 
-/// A new credential.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Attestation {
     pub(super) id: Vec<u8>,
@@ -67,7 +66,6 @@ impl Attestation {
 
 const TRANSPORTS: [&str; 6] = ["usb", "nfc", "ble", "smart-card", "hybrid", "internal"];
 
-/// The answer to a challenge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Assertion {
     pub(crate) id: Vec<u8>,

@@ -46,7 +46,6 @@ pub(super) fn awaits_activation(info: &TokenInfo) -> bool {
     token_info::text(info, ROLLOUT) == Some("1")
 }
 
-/// Removes the rollout state.
 pub(super) fn clear(info: &mut TokenInfo) {
     for key in [ROLLOUT, SHARED_SECRET, NONCE] {
         info.remove(key);

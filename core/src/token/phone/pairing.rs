@@ -20,7 +20,6 @@ use crate::secret::hmac_sha256;
 use crate::time::UnixMillis;
 use crate::token_info;
 
-/// LinOTP's key for the partition.
 const PARTITION_KEY: &str = "partition";
 
 /// Tessera's token info key for the pairing deadline in Unix seconds. Tokens from earlier versions have no deadline.

@@ -140,7 +140,6 @@ pub(super) fn issue_challenge(
     Ok(BASE64.encode(&signed))
 }
 
-/// Verifies the signature on the phone's response.
 pub(super) fn has_signed(token: &TokenV1, data: &PushChallengeData, response: &PushResponse) -> bool {
     let (decision, signature) = match (&response.accept, &response.reject) {
         (Some(signature), None) => (Decision::Accept, signature),

@@ -34,14 +34,12 @@ const URL: &str = "callback_url";
 const CREDENTIAL: &str = "enrollment_credential";
 const CREDENTIAL_UNTIL: &str = "enrollment_until";
 
-/// Minutes for which a phone can be paired.
 const PAIRING_MINUTES: u64 = 10;
 /// Name of the cluster secret with the key that signs requests.
 const SIGNING_KEY: &str = "push-signing-key";
 /// Number of buttons in presence mode.
 const BUTTONS: usize = 3;
 
-/// The prompt that the app displays.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct PushPrompt {
@@ -304,7 +302,6 @@ pub(super) fn issue_challenge(
     Ok((message, question))
 }
 
-/// Verifies the signature on the phone's response.
 pub(super) fn has_signed(attempt: &Attempt<'_>, question: &PushPrompt, response: &PushResponse) -> bool {
     let (nonce, serial) = (&question.nonce, attempt.serial);
     let (text, signature) = match (&response.accept, &response.reject) {

@@ -59,7 +59,6 @@ pub fn in_several_realms(state: &dyn StateRead) -> BTreeSet<Serial> {
 pub enum RealmOrigin {
     /// The owner was found in this realm.
     OwnerRealm(RealmName),
-    /// An administrator set the realms explicitly.
     Explicit,
 }
 

@@ -20,7 +20,6 @@ pub(crate) enum TargetUpdate {
     ResyncOnly,
 }
 
-/// Updates the candidate's target, if it has one.
 pub(crate) fn update_target(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,

@@ -20,11 +20,9 @@ static NO_OPTIONS: BTreeMap<String, String> = BTreeMap::new();
 pub(crate) struct LoginInput<'a> {
     /// Entry point, user and caller.
     pub(crate) auth: AuthContext<'a>,
-    /// The submitted credential.
     pub(crate) submitted: &'a SecretText,
     /// Whether to report the PIN and OTP lengths.
     pub(crate) auth_info: bool,
-    /// The transaction being answered.
     pub(crate) transaction: Option<&'a str>,
     /// Parameters specific to the token type.
     pub(crate) options: &'a BTreeMap<String, String>,

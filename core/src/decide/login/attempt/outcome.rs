@@ -89,7 +89,6 @@ impl TokenChecker<'_> {
         Ok(verdict)
     }
 
-    /// Triggers the requested challenges.
     fn challenge(&self, cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Result<Verdict, Stop> {
         let is_challenged = |candidate: &CheckedToken| matches!(candidate.result, CheckResult::Challenged(_));
         let tokens: Vec<TokenToChallenge> = candidates
@@ -244,7 +243,6 @@ impl TokenChecker<'_> {
         }
     }
 
-    /// Stores the changes to a checked token.
     fn write(&self, cx: &mut Context<'_>, candidate: &mut CheckedToken) {
         if let Some(stamp) = self.access_time {
             let is_valid = matches!(candidate.result, CheckResult::Valid { .. });
@@ -271,7 +269,6 @@ impl TokenChecker<'_> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum FailureScope {
     All,
-    /// Only the tokens whose PIN matched.
     PinMatching,
     /// Only the tokens whose challenge was answered incorrectly, because the login was meant for a token whose server
     /// has not responded. Otherwise an outage would allow unlimited guesses.

@@ -9,7 +9,6 @@ use crate::policy::value::words;
 use crate::record::TokenType;
 use crate::user::Serial;
 
-/// The token types to challenge.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct ChallengeTypes {
     all: bool,

@@ -11,7 +11,6 @@ use crate::token::forward::Target;
 use crate::token::{DeclineReason, NewChallenge, Proof, TokenError, TokenRules};
 use crate::user::Serial;
 
-/// The result of checking one token.
 pub(super) enum CheckResult {
     Valid {
         proof: Proof,
@@ -33,7 +32,6 @@ pub(super) enum CheckResult {
         answered: StoredChallenge,
         reason: DeclineReason,
     },
-    /// The answer to one of the token's challenges was wrong.
     WrongAnswer,
     /// The OTP must be checked by an upstream server, which has not responded yet.
     Deferred,
@@ -48,7 +46,6 @@ pub(super) struct CheckedToken {
     pub(super) target: Option<Target>,
     pub(super) limits: UsageLimits,
     pub(super) result: CheckResult,
-    /// Whether the authenticator was detected as cloned.
     pub(super) is_cloned: bool,
 }
 
@@ -59,7 +56,6 @@ impl CheckedToken {
     }
 }
 
-/// A token that is being checked.
 pub(super) struct CandidateToken<'t> {
     pub(super) serial: &'t Serial,
     pub(super) token: &'t TokenV1,

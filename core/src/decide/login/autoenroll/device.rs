@@ -29,7 +29,6 @@ use crate::token::challenge::Attribute;
 use crate::token::init::{EnrollmentDetail, Init};
 use crate::user::Serial;
 
-/// Lifetime of the enrollment link.
 const LINK_HOURS: u64 = 2;
 
 const SCAN_PROMPT: &str = "Scan the code with your authenticator app, then enter the code that it shows";

@@ -16,15 +16,12 @@ const DAY_SECONDS: u64 = 86_400;
 /// When the certificates that a node uses expire; `None` if it has no such certificate or does not report it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CertificateExpiry {
-    /// The cluster's CA.
     pub ca: Option<UnixMillis>,
     /// The node's certificate for mutual TLS.
     pub node: Option<UnixMillis>,
-    /// The certificate for HTTPS.
     pub https: Option<UnixMillis>,
 }
 
-/// A member of the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeFacts {
     pub id: u64,
@@ -38,7 +35,6 @@ pub struct NodeFacts {
 /// The cluster status as seen by one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterFacts {
-    /// Cluster time.
     pub now: UnixMillis,
     pub nodes: Vec<NodeFacts>,
     /// Number of additional voters that can fail without losing quorum.

@@ -22,7 +22,6 @@ pub enum Finding {
     PassOnUserNotFound,
     /// The setting `PassOnUserNoToken` is on.
     PassOnUserNoToken,
-    /// An active policy has a risky action.
     Policy {
         name: PolicyName,
         risk: PolicyRisk,
@@ -42,10 +41,8 @@ pub enum Finding {
     /// A policy overrides the one that requires a second factor of these administrators.
     AdminMfaOverridden {
         administrators: Administrators,
-        /// The overriding policy.
         policy: PolicyName,
     },
-    /// Administrators have no usable token.
     AdminWithoutToken(Administrators),
     /// A resolver in the realm of administrators failed to list its users.
     AdminsUnchecked(ResolverName),
@@ -67,7 +64,6 @@ pub enum Finding {
         /// Whether all of them have a loopback address in their URL.
         is_loopback: bool,
     },
-    /// A certificate expires soon, or has expired.
     CertificateExpiry {
         certificate: Certificate,
         nodes: Vec<u64>,
@@ -79,28 +75,21 @@ pub enum Finding {
     NoRecentBackup(Option<UnixMillis>),
     /// One more failure loses the quorum.
     NoSpareVoter {
-        /// Total number of voters.
         voters: usize,
-        /// IDs of the unreachable voters.
         unreachable: Vec<u64>,
     },
     /// These nodes are unreachable, so their certificates were not checked.
     NodesUnreachable(Vec<u64>),
 }
 
-/// Why an action of a policy is risky.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PolicyRisk {
-    /// `passthru`.
     Passthru {
         /// Whether the policy lists individual logins, such as service accounts.
         lists_logins: bool,
     },
-    /// `passOnNoToken`.
     PassOnNoToken,
-    /// `autoenrollment`.
     Autoenrollment,
-    /// `autoassignment_without_password`.
     AutoassignmentWithoutPassword,
     /// `mfa_passOnNoToken`.
     SelfservicePassOnNoToken,
@@ -123,21 +112,20 @@ pub enum PolicyRisk {
 /// A realm listed in a policy, and another realm that shares a resolver with it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SharedResolver {
-    /// The realm in the policy.
     pub policy_realm: RealmName,
     pub other: RealmName,
 }
 
-/// The administrators affected by a finding.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Administrators {
-    /// Local accounts.
     Local(Vec<AdminLogin>),
     /// Users from a resolver. Only the count is given, because listing users requires a separate permission.
-    InResolver { resolver: ResolverName, count: usize },
+    InResolver {
+        resolver: ResolverName,
+        count: usize,
+    },
 }
 
-/// The tokens affected by a finding.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tokens {
     pub count: usize,
@@ -167,14 +155,11 @@ impl SafeDefault {
     }
 }
 
-/// A certificate of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Certificate {
-    /// The cluster's CA.
     Ca,
     /// The node's certificate for mutual TLS.
     Node,
-    /// The certificate for HTTPS.
     Https,
 }
 

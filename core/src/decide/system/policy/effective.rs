@@ -1,6 +1,6 @@
 //! A user's effective policy settings: for each action, the value from the most specific matching policy.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, identify};
@@ -12,7 +12,6 @@ use crate::policy::items::RawValue;
 use crate::policy::query::{Lookup, Precedence};
 use crate::user::PolicyName;
 
-/// Returns the rules that currently apply to a user.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GetEffectiveRules {
     pub user: UserParams,
@@ -27,7 +26,6 @@ pub struct EffectiveRule {
     pub policy: PolicyName,
 }
 
-/// The scopes that apply to users.
 const SCOPES: [Scope; 4] =
     [Scope::Authentication, Scope::Authorization, Scope::Enrollment, Scope::Selfservice];
 
@@ -46,13 +44,13 @@ impl Request for GetEffectiveRules {
         for scope in SCOPES {
             let all =
                 Lookup { scope, action: None, set_only: false, selection: Precedence::Lazy, complete: false };
-            let mut action_names: BTreeMap<Box<str>, ()> = BTreeMap::new();
+            let mut action_names: BTreeSet<Box<str>> = BTreeSet::new();
             for found in configuration.policies.select(&all, &subject, cx)? {
                 if let Ok(items) = found.policy.items() {
-                    action_names.extend(items.iter().map(|(key, _)| (key.into(), ())));
+                    action_names.extend(items.iter().map(|(key, _)| key.into()));
                 }
             }
-            for action in action_names.into_keys() {
+            for action in action_names {
                 let most_specific =
                     configuration.policies.select(&Lookup::strict(scope, &action), &subject, cx)?;
                 let Some(found) = most_specific.first() else { continue };

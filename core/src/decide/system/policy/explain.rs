@@ -34,7 +34,6 @@ pub struct ExplainPolicy {
     pub draft: Option<String>,
 }
 
-/// A policy that sets the action, and whether it applies.
 #[derive(Clone, Debug)]
 pub struct PolicyExplanation {
     pub policy: Arc<Policy>,

@@ -34,7 +34,6 @@ pub struct PreviewPolicy {
     pub is_new: bool,
     /// A user, or an administrator in administrator scopes. If empty, only the policy itself is checked.
     pub user: String,
-    /// The user's client address.
     pub client: Option<IpAddr>,
 }
 
@@ -44,7 +43,6 @@ pub struct PolicyPreview {
     pub policy: Arc<Policy>,
     /// Validation errors. If there are any, the remaining fields are empty.
     pub problems: Vec<PolicyFieldError>,
-    /// The result of the user lookup.
     pub user: UserResolution,
     /// The effect of each action, in policy order.
     pub effects: Vec<ActionEffect>,
@@ -54,7 +52,6 @@ pub struct PolicyPreview {
     pub writers: Option<PolicyWriters>,
 }
 
-/// How a policy changes one action for the user.
 #[derive(Clone, Debug)]
 pub struct ActionEffect {
     pub action: Box<str>,
@@ -130,7 +127,6 @@ const fn is_user_scope(scope: Scope) -> bool {
     matches!(scope, Scope::Authentication | Scope::Authorization | Scope::Enrollment | Scope::Selfservice)
 }
 
-/// Returns the distinct action names of a policy.
 fn actions(policy: &Policy) -> Vec<Box<str>> {
     let mut names = Vec::new();
     for (key, _) in parse_items(&policy.fields.action).unwrap_or_default() {
@@ -141,7 +137,6 @@ fn actions(policy: &Policy) -> Vec<Box<str>> {
     names
 }
 
-/// The user that a policy is previewed for.
 struct PreviewUser {
     identified: UserResolution,
     /// The login as entered, without the realm suffix.
@@ -310,7 +305,7 @@ fn affects_tokenless_users(policy: &Policy) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_policy, add_policy_for, add_token, as_root, exists};
+    use crate::decide::sample::{add_policy, add_policy_for, add_token, as_root, draft, exists};
     use crate::decision::Refusal;
     use crate::policy::query::Applicability;
     use crate::record::Key;
@@ -329,18 +324,6 @@ mod tests {
         }
         add_token(&mut state, "X1", None, &["corp"]);
         state
-    }
-
-    fn draft(scope: &str, action: &str, user: &str, realm: &str) -> SetPolicy {
-        let some = |text: &str| Some(text.to_owned());
-        SetPolicy {
-            name: some("p"),
-            scope: some(scope),
-            action: some(action),
-            user: some(user),
-            realm: some(realm),
-            ..SetPolicy::default()
-        }
     }
 
     fn run_preview(state: &mut TestState, policy: SetPolicy, user: &str) -> PolicyPreview {

@@ -224,7 +224,6 @@ impl Request for CheckPolicy {
 /// The result of looking up the user in a hypothetical request.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum SubjectUser<'a> {
-    /// A user found in a resolver.
     User(&'a KnownUser),
     /// A local administrator, whose login is never split.
     Administrator,

@@ -84,21 +84,13 @@ fn check_lockout(cx: &mut Context<'_>, writer: &Writer) -> Result<(), Stop> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_policy, add_policy_for, as_root, exists};
+    use crate::decide::sample::{add_policy, add_policy_for, as_root, draft, exists};
     use crate::record::Key;
     use crate::state::StateRead as _;
     use crate::test_state::TestState;
 
     fn policy(scope: &str, action: &str, user: &str) -> SetPolicy {
-        let some = |text: &str| Some(text.to_owned());
-        SetPolicy {
-            name: some("p"),
-            scope: some(scope),
-            action: some(action),
-            user: some(user),
-            realm: some("*"),
-            ..SetPolicy::default()
-        }
+        draft(scope, action, user, "*")
     }
 
     fn update(

@@ -13,9 +13,7 @@ pub enum PolicyField {
     Name,
     Active,
     Scope,
-    /// The actions as a whole.
     Actions,
-    /// One action.
     Action(Box<str>),
     Realm,
     User,

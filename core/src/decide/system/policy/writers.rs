@@ -14,11 +14,9 @@ use crate::user::{AdminLogin, RealmName};
 pub struct PolicyWriters {
     /// True if no policy restricts access.
     pub unrestricted: bool,
-    /// Local administrators with write access.
     pub local: Vec<AdminLogin>,
     /// User patterns that may match administrators from other resolvers, which are not queried here.
     pub external: Vec<Box<str>>,
-    /// Whether the caller has write access.
     pub caller: bool,
 }
 

@@ -14,11 +14,9 @@ use crate::record::Channel;
 use crate::sealed_fields::provider_context;
 use crate::secret::SecretText;
 
-/// The placeholder OTP in test messages.
 const TEST_OTP: &str = "123456";
 const TEST_TEXT: &str = "Test of the message provider: <otp>";
 
-/// Tests a provider.
 #[derive(Clone, Debug, Default)]
 pub struct TestProvider {
     /// `type` and `name`.
@@ -27,7 +25,6 @@ pub struct TestProvider {
     pub to: Option<String>,
 }
 
-/// Tests a definition without storing it.
 #[derive(Clone, Debug, Default)]
 pub struct TestProviderDraft {
     /// Masked passwords are restored just as when saving.
@@ -132,7 +129,6 @@ mod tests {
         state.run(&TestProviderDraft { provider, to: Some(" 555 ".into()) })
     }
 
-    /// Returns the configuration passed to the last provider test.
     fn last_config(state: &TestState) -> String {
         let Some(Question::TestProvider { provider, content: Some(content), .. }) = state.asked.last() else {
             panic!("no provider was tested");

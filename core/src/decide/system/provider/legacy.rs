@@ -29,12 +29,10 @@ pub(crate) fn is_legacy_provider(channel: Channel, name: &ProviderName) -> bool 
     CHANNELS.contains(&channel) && name.as_str() == NAME
 }
 
-/// A legacy configuration key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum LegacyProviderKey {
     /// The class. New installations have this key even though they have no provider.
     Class(Channel),
-    /// The configuration. Setting it creates the provider.
     Config(Channel),
 }
 

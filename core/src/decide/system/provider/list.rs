@@ -12,7 +12,6 @@ use crate::user::{PolicyName, ProviderName};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ListProviders;
 
-/// A provider and the policies that use it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListedProvider {
     pub channel: Channel,
@@ -22,7 +21,6 @@ pub struct ListedProvider {
     pub used_by: Vec<ProviderUsage>,
 }
 
-/// A policy's reference to a provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProviderUsage {
     pub policy: PolicyName,

@@ -10,7 +10,6 @@ use crate::settings::Settings;
 
 /// Entries managed by other calls, in addition to those that [`writable_key`] rejects.
 const MANAGED_KEYS: [&str; 4] = [STAMP, "DefaultRealm", "license", "license_duration"];
-/// Key prefix of the default provider settings.
 const DEFAULT_PROVIDER_PREFIX: &str = "Provider.Default.";
 
 /// Lists the stored settings, excluding resolvers, realms, providers, policies and the subscription.
@@ -40,7 +39,6 @@ pub struct SettingChange {
     pub value: Option<String>,
 }
 
-/// Returns the value that the form shows for a setting.
 fn form_value<'a>(settings: &'a Settings, key: &str) -> &'a str {
     settings.text(key).unwrap_or_default()
 }

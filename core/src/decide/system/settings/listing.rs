@@ -22,7 +22,6 @@ pub(super) fn value(configuration: &Configuration, key: &str) -> Option<String> 
     }
 }
 
-/// Formats a setting for display.
 pub(super) fn display_value(value: &SettingValue) -> String {
     match value {
         SettingValue::Plain(text) => text.to_string(),

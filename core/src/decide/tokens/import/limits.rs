@@ -13,7 +13,6 @@ use crate::policy::catalogue::enrollment::TOKENCOUNT;
 use crate::record::{IndexKey, Key, TokenType};
 use crate::user::{Owner, RealmName, Serial};
 
-/// The tokens added by part of an import.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AddedTokens {
     /// Number of active tokens added per realm.
@@ -23,7 +22,6 @@ pub struct AddedTokens {
 }
 
 impl AddedTokens {
-    /// Merges in the tokens of another batch.
     pub fn extend(&mut self, other: Self) {
         for (realm, count) in other.active {
             *self.active.entry(realm).or_default() += count;
@@ -33,20 +31,17 @@ impl AddedTokens {
         }
     }
 
-    /// Returns the number of active tokens added to a realm.
     #[must_use]
     pub fn active_in(&self, realm: &RealmName) -> usize {
         self.active.get(realm).copied().unwrap_or_default()
     }
 }
 
-/// A token that a row would add.
 pub(super) struct IncomingToken<'t> {
     pub(super) serial: &'t Serial,
     pub(super) token_type: TokenType,
     pub(super) policy_scope: &'t EnrollmentScope,
     pub(super) owner: Option<&'t Owner>,
-    /// The realm to which it adds an active token.
     pub(super) active_in: Option<&'t RealmName>,
 }
 
@@ -154,7 +149,6 @@ impl<'a> Limits<'a> {
         )
     }
 
-    /// Returns the tokens added by this batch.
     pub(super) fn into_added(self) -> AddedTokens {
         self.added
     }

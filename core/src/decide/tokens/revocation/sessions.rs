@@ -16,7 +16,6 @@ use crate::user::{Owner, Serial};
 /// together with their tokens.
 const RECORDED_MAX: usize = 4000;
 
-/// Which links to revoke along with the sessions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Links {
     /// Links created in a user session, possibly by an attacker. Helpdesk links are kept, as one may replace the lost
@@ -30,7 +29,6 @@ pub(super) enum Links {
 pub struct SignOutSummary {
     /// The number of sessions in the portal and at `/userservice`.
     pub sessions: u32,
-    /// The number of links revoked.
     pub links: u32,
     /// Whether the user can be an administrator, and was signed out as one too.
     pub administrator: bool,

@@ -20,7 +20,6 @@ pub(crate) const NO_USER_INFO: &str = "/:no user info:/";
 pub(super) struct RealmFilter(Option<Vec<RealmPart>>);
 
 enum RealmPart {
-    /// Tokens in no realm.
     None,
     /// One realm; most filters are of this kind.
     Name(String),

@@ -19,7 +19,6 @@ pub enum TokenGroup {
     Unassigned,
     /// Has never accepted an OTP.
     Unused,
-    /// In use.
     Ready,
 }
 
@@ -87,7 +86,6 @@ impl GroupCounts {
         }
     }
 
-    /// Returns the number of tokens in a state.
     #[must_use]
     pub fn of(&self, group: TokenGroup) -> u64 {
         TokenGroup::ALL
@@ -97,7 +95,6 @@ impl GroupCounts {
             .map_or(0, |(_, count)| count)
     }
 
-    /// Returns the total number of tokens.
     #[must_use]
     pub fn sum(&self) -> u64 {
         self.0.iter().sum()

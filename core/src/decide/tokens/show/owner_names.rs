@@ -16,7 +16,6 @@ use crate::user::{ResolverSpec, UserEntry, UserId};
 /// server may truncate.
 pub(super) const IDS_MAX: usize = 1000;
 
-/// The owners to look up, grouped by resolver.
 #[derive(Debug, Default)]
 pub(super) struct OwnerIds(pub(super) BTreeMap<ResolverSpec, BTreeSet<UserId>>);
 
@@ -40,7 +39,6 @@ impl OwnerIds {
     }
 }
 
-/// The owner fields displayed in a row.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct OwnerInfo {
     pub(super) login: Box<str>,

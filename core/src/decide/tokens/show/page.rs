@@ -10,7 +10,6 @@ use crate::facts::SerialPage;
 /// Rows per page if `pagesize` was sent but is not a positive number.
 const PAGE_SIZE_FALLBACK: u64 = 20;
 
-/// Pagination details.
 pub(super) struct Page {
     pub(super) number: u64,
     pub(super) size: u64,
@@ -19,7 +18,6 @@ pub(super) struct Page {
 }
 
 impl Page {
-    /// Combines the pagination details with the page's tokens.
     pub(super) fn with_tokens(&self, candidates: &[Candidate<'_>], groups: GroupCounts) -> SerialPage {
         SerialPage {
             serials: candidates.iter().map(|candidate| candidate.serial.into()).collect(),

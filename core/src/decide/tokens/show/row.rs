@@ -61,7 +61,6 @@ pub struct TokenRow {
     pub realms: Vec<RealmName>,
     /// `User.…`.
     pub user: RowUser,
-    /// The token's summary state.
     pub group: TokenGroup,
 }
 
@@ -72,7 +71,6 @@ pub struct RowUser {
     pub username: String,
     /// `User.userid`, with the same placeholder as `username`.
     pub user_id: String,
-    /// `User.description`.
     pub description: String,
     /// `User.<field>` for each requested field, in the order of the request.
     pub fields: Vec<(String, String)>,
@@ -147,7 +145,6 @@ fn json(value: &InfoValue) -> String {
     }
 }
 
-/// A token that is on the page.
 pub(super) struct PageToken {
     serial: Serial,
     created: u64,

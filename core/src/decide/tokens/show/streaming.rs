@@ -97,7 +97,6 @@ fn names(cx: &mut Context<'_>, page: &Arc<SerialPage>, fields: &[String]) -> Res
 #[derive(Clone, Debug)]
 pub struct NextRows {
     pub page: Arc<LargePage>,
-    /// Offset of the first row.
     pub from: usize,
 }
 

@@ -10,7 +10,6 @@ use crate::resolver_failure::ResolverFailure;
 use crate::resolver_name::is_local_admins;
 use crate::user::ResolverName;
 
-/// Tests a stored resolver.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TestResolver {
     pub name: Option<String>,
@@ -20,7 +19,6 @@ pub struct TestResolver {
 pub struct TestResolverReply {
     /// The type of the resolver, which determines the form of the reply.
     pub kind: ResolverKind,
-    /// The test result, or the resolver's error.
     pub outcome: Result<ResolverTest, ResolverFailure>,
 }
 

@@ -109,9 +109,7 @@ pub struct MigrateResolver {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MigrationSummary {
-    /// The resolver the tokens belonged to.
     pub from: ResolverView,
-    /// The resolver they belong to now.
     pub to: ResolverView,
     /// Number of tokens reassigned.
     pub tokens: usize,
