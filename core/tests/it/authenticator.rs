@@ -25,7 +25,7 @@ pub(crate) struct Authenticator {
     user_handle: Option<String>,
 }
 
-fn base64url(bytes: &[u8]) -> String {
+pub(crate) fn base64url(bytes: &[u8]) -> String {
     BASE64URL_NOPAD.encode(bytes)
 }
 

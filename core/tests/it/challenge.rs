@@ -13,14 +13,16 @@ use tessera_core::secret::SecretText;
 use tessera_core::token::init::Init;
 
 use crate::state::TestState;
-use crate::tokens::{OTPS, RFC_OTPS, RFC_SEED, SEED, check, check_request, enroll, init, pin_policy, run};
+use crate::tokens::{
+    OTPS, RFC_OTPS, RFC_SEED, SEED, answer_request, check, check_request, enroll, init, pin_policy, run,
+    some, status_request, transaction_request, with_token,
+};
 
 const PASSWORD: &str = "alice-password";
 
 /// Alice owns token `A` and optionally `B`, and her password triggers a challenge.
 fn state(both: bool) -> TestState {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &init("A", SEED, "", "alice"));
+    let mut state = with_token(&init("A", SEED, "", "alice"));
     if both {
         enroll(&mut state, &init("B", RFC_SEED, "", "alice"));
     }
@@ -42,17 +44,8 @@ fn single_id(reply: ChallengeReply) -> String {
     }
 }
 
-fn answer(transaction: &str, otp: &str) -> Check {
-    Check { transaction_id: Some(transaction.to_owned()), ..check_request("alice", otp) }
-}
-
 fn check_t(state: &mut TestState, transaction: &str, otp: &str) -> TransactionVerdict {
-    let request = CheckTransaction {
-        transaction_id: Some(transaction.to_owned()),
-        pass: Some(SecretText::from(otp)),
-        ..CheckTransaction::default()
-    };
-    state.run(&request).unwrap()
+    state.run(&transaction_request(transaction, otp)).unwrap()
 }
 
 /// Returns `(accepted, serial, fail counter)`.
@@ -66,13 +59,7 @@ fn summary(verdict: &TransactionVerdict) -> Option<(bool, &str, u32)> {
 }
 
 fn status(state: &mut TestState, transaction: &str) -> Vec<ChallengeStatus> {
-    let request = CheckStatus {
-        transaction_id: Some(transaction.to_owned()),
-        pass: Some(SecretText::from(PASSWORD)),
-        user: UserParams::login("alice"),
-        serial: None,
-        offline: false,
-    };
+    let request = CheckStatus { user: UserParams::login("alice"), ..status_request(transaction, PASSWORD) };
     state.run(&request).unwrap().challenges
 }
 
@@ -85,13 +72,13 @@ fn password_triggers_and_the_bare_otp_answers() {
     assert_eq!((token.serial.as_str(), token.token_type), ("A", "HMAC"));
     assert_eq!(state.usage("A").fail_count, 0);
     let transaction = single_id(reply);
-    assert!(!run(&mut state, &answer(&transaction, "000000")).accepted);
+    assert!(!run(&mut state, &answer_request("alice", "000000", &transaction)).accepted);
     assert!(
-        !run(&mut state, &answer(&transaction, &format!("{PASSWORD}{}", OTPS[0]))).accepted,
+        !run(&mut state, &answer_request("alice", &format!("{PASSWORD}{}", OTPS[0]), &transaction)).accepted,
         "the bare OTP"
     );
-    assert!(run(&mut state, &answer(&transaction, OTPS[0])).accepted);
-    assert!(!run(&mut state, &answer(&transaction, OTPS[1])).accepted, "closed");
+    assert!(run(&mut state, &answer_request("alice", OTPS[0], &transaction)).accepted);
+    assert!(!run(&mut state, &answer_request("alice", OTPS[1], &transaction)).accepted, "closed");
     assert_eq!(state.usage("A").next_counter, 1);
 }
 
@@ -101,7 +88,10 @@ fn password_and_otp_together_still_log_in() {
     let transaction = single_id(trigger(&mut state));
     assert!(check(&mut state, "alice", &format!("{PASSWORD}{}", OTPS[0])));
     assert!(!check(&mut state, "alice", &format!("{PASSWORD}{}", OTPS[0])));
-    assert!(run(&mut state, &answer(&transaction, OTPS[1])).accepted, "the challenge is still open");
+    assert!(
+        run(&mut state, &answer_request("alice", OTPS[1], &transaction)).accepted,
+        "the challenge is still open"
+    );
 }
 
 #[test]
@@ -133,14 +123,14 @@ fn several_tokens_share_a_root() {
     assert_eq!(ids, [format!("{root}.01"), format!("{root}.02")]);
     assert_eq!(challenges[1].serial.as_str(), "B");
     // A sub-transaction id refers to its root, and answering with either token closes both.
-    assert!(run(&mut state, &answer(ids[0], RFC_OTPS[0])).accepted);
+    assert!(run(&mut state, &answer_request("alice", RFC_OTPS[0], ids[0])).accepted);
     assert_eq!((state.usage("A").next_counter, state.usage("B").next_counter), (0, 1));
     let shown: Vec<(String, bool, bool)> = status(&mut state, root)
         .iter()
         .map(|shown| (shown.serial.as_str().to_owned(), shown.open, shown.valid))
         .collect();
     assert_eq!(shown, [("B".to_owned(), false, true), ("A".to_owned(), false, false)]);
-    assert!(!run(&mut state, &answer(root, OTPS[0])).accepted);
+    assert!(!run(&mut state, &answer_request("alice", OTPS[0], root)).accepted);
 }
 
 /// LinOTP also counts a failure for the tokens it tries before the right one; we do not.
@@ -163,12 +153,8 @@ fn transaction_is_checked_as_one_list() {
 fn type_filter_excludes_other_challenges() {
     let mut state = state(false);
     let transaction = single_id(trigger(&mut state));
-    let request = CheckTransaction {
-        transaction_id: Some(transaction),
-        pass: Some(SecretText::from(OTPS[0])),
-        token_type: Some("ocra2".to_owned()),
-        ..CheckTransaction::default()
-    };
+    let request =
+        CheckTransaction { token_type: some("ocra2"), ..transaction_request(&transaction, OTPS[0]) };
     assert_eq!(state.run(&request), Ok(TransactionVerdict::OtherType(None)));
     assert_eq!(state.usage("A").fail_count, 0);
     let right = CheckTransaction { token_type: Some("HMAC".to_owned()), ..request };
@@ -184,10 +170,10 @@ fn unrelated_transaction_id_is_ignored() {
     enroll(&mut state, &init("A", SEED, "pin", "alice"));
     pin_policy(&mut state, "otppin=token_pin");
     let stale = "98765432101234567";
-    assert!(run(&mut state, &answer(stale, &format!("pin{}", OTPS[0]))).accepted);
-    assert!(!run(&mut state, &answer(stale, OTPS[1])).accepted);
-    assert!(!run(&mut state, &answer(&transaction, &format!("pin{}", OTPS[2]))).accepted);
-    assert!(run(&mut state, &answer(&transaction, OTPS[3])).accepted);
+    assert!(run(&mut state, &answer_request("alice", &format!("pin{}", OTPS[0]), stale)).accepted);
+    assert!(!run(&mut state, &answer_request("alice", OTPS[1], stale)).accepted);
+    assert!(!run(&mut state, &answer_request("alice", &format!("pin{}", OTPS[2]), &transaction)).accepted);
+    assert!(run(&mut state, &answer_request("alice", OTPS[3], &transaction)).accepted);
 }
 
 /// Only a full-length id identifies a single challenge. Any other is treated as a root.
@@ -196,9 +182,9 @@ fn shortened_ids_find_nothing() {
     let mut state = state(false);
     let transaction = single_id(trigger(&mut state));
     for other in [&transaction[..16], &format!("{transaction}.01"), "*", ""] {
-        assert!(!run(&mut state, &answer(other, OTPS[0])).accepted, "{other}");
+        assert!(!run(&mut state, &answer_request("alice", OTPS[0], other)).accepted, "{other}");
     }
-    assert!(run(&mut state, &answer(&transaction, OTPS[0])).accepted);
+    assert!(run(&mut state, &answer_request("alice", OTPS[0], &transaction)).accepted);
 }
 
 #[test]
@@ -225,11 +211,11 @@ fn status_tracks_challenge_progress() {
         (shown[0].received_count, shown[0].received, shown[0].valid, shown[0].open)
     };
     assert_eq!(progress(&mut state), (0, false, false, true));
-    assert!(!run(&mut state, &answer(&transaction, "000000")).accepted);
+    assert!(!run(&mut state, &answer_request("alice", "000000", &transaction)).accepted);
     assert_eq!(progress(&mut state), (1, true, false, true));
-    assert!(run(&mut state, &answer(&transaction, OTPS[0])).accepted);
+    assert!(run(&mut state, &answer_request("alice", OTPS[0], &transaction)).accepted);
     assert_eq!(progress(&mut state), (2, true, true, false));
-    assert!(!run(&mut state, &answer(&transaction, "000000")).accepted);
+    assert!(!run(&mut state, &answer_request("alice", "000000", &transaction)).accepted);
     assert_eq!(progress(&mut state), (2, true, true, false));
     state.now = state.now.plus_seconds(121);
     assert_eq!(status(&mut state, &transaction), []);
@@ -249,11 +235,9 @@ fn status_requires_the_pin() {
     let mut state = state(false);
     let transaction = single_id(trigger(&mut state));
     let request = |user: &str, pass: &str, serial: Option<&str>| CheckStatus {
-        offline: false,
-        transaction_id: Some(transaction.clone()),
-        pass: Some(SecretText::from(pass)),
         user: UserParams::login(user),
         serial: serial.map(str::to_owned),
+        ..status_request(&transaction, pass)
     };
     let table = [
         ("alice", PASSWORD, None, 1),
@@ -274,24 +258,22 @@ fn status_requires_the_pin() {
 fn concurrent_answers_conflict() {
     let mut state = state(false);
     let transaction = single_id(trigger(&mut state));
-    let decisions = [OTPS[0], OTPS[1]].map(|otp| state.decide(&answer(&transaction, otp)));
+    let decisions = [OTPS[0], OTPS[1]].map(|otp| state.decide(&answer_request("alice", otp, &transaction)));
     let [winner, loser] = decisions;
     assert!(winner.reply.unwrap().accepted && loser.reply.unwrap().accepted);
     assert!(matches!(state.apply(winner.txn), tessera_core::txn::Outcome::Committed(_)));
     assert!(matches!(state.apply(loser.txn), tessera_core::txn::Outcome::Conflict(..)));
-    assert!(!run(&mut state, &answer(&transaction, OTPS[1])).accepted);
+    assert!(!run(&mut state, &answer_request("alice", OTPS[1], &transaction)).accepted);
 }
 
 /// The OTP is explained in `types/yubikey.rs`.
 #[test]
 fn yubikey_otp_identifies_its_token() {
     use tessera_core::decide::login::transaction::CheckYubikey;
-    use tessera_core::token::init::Init;
-    let mut state = TestState::with_users();
     let key = "9163508031b20d2fbb1868954e041729";
     let request =
         Init { token_type: Some("yubikey".to_owned()), ..init("UBAM01382015_1", key, "pin", "alice") };
-    enroll(&mut state, &request);
+    let mut state = with_token(&request);
     let mut check = |pass: &str| {
         let request = CheckYubikey { pass: Some(SecretText::from(pass)), options: BTreeMap::new() };
         let verdict = state.run(&request).unwrap();
@@ -314,13 +296,13 @@ fn answer_without_realm_uses_the_challenged_users_realm() {
     enroll(&mut state, &Init { user: in_lab.clone(), ..init("L", RFC_SEED, "", "") });
     let verdict = run(&mut state, &Check { user: in_lab, ..check_request("", PASSWORD) });
     let transaction = single_id(verdict.challenge.expect("a challenge"));
-    assert!(!run(&mut state, &answer(&transaction, "000000")).accepted);
+    assert!(!run(&mut state, &answer_request("alice", "000000", &transaction)).accepted);
     assert_eq!(
         (state.usage("L").fail_count, state.usage("A").fail_count),
         (1, 0),
         "the other alice is unaffected"
     );
-    assert!(run(&mut state, &answer(&transaction, RFC_OTPS[0])).accepted);
+    assert!(run(&mut state, &answer_request("alice", RFC_OTPS[0], &transaction)).accepted);
     let audit = state.last_audit();
     assert_eq!((&*audit.user, &*audit.realm, &*audit.serial), ("alice", "lab", "L"));
 }

@@ -9,7 +9,7 @@ use tessera_core::token::init::{Init, SeedSource};
 use tessera_core::user::Owner;
 
 use crate::state::TestState;
-use crate::tokens::{RFC_OTPS, RFC_SEED, SEED, alice_with_token, check, enroll, init};
+use crate::tokens::{RFC_OTPS, RFC_SEED, SEED, alice_with_token, check, enroll, init, with_token};
 
 fn generated(token_type: &str, hashlib: Option<&str>) -> Init {
     Init {
@@ -61,8 +61,7 @@ fn new_token_has_the_defaults() {
 
 #[test]
 fn seed_is_stored_as_typed_and_sealed_for_its_token() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &init("A", "31 32-33 aB", "", ""));
+    let state = with_token(&init("A", "31 32-33 aB", "", ""));
     let sealed = state.token("A").seed.clone().unwrap();
     assert_eq!(state.keyring.open(Purpose::Seed, "A", &sealed).unwrap().as_slice(), b"313233aB");
     assert!(state.keyring.open(Purpose::Seed, "B", &sealed).is_err());
@@ -286,8 +285,7 @@ fn reenrollment_keeps_unspecified_fields() {
 
 #[test]
 fn pin_is_reversible_on_request_only() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &Init { encrypt_pin: true, ..init("A", SEED, "pin", "") });
+    let mut state = with_token(&Init { encrypt_pin: true, ..init("A", SEED, "pin", "") });
     let Pin::Reversible(sealed) = state.token("A").pin.clone() else { panic!("hashed") };
     assert_eq!(state.keyring.open(Purpose::UserPin, "A", &sealed).unwrap().as_slice(), b"pin");
     enroll(&mut state, &Init { pin: None, ..init("B", SEED, "", "") });
@@ -296,16 +294,14 @@ fn pin_is_reversible_on_request_only() {
 
 #[test]
 fn token_may_be_enrolled_disabled() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &Init { enable: Some(false), ..init("A", SEED, "", "alice") });
+    let mut state = with_token(&Init { enable: Some(false), ..init("A", SEED, "", "alice") });
     assert!(!check(&mut state, "alice", "870581"));
     assert_eq!(&*state.last_audit().action_detail, "Token inactive");
 }
 
 #[test]
 fn description_is_truncated_to_eighty_characters() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &Init { description: Some("ü".repeat(81)), ..init("A", SEED, "", "") });
+    let state = with_token(&Init { description: Some("ü".repeat(81)), ..init("A", SEED, "", "") });
     assert_eq!(&*state.token("A").description, "ü".repeat(80));
 }
 
@@ -320,14 +316,13 @@ fn scope_is_stored_and_sets_the_default_description() {
         (path(r#""elsewhere""#), false, None, path(r#""elsewhere""#), ""),
         (path(""), false, None, path(""), ""),
     ] {
-        let mut state = TestState::with_users();
         let request = Init {
             scope: scope.clone(),
             rollout,
             description: description.map(str::to_owned),
             ..init("A", SEED, "", "")
         };
-        enroll(&mut state, &request);
+        let state = with_token(&request);
         let token = state.token("A");
         assert_eq!(token.info.get("scope"), stored.map(|json| InfoValue::Json(json.into())).as_ref());
         assert_eq!(&*token.description, expected, "{scope:?}");

@@ -9,9 +9,7 @@ use tessera_core::token::init::{Init, SeedSource};
 use tessera_core::user::Serial;
 
 use crate::state::TestState;
-
-/// The seed of RFC 4226 appendix D, and of RFC 6238 appendix B.
-const SEED: &str = "3132333435363738393031323334353637383930";
+use crate::tokens::RFC_SEED;
 
 fn init(token_type: &str, serial: &str, seed: &str, user: &str) -> Init {
     Init {
@@ -32,7 +30,7 @@ fn search(otp: &str) -> SerialByOtp {
 #[test]
 fn search_finds_the_token_without_consuming_the_otp() {
     let mut state = TestState::with_users();
-    state.run(&init("hmac", "H1", SEED, "alice")).unwrap();
+    state.run(&init("hmac", "H1", RFC_SEED, "alice")).unwrap();
     state.run(&init("hmac", "H2", "00112233445566778899", "")).unwrap();
     state.run(&init("pw", "P1", "755224", "bob")).unwrap();
     let before = state.usage("H1");
@@ -54,8 +52,8 @@ fn search_finds_the_token_without_consuming_the_otp() {
 #[test]
 fn filters_narrow_the_search_and_two_hits_are_refused() {
     let mut state = TestState::with_users();
-    state.run(&init("hmac", "H1", SEED, "alice")).unwrap();
-    state.run(&init("hmac", "H2", SEED, "")).unwrap();
+    state.run(&init("hmac", "H1", RFC_SEED, "alice")).unwrap();
+    state.run(&init("hmac", "H2", RFC_SEED, "")).unwrap();
     assert_eq!(state.run(&search("755224")), Err(Refusal::SeveralTokens));
     let serial = |found: Option<OtpOwner>| found.map(|owner| owner.serial.to_string());
     for (assigned, expected) in [(true, "H1"), (false, "H2")] {
@@ -84,7 +82,7 @@ fn lookup(otp: &str, window: Option<&str>) -> TotpLookup {
 fn lookup_finds_the_time_of_a_past_otp() {
     let mut state = TestState::with_users();
     state.now = UnixMillis::from_seconds(1_111_111_109);
-    state.run(&init("totp", "T1", SEED, "")).unwrap();
+    state.run(&init("totp", "T1", RFC_SEED, "")).unwrap();
     state.now = UnixMillis::from_seconds(1_111_111_109 + 3600);
     let before = state.usage("T1");
     let expected =
@@ -100,8 +98,8 @@ fn lookup_finds_the_time_of_a_past_otp() {
 #[test]
 fn lookup_requires_a_totp_token_and_a_bounded_window() {
     let mut state = TestState::with_users();
-    state.run(&init("totp", "T1", SEED, "")).unwrap();
-    state.run(&init("hmac", "H1", SEED, "")).unwrap();
+    state.run(&init("totp", "T1", RFC_SEED, "")).unwrap();
+    state.run(&init("hmac", "H1", RFC_SEED, "")).unwrap();
     let hmac = TotpLookup { serial: Some("H1".to_owned()), ..lookup("755224", None) };
     assert_eq!(state.run(&hmac).unwrap(), None);
     let unknown = TotpLookup { serial: Some("T9".to_owned()), ..lookup("755224", None) };

@@ -6,7 +6,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 
 use crate::state::TestState;
-use crate::tokens::{OTPS, alice_with_token, check, check_request};
+use crate::tokens::{OTPS, alice_with_token, check, check_request, serial_request, some};
 
 fn with_key(key: &str, submitted: &str) -> Check {
     Check { idempotency_key: Some(key.to_owned()), ..check_request("alice", submitted) }
@@ -64,12 +64,7 @@ fn stored_reply_requires_the_same_request_and_client() {
         assert_eq!(answer.map(|verdict| verdict.accepted), reused);
         assert_eq!(*state.usage("A"), *before);
     }
-    let by_serial = CheckSerial(Check {
-        serial: Some("A".to_owned()),
-        pass: Some(SecretText::from(submitted.as_str())),
-        idempotency_key: Some("k1".to_owned()),
-        ..Check::default()
-    });
+    let by_serial = CheckSerial(Check { idempotency_key: some("k1"), ..serial_request("A", &submitted).0 });
     let answer = state.run(&by_serial);
     assert_eq!(answer.map(|verdict| verdict.accepted), reused);
 

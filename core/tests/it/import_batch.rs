@@ -2,21 +2,14 @@
 
 use tessera_core::decide::tokens::import::{BatchReport, ImportBatch, ImportOutcome, Rows};
 use tessera_core::decision::Refusal;
-use tessera_core::facts::Random;
-use tessera_core::import::format::{Format, Options, read};
+use tessera_core::import::format::Format;
 use tessera_core::import::owners::OwnerMode;
 use tessera_core::record::{Key, Pin, PolicyV1, Record, TokenType};
 use tessera_core::secret::Purpose;
 use tessera_core::user::{Owner, RealmName};
 
 use crate::state::TestState;
-
-/// The seed of RFC 4226 appendix D.
-const SEED: &str = "3132333435363738393031323334353637383930";
-
-fn rows(format: Format, text: &str) -> Rows {
-    read(format, text, &Options::default(), &mut Random::new(&[1; 32])).unwrap().rows.into()
-}
+use crate::tokens::{RFC_SEED, read_rows};
 
 fn batch(rows: &Rows) -> ImportBatch {
     ImportBatch { rows: rows.clone(), enable: true, ..ImportBatch::default() }
@@ -29,7 +22,7 @@ fn outcomes(BatchReport { rows: reports, .. }: BatchReport) -> Vec<(usize, Strin
 #[test]
 fn tokens_are_created_in_the_realm() {
     let mut state = TestState::with_users();
-    let rows = rows(Format::OathCsv, &format!("A1,{SEED}\nA2,{SEED},totp,8,60,sha256\n"));
+    let rows = read_rows(Format::OathCsv, &format!("A1,{RFC_SEED}\nA2,{RFC_SEED},totp,8,60,sha256\n"));
     let realm = Some(RealmName::from("corp"));
     let reports = state.run(&ImportBatch { realm: realm.clone(), ..batch(&rows) }).unwrap();
     assert_eq!(
@@ -49,7 +42,7 @@ fn tokens_are_created_in_the_realm() {
 #[test]
 fn a_bad_row_does_not_stop_the_others() {
     let mut state = TestState::with_users();
-    let rows = rows(Format::OathCsv, &format!("A1,xyz\nA2,{SEED}\nA3,123,hotp\nA*,{SEED}\n"));
+    let rows = read_rows(Format::OathCsv, &format!("A1,xyz\nA2,{RFC_SEED}\nA3,123,hotp\nA*,{RFC_SEED}\n"));
     let reports = state.run(&batch(&rows)).unwrap().rows;
     let failed: Vec<usize> = reports
         .iter()
@@ -67,7 +60,7 @@ fn a_bad_row_does_not_stop_the_others() {
 #[test]
 fn reimport_changes_nothing() {
     let mut state = TestState::with_users();
-    let rows = rows(Format::OathCsv, &format!("A1,{SEED}\n"));
+    let rows = read_rows(Format::OathCsv, &format!("A1,{RFC_SEED}\n"));
     state.run(&batch(&rows)).unwrap();
     state.change_usage("A1", |usage| usage.next_counter = 7);
     state.change_token("A1", |token| {
@@ -83,12 +76,12 @@ fn reimport_changes_nothing() {
 #[test]
 fn new_seed_replaces_the_token_but_a_new_type_is_rejected() {
     let mut state = TestState::with_users();
-    state.run(&batch(&rows(Format::OathCsv, &format!("A1,{SEED}\n")))).unwrap();
+    state.run(&batch(&read_rows(Format::OathCsv, &format!("A1,{RFC_SEED}\n")))).unwrap();
     state.change_usage("A1", |usage| usage.next_counter = 7);
-    let other = rows(Format::OathCsv, "A1,00112233445566778899\n");
+    let other = read_rows(Format::OathCsv, "A1,00112233445566778899\n");
     assert_eq!(outcomes(state.run(&batch(&other)).unwrap())[0].2, ImportOutcome::Replaced);
     assert_eq!(state.usage("A1").next_counter, 0);
-    let totp = rows(Format::OathCsv, &format!("A1,{SEED},totp\n"));
+    let totp = read_rows(Format::OathCsv, &format!("A1,{RFC_SEED},totp\n"));
     assert!(matches!(outcomes(state.run(&batch(&totp)).unwrap())[0].2, ImportOutcome::Failed(_)));
     assert_eq!(state.token("A1").token_type, TokenType::Hmac);
 }
@@ -100,9 +93,9 @@ fn import_for(
     realm: Option<&str>,
     owners: OwnerMode,
 ) -> Vec<ImportOutcome> {
-    let lines = users.iter().enumerate().map(|(at, user)| format!("B{at},{SEED},hotp,{user},12{at}4\n"));
+    let lines = users.iter().enumerate().map(|(at, user)| format!("B{at},{RFC_SEED},hotp,{user},12{at}4\n"));
     let text = format!("serial,key,type,user,pin\n{}", lines.collect::<String>());
-    let mut rows = rows(Format::OathCsv, &text).to_vec();
+    let mut rows = read_rows(Format::OathCsv, &text).to_vec();
     owners.apply(&mut rows);
     let request = ImportBatch { realm: realm.map(RealmName::from), ..batch(&rows.into()) };
     outcomes(state.run(&request).unwrap()).into_iter().map(|(_, _, outcome)| outcome).collect()
@@ -180,7 +173,7 @@ fn keys(numbers: std::ops::Range<u8>) -> Rows {
         format!("{}{}", digit(number >> 4), digit(number & 15))
     };
     let line = |number| format!("Yubico OTP,d,1,ecebeeejcc{},,{number:032x},,,0\n", modhex(number));
-    rows(Format::YubikeyCsv, &numbers.map(line).collect::<String>())
+    read_rows(Format::YubikeyCsv, &numbers.map(line).collect::<String>())
 }
 
 fn key_of(state: &TestState, serial: &str) -> u128 {
@@ -242,7 +235,7 @@ fn reprogrammed_slot_keeps_its_serial() {
     state.run(&batch(&keys(1..3))).unwrap();
     for (public_id, serial) in [("ecebeeejcccb", "UBAM808530744_1"), ("ECEBEEEJCCCD", "UBAMecebeeejcccd_1")] {
         let line = format!("Yubico OTP,d,1,{public_id},,{:032x},,,0\n", 99);
-        let reports = outcomes(state.run(&batch(&rows(Format::YubikeyCsv, &line))).unwrap());
+        let reports = outcomes(state.run(&batch(&read_rows(Format::YubikeyCsv, &line))).unwrap());
         assert_eq!(reports, [(1, serial.to_owned(), ImportOutcome::Replaced)]);
         assert_eq!(key_of(&state, serial), 99);
     }
@@ -261,7 +254,7 @@ fn random_pin_policy_applies_to_imports() {
     };
     state.put(Key::Policy("P".into()), Record::Policy(policy("corp").into()));
     let import = |state: &mut TestState, serial: &str, realm: Option<&str>| {
-        let rows = rows(Format::OathCsv, &format!("{serial},{SEED}\n"));
+        let rows = read_rows(Format::OathCsv, &format!("{serial},{RFC_SEED}\n"));
         state.run(&ImportBatch { realm: realm.map(RealmName::from), ..batch(&rows) }).unwrap();
         state.token(serial).pin.clone()
     };
@@ -281,17 +274,17 @@ fn random_pin_policy_applies_to_imports() {
 fn the_counter_of_the_file_is_kept() {
     let mut state = TestState::with_users();
     let text = format!(
-        "<Tokens><Token serial=\"S1\"><Applications><Application><Seed>{SEED}</Seed>\
+        "<Tokens><Token serial=\"S1\"><Applications><Application><Seed>{RFC_SEED}</Seed>\
          <MovingFactor>42</MovingFactor></Application></Applications></Token></Tokens>"
     );
-    state.run(&batch(&rows(Format::SafeNet, &text))).unwrap();
+    state.run(&batch(&read_rows(Format::SafeNet, &text))).unwrap();
     assert_eq!(state.usage("S1").next_counter, 42);
 }
 
 #[test]
 fn dry_run_reports_without_writing() {
     let mut state = TestState::with_users();
-    let rows = rows(Format::OathCsv, &format!("A1,{SEED}\nA2,xyz\n"));
+    let rows = read_rows(Format::OathCsv, &format!("A1,{RFC_SEED}\nA2,xyz\n"));
     let reports = state.run(&ImportBatch { dry_run: true, ..batch(&rows) }).unwrap().rows;
     assert_eq!(reports[0].outcome, ImportOutcome::Created);
     assert!(matches!(reports[1].outcome, ImportOutcome::Failed(_)));
@@ -308,7 +301,7 @@ fn dry_run_reports_without_writing() {
 #[test]
 fn nonstandard_otp_lengths_can_be_imported() {
     let mut state = TestState::with_users();
-    let rows = rows(Format::OathCsv, &format!("A1,{SEED},hotp,7\nA2,{SEED},totp,8,90\n"));
+    let rows = read_rows(Format::OathCsv, &format!("A1,{RFC_SEED},hotp,7\nA2,{RFC_SEED},totp,8,90\n"));
     let results = outcomes(state.run(&batch(&rows)).unwrap());
     assert!(results.iter().all(|(_, _, outcome)| *outcome == ImportOutcome::Created), "{results:?}");
     assert_eq!(state.token("A1").digits, 7);
@@ -317,7 +310,7 @@ fn nonstandard_otp_lengths_can_be_imported() {
 #[test]
 fn the_realm_has_to_exist() {
     let mut state = TestState::with_users();
-    let rows = rows(Format::OathCsv, &format!("A1,{SEED}\n"));
+    let rows = read_rows(Format::OathCsv, &format!("A1,{RFC_SEED}\n"));
     let request = ImportBatch { realm: Some(RealmName::from("nowhere")), ..batch(&rows) };
     let Err(Refusal::Other(text)) = state.run(&request) else { panic!("not refused") };
     assert!(text.starts_with("target realm could not be assigned"), "{text}");

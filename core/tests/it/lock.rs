@@ -3,15 +3,19 @@
 use proptest::prelude::*;
 use proptest::sample::select;
 use tessera_core::decide::rights::selection::Selection;
-use tessera_core::decide::system::policy::SetPolicy;
 use tessera_core::decide::tokens::lifecycle::Reset;
 use tessera_core::decide::tokens::set::{SetProperties, TokenProperty};
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::decide::usage::lock::{LOCK_SECONDS_MAX, TRIES_AFTER_LOCK};
 use tessera_core::time::UnixMillis;
+use tessera_core::token::init::Init;
 
+use crate::policies::site::p;
 use crate::state::TestState;
-use crate::tokens::{ALICE, OTPS, SEED, alice_with_token, check, check_serial, enroll, expect, init};
+use crate::tokens::{
+    ALICE, OTPS, SEED, alice_with_token, check, check_serial, enroll, expect, init, seedless, some,
+    with_token,
+};
 
 const MINUTE: u64 = 60;
 const HOUR: u64 = 60 * MINUTE;
@@ -43,16 +47,7 @@ fn guess(state: &mut TestState, times: u32) {
 }
 
 fn policy(state: &mut TestState, name: &str, action: &str, user: &str, realm: &str) {
-    let some = |text: &str| Some(text.to_owned());
-    let request = SetPolicy {
-        name: some(name),
-        action: some(action),
-        scope: some("authentication"),
-        realm: some(realm),
-        user: some(user),
-        ..SetPolicy::default()
-    };
-    state.run(&request).unwrap();
+    state.run(&p(action).named(name).user(user).realm(realm).request()).unwrap();
 }
 
 fn token_row(state: &mut TestState, serial: &str) -> TokenRow {
@@ -291,15 +286,8 @@ fn older_node_keeps_the_lock_and_grants_no_extra_attempts() {
 /// A forward token's target follows its own owner's policy, no matter who caused the failures.
 #[test]
 fn the_target_of_a_forward_token_is_locked_by_its_owners_rule() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &init("B", SEED, "bob-pin", "bob"));
-    let forward = tessera_core::token::init::Init {
-        token_type: Some("forward".to_owned()),
-        forward_serial: Some("B".to_owned()),
-        seed: Default::default(),
-        ..init("A", SEED, "pin", "alice")
-    };
-    enroll(&mut state, &forward);
+    let mut state = with_token(&init("B", SEED, "bob-pin", "bob"));
+    enroll(&mut state, &Init { forward_serial: some("B"), ..seedless("forward", "A", "pin", "alice") });
     policy(&mut state, "a", "lock_ends=1h", "alice", "corp");
     policy(&mut state, "b", "lock_ends=2h", "bob", "corp");
     guess(&mut state, 10);

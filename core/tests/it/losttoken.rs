@@ -1,13 +1,12 @@
 //! Replacing a lost token.
 
-use tessera_core::decide::system::provider::{ProviderParams, SetProvider};
 use tessera_core::decide::tokens::losttoken::{LostToken, Replacement};
 use tessera_core::decision::Refusal;
 use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::token::init::Init;
 
 use crate::state::TestState;
-use crate::tokens::{SEED, alice_with_token, check, enroll, init};
+use crate::tokens::{SEED, add_provider, alice_with_token, check, enroll, init, with_token};
 
 fn lost(serial: &str) -> LostToken {
     LostToken { serial: Some(serial.to_owned()), ..LostToken::default() }
@@ -54,17 +53,15 @@ fn second_replacement_gets_a_new_password() {
 
 #[test]
 fn reversible_pin_is_sealed_for_the_replacement() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &Init { encrypt_pin: true, ..init("A", SEED, "pin", "alice") });
+    let mut state = with_token(&Init { encrypt_pin: true, ..init("A", SEED, "pin", "alice") });
     let password = replace(&mut state, "A").password;
     assert!(check(&mut state, "alice", &format!("pin{}", password.expose())));
 }
 
 #[test]
 fn pin_of_a_spass_token_is_not_copied() {
-    let mut state = TestState::with_users();
     let spass = Init { token_type: Some("spass".to_owned()), ..init("A", SEED, "pin", "alice") };
-    enroll(&mut state, &spass);
+    let mut state = with_token(&spass);
     let replacement = replace(&mut state, "A");
     assert!(!replacement.copies_pin);
     assert!(check(&mut state, "alice", replacement.password.expose()));
@@ -86,16 +83,6 @@ fn replacement_requires_an_existing_owner() {
     assert!(matches!(state.run(&lost("A")), Err(Refusal::Other(_))));
 }
 
-/// The first provider of a channel is the default.
-fn add_provider(state: &mut TestState, channel: &str) {
-    let some = |text: &str| Some(text.to_owned());
-    let named = ProviderParams { channel: some(channel), name: some("A"), managed: None };
-    let class = if channel == "sms" { "FileSMSProvider" } else { "SMTPEmailProvider" };
-    let request =
-        SetProvider { params: named, class: some(class), timeout: some("5"), ..SetProvider::default() };
-    state.run(&request).unwrap();
-}
-
 /// Users with an address or phone number get an email or SMS token. All others get a password.
 #[test]
 fn email_or_sms_token_replaces_the_lost_token() {
@@ -114,7 +101,7 @@ fn email_or_sms_token_replaces_the_lost_token() {
             let refused = state.run(&request).unwrap_err().to_string();
             assert_eq!(refused, format!("there is no {kind} provider"));
             assert!(state.token("A").active, "a failed replacement leaves the token active");
-            add_provider(&mut state, kind);
+            add_provider(&mut state, kind, "A");
         }
         let replacement = state.run(&request).unwrap();
         let shown = Some(replacement.password.expose()).filter(|text| text.starts_with("Please"));

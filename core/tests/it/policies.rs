@@ -28,7 +28,7 @@ mod revocation;
 mod rights;
 mod selfservice;
 mod sign_out;
-mod site;
+pub(crate) mod site;
 mod spelling;
 
 /// One test per entry; each starts with a fresh [`site::Site`].

@@ -6,14 +6,11 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
-use tessera_core::decide::rights::selection::Selection;
-use tessera_core::decide::tokens::resync::Resync;
-use tessera_core::secret::SecretText;
 use tessera_core::token::init::Init;
 use tessera_core::txn::Outcome;
 
 use crate::state::TestState;
-use crate::tokens::{RFC_SEED, check, check_request, check_serial, enroll, init};
+use crate::tokens::{RFC_SEED, check, check_request, check_serial, enroll, init, resync_request, with_token};
 
 #[derive(Clone, Copy, Debug)]
 enum Event {
@@ -65,14 +62,13 @@ struct Run {
 
 impl Run {
     fn new(token_type: &str) -> Self {
-        let mut state = TestState::with_users();
         let request = Init {
             token_type: Some(token_type.to_owned()),
             // With eight digits, two counters in a window hardly ever share an OTP.
             otplen: Some(8),
             ..init("A", RFC_SEED, "pin", "alice")
         };
-        enroll(&mut state, &request);
+        let state = with_token(&request);
         let device = Hotp::new(b"12345678901234567890", HashAlgorithm::Sha1, 8).unwrap();
         Self { state, device, time_based: token_type == "totp", accepted: Vec::new() }
     }
@@ -98,61 +94,37 @@ impl Run {
     }
 
     fn resync(&mut self, counter: u64) -> bool {
-        let request = Resync {
-            selection: Selection::serial("A"),
-            otp1: SecretText::new(self.otp(counter)),
-            otp2: SecretText::new(self.otp(counter + 1)),
-            challenges: None,
-        };
-        self.state.run(&request).unwrap()
+        self.state.run(&resync_request("A", &self.otp(counter), &self.otp(counter + 1))).unwrap()
     }
 
     /// Applies an event and returns the counters that were accepted.
     fn apply(&mut self, event: Event) -> Vec<u64> {
+        let mut counter = None;
         match event {
-            Event::Login(distance) => {
-                let counter = self.counter(distance);
-                if self.login("pin", counter) { vec![counter] } else { Vec::new() }
+            Event::Login(distance)
+            | Event::WrongPin(distance)
+            | Event::LoginBySerial(distance)
+            | Event::Resync(distance) => counter = Some(self.counter(distance)),
+            Event::Replay(index) | Event::ResyncWithUsed(index) => {
+                counter = self.accepted.get(index).copied()
             }
-            Event::WrongPin(distance) => {
-                let counter = self.counter(distance);
-                if self.login("pim", counter) { vec![counter] } else { Vec::new() }
-            }
-            Event::LoginBySerial(distance) => {
-                let counter = self.counter(distance);
-                let submitted = format!("pin{}", self.otp(counter));
-                let accepted = check_serial(&mut self.state, "A", &submitted).unwrap();
-                if accepted { vec![counter] } else { Vec::new() }
-            }
-            Event::Replay(index) => match self.accepted.get(index).copied() {
-                Some(counter) if self.login("pin", counter) => vec![counter],
-                _ => Vec::new(),
-            },
-            Event::Resync(distance) => {
-                let counter = self.counter(distance);
-                if self.resync(counter) { vec![counter, counter + 1] } else { Vec::new() }
-            }
-            Event::ResyncWithUsed(index) => match self.accepted.get(index).copied() {
-                Some(counter) if self.resync(counter) => vec![counter, counter + 1],
-                _ => Vec::new(),
-            },
-            Event::ResetFailures => {
-                self.state.change_usage("A", |usage| usage.fail_count = 0);
-                Vec::new()
-            }
-            Event::Enable | Event::Disable => {
-                self.state.change_token("A", |token| token.active = matches!(event, Event::Enable));
-                Vec::new()
-            }
-            Event::AutoResync(on) => {
-                self.state.set("AutoResync", if on { "True" } else { "False" });
-                Vec::new()
-            }
-            Event::Wait(seconds) => {
-                self.state.now = self.state.now.plus_seconds(seconds);
-                Vec::new()
-            }
+            Event::ResetFailures => self.state.change_usage("A", |usage| usage.fail_count = 0),
+            Event::Enable => self.state.change_token("A", |token| token.active = true),
+            Event::Disable => self.state.change_token("A", |token| token.active = false),
+            Event::AutoResync(on) => self.state.set("AutoResync", if on { "True" } else { "False" }),
+            Event::Wait(seconds) => self.state.now = self.state.now.plus_seconds(seconds),
         }
+        let Some(counter) = counter else { return Vec::new() };
+        if matches!(event, Event::Resync(_) | Event::ResyncWithUsed(_)) {
+            return if self.resync(counter) { vec![counter, counter + 1] } else { Vec::new() };
+        }
+        let accepted = if matches!(event, Event::LoginBySerial(_)) {
+            let submitted = format!("pin{}", self.otp(counter));
+            check_serial(&mut self.state, "A", &submitted).unwrap()
+        } else {
+            self.login(if matches!(event, Event::WrongPin(_)) { "pim" } else { "pin" }, counter)
+        };
+        if accepted { vec![counter] } else { Vec::new() }
     }
 }
 

@@ -4,15 +4,12 @@
 use proptest::prelude::*;
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
-use tessera_core::decide::tokens::import::{ImportBatch, ImportOutcome, Rows};
-use tessera_core::facts::Random;
-use tessera_core::import::format::{Format, Options, read};
+use tessera_core::decide::tokens::import::{ImportBatch, ImportOutcome};
+use tessera_core::import::format::Format;
 use tessera_core::token::init::Init;
 
 use crate::state::TestState;
-use crate::tokens::serial_request;
-
-const SEED: &str = "3132333435363738393031323334353637383930";
+use crate::tokens::{RFC_SEED, read_rows, serial_request};
 
 #[derive(Clone, Copy, Debug)]
 enum Event {
@@ -35,13 +32,9 @@ fn event() -> impl Strategy<Value = Event> {
     ]
 }
 
-fn rows() -> Rows {
-    let text = format!("A,{SEED}\n");
-    read(Format::OathCsv, &text, &Options::default(), &mut Random::new(&[1; 32])).unwrap().rows.into()
-}
-
 fn import(state: &mut TestState, dry_run: bool) -> ImportOutcome {
-    let request = ImportBatch { rows: rows(), enable: true, dry_run, ..ImportBatch::default() };
+    let rows = read_rows(Format::OathCsv, &format!("A,{RFC_SEED}\n"));
+    let request = ImportBatch { rows, enable: true, dry_run, ..ImportBatch::default() };
     state.run(&request).unwrap().rows.remove(0).outcome
 }
 

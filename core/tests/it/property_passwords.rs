@@ -15,7 +15,7 @@ use tessera_core::time::DateTime;
 use tessera_core::token::init::{Init, SeedSource};
 
 use crate::state::TestState;
-use crate::tokens::{check, enroll, init};
+use crate::tokens::{check, init, with_token};
 
 const FAILURES_MAX: u32 = 3;
 const DAY: u64 = 86_400;
@@ -76,17 +76,13 @@ impl Run {
             TokenKind::Yubico => ("yubico", ""),
         };
         let given = (!seed.is_empty()).then(|| SecretText::from(seed));
-        let mut state = TestState::with_users();
-        enroll(
-            &mut state,
-            &Init {
-                token_type: Some(name.to_owned()),
-                seed: SeedSource { given, generate: false },
-                once: matches!(kind, TokenKind::PwOnce | TokenKind::SpassOnce),
-                yubico_id: Some("vvincredible".to_owned()),
-                ..init("A", "", "pin", "alice")
-            },
-        );
+        let mut state = with_token(&Init {
+            token_type: Some(name.to_owned()),
+            seed: SeedSource { given, generate: false },
+            once: matches!(kind, TokenKind::PwOnce | TokenKind::SpassOnce),
+            yubico_id: Some("vvincredible".to_owned()),
+            ..init("A", "", "pin", "alice")
+        });
         state.change_token("A", |token| token.fail_count_max = FAILURES_MAX);
         state.set("yubico.url", "https://one.example/verify");
         state.set("yubico.id", "87");

@@ -15,7 +15,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, OcraParams};
 
 use crate::state::TestState;
-use crate::tokens::{check, check_request, enroll, init};
+use crate::tokens::{check, check_request, init, with_token};
 
 const SUITE: &str = "OCRA-1:HOTP-SHA256-8:C-QN08";
 const QUESTION: &str = "12345678";
@@ -75,8 +75,7 @@ impl Run {
             ocra: OcraParams { suite: Some(SUITE.to_owned()), ..OcraParams::default() },
             ..init("A", seed, "pin", "alice")
         };
-        let mut state = TestState::with_users();
-        enroll(&mut state, &request);
+        let mut state = with_token(&request);
         state.change_usage("A", |usage| usage.next_counter = 300);
         state.change_token("A", |token| token.fail_count_max = 1000);
         Self { state, kind, accepted: Vec::new() }

@@ -3,15 +3,12 @@
 //! The clock is set to 1111111109, at the end of step 37037036. Expected OTPs come from RFC 6238 where it lists them,
 //! otherwise from `oathtool --totp -d 8 -N @<time> 3132…3930`.
 
-use tessera_core::decide::rights::selection::Selection;
-use tessera_core::decide::tokens::resync::Resync;
 use tessera_core::record::{AutoResync, InfoValue, TokenType};
-use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;
 use tessera_core::token::init::Init;
 
 use crate::state::TestState;
-use crate::tokens::{RFC_SEED, check, enroll, init, pin_policy};
+use crate::tokens::{RFC_SEED, check, enroll, init, pin_policy, resync_request, set_info};
 
 const STEP: u64 = 37_037_036;
 
@@ -127,16 +124,12 @@ fn supports_60_second_steps() {
 fn time_step_accepts_any_numeric_representation() {
     for value in [InfoValue::Text("30".into()), InfoValue::Json("30.0".into()), InfoValue::Integer(30)] {
         let mut state = state();
-        state.change_token("T", |token| {
-            token.info.insert("timeStep".into(), value);
-        });
+        set_info(&mut state, "T", "timeStep", value);
         expect(&mut state, 0, true);
     }
     for value in [InfoValue::Integer(0), InfoValue::Integer(-30), InfoValue::Text("half a minute".into())] {
         let mut state = state();
-        state.change_token("T", |token| {
-            token.info.insert("timeStep".into(), value);
-        });
+        set_info(&mut state, "T", "timeStep", value);
         expect(&mut state, 0, false);
         assert!(state.last_audit().info.contains("timeStep"));
     }
@@ -199,13 +192,7 @@ fn used_steps_do_not_resync() {
 }
 
 fn resync(state: &mut TestState, first: &str, second: &str) -> bool {
-    let request = Resync {
-        selection: Selection::serial("T"),
-        otp1: SecretText::from(first),
-        otp2: SecretText::from(second),
-        challenges: None,
-    };
-    state.run(&request).unwrap()
+    state.run(&resync_request("T", first, second)).unwrap()
 }
 
 #[test]

@@ -1,12 +1,19 @@
 //! Enrolling and using tokens in tests.
 
 use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::login::transaction::{CheckStatus, CheckTransaction, TransactionVerdict};
 use tessera_core::decide::login::validate::{Check, CheckSerial, Verdict};
+use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::system::provider::{ProviderParams, SetProvider};
 use tessera_core::decide::tokens::enroll::EnrolledToken;
+use tessera_core::decide::tokens::import::Rows;
+use tessera_core::decide::tokens::resync::Resync;
 use tessera_core::decision::Refusal;
-use tessera_core::record::{Key, PolicyV1, Record};
+use tessera_core::facts::Random;
+use tessera_core::import::format::{Format, Options, read};
+use tessera_core::record::{InfoValue, Key, PolicyV1, Record};
 use tessera_core::secret::SecretText;
-use tessera_core::token::init::{Init, SeedSource};
+use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
 
 use crate::state::TestState;
 
@@ -52,9 +59,7 @@ pub(crate) fn enroll(state: &mut TestState, request: &Init) -> EnrolledToken {
 
 /// Returns the standard test users, with token `A` assigned to alice.
 pub(crate) fn alice_with_token() -> TestState {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &init("A", SEED, "pin", "alice"));
-    state
+    with_token(&init("A", SEED, "pin", "alice"))
 }
 
 pub(crate) fn check_request(user: &str, submitted: &str) -> Check {
@@ -92,4 +97,75 @@ pub(crate) fn expect(state: &mut TestState, user: &str, submitted: &str, accepte
 /// Sets the `otppin` policy.
 pub(crate) fn pin_policy(state: &mut TestState, action: &str) {
     add_policy(state, "pins", "authentication", action, "*");
+}
+
+pub(crate) fn some(text: &str) -> Option<String> {
+    Some(text.to_owned())
+}
+
+/// Returns the standard test users, with one token enrolled.
+#[track_caller]
+pub(crate) fn with_token(request: &Init) -> TestState {
+    let mut state = TestState::with_users();
+    enroll(&mut state, request);
+    state
+}
+
+pub(crate) fn set_info(state: &mut TestState, serial: &str, key: &str, value: InfoValue) {
+    state.change_token(serial, |token| drop(token.info.insert(key.into(), value)));
+}
+
+pub(crate) fn transaction_request(id: &str, pass: &str) -> CheckTransaction {
+    CheckTransaction { transaction_id: some(id), pass: Some(pass.into()), ..CheckTransaction::default() }
+}
+
+/// Returns true if `pass` is accepted as the answer to a transaction.
+#[track_caller]
+pub(crate) fn answers_transaction(state: &mut TestState, id: &str, pass: &str) -> bool {
+    let reply = state.run(&transaction_request(id, pass)).unwrap();
+    matches!(reply, TransactionVerdict::Checked { verdict, .. } if verdict.accepted)
+}
+
+pub(crate) fn status_request(id: &str, pin: &str) -> CheckStatus {
+    CheckStatus { transaction_id: some(id), pass: Some(pin.into()), ..CheckStatus::default() }
+}
+
+pub(crate) fn resync_request(serial: &str, first: &str, second: &str) -> Resync {
+    Resync { selection: Selection::serial(serial), otp1: first.into(), otp2: second.into(), challenges: None }
+}
+
+pub(crate) fn read_rows(format: Format, text: &str) -> Rows {
+    read(format, text, &Options::default(), &mut Random::new(&[1; 32])).unwrap().rows.into()
+}
+
+/// Enrolls a token and returns its pairing URL.
+#[track_caller]
+pub(crate) fn pairing_url_of(state: &mut TestState, request: &Init) -> String {
+    match &state.run(request).unwrap().detail[0] {
+        ("pairing_url", EnrollmentDetail::Text(url)) => url.expose().to_owned(),
+        other => panic!("{other:?}"),
+    }
+}
+
+/// Defines a provider; the first of a channel becomes the default.
+#[track_caller]
+pub(crate) fn add_provider(state: &mut TestState, channel: &str, name: &str) {
+    let class = some(match channel {
+        "sms" => "FileSMSProvider",
+        "email" => "SMTPEmailProvider",
+        "push" => "DefaultPushProvider",
+        _ => "CustomVoiceProvider",
+    });
+    let params = ProviderParams { channel: some(channel), name: some(name), managed: None };
+    state.run(&SetProvider { params, class, timeout: some("5"), ..SetProvider::default() }).unwrap();
+}
+
+/// Builds a check that answers a transaction.
+pub(crate) fn answer_request(user: &str, pass: &str, transaction: &str) -> Check {
+    Check { transaction_id: some(transaction), ..check_request(user, pass) }
+}
+
+/// Builds an enrollment request without a seed.
+pub(crate) fn seedless(token_type: &str, serial: &str, pin: &str, user: &str) -> Init {
+    Init { token_type: some(token_type), seed: SeedSource::default(), ..init(serial, "", pin, user) }
 }

@@ -6,6 +6,8 @@ use ring::signature::{ECDSA_P256_SHA256_ASN1_SIGNING, EcdsaKeyPair, KeyPair as _
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
+use crate::authenticator::base64url;
+
 /// The algorithm and the curve of a public key on P-256.
 const P256: &[u8] = b"\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07";
 /// A test-only key pair in PKCS #8.
@@ -17,10 +19,6 @@ pub(crate) struct U2fKey {
     pub(crate) counter: u32,
     /// The origin of the requesting page.
     pub(crate) origin: String,
-}
-
-fn base64url(bytes: &[u8]) -> String {
-    BASE64URL_NOPAD.encode(bytes)
 }
 
 /// Encodes a short value in DER.

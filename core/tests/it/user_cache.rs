@@ -11,7 +11,7 @@ use tessera_core::record::{Key, RealmV1, Record};
 use tessera_core::user::RealmName;
 
 use crate::state::TestState;
-use crate::tokens::{alice_with_token, check_request};
+use crate::tokens::{alice_with_token, check_request, status_request};
 
 fn queried_resolver(question: &Question) -> Option<&ResolverRef> {
     if let Question::UserByLogin { resolver, .. }
@@ -67,16 +67,7 @@ fn logins_bypass_the_cache() {
         ages(state(), &check_request("alice", "pin000000")),
         ages(state(), &CheckSerial(Check { user: user(), pass: pass(), ..Check::default() })),
         ages(state(), &CheckSaml(check_request("alice", "pin000000"))),
-        ages(
-            state(),
-            &CheckStatus {
-                transaction_id: Some("1".to_owned()),
-                pass: pass(),
-                user: user(),
-                serial: None,
-                offline: false,
-            },
-        ),
+        ages(state(), &CheckStatus { user: user(), ..status_request("1", "pin000000") }),
         ages(state(), &AdminLogin { login: "alice".to_owned(), password: "alice-password".into() }),
         ages(state(), &RevalidateAdmin(administrator())),
     ] {

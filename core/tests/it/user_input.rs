@@ -2,15 +2,13 @@
 
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::validate::Check;
-use tessera_core::decide::rights::selection::Selection;
 use tessera_core::decide::tokens::find::SerialByOtp;
-use tessera_core::decide::tokens::resync::Resync;
 use tessera_core::facts::Question;
-use tessera_core::secret::SecretText;
 
 use crate::state::TestState;
 use crate::tokens::{
-    ALICE, OTPS, SEED, alice_with_token, check, check_request, enroll, expect, init, pin_policy, run,
+    ALICE, OTPS, SEED, alice_with_token, check, check_request, enroll, expect, init, pin_policy,
+    resync_request, run, with_token,
 };
 
 fn spaced(otp: &str) -> String {
@@ -47,8 +45,7 @@ fn spaces_do_not_make_a_wrong_otp_valid() {
 
 #[test]
 fn spaces_in_a_pin_are_significant() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &init("A", SEED, "my pin ", "alice"));
+    let mut state = with_token(&init("A", SEED, "my pin ", "alice"));
     for wrong in ["mypin 870581", "my pin870581", "my pin870 581"] {
         assert!(!check(&mut state, "alice", wrong), "{wrong}");
     }
@@ -58,8 +55,7 @@ fn spaces_in_a_pin_are_significant() {
 /// A directory may lock an account after several wrong passwords, and only it knows whether a space is significant.
 #[test]
 fn passwords_are_checked_verbatim() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &init("A", SEED, "", "alice"));
+    let mut state = with_token(&init("A", SEED, "", "alice"));
     pin_policy(&mut state, "otppin=password, challenge_response=*");
     assert!(!check(&mut state, "alice", "alice-password 870581"));
     let mut passwords = Vec::new();
@@ -76,8 +72,7 @@ fn passwords_are_checked_verbatim() {
 #[test]
 fn challenge_responses_may_contain_spaces() {
     for typed in ["870 581", " 870581", "870581 "] {
-        let mut state = TestState::with_users();
-        enroll(&mut state, &init("A", SEED, "", "alice"));
+        let mut state = with_token(&init("A", SEED, "", "alice"));
         pin_policy(&mut state, "otppin=password, challenge_response=*");
         let challenge = run(&mut state, &check_request("alice", "alice-password")).challenge;
         let Some(ChallengeReply::One(token)) = challenge else { panic!("{challenge:?}") };
@@ -93,13 +88,7 @@ fn administrators_may_type_otps_in_groups() {
     let mut state = alice_with_token();
     let search = SerialByOtp { otp: Some(spaced(OTPS[3]).as_str().into()), ..SerialByOtp::default() };
     assert_eq!(state.run(&search).unwrap().unwrap().serial, "A".into());
-    let otp = |otp: &str| SecretText::new(spaced(otp));
-    let pair = Resync {
-        selection: Selection::serial("A"),
-        otp1: otp(OTPS[4]),
-        otp2: otp(OTPS[5]),
-        challenges: None,
-    };
+    let pair = resync_request("A", &spaced(OTPS[4]), &spaced(OTPS[5]));
     assert_eq!(state.run(&pair), Ok(true));
 }
 
@@ -153,8 +142,7 @@ fn name_shared_by_two_users_is_rejected() {
 #[test]
 fn garbled_password_does_not_count_as_a_failure() {
     let lost = |otp: &str| format!("h\u{fffd}h\u{fffd}{otp}");
-    let mut state = TestState::with_users();
-    enroll(&mut state, &init("A", SEED, "h\u{fc}h\u{fc}", "alice"));
+    let mut state = with_token(&init("A", SEED, "h\u{fc}h\u{fc}", "alice"));
     for _ in 0..3 {
         assert!(!check(&mut state, "alice", &lost("870581")));
         let row = state.last_audit();

@@ -7,24 +7,18 @@ use tessera_core::decision::Refusal;
 use tessera_core::facts::Question;
 use tessera_core::record::{IndexKey, InfoValue, Key};
 use tessera_core::time::UnixMillis;
+use tessera_core::token::init::Init;
 use tessera_core::txn::Dependency;
 use tessera_core::user::{Owner, Serial, UserId};
 
 use crate::state::TestState;
 use crate::tokens::{
     ALICE, OTPS, RFC_OTPS, RFC_SEED, SEED, alice_with_token, check, check_request, check_serial, enroll,
-    expect, init, pin_policy, run,
+    expect, init, pin_policy, run, set_info, with_token,
 };
 
 fn text(value: &str) -> InfoValue {
     InfoValue::Text(value.into())
-}
-
-#[track_caller]
-fn set_info(state: &mut TestState, key: &str, value: InfoValue) {
-    state.change_token("A", |token| {
-        token.info.insert(key.into(), value);
-    });
 }
 
 #[test]
@@ -77,28 +71,16 @@ fn counter_window_is_enforced() {
 
 #[test]
 fn empty_pin_matches_only_if_there_is_none() {
-    for reversible in [false, true] {
-        let mut state = TestState::with_users();
-        let mut request = init("A", SEED, "", "alice");
-        request.encrypt_pin = reversible;
-        enroll(&mut state, &request);
+    for (pin, encrypt_pin) in [(Some("".into()), false), (Some("".into()), true), (None, false)] {
+        let mut state = with_token(&Init { pin, encrypt_pin, ..init("A", SEED, "", "alice") });
         assert!(!check(&mut state, "alice", "x870581"));
         assert!(check(&mut state, "alice", "870581"));
     }
-    let mut state = TestState::with_users();
-    let mut request = init("A", SEED, "", "alice");
-    request.pin = None;
-    enroll(&mut state, &request);
-    assert!(!check(&mut state, "alice", "x870581"));
-    assert!(check(&mut state, "alice", "870581"));
 }
 
 #[test]
 fn reversibly_stored_pin_is_checked() {
-    let mut state = TestState::with_users();
-    let mut request = init("A", SEED, "pïn", "alice");
-    request.encrypt_pin = true;
-    enroll(&mut state, &request);
+    let mut state = with_token(&Init { encrypt_pin: true, ..init("A", SEED, "pïn", "alice") });
     assert!(!check(&mut state, "alice", "pin870581"));
     assert!(check(&mut state, "alice", "pïn870581"));
 }
@@ -261,44 +243,25 @@ fn locked_token_refuses_and_keeps_counting() {
 
 #[test]
 fn unusable_tokens_are_skipped() {
-    type Change = fn(&mut TestState);
-    let rows: [(Change, &str, u32); 9] = [
-        (|state| state.change_token("A", |token| token.active = false), "Token inactive", 0),
-        (
-            |state| set_info(state, "validity_period_start", text("21/11/26 20:31")),
-            "Authentication validity period mismatch!",
-            1,
-        ),
-        (
-            |state| set_info(state, "validity_period_end", text("21/11/26 20:29")),
-            "Authentication validity period exceeded",
-            1,
-        ),
-        (
-            |state| set_info(state, "count_auth_max", InfoValue::Integer(1)),
-            "Authentication counter exceeded",
-            1,
-        ),
-        (
-            |state| set_info(state, "count_auth_success_max", text("1")),
-            "Authentication sucess counter exceeded",
-            1,
-        ),
-        (
-            |state| set_info(state, "scope", InfoValue::Json(r#"{"path":["userservice"]}"#.into())),
-            "no token found!",
-            0,
-        ),
-        (|state| set_info(state, "validity_period_end", text("soon")), "no token found!", 0),
-        (|state| set_info(state, "count_auth_max", text("many")), "no token found!", 0),
-        (|state| state.change_token("A", |token| token.seed = None), "no token found!", 0),
-    ];
-    for (change, detail, failures) in rows {
+    let is_skipped = |change: &dyn Fn(&mut TestState), detail: &str, failures: u32| {
         let mut state = alice_with_token();
         state.change_usage("A", |usage| (usage.count_auth, usage.count_auth_success) = (Some(1), Some(1)));
         change(&mut state);
         expect(&mut state, "alice", "pin870581", false, detail);
         assert_eq!((state.usage("A").fail_count, state.usage("A").next_counter), (failures, 0), "{detail}");
+    };
+    is_skipped(&|state| state.change_token("A", |token| token.active = false), "Token inactive", 0);
+    is_skipped(&|state| state.change_token("A", |token| token.seed = None), "no token found!", 0);
+    for (key, value, detail, failures) in [
+        ("validity_period_start", text("21/11/26 20:31"), "Authentication validity period mismatch!", 1),
+        ("validity_period_end", text("21/11/26 20:29"), "Authentication validity period exceeded", 1),
+        ("count_auth_max", InfoValue::Integer(1), "Authentication counter exceeded", 1),
+        ("count_auth_success_max", text("1"), "Authentication sucess counter exceeded", 1),
+        ("scope", InfoValue::Json(r#"{"path":["userservice"]}"#.into()), "no token found!", 0),
+        ("validity_period_end", text("soon"), "no token found!", 0),
+        ("count_auth_max", text("many"), "no token found!", 0),
+    ] {
+        is_skipped(&|state| set_info(state, "A", key, value.clone()), detail, failures);
     }
 }
 
@@ -312,7 +275,7 @@ fn token_works_until_a_limit_is_reached() {
         ("count_auth_success_max", text("2")),
         ("scope", InfoValue::Json(r#"{"path":["validate"]}"#.into())),
     ] {
-        set_info(&mut state, key, value);
+        set_info(&mut state, "A", key, value);
     }
     expect(&mut state, "alice", "pin870581", true, ALICE);
     let usage = state.usage("A");
@@ -325,10 +288,10 @@ fn token_works_until_a_limit_is_reached() {
 fn empty_and_zero_limits_mean_unlimited() {
     let mut state = alice_with_token();
     for key in ["count_auth_max", "count_auth_success_max", "validity_period_start", "validity_period_end"] {
-        set_info(&mut state, key, text(""));
+        set_info(&mut state, "A", key, text(""));
     }
     expect(&mut state, "alice", "pin870581", true, ALICE);
-    set_info(&mut state, "count_auth_max", InfoValue::Integer(0));
+    set_info(&mut state, "A", "count_auth_max", InfoValue::Integer(0));
     expect(&mut state, "alice", "pin793334", true, ALICE);
     let usage = state.usage("A");
     assert_eq!(
@@ -346,7 +309,7 @@ fn wrong_answers_are_counted() {
     assert_eq!(state.usage("A").count_auth, Some(1));
     expect(&mut state, "alice", "x000000", false, "wrong otp pin -1");
     assert_eq!(state.usage("A").count_auth, Some(1));
-    set_info(&mut state, "count_auth_max", InfoValue::Integer(9));
+    set_info(&mut state, "A", "count_auth_max", InfoValue::Integer(9));
     expect(&mut state, "alice", "x000000", false, "wrong otp pin -1");
     assert_eq!(state.usage("A").count_auth, Some(2));
 }
@@ -486,8 +449,7 @@ fn wildcard_works_within_one_owner() {
 
 #[test]
 fn wildcard_does_not_match_several_unassigned_tokens() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &init("N1", SEED, "pin", ""));
+    let mut state = with_token(&init("N1", SEED, "pin", ""));
     assert_eq!(check_serial(&mut state, "N*", "pin870581"), Ok(true));
     enroll(&mut state, &init("N2", RFC_SEED, "pin", ""));
     assert_eq!(check_serial(&mut state, "N*", "pin793334"), Ok(false));
@@ -530,7 +492,7 @@ fn last_use_is_recorded_if_configured() {
     assert!(check(&mut state, "alice", "pin870581"));
     assert_eq!(times(&state), (None, None));
     state.set("token.last_access", "true");
-    set_info(&mut state, "last_access", text("an older program wrote this"));
+    set_info(&mut state, "A", "last_access", text("an older program wrote this"));
     assert!(!check(&mut state, "alice", "pin000000"));
     assert_eq!(times(&state), (at(1_795_293_000), None));
     assert!(!state.token("A").info.contains_key("last_access"));

@@ -29,8 +29,7 @@ fn respond_to_join(store: &Store, decision: JoinDecision) -> tokio::task::JoinHa
 async fn wiped_node_is_excluded_until_admitted() {
     let mut nodes = TestCluster::bootstrap(3, |_| {}).await;
     assert_committed(nodes.get(1).commit(set("t", 1)).await);
-    let victim = nodes.any_follower().await;
-    nodes.kill(victim).await;
+    let victim = nodes.kill_follower().await;
     std::fs::remove_dir_all(nodes.data_dir(victim)).unwrap();
     let leader = nodes.get(nodes.leader().await);
     let wiped = open_unadmitted(&nodes, victim).await;

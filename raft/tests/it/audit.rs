@@ -12,7 +12,7 @@ use tessera_raft::{
     history::chain,
 };
 
-use crate::support::{TestCluster, assert_committed, set, short_log, wait_until};
+use crate::support::{TestCluster, assert_committed, commit_each, set, short_log, wait_until};
 
 /// Size of a row's hash and length. A block starts with a `u16` part count, followed by the rows.
 const ROW_HEADER_LEN: usize = 36;
@@ -52,9 +52,7 @@ fn each_row(first: u64, block: &mut [u8], mut change: impl FnMut(u64, &mut [u8],
 
 async fn with_rows(count: u64) -> TestCluster {
     let nodes = TestCluster::bootstrap(3, |config| config.snapshot = short_log()).await;
-    for value in 1..=count {
-        assert_committed(nodes.get(1).commit(set("t", value)).await);
-    }
+    commit_each(&nodes.get(1), "t", 1..=count).await;
     nodes.converged_state().await;
     for store in nodes.all() {
         let check = store.verify_history(1, 1000).await.unwrap();
@@ -71,8 +69,7 @@ async fn chain_error(store: &Store) -> Option<ChainError> {
 #[tokio::test]
 async fn modified_row_is_reported() {
     let mut nodes = with_rows(30).await;
-    let victim = nodes.any_follower().await;
-    nodes.kill(victim).await;
+    let victim = nodes.kill_follower().await;
     tamper(&nodes.data_dir(victim), |first, block| {
         each_row(first, block, |number, bytes, _, end| {
             if number == 17 {
@@ -127,15 +124,12 @@ fn trim(to: HistoryHead) -> Txn {
 #[tokio::test]
 async fn retention_applies_to_all_nodes_including_offline_ones() {
     let mut nodes = with_rows(30).await;
-    let offline = nodes.any_follower().await;
-    nodes.kill(offline).await;
+    let offline = nodes.kill_follower().await;
     let leader = nodes.get(nodes.leader().await);
     let hash = leader.history().hash(20).unwrap().unwrap();
     let anchor = HistoryHead { number: 20, hash };
     assert_committed(leader.commit(trim(anchor)).await);
-    for value in 31..=40 {
-        assert_committed(leader.commit(set("t", value)).await);
-    }
+    commit_each(&leader, "t", 31..=40).await;
     wait_until("both nodes have removed the rows", || {
         nodes.all().iter().all(|store| store.history().anchor() == anchor)
     })

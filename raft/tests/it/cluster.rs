@@ -158,8 +158,7 @@ async fn lagging_node_receives_snapshot_and_history() {
     let mut nodes = TestCluster::bootstrap(3, |config| config.snapshot = short_log()).await;
     assert_committed(nodes.get(1).commit(set("t", 0)).await);
     nodes.converged_state().await;
-    let offline = nodes.any_follower().await;
-    nodes.kill(offline).await;
+    let offline = nodes.kill_follower().await;
     let mut last = Revision(0);
     for value in 1..=50 {
         last = assert_committed(nodes.all()[0].commit(set("t", value)).await);

@@ -5,7 +5,8 @@
 use std::time::Duration;
 
 use crate::support::{
-    TestCluster, assert_committed, assert_stays_true, counter, quick_elections, set, short_log, wait_until,
+    TestCluster, assert_committed, assert_stays_true, commit_each, counter, quick_elections, set, short_log,
+    wait_until,
 };
 
 /// Time until the first one-second backoff has just started.
@@ -27,9 +28,7 @@ async fn transfer_with_lagging_follower(nodes: &mut TestCluster) -> Roles {
     nodes.converged_state().await;
     nodes.kill(away).await;
     let pause = tokio::time::sleep(UNTIL_MAX_BACKOFF);
-    for value in 2..=10 {
-        assert_committed(nodes.get(former).commit(set("t", value)).await);
-    }
+    commit_each(&nodes.get(former), "t", 2..=10).await;
     pause.await;
     let successor = nodes.any_follower().await;
     nodes.transfer_leadership(successor).await;

@@ -21,7 +21,7 @@ use tessera_raft::{
 use tokio::time::Instant;
 
 use crate::support::{
-    CLUSTER, TEST_TIMEOUT, TestCluster, assert_committed, counter, set, short_log, usage_key,
+    CLUSTER, TEST_TIMEOUT, TestCluster, assert_committed, commit_each, counter, set, short_log, usage_key,
     wait_all_reachable, wait_until,
 };
 
@@ -132,8 +132,7 @@ async fn identical_states_match_at_every_checkpoint() {
 #[tokio::test]
 async fn unreachable_node_is_not_reported_as_equal() {
     let mut nodes = TestCluster::bootstrap(3, |_| {}).await;
-    let offline = nodes.any_follower().await;
-    nodes.kill(offline).await;
+    let offline = nodes.kill_follower().await;
     let leader = nodes.get(nodes.leader().await);
     for state in states(&leader, 2).await {
         assert_eq!((state.equal, state.checkpoint.is_some()), (state.node != offline, state.node != offline));
@@ -149,9 +148,7 @@ async fn altered_node_is_detected_and_reported() {
         config.checkpoint_interval = Duration::from_secs(3600);
     })
     .await;
-    for value in 1..=20 {
-        assert_committed(nodes.get(1).commit(set("t", value)).await);
-    }
+    commit_each(&nodes.get(1), "t", 1..=20).await;
     assert_committed(nodes.get(1).commit(set("other", 7)).await);
     nodes.converged_state().await;
     let victim = nodes.any_follower().await;

@@ -7,7 +7,7 @@ use std::{
     os::unix::fs::FileExt,
     path::{Path, PathBuf},
     process::{Command, Stdio},
-    sync::mpsc::{Receiver, channel},
+    sync::mpsc::channel,
 };
 
 use bytes::Bytes;
@@ -17,6 +17,8 @@ use tessera_raft::{
         Completion, EntryKind, EntryRecord, LogContents, LogPosition, OpenError, VoteRecord, Wal, WalConfig,
     },
 };
+
+use crate::file_handles::wait_durable;
 
 const CHILD_DIR: &str = "TESSERA_KILL_CHILD";
 const CHILD_SEED: &str = "TESSERA_KILL_SEED";
@@ -310,31 +312,15 @@ fn newest(dir: &Path) -> PathBuf {
     segments(dir).pop().unwrap()
 }
 
-/// Returns a random length between 16 bytes and 4 KiB.
-fn tail_length(random: &mut Random) -> u64 {
-    16 + random.below(4080)
-}
-
 #[test]
-fn zeroed_acknowledged_tail_is_rejected() {
-    let counts = check_corruption(|dir, random| {
-        let path = newest(dir);
-        let end = used(&path);
-        let length = tail_length(random);
-        overwrite(&path, end - length, length, None);
-    });
-    assert_eq!(counts.rejected, COPIES, "{counts:?}");
-}
-
-#[test]
-fn garbled_acknowledged_tail_is_rejected() {
-    let counts = check_corruption(|dir, random| {
-        let path = newest(dir);
-        let end = used(&path);
-        let length = tail_length(random);
-        overwrite(&path, end - length, length, Some(random));
-    });
-    assert_eq!(counts.rejected, COPIES, "{counts:?}");
+fn zeroed_or_garbled_acknowledged_tail_is_rejected() {
+    for garbled in [false, true] {
+        let counts = check_corruption(|dir, random| {
+            let (path, length) = (newest(dir), 16 + random.below(4080));
+            overwrite(&path, used(&path) - length, length, garbled.then_some(random));
+        });
+        assert_eq!(counts.rejected, COPIES, "garbled: {garbled}, {counts:?}");
+    }
 }
 
 #[test]
@@ -391,10 +377,6 @@ fn missing_segment_is_rejected() {
     assert!(counts.rejected > 0, "{counts:?}");
 }
 
-fn wait_durable(receiver: &Receiver<Result<(), tessera_raft::wal::WalFailure>>) {
-    receiver.recv_timeout(crate::support::TEST_TIMEOUT).unwrap().unwrap();
-}
-
 /// A backup of the log restored next to a newer high-water mark: later entries or votes are missing.
 #[test]
 fn stale_log_copy_is_rejected() {
@@ -404,7 +386,6 @@ fn stale_log_copy_is_rejected() {
         let mut model = killed_log(dir.path());
         copy_dir(&dir.path().join("wal"), &backup.path().join("wal"));
         let (wal, _) = Wal::open(config(dir.path())).unwrap();
-        let (sender, receiver) = channel();
         let vote = VoteRecord { term: model.vote.unwrap().term + 1, node: 3, committed: false };
         let operation = if only_vote {
             Operation::Vote(vote)
@@ -415,8 +396,7 @@ fn stale_log_copy_is_rejected() {
                 .unwrap()
         };
         model.apply(&operation);
-        request(&wal, operation, Box::new(move |outcome| sender.send(outcome).unwrap()));
-        wait_durable(&receiver);
+        wait_durable(|done| request(&wal, operation, done));
         drop(wal);
         fs::remove_dir_all(dir.path().join("wal")).unwrap();
         copy_dir(&backup.path().join("wal"), &dir.path().join("wal"));

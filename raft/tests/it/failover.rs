@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use crate::support::{
     FrozenRuntime, PAST_ELECTION_TIMEOUT, TEST_TIMEOUT, TestCluster, assert_committed, assert_stays_true,
-    barrier_with_retry, commit_with_retry, counter, quick_elections, set, wait_until,
+    barrier_with_retry, commit_each, commit_with_retry, counter, quick_elections, set, wait_until,
 };
 
 #[tokio::test]
@@ -32,9 +32,7 @@ async fn leadership_transfer_loses_no_commits() {
     let target = nodes.any_follower().await;
     let writer = nodes.get(first);
     let writing = tokio::spawn(async move {
-        for value in 1..=200 {
-            assert_committed(writer.commit(set("t", value)).await);
-        }
+        commit_each(&writer, "t", 1..=200).await;
     });
     wait_until("the cluster is busy", || counter(&*nodes.get(first).view(), "t") > 10).await;
     nodes.transfer_leadership(target).await;
@@ -104,10 +102,7 @@ async fn isolated_node_does_not_increment_term() {
     .await;
     commit_with_retry(&nodes.get(1), &set("t", 1)).await;
     let isolated = nodes.any_follower().await;
-    let others: Vec<u64> = (1..=3).filter(|id| *id != isolated).collect();
-    for id in &others {
-        nodes.kill(*id).await;
-    }
+    let others = nodes.kill_all_but(isolated).await;
     let store = nodes.get(isolated);
     let term = store.status().term;
     wait_until("the node detects quorum loss", || !store.status().quorum).await;
@@ -132,9 +127,7 @@ async fn commit_respects_request_deadline() {
     })
     .await;
     let follower = nodes.any_follower().await;
-    for other in (1..=3).filter(|id| *id != follower) {
-        nodes.kill(other).await;
-    }
+    nodes.kill_all_but(follower).await;
     let (store, deadline) = (nodes.get(follower), Instant::now() + Duration::from_millis(200));
     let ended = tokio::time::timeout(TEST_TIMEOUT, store.commit_with_deadline(set("t", 1), deadline)).await;
     assert!(matches!(ended, Ok(Err(CommitError::Unavailable | CommitError::OutcomeUnknown))), "{ended:?}");
@@ -150,10 +143,7 @@ async fn leader_without_quorum_reports_it_and_commits_nothing() {
     let leader_id = nodes.leader().await;
     let leader = nodes.get(leader_id);
     commit_with_retry(&leader, &set("t", 1)).await;
-    let others: Vec<u64> = (1..=3).filter(|id| *id != leader_id).collect();
-    for id in &others {
-        nodes.kill(*id).await;
-    }
+    let others = nodes.kill_all_but(leader_id).await;
     wait_until("the leader detects quorum loss", || !leader.status().quorum).await;
     // The outcome may be unknown if the entry was proposed before the quorum loss was detected, but it is never a
     // success.

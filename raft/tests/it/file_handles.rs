@@ -12,7 +12,7 @@ use crate::support::TEST_TIMEOUT;
 
 const IN_CHILD: &str = "TESSERA_TEST_WITHOUT_FILE_HANDLES";
 
-fn wait_durable(request: impl FnOnce(Completion)) {
+pub(crate) fn wait_durable(request: impl FnOnce(Completion)) {
     let (sender, receiver) = channel();
     request(Box::new(move |outcome| sender.send(outcome).unwrap()));
     receiver.recv_timeout(TEST_TIMEOUT).unwrap().unwrap();

@@ -68,13 +68,8 @@ async fn wait_for_upgrade(store: &Store) -> u32 {
 
 /// Formats an error and all its sources.
 fn error_chain(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(error) = source {
-        text = format!("{text}: {error}");
-        source = error.source();
-    }
-    text
+    let chain = std::iter::successors(Some(error), |&error| error.source());
+    chain.map(ToString::to_string).collect::<Vec<_>>().join(": ")
 }
 
 #[tokio::test]
@@ -108,8 +103,7 @@ async fn level_stays_low_until_all_nodes_are_upgraded() {
 #[tokio::test]
 async fn level_is_not_raised_while_a_member_is_unreachable() {
     let mut nodes = TestCluster::bootstrap(3, |config| config.format_level = NEWER).await;
-    let offline = nodes.any_follower().await;
-    nodes.kill(offline).await;
+    nodes.kill_follower().await;
     let leader = nodes.get(nodes.leader().await);
     assert_eq!(leader.available_format_upgrade().await, None);
 }
@@ -117,8 +111,7 @@ async fn level_is_not_raised_while_a_member_is_unreachable() {
 #[tokio::test]
 async fn downgraded_node_stops_with_clear_error() {
     let mut nodes = upgraded_cluster().await;
-    let victim = nodes.any_follower().await;
-    nodes.kill(victim).await;
+    let victim = nodes.kill_follower().await;
     let mut old = nodes.config(victim);
     old.format_level = FIRST_LEVEL;
     // Without a snapshot, the node stops at the entry that raised the level, or at the first message from a peer.

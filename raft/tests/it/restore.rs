@@ -8,7 +8,8 @@ use tessera_raft::{
 };
 
 use crate::support::{
-    CLUSTER, TestCluster, assert_committed, counter, increment, open, quick_elections, set, wait_until,
+    CLUSTER, TestCluster, assert_committed, commit_each, counter, increment, open, quick_elections, set,
+    wait_until,
 };
 
 const OLD_CLUSTER: &str = "9a0d7f3c-1111-4222-8333-444455556666";
@@ -17,9 +18,7 @@ const OLD_CLUSTER: &str = "9a0d7f3c-1111-4222-8333-444455556666";
 async fn sample_archive() -> Vec<u8> {
     let nodes = TestCluster::bootstrap(1, |_| {}).await;
     let store = nodes.get(1);
-    for value in [3, 7] {
-        assert_committed(store.commit(set("a", value)).await);
-    }
+    commit_each(&store, "a", [3, 7]).await;
     let state = store.barrier().await.unwrap();
     let header = archive::header(&state, OLD_CLUSTER, 1, UnixMillis(5), Vec::new());
     let mut bytes = Vec::new();

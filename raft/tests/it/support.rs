@@ -145,6 +145,21 @@ impl TestCluster {
         store.kill().await;
     }
 
+    pub(crate) async fn kill_follower(&mut self) -> u64 {
+        let follower = self.any_follower().await;
+        self.kill(follower).await;
+        follower
+    }
+
+    /// Returns the nodes that were killed.
+    pub(crate) async fn kill_all_but(&mut self, survivor: u64) -> Vec<u64> {
+        let others: Vec<u64> = self.running.keys().copied().filter(|id| *id != survivor).collect();
+        for id in &others {
+            self.kill(*id).await;
+        }
+        others
+    }
+
     pub(crate) fn get(&self, node: u64) -> Store {
         self.running[&node].clone()
     }
@@ -314,6 +329,13 @@ pub(crate) fn assert_committed(outcome: Result<Outcome, CommitError>) -> Revisio
     match outcome.map(Outcome::settled) {
         Ok(Outcome::Committed(revision)) => revision,
         other => panic!("not committed: {other:?}"),
+    }
+}
+
+/// Sets a counter to each value in turn.
+pub(crate) async fn commit_each(store: &Store, name: &str, values: impl IntoIterator<Item = u64>) {
+    for value in values {
+        assert_committed(store.commit(set(name, value)).await);
     }
 }
 

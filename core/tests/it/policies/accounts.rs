@@ -7,7 +7,7 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosisReason};
 use tessera_core::decide::login::privacyidea::offline_refill::Refill;
 use tessera_core::decide::login::privacyidea::{Credential, PluginCheck, TriggerChallenge};
-use tessera_core::decide::login::transaction::{CheckStatus, CheckTransaction, TransactionVerdict};
+use tessera_core::decide::login::transaction::TransactionVerdict;
 use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFields};
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::tokens::lifecycle::Remove;
@@ -17,7 +17,8 @@ use tessera_core::resolver_name::{is_active_directory, spec};
 use tessera_core::time::UnixMillis;
 use tessera_core::user::{AccountStatus, ResolverSpec};
 
-use super::site::{O, Site, p, request};
+use super::site::{O, Site, p, pin_and_otp, request};
+use crate::tokens::{status_request, transaction_request};
 
 const DISABLED: AccountStatus = AccountStatus { is_disabled: true, expires_at: None };
 const DISABLED_MESSAGE: &str = "the account is disabled in the directory";
@@ -68,10 +69,6 @@ impl Site {
     }
 }
 
-fn pass(number: usize) -> String {
-    format!("1234{}", O[number])
-}
-
 #[test]
 fn active_directory_is_recognized_by_its_attributes() {
     for (kind, parameter, value, expected) in [
@@ -96,13 +93,13 @@ fn blocked_login_is_audited_and_consumes_no_otp() {
     ] {
         let mut site = Site::with_directory();
         site.set_accounts(account);
-        assert_eq!(site.check("carl", &pass(0), false).reason(), message);
-        assert_eq!(site.check_s("C1", &pass(0)), Ok(false));
+        assert_eq!(site.check("carl", &pin_and_otp(0), false).reason(), message);
+        assert_eq!(site.check_s("C1", &pin_and_otp(0)), Ok(false));
         assert_eq!((site.reason(), &*site.state.last_audit().user), (message, "carl"));
         assert_eq!((site.diagnose("carl"), site.failures("C1")), (reason, 0));
         site.set_accounts(until(UnixMillis(now.0 + 1)));
         assert_eq!(site.diagnose("carl"), DiagnosisReason::Ready);
-        assert_eq!(site.check_s("C1", &pass(0)), Ok(true));
+        assert_eq!(site.check_s("C1", &pin_and_otp(0)), Ok(true));
     }
 }
 
@@ -119,26 +116,23 @@ fn no_token_fallbacks_do_not_admit_disabled_accounts() {
 #[test]
 fn auth_cache_rejects_disabled_accounts() {
     let mut site = Site::with_directory();
-    site.policy(p("auth_cache=1h")).check("carl", &pass(0), true).check("carl", &pass(0), true);
+    site.policy(p("auth_cache=1h")).check("carl", &pin_and_otp(0), true).check("carl", &pin_and_otp(0), true);
     site.set_accounts(DISABLED);
-    site.check("carl", &pass(0), false);
+    site.check("carl", &pin_and_otp(0), false);
 }
 
 #[test]
 fn open_challenge_cannot_be_answered_or_polled() {
     let mut site = Site::with_directory();
     site.policy(p("challenge_response=HMAC"));
-    let transaction_id = Some(site.challenge(&request("carl", "1234")));
-    let watch = CheckStatus {
-        transaction_id: transaction_id.clone(),
-        pass: Some("1234".into()),
-        ..CheckStatus::default()
-    };
-    let answer = CheckTransaction { transaction_id, pass: Some(O[0].into()), ..CheckTransaction::default() };
+    let id = site.challenge(&request("carl", "1234"));
+    let watch = status_request(&id, "1234");
     for (account, works) in [(DISABLED, false), (AccountStatus::ENABLED, true)] {
         site.set_accounts(account);
         assert_eq!(!site.state.run(&watch).unwrap().challenges.is_empty(), works);
-        let TransactionVerdict::Checked { verdict, .. } = site.state.run(&answer).unwrap() else {
+        let TransactionVerdict::Checked { verdict, .. } =
+            site.state.run(&transaction_request(&id, O[0])).unwrap()
+        else {
             panic!("unknown")
         };
         assert_eq!(verdict.accepted, works);
@@ -149,11 +143,16 @@ fn open_challenge_cannot_be_answered_or_polled() {
 fn plugins_get_no_offline_codes_or_challenges() {
     let mut site = Site::with_directory();
     site.policy(p("support_offline=hmac"));
-    let login =
-        PluginCheck { credential: Credential::Named(request("carl", &pass(0))), supports_offline: true };
+    let login = PluginCheck {
+        credential: Credential::Named(request("carl", &pin_and_otp(0))),
+        supports_offline: true,
+    };
     let supply = site.state.run(&login).unwrap().offline.unwrap();
-    let refill =
-        Refill { serial: "C1".into(), refill_token: supply.refill_token, pass: pass(1).as_str().into() };
+    let refill = Refill {
+        serial: "C1".into(),
+        refill_token: supply.refill_token,
+        pass: pin_and_otp(1).as_str().into(),
+    };
     site.set_accounts(DISABLED);
     assert!(site.state.run(&refill).unwrap().is_none());
     assert_eq!(site.reason(), DISABLED_MESSAGE);
@@ -199,8 +198,8 @@ fn a_second_resolver_with_the_same_user_does_not_hide_the_status() {
     let mut site = Site::with_directory();
     site.add_user("res1", "carl", &[]);
     site.set_resolvers("r1", vec![directory(), crate::state::TestState::spec("res1")]);
-    site.check("carl", &pass(0), true).set_accounts(DISABLED);
-    site.check("carl", &pass(1), false);
+    site.check("carl", &pin_and_otp(0), true).set_accounts(DISABLED);
+    site.check("carl", &pin_and_otp(1), false);
 }
 
 #[test]
@@ -209,13 +208,13 @@ fn a_login_by_serial_needs_the_directory_only_for_its_own_users() {
     site.set_accounts(AccountStatus::ENABLED);
     site.state.unavailable.insert(directory());
     site.state.asked.clear();
-    assert_eq!(site.check_s("H1", &pass(0)), Ok(true));
+    assert_eq!(site.check_s("H1", &pin_and_otp(0)), Ok(true));
     assert_eq!(site.state.asked, []);
-    assert_eq!(site.check_s("C1", &pass(0)), Ok(false));
+    assert_eq!(site.check_s("C1", &pin_and_otp(0)), Ok(false));
     site.state.unavailable.clear();
-    assert_eq!(site.check_s("C1", &pass(0)), Ok(true));
+    assert_eq!(site.check_s("C1", &pin_and_otp(0)), Ok(true));
     site.state.directory.retain(|user| user.entry.login != "carl");
-    assert_eq!(site.check_s("C1", &pass(1)), Ok(false));
+    assert_eq!(site.check_s("C1", &pin_and_otp(1)), Ok(false));
 }
 
 #[test]

@@ -18,6 +18,7 @@ use tessera_core::user::PolicyName;
 
 use super::cases;
 use super::site::{P, Site, p};
+use crate::tokens::some;
 
 const WRITER: P<'static> = p("*").named("W").scope("system").user("superadmin");
 const READER: P<'static> = p("read").named("R").scope("system").user("adminR1");
@@ -45,7 +46,6 @@ fn import(site: &mut Site, file: &str) -> Result<usize, Refusal> {
 
 /// Returns the names of the policies `checkPolicy` finds.
 fn check(site: &mut Site, [user, realm, scope, action, client]: [&str; 5]) -> Vec<String> {
-    let some = |text: &str| Some(text.to_owned());
     let request = CheckPolicy {
         user: some(user),
         realm: some(realm),
@@ -145,7 +145,6 @@ cases! {
         let old = PolicyV1 { time: "* 20-6 * * * *".into(), ..PolicyV1::clone(&policy) };
         site.state.put(key, Record::Policy(Arc::new(old)));
         site.check("hans", "755224", false);
-        let some = |text: &str| Some(text.to_owned());
         let (scope, action) = (some("authentication"), some("otppin"));
         let explained = site.state.run(&ExplainPolicy { scope, action, ..ExplainPolicy::default() }).unwrap();
         let Applicability::NeverMatches(reason) = &explained[0].applicability else { panic!("{explained:?}") };
@@ -231,7 +230,6 @@ cases! {
         site.policy(p("otppin=2").named("B").realm("*"));
         site.policy(p("*").named("C").scope("audit").user("root"));
         let none = GetPolicy::default();
-        let some = |text: &str| Some(text.to_owned());
         for (request, expected) in [
             (GetPolicy { name: some("A,C,NOPE"), ..none.clone() }, vec!["A", "C"]),
             (GetPolicy { scope: some("authentication"), ..none.clone() }, vec!["A", "B"]),
@@ -322,7 +320,6 @@ cases! {
     }
 
     unrestricted_scope_is_distinguished_from_a_denial(site) {
-        let some = |text: &str| Some(text.to_owned());
         let request = CheckPolicy {
             user: some("admin"), realm: some(""), scope: some("system"), action: some("write"), client: some(""),
         };
@@ -364,7 +361,6 @@ cases! {
         site.policy(p("otppin=1").named("E").time("* 3 * * * *"));
         site.policy(p("otppin=1").named("F").inactive());
         site.policy(p("autosms").named("G"));
-        let some = |text: &str| Some(text.to_owned());
         let request = ExplainPolicy {
             scope: some("authentication"), action: some("otppin"), user: some("hans"), realm: some("R1"),
             client: some("192.0.2.1"), draft: None,

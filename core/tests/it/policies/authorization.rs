@@ -1,31 +1,25 @@
 //! Policies in the `authorization` scope.
 
 use tessera_core::decide::login::authorize::LoginDetail;
-use tessera_core::decide::login::transaction::{
-    CheckStatus, CheckTransaction, CheckYubikey, TransactionVerdict,
-};
-use tessera_core::decide::login::validate::{Check, CheckSerial};
+use tessera_core::decide::login::transaction::{CheckYubikey, TransactionVerdict};
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
 
 use super::cases;
-use super::site::{O, P, init_request, p, request};
+use super::site::{O, P, init_request, p, pin_and_otp, request};
+use crate::tokens::{serial_request, status_request, transaction_request};
 
 const fn a(action: &str) -> P<'_> {
     p(action).named("A").scope("authorization")
-}
-
-fn pin(otp: &str) -> String {
-    format!("1234{otp}")
 }
 
 cases! {
     only_authorized_users_and_clients_log_in(site) {
         site.enroll("E1", "1234", "eva", "");
         site.policy(a("authorize").user("hans").client("192.168.17.15"));
-        site.from("192.168.17.15").check("hans", &pin(O[0]), true);
-        site.from("192.168.17.16").check("hans", &pin(O[1]), false);
-        site.from("192.168.17.15").check("eva", &pin(O[0]), false);
+        site.from("192.168.17.15").check("hans", &pin_and_otp(0), true);
+        site.from("192.168.17.16").check("hans", &pin_and_otp(1), false);
+        site.from("192.168.17.15").check("eva", &pin_and_otp(0), false);
         assert_eq!((site.failures("H1"), site.failures("E1")), (0, 0));
     }
 
@@ -33,7 +27,7 @@ cases! {
         site.enroll("E1", "1234", "eva", "");
         site.policy(a("authorize").user("hans").client("192.168.17.15"));
         site.policy(a("authorize").named("B").user("eva"));
-        site.from("192.168.17.16").check("eva", &pin(O[0]), true);
+        site.from("192.168.17.16").check("eva", &pin_and_otp(0), true);
     }
 
     general_policy_also_applies_to_users_with_a_specific_one(site) {
@@ -41,50 +35,50 @@ cases! {
         site.policy(a("authorize").user("hans").client("192.168.17.15, 192.168.17.16"));
         let others = "192.168.0.0/16, -192.168.17.15, !192.168.17.16";
         site.policy(a("authorize").named("B").client(others));
-        site.from("192.168.17.15").check("hans", &pin(O[0]), true).check("eva", &pin(O[0]), false);
-        site.from("192.168.20.1").check("hans", &pin(O[1]), true);
-        site.from("192.168.17.16").check("eva", &pin(O[0]), false);
-        site.from("192.168.20.1").check("eva", &pin(O[0]), true);
+        site.from("192.168.17.15").check("hans", &pin_and_otp(0), true).check("eva", &pin_and_otp(0), false);
+        site.from("192.168.20.1").check("hans", &pin_and_otp(1), true);
+        site.from("192.168.17.16").check("eva", &pin_and_otp(0), false);
+        site.from("192.168.20.1").check("eva", &pin_and_otp(0), true);
     }
 
     inactive_policy_has_no_effect(site) {
-        site.policy(a("authorize").user("nobody").inactive()).check("hans", &pin(O[0]), true);
+        site.policy(a("authorize").user("nobody").inactive()).check("hans", &pin_and_otp(0), true);
     }
 
     authorize_set_to_false_has_no_effect(site) {
         for (n, action) in ["authorize=0", "!authorize", "authorize=false"].into_iter().enumerate() {
-            site.policy(a(action).user("nobody")).check("hans", &pin(O[n]), true);
+            site.policy(a(action).user("nobody")).check("hans", &pin_and_otp(n), true);
         }
     }
 
     tokentype_is_checked_after_the_otp(site) {
-        site.policy(a("tokentype=totp PW")).check("hans", &pin(O[0]), false);
+        site.policy(a("tokentype=totp PW")).check("hans", &pin_and_otp(0), false);
         assert_eq!(site.state.usage("H1").next_counter, 1, "the OTP is used up");
         for (n, types) in ["tokentype=totp hMaC", "tokentype=*", "tokentype="].into_iter().enumerate() {
-            site.policy(a(types)).check("hans", &pin(O[n + 1]), true);
+            site.policy(a(types)).check("hans", &pin_and_otp(n + 1), true);
         }
     }
 
     serial_is_a_regex(site) {
-        site.policy(a("serial=^X")).check("hans", &pin(O[0]), false);
+        site.policy(a("serial=^X")).check("hans", &pin_and_otp(0), false);
         for (n, expression) in ["serial=^H", "serial=1$", "serial=", "serial=H[0-9]"].into_iter().enumerate() {
-            site.policy(a(expression)).check("hans", &pin(O[n + 1]), true);
+            site.policy(a(expression)).check("hans", &pin_and_otp(n + 1), true);
         }
-        site.policy(a("serial=[")).check_fails("hans", &pin(O[6]));
+        site.policy(a("serial=[")).state.run(&request("hans", &pin_and_otp(6))).unwrap_err();
     }
 
     setrealm_is_applied_only_once(site) {
         site.enroll("M1", "1234", "max", "r2");
         site.policy(a("setrealm=R2").realm("r1")).policy(a("setrealm=r1").named("B").realm("r2"));
-        site.check("max", &pin(O[0]), true);
+        site.check("max", &pin_and_otp(0), true);
         assert_eq!(&*site.state.last_audit().realm, "r2");
-        site.check("hans", &pin(O[0]), false);
-        site.policy(a("setrealm=").realm("r1")).check("hans", &pin(O[0]), true);
+        site.check("hans", &pin_and_otp(0), false);
+        site.policy(a("setrealm=").realm("r1")).check("hans", &pin_and_otp(0), true);
     }
 
     details_are_returned_only_if_a_policy_allows(site) {
         site.policy(a("detail_on_success, detail_on_fail").realm("r1"));
-        let verdict = site.verdict("hans", &pin(O[0]));
+        let verdict = site.verdict("hans", &pin_and_otp(0));
         let Some(LoginDetail::Success(detail)) = verdict.detail else { panic!("{verdict:?}") };
         assert_eq!((detail.serial.as_deref(), detail.token_type.as_deref()), (Some("H1"), Some("HMAC")));
         let user = detail.user.unwrap();
@@ -95,23 +89,21 @@ cases! {
         site.enroll("M1", "1234", "max", "r2");
         assert_eq!(site.verdict("max@r2", "x").detail, None);
         site.policy(a("!detail_on_success, detail_on_fail=0"));
-        assert_eq!(site.verdict("hans", &pin(O[1])).detail, None);
+        assert_eq!(site.verdict("hans", &pin_and_otp(1)).detail, None);
         assert_eq!(site.verdict("hans", "x").detail, None);
     }
 
     details_keep_the_submitted_realm_spelling(site) {
         site.policy(a("detail_on_success").realm("r2"));
         site.enroll("M1", "1234", "max", "r2");
-        let verdict = site.verdict("max@R2", &pin(O[0]));
+        let verdict = site.verdict("max@R2", &pin_and_otp(0));
         let Some(LoginDetail::Success(detail)) = verdict.detail else { panic!("{verdict:?}") };
         assert_eq!(detail.realm.as_deref(), Some("R2"));
     }
 
     check_by_serial_returns_the_owners_details(site) {
         site.policy(a("detail_on_success").user("hans"));
-        let pass = Some(SecretText::from("1234755224"));
-        let check = CheckSerial(Check { serial: Some("H1".to_owned()), pass, ..Check::default() });
-        let verdict = site.state.run(&check).unwrap();
+        let verdict = site.state.run(&serial_request("H1", "1234755224")).unwrap();
         let Some(LoginDetail::Success(detail)) = verdict.detail else { panic!("{verdict:?}") };
         assert_eq!(detail.user.unwrap()["username"].as_deref(), Some("hans"));
     }
@@ -121,24 +113,15 @@ cases! {
         site.policy(a("detail_on_success, detail_on_fail").user("hans"));
         site.policy(a("detail_on_fail").named("F")).policy(p("challenge_response=*").named("C"));
         let id = site.challenge(&request("hans", "1234"));
-        let answer = |id: &str, pass: &str| CheckTransaction {
-            transaction_id: Some(id.to_owned()),
-            pass: Some(SecretText::from(pass)),
-            ..CheckTransaction::default()
-        };
-        let status = |pin: &str| CheckStatus {
-            transaction_id: Some(id.clone()),
-            pass: Some(SecretText::from(pin)),
-            ..CheckStatus::default()
-        };
+        let status = |pin: &str| status_request(&id, pin);
         let failed = |text: &str| Some(LoginDetail::Failure(text.to_owned()));
-        let unknown = site.state.run(&answer("12345678901234567", O[0])).unwrap();
+        let unknown = site.state.run(&transaction_request("12345678901234567", O[0])).unwrap();
         let text = "No challenge for transaction '12345678901234567' found";
         assert_eq!(unknown, TransactionVerdict::Unknown(failed(text)));
         assert_eq!(site.state.run(&status("1234")).unwrap().detail, None, "not answered yet");
         assert!(site.state.run(&status("9999")).unwrap().detail.is_some());
         for (pass, expected) in [("000000", None), (O[0], Some("H1"))] {
-            let TransactionVerdict::Checked { verdict, .. } = site.state.run(&answer(&id, pass)).unwrap() else {
+            let TransactionVerdict::Checked { verdict, .. } = site.state.run(&transaction_request(&id, pass)).unwrap() else {
                 panic!("the transaction is not known")
             };
             match (verdict.detail, expected) {
@@ -169,14 +152,5 @@ cases! {
         assert_eq!(detail.serial.as_deref(), Some("UBAM01382015"));
         let again = site.state.run(&check).unwrap();
         assert_eq!(again.detail, Some(LoginDetail::Failure("wrong otp value".to_owned())));
-    }
-}
-
-impl super::site::Site {
-    /// Asserts that a check returns an error rather than a verdict.
-    #[track_caller]
-    fn check_fails(&mut self, user: &str, pass: &str) {
-        let outcome = self.state.run(&request(user, pass));
-        assert!(outcome.is_err(), "{outcome:?}");
     }
 }

@@ -2,19 +2,13 @@
 
 use tessera_core::decide::login::validate::Check;
 use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
-use tessera_core::record::{Key, Pin};
-use tessera_core::state::StateRead as _;
+use tessera_core::record::Pin;
 use tessera_core::token::init::{Init, SeedSource, UpstreamParams};
 use tessera_core::txn::Outcome;
-use tessera_core::user::Serial;
 
 use super::cases;
-use super::site::{O, P, Site, init_request, p, request};
+use super::site::{Site, e, init_request, pin_and_otp, request};
 use crate::tokens::{OTPS, SEED};
-
-const fn e(action: &str) -> P<'_> {
-    p(action).named("E").scope("enrollment")
-}
 
 /// Adds an unassigned token with seed `SEED` to a realm.
 fn add_unassigned(site: &mut Site, serial: &str, realm: &str) {
@@ -26,10 +20,6 @@ fn add_unassigned(site: &mut Site, serial: &str, realm: &str) {
 /// Returns the user id of a token's owner.
 fn owner(site: &Site, serial: &str) -> Option<String> {
     site.state.token(serial).owner.as_ref().map(|owner| owner.user_id.to_string())
-}
-
-fn exists(site: &Site, serial: &str) -> bool {
-    site.state.record(&Key::Token(Serial::from(serial))).is_some()
 }
 
 cases! {
@@ -171,15 +161,15 @@ cases! {
     rollout_tokens_are_purged_after_a_regular_login(site) {
         let rollout = |serial: &str| Init { rollout: true, ..init_request(serial, "good", "hans", "") };
         site.init(&Init { token_type: Some("spass".to_owned()), ..rollout("R1") }).unwrap();
-        site.check("hans", &format!("1234{}", O[0]), true);
-        assert!(exists(&site, "R1"), "not purged without a policy");
-        site.policy(e("purge_rollout_token").user("eva")).check("hans", &format!("1234{}", O[1]), true);
-        assert!(exists(&site, "R1"));
+        site.check("hans", &pin_and_otp(0), true);
+        assert!(site.has("R1"), "not purged without a policy");
+        site.policy(e("purge_rollout_token").user("eva")).check("hans", &pin_and_otp(1), true);
+        assert!(site.has("R1"));
         site.policy(e("purge_rollout_token")).check("hans", "1234000000", false);
-        assert!(exists(&site, "R1"));
-        site.check("hans", &format!("1234{}", O[2]), true);
-        assert!(!exists(&site, "R1") && exists(&site, "H1"));
+        assert!(site.has("R1"));
+        site.check("hans", &pin_and_otp(2), true);
+        assert!(!site.has("R1") && site.has("H1"));
         assert!(site.state.last_audit().info.contains("purged rollout tokens:R1"));
-        site.check("hans", &format!("1234{}", O[3]), true);
+        site.check("hans", &pin_and_otp(3), true);
     }
 }

@@ -9,15 +9,9 @@ use tessera_core::token::ocra2::callback::CallbackParams;
 use tessera_core::user::RealmName;
 
 use super::cases;
-use super::site::{Site, init_request, p};
+use super::site::{Site, init_request, p, typed_request};
 
 const U1: &str = "https://s.example/validate/check_t";
-
-/// Enrolls an OCRA2 token for hans in r1.
-fn ocra(site: &mut Site) {
-    let request = init_request("O1", "1234", "hans", "");
-    site.init(&Init { token_type: Some("ocra2".to_owned()), ..request }).unwrap();
-}
 
 /// Enrolls an unassigned OCRA2 token in these realms.
 fn unowned(site: &mut Site, realms: &[&str]) {
@@ -61,7 +55,7 @@ fn detail_field(detail: &[(&'static str, EnrollmentDetail)], name: &str) -> Stri
 
 cases! {
     the_app_gets_the_url_of_the_tokens_realm(site) {
-        ocra(&mut site);
+        site.init(&typed_request("ocra2", "O1", "1234", "hans")).unwrap();
         let (_, message, url) = challenge(&mut site, &[]);
         assert!(url.is_empty() && !message.contains("&u="), "{message}");
         site.policy(p(&format!("qrtanurl={U1}")).realm("r1"));
@@ -73,20 +67,20 @@ cases! {
     }
 
     placeholders_in_the_url_are_filled(site) {
-        ocra(&mut site);
+        site.init(&typed_request("ocra2", "O1", "1234", "hans")).unwrap();
         site.policy(p("qrtanurl=https://s.example/<serial>/<transactionid>?u=<user>&p=<password>"));
         let (id, _, url) = challenge(&mut site, &[("callback.user", "a b"), ("callback.password", "x")]);
         assert_eq!(url, format!("https://s.example/O1/{id}?u=a%20b&p=x"));
     }
 
     a_request_can_suppress_the_url(site) {
-        ocra(&mut site);
+        site.init(&typed_request("ocra2", "O1", "1234", "hans")).unwrap();
         site.policy(p(&format!("qrtanurl={U1}")));
         assert_eq!(callback(&mut site, &[("no_callback", "")]), "");
     }
 
     a_request_can_choose_among_several_urls(site) {
-        ocra(&mut site);
+        site.init(&typed_request("ocra2", "O1", "1234", "hans")).unwrap();
         site.policy(p("qrtanurl.app2=https://two/, qrtanurl=https://one/"));
         assert_eq!(callback(&mut site, &[("callback.id", "app2")]), "https://two/");
         assert_eq!(callback(&mut site, &[]), "https://one/");
@@ -113,7 +107,7 @@ cases! {
     }
 
     a_policy_with_other_actions_does_not_hide_the_url(site) {
-        ocra(&mut site);
+        site.init(&typed_request("ocra2", "O1", "1234", "hans")).unwrap();
         site.policy(p(&format!("qrtanurl={U1}")).named("A")).policy(p("otppin=1").named("B").realm("r1"));
         assert_eq!(callback(&mut site, &[]), U1);
     }

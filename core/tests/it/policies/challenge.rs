@@ -1,24 +1,18 @@
 //! `challenge_response`: which tokens are challenged, and what triggers a challenge.
 
 use tessera_core::decide::challenge::ChallengeReply;
-use tessera_core::decide::login::transaction::{CheckStatus, CheckTransaction, TransactionVerdict};
+use tessera_core::decide::login::transaction::TransactionVerdict;
 use tessera_core::decide::login::validate::{Check, CheckSerial};
-use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
 
 use super::cases;
-use super::site::{O, Site, answer, init_request, p, request, with_option};
+use super::site::{O, Site, answer, init_request, p, request, typed_request, with_option};
+use crate::tokens::{serial_request, status_request, transaction_request};
 
 /// Enrolls a token of another type.
 fn enroll(site: &mut Site, token_type: &str, serial: &str, seed: &str) {
     let seed = SeedSource { given: Some(seed.into()), generate: false };
-    let token_type = Some(token_type.to_owned());
-    site.init(&Init { token_type, seed, ..init_request(serial, "1234", "hans", "") }).unwrap();
-}
-
-/// Removes H1, which leaves only one token.
-fn without_h1(site: &mut Site) {
-    site.state.delete(tessera_core::record::Key::Token("H1".into()));
+    site.init(&Init { seed, ..typed_request(token_type, serial, "1234", "hans") }).unwrap();
 }
 
 cases! {
@@ -44,11 +38,11 @@ cases! {
         let id = site.challenge(&request("hans", "1234"));
         site.no_challenge(&answer("hans", "000000", &id));
         assert_eq!(site.failures("H1"), 1);
-        site.state.now = site.state.now.plus_seconds(120);
+        site.wait(120);
         assert!(site.state.run(&answer("hans", O[0], &id)).unwrap().accepted);
         assert_eq!(site.failures("H1"), 0);
         let id = site.challenge(&request("hans", "1234"));
-        site.state.now = site.state.now.plus_seconds(121);
+        site.wait(121);
         site.no_challenge(&answer("hans", O[1], &id));
     }
 
@@ -76,13 +70,13 @@ cases! {
         site.set(p("challenge_response=HMAC,TOTP")).unwrap_err();
         site.state.set("policy_action_validation", "False");
         site.policy(p("challenge_response=HMAC,TOTP")).challenge(&request("hans", "1234"));
-        without_h1(&mut site);
+        site.remove("H1");
         enroll(&mut site, "totp", "T1", crate::tokens::SEED);
         site.no_challenge(&request("hans", "1234"));
     }
 
     ocra2_token_is_challenged_by_its_pin_without_a_policy(site) {
-        without_h1(&mut site);
+        site.remove("H1");
         enroll(&mut site, "ocra2", "O1", crate::tokens::RFC_SEED);
         site.no_challenge(&request("hans", "4321"));
         site.challenge(&request("hans", "1234"));
@@ -90,14 +84,14 @@ cases! {
     }
 
     an_spass_token_is_never_challenged(site) {
-        without_h1(&mut site);
+        site.remove("H1");
         enroll(&mut site, "spass", "P1", "00");
         site.policy(p("challenge_response=*")).check("hans", "1234", true);
         site.no_challenge(&request("hans", "12345"));
     }
 
     dpw_token_is_challenged_only_with_data(site) {
-        without_h1(&mut site);
+        site.remove("H1");
         enroll(&mut site, "dpw", "W1", "secret");
         site.policy(p("challenge_response=*")).no_challenge(&request("hans", "1234"));
         site.challenge(&with_option(request("hans", "1234"), "data", "x"));
@@ -163,12 +157,9 @@ cases! {
 
     /// Without a user, the policies of the token's realms apply.
     check_by_serial_follows_the_token_realm_policy(site) {
-        let check = |pass: &str, transaction: Option<&str>| CheckSerial(Check {
-            serial: Some("H1".to_owned()),
-            pass: Some(SecretText::from(pass)),
-            transaction_id: transaction.map(str::to_owned),
-            ..Check::default()
-        });
+        let check = |pass: &str, transaction: Option<&str>| {
+            CheckSerial(Check { transaction_id: transaction.map(Into::into), ..serial_request("H1", pass).0 })
+        };
         site.policy(p("challenge_response=hmac").realm("r2"));
         assert_eq!(site.state.run(&check("1234", None)).unwrap().challenge, None);
         site.policy(p("challenge_response=hmac").realm("r1"));
@@ -181,19 +172,11 @@ cases! {
     challenge_is_polled_and_answered_by_transaction_id(site) {
         site.policy(p("challenge_response=hmac"));
         let id = site.challenge(&request("hans", "1234"));
-        let status = |pin: &str| CheckStatus {
-            transaction_id: Some(id.clone()),
-            pass: Some(SecretText::from(pin)),
-            ..CheckStatus::default()
-        };
+        let status = |pin: &str| status_request(&id, pin);
         assert!(site.state.run(&status("9999")).unwrap().challenges.is_empty());
         let open = site.state.run(&status("1234")).unwrap().challenges;
         assert_eq!((open.len(), open[0].open, open[0].valid), (1, true, false));
-        let check_t = CheckTransaction {
-            transaction_id: Some(id.clone()),
-            pass: Some(SecretText::from(O[0])),
-            ..CheckTransaction::default()
-        };
+        let check_t = transaction_request(&id, O[0]);
         let TransactionVerdict::Checked { verdict, token, .. } = site.state.run(&check_t).unwrap() else {
             panic!("the transaction is not known")
         };

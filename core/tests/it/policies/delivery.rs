@@ -3,7 +3,6 @@
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::authorize::LoginDetail;
 use tessera_core::decide::login::validate::{Check, CheckSerial};
-use tessera_core::decide::tokens::lifecycle::Remove;
 use tessera_core::decision::Effect;
 use tessera_core::message::text::MessageBody;
 use tessera_core::record::{IndexKey, TokenType};
@@ -12,13 +11,13 @@ use tessera_core::token::challenge::Attribute;
 use tessera_core::token::init::Init;
 
 use super::cases;
-use super::site::{O, Site, answer, init_request, p, request, with_option};
+use super::site::{O, Site, answer, e, init_request, p, pin_and_otp, request, with_option};
 
 impl Site {
     /// Replaces hans's H1 with an SMS, email or voice token.
     pub(super) fn with_message_token(&mut self, token_type: &str) -> &mut Self {
-        self.provider(if token_type == "sms" { "sms" } else { token_type }, "A");
-        self.state.run(&Remove { serials: vec!["H1".to_owned()], ..Remove::default() }).unwrap();
+        self.provider(token_type, "A");
+        self.remove("H1");
         let mut init = init_request("S1", "1234", "hans", "");
         if token_type == "voice" {
             init.seed.given = None;
@@ -27,6 +26,13 @@ impl Site {
         let email_address = Some("old@example.org".to_owned());
         self.init(&Init { token_type: Some(token_type.to_owned()), phone, email_address, ..init }).unwrap();
         self
+    }
+
+    /// Leaves hans without a token, and lets a login enroll one.
+    fn with_autoenrollment(&mut self, action: &str) -> &mut Self {
+        self.provider("sms", "A");
+        self.remove("H1");
+        self.policy(e(action))
     }
 
     /// Returns the text of every SMS sent so far.
@@ -41,11 +47,6 @@ impl Site {
             }
         });
         all.collect()
-    }
-
-    /// Returns the OTP in the last message.
-    fn last_otp(&self) -> String {
-        self.state.messages.last().unwrap().content.otp.expose().to_owned()
     }
 
     /// Answers the challenge of the first SMS and lets the leader send the rest.
@@ -67,7 +68,7 @@ cases! {
         assert!(site.state.run(&answer("hans", O[1], &id)).unwrap().accepted);
         assert!(!site.state.run(&answer("hans", O[1], &id)).unwrap().accepted, "used up");
         site.challenge(&request("hans", "1234"));
-        let otp = site.last_otp();
+        let otp = site.received_code();
         site.check("hans", &format!("1234{otp}"), true).check("hans", &format!("1234{otp}"), false);
     }
 
@@ -93,46 +94,42 @@ cases! {
         for token_type in ["sms", "email", "voice"] {
             site.with_message_token(token_type);
             let id = site.challenge(&request("hans", "1234"));
-            let otp = site.last_otp();
+            let otp = site.received_code();
             site.no_challenge(&answer("hans", "000000", &id));
             assert!(site.state.run(&answer("hans", &otp, &id)).unwrap().accepted, "{token_type}");
             assert!(!site.state.run(&answer("hans", &otp, &id)).unwrap().accepted, "{token_type} twice");
-            site.state.run(&Remove { serials: vec!["S1".to_owned()], ..Remove::default() }).unwrap();
+            site.remove("S1");
             site.enroll("H1", "1234", "hans", "");
         }
     }
 
     autoenrollment_beats_passthru(site) {
-        site.provider("sms", "A");
-        site.state.run(&Remove { serials: vec!["H1".to_owned()], ..Remove::default() }).unwrap();
-        site.policy(p("passthru")).policy(p("autoenrollment=sms").named("E").scope("enrollment"));
+        site.with_autoenrollment("autoenrollment=sms").policy(p("passthru"));
         let tokens = |site: &Site| site.state.index_len(&IndexKey::TokensOfType(TokenType::Sms));
         site.check("hans", "wrong", false);
         assert_eq!(tokens(&site), 0);
         let id = site.challenge(&request("hans", "pw-hans"));
         let message = site.state.messages.last().unwrap();
         assert_eq!((tokens(&site), message.content.to.as_str()), (1, "+49 170 111"));
-        let otp = site.last_otp();
+        let otp = site.received_code();
         assert!(site.state.run(&answer("hans", &otp, &id)).unwrap().accepted);
         site.check("hans", "pw-hans000000", false).check("eva", "pw-eva", false);
         assert!(site.reason().contains("neither number nor address"));
     }
 
     the_pin_of_an_enrolled_token_is_mailed(site) {
-        site.provider("sms", "A");
+        site.with_autoenrollment("autoenrollment=sms");
         site.provider("email", "post");
-        site.state.run(&Remove { serials: vec!["H1".to_owned()], ..Remove::default() }).unwrap();
-        site.policy(p("autoenrollment=sms").named("E").scope("enrollment"));
         let notify = |action| p(action).named("N").scope("notification");
         site.policy(notify("autoenrollment=email::nosuch"));
         assert!(site.state.run(&request("hans", "pw-hans")).is_err());
         site.policy(notify("autoenrollment=email::post"));
         let id = site.challenge(&request("hans", "pw-hans"));
-        let otp = site.last_otp();
+        let otp = site.received_code();
         assert!(site.state.run(&answer("hans", &otp, &id)).unwrap().accepted);
         site.state.deliver_later();
         assert_eq!(site.state.messages.len(), 1, "the PIN email is delayed until the token is known to persist");
-        site.state.now = site.state.now.plus_seconds(13);
+        site.wait(13);
         site.state.deliver_later();
         let mail = site.state.messages.last().unwrap();
         assert_eq!((mail.providers[0].name.as_str(), mail.content.to.as_str()), ("post", "hans@example.org"));
@@ -145,23 +142,19 @@ cases! {
     }
 
     pin_email_is_dropped_if_the_token_was_deleted(site) {
-        site.provider("sms", "A");
+        site.with_autoenrollment("autoenrollment=sms");
         site.provider("email", "post");
-        site.state.run(&Remove { serials: vec!["H1".to_owned()], ..Remove::default() }).unwrap();
-        site.policy(p("autoenrollment=sms").named("E").scope("enrollment"));
         site.policy(p("autoenrollment=email::post").named("N").scope("notification"));
         site.state.failing_providers.insert("A");
         site.no_challenge(&request("hans", "pw-hans"));
-        site.state.now = site.state.now.plus_seconds(13);
+        site.wait(13);
         site.state.deliver_later();
         assert!(site.state.messages.is_empty());
     }
 
     autoenrolled_token_is_deleted_if_delivery_fails(site) {
-        site.provider("sms", "A");
+        site.with_autoenrollment("autoenrollment=*");
         site.state.failing_providers.insert("A");
-        site.state.run(&Remove { serials: vec!["H1".to_owned()], ..Remove::default() }).unwrap();
-        site.policy(p("autoenrollment=*").named("E").scope("enrollment"));
         site.no_challenge(&request("hans", "pw-hans"));
         assert_eq!(site.state.index_len(&IndexKey::TokensOfType(TokenType::Sms)), 0);
     }
@@ -169,7 +162,7 @@ cases! {
     each_login_sends_the_next_otp(site) {
         site.with_message_token("sms").policy(p("autosms"));
         assert_eq!(site.log_in(&[]), [O[1], O[2]]);
-        site.check("hans", &format!("1234{}", O[2]), true);
+        site.check("hans", &pin_and_otp(2), true);
         site.state.deliver_later();
         assert_eq!(site.texts(), [O[1], O[2], O[3]]);
     }
@@ -193,16 +186,6 @@ cases! {
     the_next_sms_has_the_text_of_the_policy(site) {
         site.with_message_token("sms").policy(p("autosms, smstext=\"Next <otp>\""));
         assert_eq!(site.log_in(&[]), [format!("Next {}", O[1]), format!("Next {}", O[2])]);
-    }
-
-    the_request_can_replace_the_text_of_the_next_sms(site) {
-        site.with_message_token("sms").policy(p("autosms, smstext=\"Next <otp>\""));
-        assert_eq!(site.log_in(&[("data", "x")])[1], format!("{} x", O[2]));
-    }
-
-    the_request_cannot_replace_an_enforced_text_of_the_next_sms(site) {
-        site.with_message_token("sms").policy(p("autosms, enforce_smstext, smstext=\"Next <otp>\""));
-        assert_eq!(site.log_in(&[("data", "x")])[1], format!("Next {}", O[2]));
     }
 
     an_event_based_token_sends_no_sms(site) {
@@ -256,7 +239,7 @@ cases! {
         assert_ne!(token.transaction_id.as_str(), first);
         let info = ("info".to_owned(), Attribute::Text("challenge already submitted".to_owned()));
         assert!(token.attributes.contains(&info));
-        site.state.now = site.state.now.plus_seconds(60);
+        site.wait(60);
         assert_ne!(site.challenge(&request("hans", "1234")), first);
         assert_eq!(site.texts(), [O[1], O[2]]);
     }
@@ -310,11 +293,11 @@ cases! {
     /// `SMSProviderTimeout` is 300 seconds unless configured.
     sms_otp_expires(site) {
         site.with_message_token("sms").challenge(&request("hans", "1234"));
-        site.state.now = site.state.now.plus_seconds(301);
-        site.check("hans", &format!("1234{}", O[1]), false);
+        site.wait(301);
+        site.check("hans", &pin_and_otp(1), false);
         site.challenge(&request("hans", "1234"));
-        site.state.now = site.state.now.plus_seconds(300);
-        site.check("hans", &format!("1234{}", O[2]), true);
+        site.wait(300);
+        site.check("hans", &pin_and_otp(2), true);
     }
 
     /// Each OTP belongs to its challenge.
@@ -333,10 +316,19 @@ cases! {
         site.state.apply(decision.txn);
         site.state.deliver_later();
         assert!(site.texts().is_empty(), "the claim has not expired yet");
-        site.state.now = site.state.now.plus_seconds(13);
+        site.wait(13);
         site.state.deliver_later();
         site.state.deliver_later();
         assert_eq!(site.texts(), [O[1]]);
-        site.check("hans", &format!("1234{}", O[1]), true);
+        site.check("hans", &pin_and_otp(1), true);
+    }
+}
+
+#[test]
+fn the_request_replaces_the_text_of_the_next_sms_unless_it_is_enforced() {
+    for (more, expected) in [("", "359152 x"), ("enforce_smstext, ", "Next 359152")] {
+        let mut site = Site::new();
+        site.with_message_token("sms").policy(p(&format!("autosms, {more}smstext=\"Next <otp>\"")));
+        assert_eq!(site.log_in(&[("data", "x")])[1], expected);
     }
 }

@@ -4,21 +4,17 @@ use std::sync::Arc;
 
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rights::selection::Selection;
-use tessera_core::decide::tokens::import::{BatchReport, ImportBatch, ImportOutcome, RowReport, Rows};
+use tessera_core::decide::tokens::import::{BatchReport, ImportBatch, ImportOutcome, RowReport};
 use tessera_core::decide::tokens::lifecycle::{Assign, SetActive, Unassign};
 use tessera_core::decide::tokens::set::{SetProperties, TokenProperty};
 use tessera_core::decision::Refusal;
-use tessera_core::import::format::{Format, Options, read};
+use tessera_core::import::format::Format;
 use tessera_core::record::Pin;
 use tessera_core::secret::{Purpose, SecretText};
 
 use super::cases;
-use super::site::{P, Site, init_request, p};
-use crate::tokens::RFC_SEED;
-
-fn e(action: &str) -> P<'_> {
-    p(action).named("E").scope("enrollment")
-}
+use super::site::{Site, e, init_request, p, typed_request};
+use crate::tokens::{RFC_SEED, read_rows};
 
 fn assign(site: &mut Site, serials: &[&str], user: &str) -> Result<u32, Refusal> {
     let serials = serials.iter().map(|serial| (*serial).to_owned()).collect();
@@ -88,9 +84,7 @@ cases! {
         site.enroll("X1", "1234", "", "r2");
         site.policy(e("tokencount=3").realm("r2"));
         let text = ["A1", "X1", "A2", "A3"].map(|serial| format!("{serial},{RFC_SEED}\n")).concat();
-        let random = &mut tessera_core::facts::Random::new(&[1; 32]);
-        let rows: Rows =
-            read(Format::OathCsv, &text, &Options::default(), random).unwrap().rows.into();
+        let rows = read_rows(Format::OathCsv, &text);
         let realm = Some("r2".into());
         let all = ImportBatch { rows, realm, enable: true, ..ImportBatch::default() };
         let mut outcomes = |request: &ImportBatch| {
@@ -123,9 +117,8 @@ cases! {
         // hans has one already.
         site.policy(e("maxtoken=3"));
         let lines = (0..4).map(|number| format!("N{number},{RFC_SEED},hans\n")).collect::<String>();
-        let random = &mut tessera_core::facts::Random::new(&[1; 32]);
         let text = format!("serial,key,user\n{lines}");
-        let rows: Rows = read(Format::OathCsv, &text, &Options::default(), random).unwrap().rows.into();
+        let rows = read_rows(Format::OathCsv, &text);
         let all = ImportBatch { rows, enable: true, ..ImportBatch::default() };
         let before = site.state.run(&ImportBatch { rows: all.rows[..1].into(), dry_run: true, ..all.clone() }).unwrap().added;
         let next_batch = ImportBatch { rows: all.rows[1..].into(), dry_run: true, before: Arc::new(before), ..all.clone() };
@@ -139,9 +132,8 @@ cases! {
 
     /// Importing a token and assigning one are separate rights, each granted for realms.
     import_with_users_requires_the_assign_permission(site) {
-        let random = &mut tessera_core::facts::Random::new(&[1; 32]);
         let text = format!("serial,key,user\nN1,{RFC_SEED},hans\nN2,{RFC_SEED},\n");
-        let rows: Rows = read(Format::OathCsv, &text, &Options::default(), random).unwrap().rows.into();
+        let rows = read_rows(Format::OathCsv, &text);
         let all = ImportBatch { rows, realm: Some("r1".into()), enable: true, ..ImportBatch::default() };
         site.policy(p("import").named("I").scope("admin").realm("r1").user("superadmin"));
         let reports = site.state.run(&all).unwrap().rows;
@@ -152,10 +144,8 @@ cases! {
     }
 
     import_is_limited_to_the_administrators_realms(site) {
-        let random = &mut tessera_core::facts::Random::new(&[1; 32]);
         let text = format!("H1,{RFC_SEED}\nN1,{RFC_SEED}\n");
-        let rows: Rows =
-            read(Format::OathCsv, &text, &Options::default(), random).unwrap().rows.into();
+        let rows = read_rows(Format::OathCsv, &text);
         let all = ImportBatch { rows, enable: true, ..ImportBatch::default() };
         let before = site.state.token("H1");
         site.policy(p("import").named("I").scope("admin").realm("r2").user("superadmin"));
@@ -189,8 +179,7 @@ cases! {
     maxtoken_of_a_type_limits_only_that_type(site) {
         site.policy(e("maxtokenHMAC=1"));
         assert!(too_many_of_type(&site.init(&init_request("H2", "", "hans", ""))));
-        let mut totp = init_request("T1", "", "hans", "");
-        totp.token_type = Some("totp".to_owned());
+        let totp = typed_request("totp", "T1", "", "hans");
         assert_eq!(site.init(&totp).as_deref(), Ok("T1"));
         site.policy(e("maxtokenHMAC=1").user("eva"));
         assert_eq!(site.init(&init_request("H2", "", "hans", "")).as_deref(), Ok("H2"));

@@ -1,40 +1,29 @@
 //! Tokens that are used up or expired: `disable_on_authentication_exceed` and `delete_on_authentication_exceed`.
 
-use tessera_core::record::{InfoValue, Key};
-use tessera_core::state::StateRead as _;
+use tessera_core::record::InfoValue;
 use tessera_core::token::init::{Init, SeedSource};
-use tessera_core::user::{RealmName, Serial};
+use tessera_core::user::RealmName;
 
 use super::cases;
-use super::site::{O, P, Site, answer, init_request, p, request};
+use super::site::{O, P, Site, answer, init_request, p, pin_and_otp, request, typed_request};
+use crate::tokens::set_info;
 
 const DISABLE: P<'static> = p("disable_on_authentication_exceed");
 const DELETE: P<'static> = p("delete_on_authentication_exceed");
 
 fn limit(site: &mut Site, key: &str, value: &str) {
-    site.state.change_token("H1", |token| {
-        token.info.insert(key.into(), InfoValue::Text(value.into()));
-    });
-}
-
-fn exists(site: &Site, serial: &str) -> bool {
-    site.state.record(&Key::Token(Serial::from(serial))).is_some()
-}
-
-fn pin(otp: &str) -> String {
-    format!("1234{otp}")
+    set_info(&mut site.state, "H1", key, InfoValue::Text(value.into()));
 }
 
 /// Exhausts H1 with two successful logins.
 fn use_up(site: &mut Site) {
     limit(site, "count_auth_success_max", "2");
-    site.check("hans", &pin(O[0]), true).check("hans", &pin(O[1]), true);
+    site.check("hans", &pin_and_otp(0), true).check("hans", &pin_and_otp(1), true);
 }
 
 cases! {
     the_last_allowed_login_leaves_the_token_enabled(site) {
-        site.policy(DISABLE);
-        use_up(&mut site);
+        use_up(site.policy(DISABLE));
         assert!(site.state.token("H1").active);
     }
 
@@ -49,39 +38,35 @@ cases! {
 
     a_one_time_password_is_deleted_at_its_second_use(site) {
         site.policy(DELETE);
-        let request = init_request("W1", "1234", "eva", "");
-        let token_type = Some("pw".to_owned());
         let seed = SeedSource { given: Some("once".into()), generate: false };
-        site.init(&Init { token_type, seed, once: true, ..request }).unwrap();
+        site.init(&Init { seed, once: true, ..typed_request("pw", "W1", "1234", "eva") }).unwrap();
         site.check("eva", "1234once", true);
-        assert!(exists(&site, "W1"));
+        assert!(site.has("W1"));
         site.check("eva", "1234once", false);
-        assert!(!exists(&site, "W1"));
+        assert!(!site.has("W1"));
     }
 
     a_used_up_token_is_disabled_at_the_next_login(site) {
-        site.policy(DISABLE);
-        use_up(&mut site);
+        use_up(site.policy(DISABLE));
         site.state.caller.administrator = None;
-        site.check("hans", &pin(O[2]), false);
+        site.check("hans", &pin_and_otp(2), false);
         assert!(!site.state.token("H1").active);
         assert_eq!((site.failures("H1"), site.reason()), (1, "Authentication sucess counter exceeded"));
-        site.check("hans", &pin(O[2]), false);
+        site.check("hans", &pin_and_otp(2), false);
         assert_eq!((site.failures("H1"), site.reason()), (1, "Token inactive"));
     }
 
     deleting_an_exhausted_token_leaves_its_owner_tokenless(site) {
-        site.policy(DELETE);
-        use_up(&mut site);
-        site.check("hans", &pin(O[2]), false);
-        assert!(!exists(&site, "H1"));
+        use_up(site.policy(DELETE));
+        site.check("hans", &pin_and_otp(2), false);
+        assert!(!site.has("H1"));
         site.check("hans", "pw-hans", false);
         site.policy(p("passthru").named("Q")).check("hans", "pw-hans", true);
     }
 
     without_a_policy_a_used_up_token_stays_enabled(site) {
         use_up(&mut site);
-        site.check("hans", &pin(O[2]), false);
+        site.check("hans", &pin_and_otp(2), false);
         assert!(site.state.token("H1").active);
         assert_eq!(site.failures("H1"), 1);
     }
@@ -90,9 +75,9 @@ cases! {
         site.policy(DISABLE);
         limit(&mut site, "count_auth_max", "3");
         site.check("hans", "1234000000", false).check("hans", &format!("9999{}", O[0]), false);
-        site.check("hans", &pin(O[0]), true);
+        site.check("hans", &pin_and_otp(0), true);
         assert!(site.state.token("H1").active);
-        site.check("hans", &pin(O[1]), false);
+        site.check("hans", &pin_and_otp(1), false);
         assert!(!site.state.token("H1").active);
     }
 
@@ -100,57 +85,45 @@ cases! {
     an_expired_token_is_disabled(site) {
         site.policy(DISABLE);
         limit(&mut site, "validity_period_end", "21/11/26 20:31");
-        site.check("hans", &pin(O[0]), true);
+        site.check("hans", &pin_and_otp(0), true);
         limit(&mut site, "validity_period_end", "21/11/26 20:29");
-        site.check("hans", &pin(O[1]), false);
+        site.check("hans", &pin_and_otp(1), false);
         assert!(!site.state.token("H1").active);
     }
 
     a_token_that_is_not_yet_valid_stays_enabled(site) {
         site.policy(DISABLE);
         limit(&mut site, "validity_period_start", "22/11/26 10:00");
-        site.check("hans", &pin(O[0]), false);
+        site.check("hans", &pin_and_otp(0), false);
         assert!(site.state.token("H1").active);
         assert_eq!(site.failures("H1"), 1);
     }
 
     a_disabled_token_is_not_deleted(site) {
-        site.policy(DELETE);
-        use_up(&mut site);
+        use_up(site.policy(DELETE));
         site.state.change_token("H1", |token| token.active = false);
-        site.check("hans", &pin(O[2]), false);
-        assert!(exists(&site, "H1"));
+        site.check("hans", &pin_and_otp(2), false);
+        assert!(site.has("H1"));
     }
 
     a_locked_token_is_not_deleted(site) {
-        site.policy(DELETE);
-        use_up(&mut site);
+        use_up(site.policy(DELETE));
         site.state.change_usage("H1", |usage| usage.fail_count = 10);
-        site.check("hans", &pin(O[2]), false);
-        assert!(exists(&site, "H1"));
+        site.check("hans", &pin_and_otp(2), false);
+        assert!(site.has("H1"));
     }
 
     deleting_beats_disabling(site) {
-        site.policy(DISABLE).policy(DELETE.named("Q"));
-        use_up(&mut site);
-        site.check("hans", &pin(O[2]), false);
-        assert!(!exists(&site, "H1"));
-    }
-
-    a_policy_for_others_deletes_nothing(site) {
-        use_up(&mut site);
-        for policy in [DELETE.realm("r2"), DELETE.user("eva"), DELETE.client("10.0.0.0/8")] {
-            site.policy(policy).check("hans", &pin(O[2]), false);
-            assert!(exists(&site, "H1"), "{policy:?}");
-        }
+        use_up(site.policy(DISABLE).policy(DELETE.named("Q")));
+        site.check("hans", &pin_and_otp(2), false);
+        assert!(!site.has("H1"));
     }
 
     a_used_up_token_is_deleted_by_a_login_with_another_one(site) {
-        site.policy(DELETE);
-        use_up(&mut site);
+        use_up(site.policy(DELETE));
         site.enroll("T1", "1234", "hans", "");
-        site.check("hans", &pin(O[0]), true);
-        assert!(!exists(&site, "H1") && exists(&site, "T1"));
+        site.check("hans", &pin_and_otp(0), true);
+        assert!(!site.has("H1") && site.has("T1"));
     }
 
     an_unowned_token_follows_the_policy_of_its_realm(site) {
@@ -159,38 +132,43 @@ cases! {
             token.owner = None;
             token.realms = vec![RealmName::from("r2")];
         });
-        assert_eq!(site.check_s("H1", &pin(O[0])), Ok(true));
+        assert_eq!(site.check_s("H1", &pin_and_otp(0)), Ok(true));
         site.policy(DISABLE.realm("r1"));
-        assert_eq!(site.check_s("H1", &pin(O[1])), Ok(false));
+        assert_eq!(site.check_s("H1", &pin_and_otp(1)), Ok(false));
         assert!(site.state.token("H1").active);
         site.policy(DISABLE.realm("r2"));
-        assert_eq!(site.check_s("H1", &pin(O[1])), Ok(false));
+        assert_eq!(site.check_s("H1", &pin_and_otp(1)), Ok(false));
         assert!(!site.state.token("H1").active);
     }
 
-    action_set_to_false_deletes_nothing(site) {
-        use_up(&mut site);
-        for action in ["delete_on_authentication_exceed=false", "!delete_on_authentication_exceed"] {
-            site.policy(p(action)).check("hans", &pin(O[2]), false);
-            assert!(exists(&site, "H1"), "{action}");
-        }
-    }
-
     a_used_up_token_that_was_enabled_is_disabled_again(site) {
-        site.policy(DISABLE);
-        use_up(&mut site);
-        site.check("hans", &pin(O[2]), false);
+        use_up(site.policy(DISABLE));
+        site.check("hans", &pin_and_otp(2), false);
         site.state.change_token("H1", |token| token.active = true);
-        site.check("hans", &pin(O[2]), false);
+        site.check("hans", &pin_and_otp(2), false);
         assert!(!site.state.token("H1").active);
     }
 
     a_disabled_token_makes_room_for_another_one(site) {
-        site.policy(DISABLE).policy(p("tokencount=1").named("N").scope("enrollment").realm("r1"));
-        use_up(&mut site);
+        use_up(site.policy(DISABLE).policy(p("tokencount=1").named("N").scope("enrollment").realm("r1")));
         let another = init_request("H2", "1234", "eva", "");
         assert!(site.init(&another).is_err());
-        site.check("hans", &pin(O[2]), false);
+        site.check("hans", &pin_and_otp(2), false);
         assert_eq!(site.init(&another).as_deref(), Ok("H2"));
+    }
+}
+
+#[test]
+fn a_policy_that_does_not_apply_deletes_nothing() {
+    for policy in [
+        DELETE.realm("r2"),
+        DELETE.user("eva"),
+        DELETE.client("10.0.0.0/8"),
+        p("delete_on_authentication_exceed=false"),
+        p("!delete_on_authentication_exceed"),
+    ] {
+        let mut site = Site::new();
+        use_up(&mut site);
+        assert!(site.policy(policy).check("hans", &pin_and_otp(2), false).has("H1"), "{policy:?}");
     }
 }

@@ -8,6 +8,7 @@ use tessera_core::user::RealmName;
 use super::cases;
 use super::site::{Site, p, request};
 use crate::state::TestState;
+use crate::tokens::some;
 
 const DISABLED: &str = "disabled";
 const EXPIRED: &str = "expired";
@@ -86,19 +87,11 @@ cases! {
         site.check("nobody", "x", true);
     }
 
-    passthru_set_to_false_has_no_effect(site) {
-        for action in ["passthru=false", "!passthru", "passthru=0"] {
-            site.policy(p(action)).check("eva", "pw-eva", false);
-        }
-    }
-
-    naming_a_missing_token_does_not_lead_to_passthru(site) {
-        site.policy(p("passthru"));
-        for narrow in [
-            Check { token_type: Some("totp".to_owned()), ..request("hans", "pw-hans") },
-            Check { serial: Some("NOPE".to_owned()), ..request("hans", "pw-hans") },
-        ] {
-            assert!(!site.state.run(&narrow).unwrap().accepted);
+    actions_set_to_false_have_no_effect(site) {
+        for (name, pass) in [("passthru", "pw-eva"), ("passOnNoToken", "x")] {
+            for action in [format!("{name}=false"), format!("!{name}"), format!("{name}=0")] {
+                site.policy(p(&action)).check("eva", pass, false);
+            }
         }
     }
 
@@ -184,24 +177,8 @@ cases! {
         }
     }
 
-    pass_on_no_token_set_to_false_has_no_effect(site) {
-        for action in ["passOnNoToken=0", "passOnNoToken=false", "!passOnNoToken"] {
-            site.policy(p(action)).check("eva", "x", false);
-        }
-    }
-
     pass_on_no_token_refuses_unknown_users(site) {
         site.policy(p("passOnNoToken")).check("nobody", "x", false);
-    }
-
-    naming_a_missing_token_does_not_lead_to_pass_on_no_token(site) {
-        site.policy(p("passOnNoToken"));
-        for narrow in [
-            Check { token_type: Some("bogus".to_owned()), ..request("hans", "x") },
-            Check { serial: Some("bogus".to_owned()), ..request("hans", "x") },
-        ] {
-            assert!(!site.state.run(&narrow).unwrap().accepted);
-        }
     }
 
     pass_on_no_token_beats_forwarding(site) {
@@ -213,5 +190,17 @@ cases! {
         site.policy(p("passOnNoToken, delete_on_authentication_exceed"));
         make_unusable(&mut site, EXPIRED);
         site.check("hans", "1234755224", false).check("hans", "anything", true);
+    }
+}
+
+#[test]
+fn naming_a_missing_token_does_not_lead_to_a_fallback() {
+    for (action, pass, token_type, serial) in
+        [("passthru", "pw-hans", "totp", "NOPE"), ("passOnNoToken", "x", "bogus", "bogus")]
+    {
+        let mut site = Site::new();
+        site.policy(p(action));
+        site.no_challenge(&Check { token_type: some(token_type), ..request("hans", pass) });
+        site.no_challenge(&Check { serial: some(serial), ..request("hans", pass) });
     }
 }

@@ -1,7 +1,6 @@
 //! Apps and passkeys that are set up during a login (`autoenrollment`), or by a link.
 
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerdict};
 use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::selfservice::account::OpenHistory;
 use tessera_core::decide::selfservice::enroll::FollowLink;
@@ -17,6 +16,7 @@ use tessera_core::token::init::Init;
 use super::cases;
 use super::site::{Site, answer, p, request};
 use crate::authenticator::Authenticator;
+use crate::tokens::answers_transaction;
 
 /// Prepares a site where hans has no token yet.
 fn prepare(site: &mut Site, action: &str) {
@@ -69,11 +69,8 @@ cases! {
             assert_eq!(attribute, name);
             let public_key = serde_json::from_str(public_key).unwrap();
             let created = if name == "signrequest" { key.get(&public_key) } else { key.create(&public_key) };
-            let (transaction_id, pass) = (Some(asked.transaction_id.to_string()), Some(created.as_str().into()));
-            let check = CheckTransaction { transaction_id, pass, ..CheckTransaction::default() };
             for is_first in [true, false] {
-                let checked = site.state.run(&check).unwrap();
-                assert_eq!(matches!(checked, TransactionVerdict::Checked { verdict, .. } if verdict.accepted), is_first);
+                assert_eq!(answers_transaction(&mut site.state, asked.transaction_id.as_str(), &created), is_first);
             }
         }
     }

@@ -13,6 +13,8 @@ use tessera_core::user::PolicyName;
 use super::cases;
 use super::site::{Site, p, request, with_option};
 
+const ACCEPTED: &str = r#"{"result":{"status":true,"value":true}}"#;
+
 /// Builds the forwarded login of a user in realm r1.
 fn login(user: &str, pass: &str) -> ForwardedLogin {
     let parameters = vec![("realm".to_owned(), "r1".to_owned())];
@@ -109,7 +111,7 @@ cases! {
         let all = all_output(&mut site);
         assert!(all.contains("https://me@one/check?x=1&encsecret=") && !all.contains("geheim"), "{all}");
         let question = http("https://me:geheim%40@one/check", login("hans", "x"));
-        answer(&mut site, &question, http_reply(r#"{"result":{"status":true,"value":true}}"#));
+        answer(&mut site, &question, http_reply(ACCEPTED));
         site.check("hans", "x", true);
         let refusal = site.set(p("forward_server=https://me:a,geheim2@one/")).unwrap_err().to_string();
         assert!(refusal.contains("%2C") && !refusal.contains("geheim2"), "{refusal}");
@@ -146,7 +148,7 @@ cases! {
     a_forwarded_login_leaves_the_local_token_alone(site) {
         site.policy(p("forward_server=https://remote.example/validate/check").realm("r1"));
         let question = http("https://remote.example/validate/check", login("hans", "1234755224"));
-        answer(&mut site, &question, http_reply(r#"{"result":{"status":true,"value":true}}"#));
+        answer(&mut site, &question, http_reply(ACCEPTED));
         site.check("hans", "1234755224", true);
         assert_eq!(site.state.asked.iter().filter(|asked| **asked == question).count(), 1);
         assert_eq!((site.failures("H1"), site.state.usage("H1").next_counter), (0, 0));
@@ -194,7 +196,7 @@ cases! {
     user_specific_server_takes_precedence(site) {
         site.policy(p("forward_server=https://one/").named("B"));
         site.policy(p("forward_server=https://two/").named("A").user("hans"));
-        let yes = || http_reply(r#"{"result":{"status":true,"value":true}}"#);
+        let yes = || http_reply(ACCEPTED);
         answer(&mut site, &http("https://two/", login("hans", "x")), yes());
         answer(&mut site, &http("https://one/", login("eva", "x")), yes());
         site.check("hans", "x", true).check("eva", "x", true);
@@ -231,7 +233,7 @@ cases! {
         for (name, text) in [("transactionid", "7"), ("state", "7"), ("data", "x")] {
             second.parameters.push((name.to_owned(), text.to_owned()));
         }
-        answer(&mut site, &http("https://one/", second), http_reply(r#"{"result":{"status":true,"value":true}}"#));
+        answer(&mut site, &http("https://one/", second), http_reply(ACCEPTED));
         let request = with_option(super::site::answer("hans", "y", "7"), "data", "x");
         assert!(site.state.run(&with_option(request, "init", "1")).unwrap().accepted);
     }
@@ -262,8 +264,7 @@ cases! {
 
     credentials_are_forwarded_as_received(site) {
         site.policy(p("forward_server=https://one/, otppin=1"));
-        answer(&mut site, &http("https://one/", login("hans", "a b+c")),
-            http_reply(r#"{"result":{"status":true,"value":true}}"#));
+        answer(&mut site, &http("https://one/", login("hans", "a b+c")), http_reply(ACCEPTED));
         site.check("hans", "a b+c", true);
         assert_eq!(site.password_checks(), 0);
     }

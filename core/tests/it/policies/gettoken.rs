@@ -9,7 +9,7 @@ use tessera_core::time::{DateTime, UnixMillis};
 use tessera_core::token::UpcomingOtps;
 
 use super::cases;
-use super::site::{O, P, Site, init_request, p};
+use super::site::{O, P, Site, init_request, p, pin_and_otp, typed_request};
 use crate::tokens::RFC_SEED;
 
 fn g(action: &str) -> P<'_> {
@@ -56,13 +56,13 @@ cases! {
     returns_the_next_otps_without_consuming_them(site) {
         site.state.set("linotpGetotp.active", "True");
         site.policy(g("max_count_hotp=3"));
-        site.check("hans", &format!("1234{}", O[0]), true);
+        site.check("hans", &pin_and_otp(0), true);
         assert_eq!(get_otps(&mut site, "H1", 2), Ok(counters(&[(1, O[1]), (2, O[2])])));
         let row = site.state.last_audit();
         assert!(row.success && &*row.serial == "H1" && &*row.action_detail == "2 values", "{row:?}");
         assert_eq!(get_otps(&mut site, "H1", 100), Ok(counters(&[(1, O[1]), (2, O[2]), (3, O[3])])));
         assert_eq!(site.state.usage("H1").next_counter, 1);
-        site.check("hans", &format!("1234{}", O[1]), true);
+        site.check("hans", &pin_and_otp(1), true);
         for count in [None, Some(0)] {
             let request = GetOtps { serial: Some("H1".to_owned()), count };
             assert_eq!(site.state.run(&request).unwrap_err(), Refusal::Other("No count specified".to_owned()));
@@ -92,8 +92,7 @@ cases! {
     totp_values_account_for_clock_drift(site) {
         site.state.set("linotpGetotp.active", "True");
         site.policy(g("max_count_totp=2"));
-        let mut request = init_request("T1", "1234", "eva", "");
-        request.token_type = Some("totp".to_owned());
+        let mut request = typed_request("totp", "T1", "1234", "eva");
         request.otplen = Some(8);
         request.time_shift = Some(60);
         site.init(&request).unwrap();
@@ -110,8 +109,7 @@ cases! {
     returns_daily_passwords(site) {
         site.state.set("linotpGetotp.active", "True");
         site.policy(g("max_count_dpw=3"));
-        let mut request = init_request("W1", "", "eva", "");
-        request.token_type = Some("dpw".to_owned());
+        let mut request = typed_request("dpw", "W1", "", "eva");
         request.seed.given = Some("12341234123412341234123412341234".into());
         site.init(&request).unwrap();
         let noon = DateTime { year: 2012, month: 5, day: 19, hour: 12, minute: 0, second: 0 };

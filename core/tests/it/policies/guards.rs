@@ -216,7 +216,7 @@ impl Site {
     }
 
     /// Returns the code in the newest message.
-    fn received_code(&self) -> String {
+    pub(super) fn received_code(&self) -> String {
         self.state.messages.last().unwrap().content.otp.expose().to_owned()
     }
 }

@@ -4,11 +4,7 @@ use tessera_core::decide::tokens::losttoken::{LostToken, Replacement};
 use tessera_core::decision::Refusal;
 
 use super::cases;
-use super::site::{P, Site, p};
-
-const fn e(action: &str) -> P<'_> {
-    p(action).named("E").scope("enrollment")
-}
+use super::site::{Site, e, p};
 
 fn report_lost(site: &mut Site, serial: &str) -> Result<Replacement, Refusal> {
     site.state.run(&LostToken { serial: Some(serial.to_owned()), ..LostToken::default() })

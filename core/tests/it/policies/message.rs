@@ -143,26 +143,17 @@ fn token_of(user: &str) -> String {
 }
 
 cases! {
-    without_a_policy_the_default_provider_sends(site) {
+    without_a_policy_the_default_provider_sends_the_otp_to_the_token(site) {
         assert_eq!(site.with_phones().sms_providers("hans"), "A");
-    }
-
-    a_policy_chooses_the_provider(site) {
-        assert_eq!(site.with_phones().policy(p("sms_provider=B")).sms_providers("hans"), "B");
-    }
-
-    a_policy_for_another_user_chooses_no_provider(site) {
-        assert_eq!(site.with_phones().policy(p("sms_provider=B").user("eva")).sms_providers("hans"), "A");
+        assert_eq!(site.sms(&[]), "287082");
+        assert_eq!(site.destination(Channel::Sms, "hans"), "12345");
+        assert_eq!(site.mail("hans"), ("Your OTP".to_owned(), "287082".to_owned()));
     }
 
     the_most_specific_policy_chooses_the_provider(site) {
         site.with_phones().policy(p("sms_provider=A").named("A")).policy(p("sms_provider=B").named("B").realm("r1"));
         site.policy(p("sms_provider=C").named("C").user("hans"));
         assert_eq!((site.sms_providers("hans").as_str(), site.sms_providers("eva").as_str()), ("C", "B"));
-    }
-
-    provider_list_ignores_extra_spaces(site) {
-        assert_eq!(site.with_phones().policy(p("sms_provider=  B   C ,")).sms_providers("hans"), "B C");
     }
 
     the_provider_may_depend_on_the_client(site) {
@@ -241,51 +232,11 @@ cases! {
         }
     }
 
-    without_a_policy_the_sms_is_the_otp(site) {
-        assert_eq!(site.with_phones().sms(&[]), "287082");
-    }
-
-    otp_and_serial_are_filled_into_the_sms(site) {
-        site.with_phones().policy(p("smstext=Your OTP <otp> for your token <serial>"));
-        assert_eq!(site.sms(&[]), "Your OTP 287082 for your token S1");
-    }
-
-    a_quoted_text_may_contain_a_comma(site) {
-        site.with_phones().policy(p("smstext=\"Hello, your otp is <otp>\""));
-        assert_eq!(site.sms(&[]), "Hello, your otp is 287082");
-    }
-
     /// Rejection by action validation is tested elsewhere.
     an_unquoted_text_ends_at_the_comma(site) {
         site.state.set("policy_action_validation", "False");
         site.with_phones().policy(p("smstext=Hello, your otp is <otp>"));
         assert_eq!(site.sms(&[]), "287082 Hello");
-    }
-
-    otp_is_prepended_if_the_text_has_no_placeholder(site) {
-        assert_eq!(site.with_phones().policy(p("smstext=Login code")).sms(&[]), "287082 Login code");
-    }
-
-    an_sms_text_with_only_the_serial_gets_the_otp_too(site) {
-        assert_eq!(site.with_phones().policy(p("smstext=<serial>")).sms(&[]), "287082 S1");
-    }
-
-    the_request_can_replace_the_sms_text(site) {
-        site.with_phones().policy(p("smstext=A <otp>"));
-        assert_eq!(site.sms(&[("data", "Pay <otp> now")]), "Pay 287082 now");
-    }
-
-    the_request_cannot_replace_an_enforced_text(site) {
-        site.with_phones().policy(p("smstext=A <otp>, enforce_smstext"));
-        assert_eq!(site.sms(&[("data", "Pay <otp> now")]), "A 287082");
-    }
-
-    enforcing_without_a_text_sends_the_otp_alone(site) {
-        assert_eq!(site.with_phones().policy(p("enforce_smstext")).sms(&[("data", "x")]), "287082");
-    }
-
-    an_empty_text_in_the_request_sends_the_otp_alone(site) {
-        assert_eq!(site.with_phones().policy(p("smstext=A <otp>")).sms(&[("data", "")]), "287082");
     }
 
     data_beats_message_as_the_sms_text(site) {
@@ -325,30 +276,9 @@ cases! {
         assert!(!site.message(Channel::Sms, "hans", &text).may_be_triggered);
     }
 
-    policy_text_overrides_the_challenge_parameter(site) {
-        site.with_phones().policy(p("smstext=A <otp>, trigger_sms"));
-        assert_eq!(site.sms(&[("challenge", "OTP <otp> submitted!")]), "A 287082");
-    }
-
-    the_otp_may_occur_twice_in_the_text(site) {
-        assert_eq!(site.with_phones().policy(p("smstext=<otp> <otp>")).sms(&[]), "287082 287082");
-    }
-
     a_long_text_with_special_characters_is_sent_unchanged(site) {
         let text = format!("<otp> {}", "a&b=ü ".repeat(66));
         assert_eq!(site.with_phones().sms(&[("data", &text)]), text.replace("<otp>", "287082"));
-    }
-
-    without_a_policy_the_sms_goes_to_the_tokens_number(site) {
-        assert_eq!(site.with_phones().destination(Channel::Sms, "hans"), "12345");
-    }
-
-    a_policy_sends_the_sms_to_the_users_number(site) {
-        assert_eq!(site.with_phones().policy(p("sms_dynamic_mobile_number")).destination(Channel::Sms, "hans"), "+49 170 111");
-    }
-
-    token_number_is_the_fallback(site) {
-        assert_eq!(site.with_phones().policy(p("sms_dynamic_mobile_number")).destination(Channel::Sms, "eva"), "12345");
     }
 
     a_policy_for_others_does_not_change_the_number(site) {
@@ -386,49 +316,11 @@ cases! {
         assert!(site.state.run(&message).is_err());
     }
 
-    a_policy_for_another_realm_does_not_change_the_address(site) {
-        assert_eq!(site.with_phones().policy(p("dynamic_email_address").realm("r2")).destination(Channel::Email, "hans"), "12345");
-    }
-
-    action_set_to_false_does_not_change_the_address(site) {
-        assert_eq!(site.with_phones().policy(p("dynamic_email_address=false")).destination(Channel::Email, "hans"), "12345");
-    }
-
-    without_a_policy_the_mail_is_the_otp(site) {
-        assert_eq!(site.with_phones().mail("hans"), ("Your OTP".to_owned(), "287082".to_owned()));
-    }
-
-    otp_and_serial_are_filled_into_the_mail(site) {
-        site.with_phones().policy(p("emailtext=Your OTP <otp> for your token <serial>"));
-        assert_eq!(site.mail("hans").1, "Your OTP 287082 for your token S1");
-    }
-
-    otp_is_appended_if_the_mail_has_no_placeholder(site) {
-        assert_eq!(site.with_phones().policy(p("emailtext=Code:")).mail("hans").1, "Code:287082");
-    }
-
-    the_subject_may_name_the_serial(site) {
-        site.with_phones().policy(p("emailsubject=Your OTP for your token <serial>"));
-        assert_eq!(site.mail("hans"), ("Your OTP for your token S1".to_owned(), "287082".to_owned()));
-    }
-
-    the_subject_may_contain_the_otp(site) {
-        assert_eq!(site.with_phones().policy(p("emailsubject=<otp>")).mail("hans").0, "287082");
-    }
-
     attributes_of_the_user_are_filled_into_the_mail(site) {
         site.add_user("res1", "ida", &[("givenname", "Ida"), ("surname", "Groß")]);
         site.enroll("S1", "1234", "ida", "");
         site.policy(p("emailtext=\"Dear ${givenname} ${surname}, <otp>\""));
         assert_eq!(site.mail("ida").1, "Dear Ida Groß, 287082");
-    }
-
-    unknown_attributes_stay_as_written(site) {
-        assert_eq!(site.with_phones().policy(p("emailtext=\"${nosuch} <otp>\"")).mail("hans").1, "${nosuch} 287082");
-    }
-
-    expressions_are_not_evaluated(site) {
-        assert_eq!(site.with_phones().policy(p("emailtext=\"${1+1} <otp>\"")).mail("hans").1, "${1+1} 287082");
     }
 
     a_mail_text_for_the_realm_beats_a_general_one(site) {
@@ -448,5 +340,75 @@ cases! {
         site.enroll("S1", "1234", "", "r1");
         site.policy(p("emailtext=T <otp>, emailsubject=S"));
         assert_eq!(site.mail(""), ("Your OTP".to_owned(), "287082".to_owned()));
+    }
+}
+
+#[test]
+fn a_policy_chooses_the_provider() {
+    for (policy, expected) in [
+        (p("sms_provider=B"), "B"),
+        (p("sms_provider=B").user("eva"), "A"),
+        (p("sms_provider=  B   C ,"), "B C"),
+    ] {
+        let mut site = Site::new();
+        assert_eq!(site.with_phones().policy(policy).sms_providers("hans"), expected, "{policy:?}");
+    }
+}
+
+#[test]
+fn otp_and_serial_are_filled_into_the_sms() {
+    for (action, expected) in [
+        ("smstext=Your OTP <otp> for your token <serial>", "Your OTP 287082 for your token S1"),
+        ("smstext=\"Hello, your otp is <otp>\"", "Hello, your otp is 287082"),
+        ("smstext=<otp> <otp>", "287082 287082"),
+        // Without its placeholder, the OTP is prepended.
+        ("smstext=Login code", "287082 Login code"),
+        ("smstext=<serial>", "287082 S1"),
+    ] {
+        let mut site = Site::new();
+        assert_eq!(site.with_phones().policy(p(action)).sms(&[]), expected);
+    }
+}
+
+#[test]
+fn request_data_replaces_the_sms_text_unless_it_is_enforced() {
+    for (action, option, expected) in [
+        ("smstext=A <otp>", ("data", "Pay <otp> now"), "Pay 287082 now"),
+        ("smstext=A <otp>", ("data", ""), "287082"),
+        ("smstext=A <otp>, enforce_smstext", ("data", "Pay <otp> now"), "A 287082"),
+        ("enforce_smstext", ("data", "x"), "287082"),
+        ("smstext=A <otp>, trigger_sms", ("challenge", "OTP <otp> submitted!"), "A 287082"),
+    ] {
+        let mut site = Site::new();
+        assert_eq!(site.with_phones().policy(p(action)).sms(&[option]), expected, "{action} {option:?}");
+    }
+}
+
+#[test]
+fn the_users_destination_needs_a_policy_and_an_attribute() {
+    for (policy, channel, user, expected) in [
+        (p("sms_dynamic_mobile_number"), Channel::Sms, "hans", "+49 170 111"),
+        (p("sms_dynamic_mobile_number"), Channel::Sms, "eva", "12345"),
+        (p("dynamic_email_address").realm("r2"), Channel::Email, "hans", "12345"),
+        (p("dynamic_email_address=false"), Channel::Email, "hans", "12345"),
+    ] {
+        let mut site = Site::new();
+        assert_eq!(site.with_phones().policy(policy).destination(channel, user), expected, "{policy:?}");
+    }
+}
+
+#[test]
+fn otp_and_serial_are_filled_into_the_mail() {
+    for (action, subject, body) in [
+        ("emailtext=Your OTP <otp> for your token <serial>", "Your OTP", "Your OTP 287082 for your token S1"),
+        ("emailtext=Code:", "Your OTP", "Code:287082"),
+        ("emailsubject=Your OTP for your token <serial>", "Your OTP for your token S1", "287082"),
+        ("emailsubject=<otp>", "287082", "287082"),
+        // Unknown attributes and expressions stay as written.
+        ("emailtext=\"${nosuch} <otp>\"", "Your OTP", "${nosuch} 287082"),
+        ("emailtext=\"${1+1} <otp>\"", "Your OTP", "${1+1} 287082"),
+    ] {
+        let mut site = Site::new();
+        assert_eq!(site.with_phones().policy(p(action)).mail("hans"), (subject.to_owned(), body.to_owned()));
     }
 }

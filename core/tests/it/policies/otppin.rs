@@ -1,22 +1,9 @@
 //! The `otppin` modes, which determine what precedes the OTP.
 
-use tessera_core::decide::tokens::lifecycle::Remove;
-use tessera_core::token::init::Init;
 use tessera_core::user::RealmName;
 
 use super::cases;
-use super::site::{O, Site, init_request, p};
-
-/// Hans has a spass token with the PIN `good` and nothing else.
-fn only_spass(site: &mut Site) {
-    site.state.run(&Remove { serials: vec!["H1".to_owned()], ..Remove::default() }).unwrap();
-    let request = init_request("P1", "good", "hans", "");
-    site.init(&Init { token_type: Some("spass".to_owned()), ..request }).unwrap();
-}
-
-fn join(pin: &str, otp: &str) -> String {
-    format!("{pin}{otp}")
-}
+use super::site::{O, Site, init_request, p, pin_and_otp, typed_request};
 
 cases! {
     the_token_pin_is_the_default(site) {
@@ -24,7 +11,7 @@ cases! {
             if let Some(policy) = policy {
                 site.policy(policy);
             }
-            site.check("hans", &join("1234", O[n]), true);
+            site.check("hans", &pin_and_otp(n), true);
         }
     }
 
@@ -106,21 +93,6 @@ cases! {
 
     ignore_pin_refuses_a_short_otp(site) {
         site.policy(p("otppin=3")).check("hans", "55224", false);
-    }
-
-    spass_checks_its_pin_despite_ignore_pin(site) {
-        only_spass(&mut site);
-        site.policy(p("otppin=3")).check("hans", "bad", false).check("hans", "good", true);
-    }
-
-    spass_checks_its_pin_despite_only_otp(site) {
-        only_spass(&mut site);
-        site.policy(p("otppin=2")).check("hans", "", false).check("hans", "good", true);
-    }
-
-    spass_accepts_the_user_password(site) {
-        only_spass(&mut site);
-        site.policy(p("otppin=1")).check("hans", "pw-hans", true).check("hans", "good", false);
     }
 
     policy_is_selected_by_client(site) {
@@ -221,5 +193,17 @@ cases! {
         site.state.set("policy_time_zone", "CET-1CEST,M3.5.0,M10.5.0/3");
         site.policy(p("otppin=2").time("* 21 * * 6 *;")).check("hans", "755224", true);
         site.policy(p("otppin=2").time("* 20 * * 6 *;")).check("hans", "287082", false);
+    }
+}
+
+#[test]
+fn only_the_user_password_replaces_the_pin_of_spass() {
+    for (action, wrong, right) in
+        [("otppin=3", "bad", "good"), ("otppin=2", "", "good"), ("otppin=1", "good", "pw-hans")]
+    {
+        let mut site = Site::new();
+        site.remove("H1");
+        site.init(&typed_request("spass", "P1", "good", "hans")).unwrap();
+        site.policy(p(action)).check("hans", wrong, false).check("hans", right, true);
     }
 }

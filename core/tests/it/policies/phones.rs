@@ -1,15 +1,15 @@
 //! `qrtoken_*`, `pushtoken_*` and `support_offline`: callback URLs and offline use.
 
 use data_encoding::BASE64URL_NOPAD;
-use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::login::phone::Pair;
 use tessera_core::decide::login::validate::{Check, CheckSerial};
 use tessera_core::record::Key;
-use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
+use tessera_core::token::init::{Init, SeedSource};
 
 use super::cases;
 use super::site::{Site, answer, init_request, p, request, with_option};
 use crate::phone::{PushPhone, QrPhone};
+use crate::tokens::pairing_url_of;
 
 const DEFAULT_URL: &str = "https://here.example/validate/pair";
 const OTHER_URL: &str = "https://there.example/validate/pair";
@@ -25,21 +25,10 @@ fn url(site: &mut Site, name: &str, url: &str) {
     site.policy(p(&format!("{name}_callback_url={url}")).named(name));
 }
 
-/// Enrolls a token and returns its pairing URL.
-#[track_caller]
-fn enroll_for_pairing(site: &mut Site, request: &Init) -> String {
-    site.state.set_level(GUARDS_LEVEL);
-    let enrolled = site.state.run(request).unwrap();
-    match &enrolled.detail[0] {
-        ("pairing_url", EnrollmentDetail::Text(url)) => url.expose().to_owned(),
-        other => panic!("{other:?}"),
-    }
-}
-
 /// Returns true if the pairing data contains this callback URL.
 #[track_caller]
 fn is_paired_at(site: &mut Site, request: &Init, url: &str) -> bool {
-    let code = enroll_for_pairing(site, request);
+    let code = pairing_url_of(&mut site.state, request);
     let data = BASE64URL_NOPAD.decode(code.strip_prefix("lseqr://pair/").unwrap().as_bytes()).unwrap();
     String::from_utf8_lossy(&data).contains(url)
 }
@@ -49,7 +38,7 @@ fn is_paired_at(site: &mut Site, request: &Init, url: &str) -> bool {
 fn pair(site: &mut Site, serial: &str, user: &str) {
     url(site, "qrtoken_pairing", DEFAULT_URL);
     url(site, "qrtoken_challenge", DEFAULT_URL);
-    let code = enroll_for_pairing(site, &of_type("qr", serial, user, ""));
+    let code = pairing_url_of(&mut site.state, &of_type("qr", serial, user, ""));
     site.state.run(&Pair { response: Some(PHONE.pair(&code)) }).unwrap();
     let first = Check { serial: Some(serial.to_owned()), ..request("", "1234") };
     let verdict = site.state.run(&CheckSerial(first)).unwrap();
@@ -74,7 +63,7 @@ fn gets_offline_data(site: &mut Site) -> bool {
 cases! {
     sms_callbacks_can_replace_urls(site) {
         site.policy(p("qrtoken_pairing_callback_sms=+49170111, qrtoken_challenge_callback_sms=+49170111"));
-        enroll_for_pairing(&mut site, &of_type("qr", "Q1", "hans", ""));
+        pairing_url_of(&mut site.state, &of_type("qr", "Q1", "hans", ""));
     }
 
     realm_url_overrides_the_global_one(site) {
@@ -120,7 +109,7 @@ cases! {
     push_token_without_a_challenge_url_pairs_but_is_not_challenged(site) {
         url(&mut site, "pushtoken_pairing", DEFAULT_URL);
         site.provider("push", "vendor");
-        let code = enroll_for_pairing(&mut site, &of_type("push", "P1", "hans", ""));
+        let code = pairing_url_of(&mut site.state, &of_type("push", "P1", "hans", ""));
         site.state.run(&Pair { response: Some(PushPhone([3; 32]).pair(&code, "DEADBEEF")) }).unwrap();
         let refusal = site.check_s("P1", "1234").unwrap_err().to_string();
         assert!(refusal.contains("pushtoken_challenge_callback_url"), "{refusal}");

@@ -9,7 +9,8 @@ use tessera_core::decide::system::radius_clients::SetRadiusClient;
 use tessera_core::record::{Key, Pin, Record};
 
 use super::cases;
-use super::site::{O, P, Site, answer, p, request};
+use super::site::{O, P, Site, answer, p, pin_and_otp, request};
+use crate::tokens::some;
 
 fn vpn() -> SetRadiusClient {
     SetRadiusClient {
@@ -17,10 +18,6 @@ fn vpn() -> SetRadiusClient {
         addresses: Some("192.0.2.9/24".to_owned()),
         ..SetRadiusClient::default()
     }
-}
-
-fn pin(counter: usize) -> String {
-    format!("1234{}", O[counter])
 }
 
 fn login(user: &str, password: &str) -> RadiusLogin {
@@ -64,11 +61,10 @@ cases! {
         assert_eq!(stored.addresses(), ["192.0.2.0/24"]);
         assert_eq!(*stored.secret(&site.state.keyring).unwrap(), secret.expose().as_bytes());
         assert!(Record::Gateway(stored.record).has_sealed(&Key::Gateway(stored.name)));
-        assert_eq!(site.radius(&login("hans@r1", &pin(0))), RadiusAnswer::Reject, "the client is bound to realm r2");
+        assert_eq!(site.radius(&login("hans@r1", &pin_and_otp(0))), RadiusAnswer::Reject, "the client is bound to realm r2");
     }
 
     invalid_clients_are_rejected_with_a_reason(site) {
-        let some = |text: &str| Some(text.to_owned());
         for (request, told) in [
             (SetRadiusClient { is_new: Some(true), ..vpn() }, "vpn already"),
             (SetRadiusClient { name: "two".to_owned(), is_new: Some(false), ..vpn() }, "no RADIUS client two"),
@@ -99,7 +95,7 @@ cases! {
         assert_eq!(*Configuration::load(&site.state).policies.attributes(), ["memberOf".into()]);
         let expected = [("Session-Timeout", "5"), ("Class", "vpn-a"), ("Class", "VPN-b")];
         let expected = expected.map(|(name, value)| (name.to_owned(), value.to_owned()));
-        assert_eq!(site.radius(&login("hans", &pin(0))), RadiusAnswer::Accept(expected.into()));
+        assert_eq!(site.radius(&login("hans", &pin_and_otp(0))), RadiusAnswer::Accept(expected.into()));
     }
 
     login_is_rejected_if_attributes_cannot_be_encoded(site) {
@@ -107,7 +103,7 @@ cases! {
         let cases = [("Class={groups}", "one packet"), ("Framed-IP-Address={email}", "IPv4")];
         for (counter, (value, told)) in cases.into_iter().enumerate() {
             site.policy(reply(&format!("radius_reply={value}")));
-            assert_eq!(site.radius(&login("hans", &pin(counter))), RadiusAnswer::Reject);
+            assert_eq!(site.radius(&login("hans", &pin_and_otp(counter))), RadiusAnswer::Reject);
             assert!(site.reason().contains(told) && !site.state.last_audit().success, "{}", site.reason());
         }
     }
@@ -122,20 +118,20 @@ cases! {
     auth_cache_respects_count_and_duration(site) {
         site.with_vpn().policy(p("auth_cache=10s/2"));
         for accepted in [true, true, true, false] {
-            site.check("hans", &pin(0), accepted);
+            site.check("hans", &pin_and_otp(0), accepted);
         }
         for (seconds, accepted) in [(0, true), (9, true), (1, false)] {
-            site.state.now = site.state.now.plus_seconds(seconds);
-            site.check("hans", &pin(1), accepted);
+            site.wait(seconds);
+            site.check("hans", &pin_and_otp(1), accepted);
         }
     }
 
     auth_cache_requires_the_same_credential_user_and_source(site) {
-        site.with_vpn().policy(p("auth_cache=1h")).check("hans", &pin(0), true);
-        site.check("hans", O[0], false).check("eva", &pin(0), false);
-        site.from("192.0.2.1").check("hans", &pin(0), false);
+        site.with_vpn().policy(p("auth_cache=1h")).check("hans", &pin_and_otp(0), true);
+        site.check("hans", O[0], false).check("eva", &pin_and_otp(0), false);
+        site.from("192.0.2.1").check("hans", &pin_and_otp(0), false);
         for (station, accepted) in [("home", true), ("elsewhere", false), ("home", true)] {
-            let sent = RadiusLogin { station: Some(station.to_owned()), ..login("hans", &pin(1)) };
+            let sent = RadiusLogin { station: Some(station.to_owned()), ..login("hans", &pin_and_otp(1)) };
             assert_eq!(site.radius(&sent) != RadiusAnswer::Reject, accepted, "{station}");
         }
     }
@@ -170,8 +166,12 @@ fn blocking_a_token_invalidates_its_cached_login() {
     ];
     for change in changes {
         let mut site = Site::new();
-        site.with_vpn().policy(p("auth_cache=1h")).check("hans", &pin(0), true).check("hans", &pin(0), true);
+        site.with_vpn().policy(p("auth_cache=1h")).check("hans", &pin_and_otp(0), true).check(
+            "hans",
+            &pin_and_otp(0),
+            true,
+        );
         change(&mut site);
-        site.check("hans", &pin(0), false);
+        site.check("hans", &pin_and_otp(0), false);
     }
 }

@@ -6,7 +6,6 @@ use tessera_core::decide::rights::selection::Selection;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::change::{Change, ChangeToken};
 use tessera_core::decide::selfservice::session::SessionCredential;
-use tessera_core::decide::selfservice::verify::{VerifyFactor, VerifyPurpose, VerifyStep};
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::tokens::invite::Invite;
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
@@ -20,7 +19,7 @@ use tessera_core::token::init::Init;
 use tessera_core::txn::{Dependency, Outcome};
 
 use super::cases;
-use super::site::{O, Site, init_request, p, request};
+use super::site::{O, Site, init_request, p, pin_and_otp, request};
 use crate::tokens::{RFC_SEED, init};
 
 impl Site {
@@ -50,12 +49,18 @@ impl Site {
         self.state.run(&SetActive { selection: Selection::serial(serial), active }).unwrap();
     }
 
+    /// Disables H1 directly in the state, so that nothing is revoked.
+    fn with_h1_disabled(&mut self) -> &mut Self {
+        self.state.change_token("H1", |token| token.active = false);
+        self
+    }
+
     fn block(&mut self, login: &str) {
         let selection = Selection { user: UserParams::login(login), ..Selection::default() };
         self.state.run(&SetActive { selection, active: false }).unwrap();
     }
 
-    fn remove(&mut self, serial: &str) {
+    pub(super) fn remove(&mut self, serial: &str) {
         self.state.run(&Remove { serials: vec![serial.to_owned()], ..Remove::default() }).unwrap();
     }
 
@@ -67,15 +72,6 @@ impl Site {
         self.state
             .run(&SetTokenRealms { serial: Some("H1".to_owned()), realms: Some(realms.to_owned()) })
             .unwrap();
-    }
-
-    /// Returns a session for hans with a fresh second factor.
-    fn fresh_session(&mut self) -> SessionCredential {
-        let session = self.sign_in(SessionKind::Portal, "hans");
-        let proof =
-            VerifyFactor::new(VerifyPurpose::SignIn, VerifyStep::Answer(O[0].into()), Some("H1".to_owned()));
-        assert!(self.run_action(&session, proof).unwrap().accepted);
-        session
     }
 
     /// Makes a token a push token in this pairing state.
@@ -122,30 +118,9 @@ const CHANGES: [Case; 16] = [
         },
         false,
     ),
-    (
-        "lost while disabled",
-        |site| {
-            site.state.change_token("H1", |token| token.active = false);
-            site.report_lost("H1");
-        },
-        false,
-    ),
-    (
-        "disabled again",
-        |site| {
-            site.state.change_token("H1", |token| token.active = false);
-            site.set_active("H1", false);
-        },
-        false,
-    ),
-    (
-        "removed while disabled",
-        |site| {
-            site.state.change_token("H1", |token| token.active = false);
-            site.remove("H1");
-        },
-        true,
-    ),
+    ("lost while disabled", |site| site.with_h1_disabled().report_lost("H1"), false),
+    ("disabled again", |site| site.with_h1_disabled().set_active("H1", false), false),
+    ("removed while disabled", |site| site.with_h1_disabled().remove("H1"), true),
     ("one more realm", |site| site.move_to("r1,r12"), true),
     ("the same seed, sealed again", |site| site.enroll("H1", "5678", "hans", ""), true),
     ("unlocked", |site| drop(site.state.run(&Reset { selection: Selection::serial("H1") }).unwrap()), true),
@@ -193,7 +168,7 @@ fn blocking_a_user_without_tokens_ends_sessions_links_and_enrollments() {
 cases! {
     session_that_makes_the_change_survives(site) {
         site.open_portal();
-        let own = site.fresh_session();
+        let own = site.verified_session();
         for (change, ends_others) in [(Change::Disable, true), (Change::Enable, false), (Change::Delete, true)] {
             let other = site.sign_in(SessionKind::Userservice, "hans");
             assert!(site.run_action(&own, ChangeToken { serial: Some("H1".to_owned()), change }).unwrap());
@@ -203,7 +178,7 @@ cases! {
 
     pending_token_of_an_ended_session_is_removed(site) {
         site.open_portal();
-        let thief = site.fresh_session();
+        let thief = site.verified_session();
         let pending = site.begin(&thief, "totp", None).unwrap();
         site.report_lost("H1");
         assert!(!site.has(pending.serial.as_str()));
@@ -270,7 +245,7 @@ cases! {
 
     a_login_does_not_read_sessions(site) {
         site.open_portal();
-        let decided = site.state.decide(&request("hans", &format!("1234{}", O[0])));
+        let decided = site.state.decide(&request("hans", &pin_and_otp(0)));
         assert!(decided.reply.unwrap().accepted);
         assert!(!decided.txn.expects.iter().any(|read| matches!(
             read.dependency,
@@ -307,6 +282,6 @@ cases! {
         let row = site.state.last_audit();
         assert_eq!((row.success, &*row.user, &*row.info), (true, "hans", "sessions ended: 1"));
         assert!(!site.is_open(&hans) && site.is_open(&eva) && site.is_open(&link));
-        site.check("hans", &format!("1234{}", O[0]), true);
+        site.check("hans", &pin_and_otp(0), true);
     }
 }

@@ -13,14 +13,14 @@ use tessera_core::decide::tokens::show::ShowTokens;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::userlist::UserList;
 use tessera_core::decision::Refusal;
-use tessera_core::facts::Random;
-use tessera_core::import::format::{Format, Options, read};
+use tessera_core::import::format::Format;
 use tessera_core::record::Key;
 use tessera_core::token::init::CardPins;
 use tessera_core::user::RealmName;
 
 use super::cases;
-use super::site::{P, Site, init_request, p};
+use super::site::{P, Site, init_request, p, typed_request};
+use crate::tokens::read_rows;
 
 const SYSTEM: P<'static> = p("*").named("S").scope("system").user("superadmin");
 
@@ -44,12 +44,8 @@ fn set_config() -> SetConfig {
     SetConfig::Single { key: "k".into(), value: Some("v".into()), kind: None, description: None }
 }
 
-fn serial(serial: &str) -> Selection {
-    Selection::serial(serial)
-}
-
 fn enable(name: &str) -> SetActive {
-    SetActive { selection: serial(name), active: true }
+    SetActive { selection: Selection::serial(name), active: true }
 }
 
 fn of_user(user: &str, realm: &str) -> Selection {
@@ -113,7 +109,7 @@ cases! {
     permission_applies_only_in_its_time_window(site) {
         site.policy(admin("show"));
         site.policy(admin("enable, disable").named("B").time("! * 0-24 * * * *"));
-        let disable = SetActive { selection: serial("H1"), active: false };
+        let disable = SetActive { selection: Selection::serial("H1"), active: false };
         site.as_admin("admin").allowed(&ShowTokens::default(), true).allowed(&disable, false);
         site.policy(admin("enable, disable").named("B").time("* 0-24 * * * *;")).allowed(&disable, true);
     }
@@ -139,17 +135,12 @@ cases! {
     }
 
     all_user_conditions_work_for_administrators(site) {
-        for user in ["admin", "admin@linotp_admins", "LinOTP_local_admins:", "*", "*, !bob", "adm*"] {
+        let matching = ["admin", "admin@linotp_admins", "LinOTP_local_admins:", "*", "*, !bob", "adm*"];
+        let others = ["bob", "admin@r1", "other_admins:", "!admin", "*, !admin", "Admin"];
+        for (user, allowed) in [matching.map(|user| (user, true)), others.map(|user| (user, false))].concat() {
             site.state.caller.administrator = None;
             site.state.delete(Key::Policy("S".into()));
-            site.policy(SYSTEM.user(user));
-            site.as_admin("admin").allowed(&set_config(), true);
-        }
-        for user in ["bob", "admin@r1", "other_admins:", "!admin", "*, !admin", "Admin"] {
-            site.state.caller.administrator = None;
-            site.state.delete(Key::Policy("S".into()));
-            site.policy(SYSTEM.user(user));
-            site.as_admin("admin").allowed(&set_config(), false);
+            site.policy(SYSTEM.user(user)).as_admin("admin").allowed(&set_config(), allowed);
         }
     }
 
@@ -189,16 +180,16 @@ cases! {
     /// Each call needs its own action, and an action that is false grants nothing.
     every_call_is_guarded_by_its_action(site) {
         tokens(&mut site);
-        let selection = serial("H1");
+        let selection = Selection::serial("H1");
         let otp = || tessera_core::secret::SecretText::from("755224");
-        let set = |change: TokenProperty| SetProperties { selection: serial("H1"), changes: vec![change] };
+        let set = |change: TokenProperty| SetProperties { selection: Selection::serial("H1"), changes: vec![change] };
         let assign = Assign { serials: vec!["U1".into()], user: UserParams::login("eva"), pin: None };
         let remove = Remove { serials: vec!["M1".into()], user: UserParams::default() };
         let unassign = Unassign { serial: Some("H1".into()), pin: None };
         let resync =
             Resync { selection: selection.clone(), otp1: otp(), otp2: otp(), challenges: None };
         let reset = tessera_core::decide::tokens::lifecycle::Reset { selection };
-        let disable = SetActive { selection: serial("H1"), active: false };
+        let disable = SetActive { selection: Selection::serial("H1"), active: false };
         site.as_admin("admin");
         let mut guarded = |action: &str, run: &mut dyn FnMut(&mut Site, bool)| {
             site.policy_unchecked(admin("show"));
@@ -226,8 +217,7 @@ cases! {
     /// Each type with a device PIN has its own permission.
     device_pins_need_a_type_specific_permission(site) {
         for (serial, token_type) in [("M2", "motp"), ("O2", "ocra2")] {
-            let mut request = init_request(serial, "1234", "hans", "");
-            request.token_type = Some(token_type.to_owned());
+            let mut request = typed_request(token_type, serial, "1234", "hans");
             request.device_pin = Some("12".into());
             request.seed.given = Some(if token_type == "motp" { "0123456789abcdef" } else { crate::tokens::SEED }.into());
             site.init(&request).unwrap();
@@ -262,10 +252,8 @@ cases! {
         site.state.change_token("R1", |token| token.realms.push(RealmName::from("r2")));
         let max = UserParams { user: "max".to_owned(), realm: Some("r2".to_owned()), res_conf: None };
         let assign = Assign { serials: vec!["R1".to_owned()], user: max, pin: None };
-        let options = Options::default();
-        let file = read(Format::OathCsv, "R1,00112233445566778899", &options, &mut Random::new(&[1; 32])).unwrap();
         let import = ImportBatch {
-            rows: file.rows.into(),
+            rows: read_rows(Format::OathCsv, "R1,00112233445566778899"),
             realm: Some(RealmName::from("r2")),
             enable: true,
             dry_run: true,

@@ -19,9 +19,10 @@ use tessera_core::state::StateRead as _;
 use tessera_core::token::init::{EnrollmentDetail, Init};
 
 use super::cases;
-use super::site::{O, Site, answer, init_request, p, request};
+use super::site::{O, Site, answer, init_request, p, request, typed_request};
 use crate::phone::QrPhone;
 use crate::state::TestState;
+use crate::tokens::some;
 
 const ALL: &str =
     "enrollTOTP, enrollTAN, setOTPPIN, verify, resync, reset, disable, enable, delete, unassign";
@@ -70,7 +71,7 @@ impl Site {
     }
 
     /// Signs hans in with password and second factor.
-    fn verified_session(&mut self) -> SessionCredential {
+    pub(super) fn verified_session(&mut self) -> SessionCredential {
         let session = self.sign_in(SessionKind::Portal, "hans");
         assert!(self.verify(&session, VerifyStep::Answer(O[0].into()), "H1").accepted);
         session
@@ -94,11 +95,8 @@ impl Site {
         pin: Option<&str>,
     ) -> Result<bool, Refusal> {
         let code = self.code(new.otpauth_url.as_ref().unwrap().expose());
-        let action = VerifyFactor::new(
-            VerifyPurpose::Test,
-            VerifyStep::Answer(code.as_str().into()),
-            Some(new.serial.to_string()),
-        );
+        let step = VerifyStep::Answer(code.as_str().into());
+        let action = VerifyFactor::new(VerifyPurpose::Test, step, some(new.serial.as_str()));
         Ok(self.run_action(session, VerifyFactor { pin: pin.map(Into::into), ..action })?.accepted)
     }
 
@@ -310,7 +308,7 @@ cases! {
     paired_but_inactive_phone_is_not_a_second_factor(site) {
         site.allow(&format!("{ALL}, activate_QRToken"));
         site.policy(p("qrtoken_pairing_callback_sms=+491, qrtoken_challenge_callback_sms=+491"));
-        let enrolled = site.state.run(&Init { token_type: Some("qr".into()), ..init_request("Q1", "1", "hans", "") }).unwrap();
+        let enrolled = site.state.run(&typed_request("qr", "Q1", "1", "hans")).unwrap();
         let (_, EnrollmentDetail::Text(url)) = &enrolled.detail[0] else { panic!() };
         site.state.run(&Pair { response: Some(QrPhone([1; 32]).pair(url.expose())) }).unwrap();
         let session = site.sign_in(SessionKind::Portal, "hans");

@@ -7,16 +7,16 @@ use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::decide::system::policy::SetPolicy;
-use tessera_core::decide::system::provider::{ProviderParams, SetProvider};
 use tessera_core::decision::Refusal;
 use tessera_core::facts::{Administrator, Question};
 use tessera_core::record::{AdminV1, Key, Record, ResolverKind, ResolverV1};
-use tessera_core::secret::{Purpose, SecretText};
+use tessera_core::secret::Purpose;
 use tessera_core::token::init::Init;
 use tessera_core::user::{AdminLogin, ResolverName};
 
 use crate::state::TestState;
-use crate::tokens::{RFC_SEED, init, serial_request};
+use crate::tokens::{RFC_SEED, add_provider, init, serial_request, some};
+pub(super) use crate::tokens::{answer_request as answer, check_request as request};
 
 /// The OTPs of H1 (RFC 4226 appendix D, then `oathtool -c 10 -w 1`).
 pub(super) const O: [&str; 12] = [
@@ -26,7 +26,7 @@ pub(super) const O: [&str; 12] = [
 
 /// A builder for test policies.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct P<'a> {
+pub(crate) struct P<'a> {
     name: &'a str,
     scope: &'a str,
     action: &'a str,
@@ -38,7 +38,7 @@ pub(super) struct P<'a> {
 }
 
 /// Returns an active `authentication` policy named `P` that applies to all users.
-pub(super) const fn p(action: &str) -> P<'_> {
+pub(crate) const fn p(action: &str) -> P<'_> {
     P {
         name: "P",
         scope: "authentication",
@@ -52,36 +52,35 @@ pub(super) const fn p(action: &str) -> P<'_> {
 }
 
 impl<'a> P<'a> {
-    pub(super) const fn named(self, name: &'a str) -> Self {
+    pub(crate) const fn named(self, name: &'a str) -> Self {
         Self { name, ..self }
     }
 
-    pub(super) const fn scope(self, scope: &'a str) -> Self {
+    pub(crate) const fn scope(self, scope: &'a str) -> Self {
         Self { scope, ..self }
     }
 
-    pub(super) const fn user(self, user: &'a str) -> Self {
+    pub(crate) const fn user(self, user: &'a str) -> Self {
         Self { user, ..self }
     }
 
-    pub(super) const fn realm(self, realm: &'a str) -> Self {
+    pub(crate) const fn realm(self, realm: &'a str) -> Self {
         Self { realm, ..self }
     }
 
-    pub(super) const fn client(self, client: &'a str) -> Self {
+    pub(crate) const fn client(self, client: &'a str) -> Self {
         Self { client, ..self }
     }
 
-    pub(super) const fn time(self, time: &'a str) -> Self {
+    pub(crate) const fn time(self, time: &'a str) -> Self {
         Self { time, ..self }
     }
 
-    pub(super) const fn inactive(self) -> Self {
+    pub(crate) const fn inactive(self) -> Self {
         Self { active: "False", ..self }
     }
 
-    pub(super) fn request(self) -> SetPolicy {
-        let some = |text: &str| Some(text.to_owned());
+    pub(crate) fn request(self) -> SetPolicy {
         SetPolicy {
             name: some(self.name),
             action: some(self.action),
@@ -161,20 +160,9 @@ impl Site {
         enrolled.map(|enrolled| enrolled.serial.to_string())
     }
 
-    /// Defines a provider; the first of a channel becomes the default.
     #[track_caller]
     pub(super) fn provider(&mut self, channel: &str, name: &str) {
-        let class = match channel {
-            "sms" => "FileSMSProvider",
-            "email" => "SMTPEmailProvider",
-            "push" => "DefaultPushProvider",
-            _ => "CustomVoiceProvider",
-        };
-        let some = |text: &str| Some(text.to_owned());
-        let named = ProviderParams { channel: some(channel), name: some(name), managed: None };
-        let request =
-            SetProvider { params: named, class: some(class), timeout: some("5"), ..SetProvider::default() };
-        self.state.run(&request).unwrap();
+        add_provider(&mut self.state, channel, name);
     }
 
     /// Stores a policy that must be accepted.
@@ -210,7 +198,7 @@ impl Site {
     /// Expects a check to open one challenge; returns its id.
     #[track_caller]
     pub(super) fn challenge(&mut self, request: &Check) -> String {
-        let verdict = self.state.run(&request.clone()).unwrap();
+        let verdict = self.state.run(request).unwrap();
         assert!(!verdict.accepted);
         match verdict.challenge {
             Some(ChallengeReply::One(token)) => token.transaction_id.to_string(),
@@ -221,7 +209,7 @@ impl Site {
     /// Expects a check to be refused without a challenge.
     #[track_caller]
     pub(super) fn no_challenge(&mut self, request: &Check) -> &mut Self {
-        let verdict = self.state.run(&request.clone()).unwrap();
+        let verdict = self.state.run(request).unwrap();
         assert_eq!((verdict.accepted, &verdict.challenge), (false, &None), "{request:?}");
         self
     }
@@ -248,15 +236,6 @@ impl Site {
     }
 }
 
-pub(super) fn request(user: &str, pass: &str) -> Check {
-    Check { user: UserParams::login(user), pass: Some(SecretText::from(pass)), ..Check::default() }
-}
-
-/// Builds a check that answers a transaction.
-pub(super) fn answer(user: &str, pass: &str, transaction: &str) -> Check {
-    Check { transaction_id: Some(transaction.to_owned()), ..request(user, pass) }
-}
-
 /// Adds a parameter to a check.
 pub(super) fn with_option(check: Check, name: &str, value: &str) -> Check {
     let mut options = check.options.clone();
@@ -267,4 +246,19 @@ pub(super) fn with_option(check: Check, name: &str, value: &str) -> Check {
 pub(super) fn init_request(serial: &str, pin: &str, user: &str, realm: &str) -> Init {
     let user = UserParams { user: user.to_owned(), realm: Some(realm.to_owned()), res_conf: None };
     Init { user, ..init(serial, RFC_SEED, pin, "") }
+}
+
+/// Returns an active `enrollment` policy named `E` that applies to all users.
+pub(super) const fn e(action: &str) -> P<'_> {
+    p(action).named("E").scope("enrollment")
+}
+
+/// Returns what hans types to log in with H1 at this counter.
+pub(super) fn pin_and_otp(counter: usize) -> String {
+    format!("1234{}", O[counter])
+}
+
+/// Builds an enrollment request for this token type, in the default realm.
+pub(super) fn typed_request(token_type: &str, serial: &str, pin: &str, user: &str) -> Init {
+    Init { token_type: some(token_type), ..init_request(serial, pin, user, "") }
 }

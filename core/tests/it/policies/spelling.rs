@@ -13,7 +13,7 @@ use tessera_core::policy::query::Applicability;
 use tessera_core::record::{Key, RealmV1, Record};
 
 use super::cases;
-use super::site::{O, Site, p};
+use super::site::{O, Site, p, pin_and_otp};
 use crate::state::TestState;
 
 /// Names that all resolve to the user `HANS`.
@@ -35,7 +35,7 @@ cases! {
         for users in ["*, !HANS", "*, !hans", "*, -h.ns", "eva"] {
             site.policy(p("authorize").named("A").scope("authorization").user(users));
             for login in SPELLINGS {
-                site.check(login, &format!("1234{}", O[0]), false);
+                site.check(login, &pin_and_otp(0), false);
             }
         }
         assert_eq!(site.failures("W1"), 0, "the OTP was never checked");
@@ -66,11 +66,11 @@ cases! {
 
     audit_row_has_the_canonical_and_submitted_names(site) {
         add_directory_user(&mut site);
-        site.check("hmeyer", &format!("1234{}", O[0]), true);
+        site.check("hmeyer", &pin_and_otp(0), true);
         let row = site.state.last_audit();
         assert_eq!((&*row.user, &*row.realm), ("HANS", "r1"));
         assert!(row.info.contains("login typed as 'hmeyer'"), "{}", row.info);
-        site.check("HANS", &format!("1234{}", O[1]), true);
+        site.check("HANS", &pin_and_otp(1), true);
         assert!(!site.state.last_audit().info.contains("typed"));
     }
 
@@ -96,7 +96,7 @@ cases! {
     case_sensitive_resolver_distinguishes_users(site) {
         site.add_user("res1", "HANS", &[]);
         site.policy(p("authorize").named("A").scope("authorization").user("*, !HANS"));
-        site.check("hans", &format!("1234{}", O[0]), true);
+        site.check("hans", &pin_and_otp(0), true);
         let by_serial = CheckSerial(Check { user: UserParams::login("Hans"), ..Check::default() });
         assert!(site.state.run(&by_serial).is_err(), "no user has that name");
     }

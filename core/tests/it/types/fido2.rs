@@ -4,7 +4,6 @@ use serde_json::Value;
 use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::passkey::{BeginPasskey, CheckPasskey, PasskeyVerdict};
-use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerdict};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 use tessera_core::token::challenge::Attribute;
@@ -12,7 +11,7 @@ use tessera_core::token::init::{EnrollmentDetail, Init};
 
 use crate::authenticator::Authenticator;
 use crate::state::TestState;
-use crate::tokens::{add_policy, check_request, init, run};
+use crate::tokens::{add_policy, answers_transaction, check_request, run, seedless};
 
 /// Returns the standard test state with a relying party id configured.
 pub(super) fn state() -> TestState {
@@ -23,8 +22,7 @@ pub(super) fn state() -> TestState {
 }
 
 pub(super) fn request(serial: &str, answer: Option<String>) -> Init {
-    let plain = init(serial, "", "pin", "alice");
-    Init { token_type: Some("fido2".to_owned()), seed: Default::default(), attestation: answer, ..plain }
+    Init { attestation: answer, ..seedless("fido2", serial, "pin", "alice") }
 }
 
 /// Starts a registration and returns the options for the browser.
@@ -54,25 +52,11 @@ fn challenge(state: &mut TestState) -> (String, Value) {
     (token.transaction_id.to_string(), serde_json::from_str(text).unwrap())
 }
 
-/// Returns true if the answer is accepted.
-#[track_caller]
-fn answer(state: &mut TestState, transaction: &str, answer: &str) -> bool {
-    let request = CheckTransaction {
-        transaction_id: Some(transaction.to_owned()),
-        pass: Some(SecretText::from(answer)),
-        ..CheckTransaction::default()
-    };
-    match state.run(&request).unwrap() {
-        TransactionVerdict::Checked { verdict, .. } => verdict.accepted,
-        TransactionVerdict::Unknown(_) | TransactionVerdict::OtherType(_) => false,
-    }
-}
-
 #[track_caller]
 pub(super) fn log_in(state: &mut TestState, device: &mut Authenticator) -> bool {
     let (transaction, options) = challenge(state);
     let signed = device.get(&options);
-    answer(state, &transaction, &signed)
+    answers_transaction(state, &transaction, &signed)
 }
 
 #[test]
@@ -87,8 +71,8 @@ fn a_passkey_is_registered_and_used() {
 
     let (transaction, public_key) = challenge(&mut state);
     let signed = device.get(&public_key);
-    assert!(answer(&mut state, &transaction, &signed));
-    assert!(!answer(&mut state, &transaction, &signed), "already answered");
+    assert!(answers_transaction(&mut state, &transaction, &signed));
+    assert!(!answers_transaction(&mut state, &transaction, &signed), "already answered");
     assert!(log_in(&mut state, &mut device));
     assert_eq!(state.usage("F1").next_counter, 4, "one more than the last counter");
 }
@@ -101,7 +85,11 @@ fn pin_prefix_must_be_correct() {
     for (pin, accepted) in [("nip", false), ("pin", true)] {
         let (transaction, options) = challenge(&mut state);
         let signed = device.get(&options);
-        assert_eq!(answer(&mut state, &transaction, &format!("{pin}{signed}")), accepted, "{pin}");
+        assert_eq!(
+            answers_transaction(&mut state, &transaction, &format!("{pin}{signed}")),
+            accepted,
+            "{pin}"
+        );
     }
 }
 
@@ -132,8 +120,8 @@ fn cloned_key_disables_the_token_but_reordered_answers_do_not() {
     let (first, second) = (challenge(&mut state), challenge(&mut state));
     let early = device.get(&first.1);
     let late = device.get(&second.1);
-    assert!(answer(&mut state, &second.0, &late));
-    assert!(!answer(&mut state, &first.0, &early));
+    assert!(answers_transaction(&mut state, &second.0, &late));
+    assert!(!answers_transaction(&mut state, &first.0, &early));
     assert!(state.token("F1").active);
     // The device stops counting, as password managers do.
     let counted = std::mem::replace(&mut device.counter, 0);
@@ -219,13 +207,8 @@ fn errors_name_the_missing_prerequisite() {
 fn authenticator_models_can_be_restricted() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
     let model = "07070707-0707-0707-0707-070707070707";
-    add_policy(
-        &mut state,
-        "a",
-        "enrollment",
-        "fido2_allowed_authenticators=00000000-0000-0000-0000-000000000000",
-        "*",
-    );
+    let other = "fido2_allowed_authenticators=00000000-0000-0000-0000-000000000000";
+    add_policy(&mut state, "a", "enrollment", other, "*");
     let options = creation_options(&mut state, "F1");
     let refused = state.run(&request("F1", Some(device.create(&options)))).unwrap_err();
     assert!(refused.to_string().contains(model), "{refused}");

@@ -5,13 +5,12 @@ use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::validate::Check;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{Key, TokenType};
-use tessera_core::secret::SecretText;
 use tessera_core::token::challenge::Attribute;
 use tessera_core::token::init::{Init, OcraParams, SeedSource};
 
 use super::{login, of_type, refused};
 use crate::state::TestState;
-use crate::tokens::{OTPS, SEED, check, check_request, enroll, init, run};
+use crate::tokens::{OTPS, SEED, answer_request, check, check_request, enroll, init, run, with_token};
 
 fn forward(target: &str) -> Init {
     Init { seed: SeedSource::default(), forward_serial: Some(target.to_owned()), ..of_type("forward", "") }
@@ -19,8 +18,7 @@ fn forward(target: &str) -> Init {
 
 /// Alice's token `A` forwards to bob's token `B`.
 fn state() -> TestState {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &Init { otplen: Some(6), ..init("B", SEED, "bob-pin", "bob") });
+    let mut state = with_token(&Init { otplen: Some(6), ..init("B", SEED, "bob-pin", "bob") });
     let enrolled = enroll(&mut state, &forward("B"));
     assert_eq!((enrolled.seed_text, enrolled.otpauth_url), (None, None));
     assert_eq!(state.token("A").token_type, TokenType::Forward);
@@ -67,8 +65,7 @@ fn failures_are_forwarded_and_cleared() {
 /// With both tokens in one login, the target's own update must not undo the forward token's.
 #[test]
 fn target_in_the_same_login_does_not_lose_its_counter() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &init("B", SEED, "other", "alice"));
+    let mut state = with_token(&init("B", SEED, "other", "alice"));
     enroll(&mut state, &forward("B"));
     state.change_usage("B", |usage| usage.fail_count = 3);
     login(&mut state, &otp(0), true);
@@ -96,17 +93,13 @@ fn target_must_exist_and_not_be_a_forward_token() {
 #[test]
 fn target_challenge_is_issued_and_answered() {
     const SUITE: &str = "OCRA-1:HOTP-SHA256-8:C-QN08";
-    let mut state = TestState::with_users();
     let ocra = OcraParams { suite: Some(SUITE.to_owned()), ..OcraParams::default() };
-    enroll(
-        &mut state,
-        &Init {
-            token_type: Some("ocra2".to_owned()),
-            ocra,
-            description: Some("blue".to_owned()),
-            ..init("B", "3132333435363738393031323334353637383930", "bob-pin", "bob")
-        },
-    );
+    let mut state = with_token(&Init {
+        token_type: Some("ocra2".to_owned()),
+        ocra,
+        description: Some("blue".to_owned()),
+        ..init("B", "3132333435363738393031323334353637383930", "bob-pin", "bob")
+    });
     enroll(&mut state, &forward("B"));
     for counter in 0..2 {
         let options = [("data".to_owned(), "12345678".to_owned())].into();
@@ -126,11 +119,7 @@ fn target_challenge_is_issued_and_answered() {
         }
         let input = Input { counter, question: "12345678", ..Input::default() };
         let right = code(&Suite::parse(SUITE).unwrap(), b"12345678901234567890", &input).unwrap();
-        let answer = |pass: &str| Check {
-            transaction_id: Some(issued.transaction_id.as_str().to_owned()),
-            pass: Some(SecretText::from(pass)),
-            ..check_request("alice", "")
-        };
+        let answer = |pass: &str| answer_request("alice", pass, issued.transaction_id.as_str());
         assert!(!run(&mut state, &answer("00000000")).accepted);
         assert_eq!((state.usage("A").fail_count, state.usage("B").fail_count), (1, 1));
         assert!(run(&mut state, &answer(right.as_str())).accepted);

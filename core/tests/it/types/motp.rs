@@ -10,7 +10,7 @@ use tessera_core::token::init::{CardPins, Init, SeedSource};
 
 use super::{assert_locks, login, of_type, refused};
 use crate::state::TestState;
-use crate::tokens::enroll;
+use crate::tokens::{enroll, with_token};
 
 const SEED: &str = "0123456789abcdef";
 
@@ -20,8 +20,7 @@ fn motp() -> Init {
 
 /// Returns a state whose clock is `offset` slots from slot 129612120.
 fn state_at(offset: i64) -> TestState {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &motp());
+    let mut state = with_token(&motp());
     state.now = UnixMillis::from_seconds(129_612_120_u64.saturating_add_signed(offset) * 10 + 9);
     state
 }

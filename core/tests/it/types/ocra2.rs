@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use tessera_core::algo::ocra::{Input, Suite, code};
 use tessera_core::algo::pbkdf2;
 use tessera_core::decide::challenge::{ChallengeReply, ChallengedToken};
-use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerdict};
+use tessera_core::decide::login::transaction::TransactionVerdict;
 use tessera_core::decide::login::validate::{Check, CheckSerial};
 use tessera_core::decide::rights::selection::Selection;
 use tessera_core::decide::tokens::resync::Resync;
@@ -18,7 +18,7 @@ use tessera_core::token::init::{EnrollmentDetail, Init, OcraParams, SeedSource};
 
 use super::{of_type, refused};
 use crate::state::TestState;
-use crate::tokens::{check_request, enroll, run};
+use crate::tokens::{check_request, enroll, run, transaction_request, with_token};
 
 const KEY: &[u8] = b"12345678901234567890";
 const HEX: &str = "3132333435363738393031323334353637383930";
@@ -32,8 +32,7 @@ fn ocra2(suite: &str) -> Init {
 }
 
 fn state(suite: &str) -> TestState {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &ocra2(suite));
+    let state = with_token(&ocra2(suite));
     assert_eq!(state.token("A").token_type, TokenType::Ocra2);
     state
 }
@@ -74,12 +73,7 @@ fn answer_to(suite: &str, question: &str, counter: u64) -> String {
 /// Answers a challenge by its transaction.
 #[track_caller]
 fn answer(state: &mut TestState, transaction: &str, pass: &str) -> bool {
-    let request = CheckTransaction {
-        transaction_id: Some(transaction.to_owned()),
-        pass: Some(SecretText::from(pass)),
-        ..CheckTransaction::default()
-    };
-    match state.run(&request).unwrap() {
+    match state.run(&transaction_request(transaction, pass)).unwrap() {
         TransactionVerdict::Unknown(_) | TransactionVerdict::OtherType(_) => false,
         TransactionVerdict::Checked { verdict, token: (serial, token_type), fail_count } => {
             assert_eq!((serial.as_str(), token_type), ("A", "ocra2"));
@@ -256,9 +250,8 @@ fn time_step_must_be_within_the_window() {
 #[test]
 fn response_depends_on_pin_and_session() {
     let suite = "OCRA-1:HOTP-SHA256-8:QA08-PSHA1-S064";
-    let mut state = TestState::with_users();
     let device_pin = Some(SecretText::from("1234"));
-    enroll(&mut state, &Init { device_pin, ..ocra2(suite) });
+    let mut state = with_token(&Init { device_pin, ..ocra2(suite) });
     let pairs = [("data", "SIG10000"), ("ocra_session", "session-1")];
     let input = Input { question: "SIG10000", pin: b"1234", session: "session-1", ..Input::default() };
     for wrong in [Input { pin: b"1235", ..input }, Input { session: "session-2", ..input }] {
@@ -430,17 +423,8 @@ fn activation_needs_a_pending_rollout_and_a_valid_code() {
     rollout(&mut state);
     let before = state.token("A");
     for bad in ["", "GEZDGNBVGY3TQOJQ02", "GEZDGNBVGY3TQOJ001", "!!"] {
-        assert!(
-            state
-                .run(&Init {
-                    ocra: OcraParams {
-                        activation_code: Some(SecretText::from(bad)),
-                        ..OcraParams::default()
-                    },
-                    ..by_serial.clone()
-                })
-                .is_err()
-        );
+        let ocra = OcraParams { activation_code: Some(bad.into()), ..OcraParams::default() };
+        assert!(state.run(&Init { ocra, ..by_serial.clone() }).is_err(), "{bad}");
     }
     assert_eq!(state.token("A"), before);
     assert!(state.run(&by_serial).is_ok());
@@ -458,8 +442,7 @@ fn suites_seeds_and_digits_are_checked() {
     assert_eq!(refused(&with(None, false)), Refusal::MissingParameter("otpkey"));
     assert_eq!(refused(&with(Some(HEX), true)), Refusal::SeedGivenAndGenerated);
     assert!(matches!(refused(&with(Some("313"), false)), Refusal::Other(_)));
-    let mut state = TestState::with_users();
-    enroll(&mut state, &Init { ocra: OcraParams::default(), ..of_type("ocra2", HEX) });
+    let mut state = with_token(&Init { ocra: OcraParams::default(), ..of_type("ocra2", HEX) });
     let suite = state.token("A").info.get("ocrasuite").cloned();
     assert_eq!(suite, Some(InfoValue::Text("OCRA-1:HOTP-SHA256-8:C-QN08".into())));
     enroll(&mut state, &ocra2(QN08));

@@ -12,14 +12,17 @@ use tessera_core::decide::login::phone::{
 use tessera_core::decide::login::transaction::{ChallengeStatus, CheckStatus};
 use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::decide::rights::selection::Selection;
-use tessera_core::decide::system::provider::{ProviderParams, SetProvider};
 use tessera_core::decide::tokens::unpair::Unpair;
 use tessera_core::record::{Key, Record};
-use tessera_core::token::init::{EnrollmentDetail, Init};
+use tessera_core::time::DateTime;
+use tessera_core::token::init::Init;
 
 use crate::phone::{PUBLIC, PushPhone, QrPhone, signed};
 use crate::state::TestState;
-use crate::tokens::{add_policy, check_request, init, run};
+use crate::tokens::{
+    add_policy, add_provider, answer_request, check_request, pairing_url_of, run, seedless, some,
+    status_request,
+};
 
 const URL: &str = "https://otp.example.com/validate/pair";
 
@@ -34,27 +37,24 @@ fn state() -> TestState {
         ("pc", "pushtoken_challenge_callback_url"),
     ];
     for (name, action) in urls {
-        add_policy(&mut state, name, "authentication", &format!("{action}={URL}"), "*");
+        login_policy(&mut state, name, &format!("{action}={URL}"));
     }
     state
 }
 
-fn of_type(token_type: &str, serial: &str) -> Init {
-    Init {
-        token_type: Some(token_type.to_owned()),
-        seed: Default::default(),
-        ..init(serial, "", "pin", "alice")
-    }
+fn login_policy(state: &mut TestState, name: &str, action: &str) {
+    add_policy(state, name, "authentication", action, "*");
+}
+
+fn iso_time(state: &TestState) -> String {
+    let DateTime { year, month, day, hour, minute, second } = DateTime::of(state.now);
+    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}")
 }
 
 /// Enrolls token P1 and returns its pairing URL.
 #[track_caller]
 fn pairing_url(state: &mut TestState, token_type: &str) -> String {
-    let enrolled = state.run(&of_type(token_type, "P1")).unwrap();
-    match &enrolled.detail[0] {
-        ("pairing_url", EnrollmentDetail::Text(url)) => url.expose().to_owned(),
-        other => panic!("{other:?}"),
-    }
+    pairing_url_of(state, &seedless(token_type, "P1", "pin", "alice"))
 }
 
 #[track_caller]
@@ -72,19 +72,13 @@ fn trigger(state: &mut TestState, options: &[(&str, &str)]) -> (String, String) 
 }
 
 fn answer(state: &mut TestState, transaction: &str, text: &str) -> Verdict {
-    let request = Check { transaction_id: Some(transaction.to_owned()), ..check_request("alice", text) };
-    run(state, &request)
+    run(state, &answer_request("alice", text, transaction))
 }
 
 #[track_caller]
 fn status(state: &mut TestState, transaction: &str, offline: bool) -> ChallengeStatus {
-    let request = CheckStatus {
-        transaction_id: Some(transaction.to_owned()),
-        pass: Some("pin".into()),
-        user: UserParams::login("alice"),
-        offline,
-        serial: None,
-    };
+    let request =
+        CheckStatus { user: UserParams::login("alice"), offline, ..status_request(transaction, "pin") };
     state.run(&request).unwrap().challenges.remove(0)
 }
 
@@ -156,7 +150,7 @@ fn the_expected_code_is_not_in_the_challenge() {
 #[test]
 fn a_phone_can_be_replaced() {
     let (mut state, _old) = with_qr_phone();
-    let again = state.run(&of_type("qr", "P1")).unwrap_err();
+    let again = state.run(&seedless("qr", "P1", "pin", "alice")).unwrap_err();
     assert!(again.to_string().contains("unpair it first"), "{again}");
     state.run(&Unpair { selection: Selection::serial("P1") }).unwrap();
     assert!(!run(&mut state, &check_request("alice", "pin")).accepted);
@@ -169,7 +163,7 @@ fn a_phone_can_be_replaced() {
 #[test]
 fn callback_urls_come_from_policies() {
     let refused = |state: &mut TestState, token_type: &str| {
-        state.run(&of_type(token_type, "P1")).unwrap_err().to_string()
+        state.run(&seedless(token_type, "P1", "pin", "alice")).unwrap_err().to_string()
     };
     let mut state = TestState::with_users();
     state.set_level(GUARDS_LEVEL);
@@ -177,9 +171,9 @@ fn callback_urls_come_from_policies() {
         refused(&mut state, "qr").contains("qrtoken_pairing_callback_url or qrtoken_pairing_callback_sms")
     );
     assert!(refused(&mut state, "push").contains("pushtoken_pairing_callback_url"));
-    add_policy(&mut state, "a", "authentication", &format!("qrtoken_pairing_callback_url={URL}"), "*");
+    login_policy(&mut state, "a", &format!("qrtoken_pairing_callback_url={URL}"));
     assert!(refused(&mut state, "qr").contains("qrtoken_challenge_callback_url"));
-    add_policy(&mut state, "b", "authentication", "qrtoken_challenge_callback_sms=+49170111", "*");
+    login_policy(&mut state, "b", "qrtoken_challenge_callback_sms=+49170111");
     pairing_url(&mut state, "qr");
     // The most specific policy wins.
     add_policy(
@@ -193,13 +187,7 @@ fn callback_urls_come_from_policies() {
     let data =
         data_encoding::BASE64URL_NOPAD.decode(url.trim_start_matches("lseqr://pair/").as_bytes()).unwrap();
     assert!(String::from_utf8_lossy(&data).contains("https://corp.example/"));
-    add_policy(
-        &mut state,
-        "b",
-        "authentication",
-        &format!("qrtoken_challenge_callback_url=https://{}", "x".repeat(504)),
-        "*",
-    );
+    login_policy(&mut state, "b", &format!("qrtoken_challenge_callback_url=https://{}", "x".repeat(504)));
     assert!(refused(&mut state, "qr").contains("at most 511 bytes"));
 }
 
@@ -227,9 +215,9 @@ fn offline_data_needs_a_policy_and_a_client_request() {
         (transaction, verdict.offline)
     };
     assert_eq!(log_in(&mut state, Some("true")).1, None);
-    add_policy(&mut state, "o", "authentication", "support_offline=u2f", "*");
+    login_policy(&mut state, "o", "support_offline=u2f");
     assert_eq!(log_in(&mut state, Some("true")).1, None, "another type");
-    add_policy(&mut state, "o", "authentication", "support_offline=qr", "*");
+    login_policy(&mut state, "o", "support_offline=qr");
     for use_offline in [None, Some("1")] {
         assert_eq!(log_in(&mut state, use_offline).1, None, "{use_offline:?}");
     }
@@ -249,15 +237,10 @@ fn offline_data_needs_a_policy_and_a_client_request() {
 #[test]
 fn forward_token_returns_its_targets_offline_data() {
     let (mut state, phone) = with_qr_phone();
-    let forward = Init {
-        token_type: Some("forward".to_owned()),
-        seed: Default::default(),
-        forward_serial: Some("P1".to_owned()),
-        ..init("F1", "", "bob-pin", "bob")
-    };
+    let forward = Init { forward_serial: some("P1"), ..seedless("forward", "F1", "bob-pin", "bob") };
     state.run(&forward).unwrap();
     let log_in = |state: &mut TestState, allowed: &str| {
-        add_policy(state, "o", "authentication", &format!("support_offline={allowed}"), "*");
+        login_policy(state, "o", &format!("support_offline={allowed}"));
         let verdict = run(state, &check_request("bob", "bob-pin"));
         let Some(ChallengeReply::One(token)) = verdict.challenge else { panic!("{:?}", state.last_audit()) };
         let code = phone.read(&token.message, 8).2;
@@ -278,10 +261,7 @@ fn forward_token_returns_its_targets_offline_data() {
 /// Sets up a provider and a `push` token paired with LinOTP's app.
 fn with_push_phone() -> (TestState, PushPhone) {
     let (mut state, phone) = (state(), PushPhone([3; 32]));
-    let some = |text: &str| Some(text.to_owned());
-    let named = ProviderParams { channel: some("push"), name: some("vendor"), managed: None };
-    let class = some("DefaultPushProvider");
-    state.run(&SetProvider { params: named, class, timeout: some("5"), ..SetProvider::default() }).unwrap();
+    add_provider(&mut state, "push", "vendor");
     let url = pairing_url(&mut state, "push");
     pair(&mut state, phone.pair(&url, "DEADBEEF")).unwrap();
     let (transaction, _) = trigger(&mut state, &[]);
@@ -367,7 +347,7 @@ fn a_declined_pairing_does_not_enable_the_token() {
 fn with_privacyidea_phone(mode: &str) -> TestState {
     let mut state = state();
     add_policy(&mut state, "app", "enrollment", "push_app=privacyidea", "*");
-    add_policy(&mut state, "mode", "authentication", &format!("push_confirmation={mode}"), "*");
+    login_policy(&mut state, "mode", &format!("push_confirmation={mode}"));
     let url = pairing_url(&mut state, "push");
     assert!(url.starts_with("otpauth://pipush/alice?url=https%3A%2F%2Fotp%2Eexample%2Ecom"), "{url}");
     let credential = url.split("enrollment_credential=").nth(1).unwrap().split('&').next().unwrap();
@@ -384,12 +364,7 @@ fn with_privacyidea_phone(mode: &str) -> TestState {
 
 #[track_caller]
 fn poll_requests(state: &mut TestState) -> Vec<BTreeMap<&'static str, String>> {
-    let now = tessera_core::time::DateTime::of(state.now);
-    let (date, time) = ((now.year, now.month, now.day), (now.hour, now.minute, now.second));
-    let timestamp = format!(
-        "{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.123456Z",
-        date.0, date.1, date.2, time.0, time.1, time.2
-    );
+    let timestamp = format!("{}.123456Z", iso_time(state));
     let signature = signed(&format!("P1|{timestamp}"));
     state.run(&Poll { serial: "P1".to_owned(), timestamp, signature }).unwrap()
 }
@@ -450,7 +425,7 @@ fn a_wrong_button_or_a_bare_tap_ends_the_login() {
 fn a_request_waits_only_for_a_tap() {
     for (mode, wait) in [("presence", None), ("code", None), ("plain", Some(6))] {
         let mut state = with_privacyidea_phone(mode);
-        add_policy(&mut state, "wait", "authentication", "push_wait=6", "*");
+        login_policy(&mut state, "wait", "push_wait=6");
         let verdict = run(&mut state, &check_request("alice", "pin"));
         assert_eq!((verdict.challenges().len(), verdict.wait), (1, wait), "{mode}");
     }
@@ -491,7 +466,7 @@ fn an_alarm_can_disable_the_token() {
         let nonce = poll_requests(&mut state)[0]["nonce"].clone();
         assert!(approve(&mut state, &nonce, None).is_accepted);
         if disables {
-            add_policy(&mut state, "alarm", "authentication", "push_alarm", "*");
+            login_policy(&mut state, "alarm", "push_alarm");
         }
         state.now = state.now.plus_seconds(1);
         let (second, _) = trigger(&mut state, &[("data", "another login")]);
@@ -535,11 +510,7 @@ fn unauthenticated_polls_get_the_same_error() {
     assert!(
         state.run(&poll("P1", now, signed(&format!("P1|{now}")))).unwrap_err().to_string().contains("clock")
     );
-    let time = tessera_core::time::DateTime::of(state.now);
-    let now = format!(
-        "{:04}-{:02}-{:02}T{:02}:{:02}:{:02}",
-        time.year, time.month, time.day, time.hour, time.minute, time.second
-    );
+    let now = iso_time(&state);
     let texts = [("P1", signed("x")), ("P1", "x".to_owned()), ("NONE", signed(&format!("NONE|{now}")))]
         .map(|(serial, signature)| state.run(&poll(serial, &now, signature)).unwrap_err().to_string());
     assert!(texts.iter().all(|text| text == "Could not verify signature!"), "{texts:?}");

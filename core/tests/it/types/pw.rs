@@ -7,7 +7,7 @@ use tessera_core::token::init::{Init, SeedSource};
 
 use super::{assert_locks, login, of_type, refused};
 use crate::state::TestState;
-use crate::tokens::enroll;
+use crate::tokens::{enroll, with_token};
 
 #[test]
 fn password_follows_the_pin_and_can_be_used_again() {
@@ -27,16 +27,14 @@ fn password_follows_the_pin_and_can_be_used_again() {
 
 #[test]
 fn password_length_overrides_otplen() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &Init { otplen: Some(6), ..of_type("pw", "a longer one") });
+    let mut state = with_token(&Init { otplen: Some(6), ..of_type("pw", "a longer one") });
     assert_eq!(state.token("A").digits, 12);
     login(&mut state, "pina longer one", true);
 }
 
 #[test]
 fn password_is_stored_hashed() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &of_type("pw", "hunter2"));
+    let mut state = with_token(&of_type("pw", "hunter2"));
     let sealed = state.token("A").seed.clone().unwrap();
     let stored = state.keyring.open(Purpose::Seed, "A", &sealed).unwrap();
     let stored = std::str::from_utf8(&stored).unwrap();
@@ -51,9 +49,8 @@ fn password_is_stored_hashed() {
 
 #[test]
 fn single_use_password_works_once() {
-    let mut state = TestState::with_users();
     let once = Init { once: true, ..of_type("pw", "secret") };
-    enroll(&mut state, &once);
+    let mut state = with_token(&once);
     assert_eq!(state.token("A").info.get("count_auth_success_max"), Some(&InfoValue::Integer(1)));
     login(&mut state, "pinwrong!", false);
     login(&mut state, "pinsecret", true);

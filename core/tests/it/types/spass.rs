@@ -5,7 +5,7 @@ use tessera_core::token::init::{Init, SeedSource};
 
 use super::{assert_locks, login, of_type};
 use crate::state::TestState;
-use crate::tokens::{SEED, check_request, enroll, init, pin_policy, run};
+use crate::tokens::{SEED, check_request, enroll, init, pin_policy, run, with_token};
 
 fn spass() -> Init {
     Init { seed: SeedSource::default(), ..of_type("spass", "") }
@@ -28,16 +28,14 @@ fn pin_alone_logs_in_repeatedly() {
 
 #[test]
 fn auth_info_has_only_the_pin_length() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &spass());
+    let mut state = with_token(&spass());
     let verdict = run(&mut state, &Check { auth_info: true, ..check_request("alice", "pin") });
     assert_eq!(verdict.auth_info, Some(vec![("pin_length".to_owned(), 3)]));
 }
 
 #[test]
 fn single_use_spass_works_once() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &Init { once: true, ..spass() });
+    let mut state = with_token(&Init { once: true, ..spass() });
     login(&mut state, "pin", true);
     login(&mut state, "pin", false);
 }
@@ -46,8 +44,7 @@ fn single_use_spass_works_once() {
 /// replaces it.
 #[test]
 fn pin_is_checked_in_every_mode() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &spass());
+    let mut state = with_token(&spass());
     pin_policy(&mut state, "otppin=ignore_pin");
     login(&mut state, "anything", false);
     login(&mut state, "pin", true);
@@ -59,8 +56,7 @@ fn pin_is_checked_in_every_mode() {
 /// The success of one token clears the failures of the others.
 #[test]
 fn spass_works_alongside_other_tokens() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &spass());
+    let mut state = with_token(&spass());
     enroll(&mut state, &init("B", SEED, "pin", "alice"));
     login(&mut state, "pin870580", false);
     assert_eq!((state.usage("A").fail_count, state.usage("B").fail_count), (0, 1), "A's PIN does not match");

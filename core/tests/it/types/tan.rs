@@ -1,18 +1,14 @@
 //! `tan`: recovery codes.
 
 use tessera_core::context::GUARDS_LEVEL;
-use tessera_core::token::init::{EnrollmentDetail, Init};
+use tessera_core::token::init::EnrollmentDetail;
 
 use crate::state::TestState;
-use crate::tokens::{check, check_request, init, run};
-
-fn request() -> Init {
-    Init { token_type: Some("tan".to_owned()), seed: Default::default(), ..init("N1", "", "pin", "alice") }
-}
+use crate::tokens::{check, check_request, run, seedless};
 
 #[track_caller]
 fn codes(state: &mut TestState) -> Vec<String> {
-    match state.run(&request()).unwrap().detail.as_slice() {
+    match state.run(&seedless("tan", "N1", "pin", "alice")).unwrap().detail.as_slice() {
         [("codes", EnrollmentDetail::Json(text))] => serde_json::from_str(text).unwrap(),
         other => panic!("{other:?}"),
     }

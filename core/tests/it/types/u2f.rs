@@ -9,19 +9,14 @@ use tessera_core::token::challenge::Attribute;
 use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
 
 use crate::state::TestState;
-use crate::tokens::{add_policy, check_request, init, run};
+use crate::tokens::{add_policy, answer_request, check_request, run, seedless, some};
 use crate::u2f_key::U2fKey;
 
 const APP_ID: &str = "https://portal.example.org";
 
 fn step(phase: &str, answer: Option<&str>) -> Init {
     let seed = SeedSource { given: answer.map(Into::into), ..SeedSource::default() };
-    Init {
-        token_type: Some("u2f".to_owned()),
-        phase: Some(phase.to_owned()),
-        seed,
-        ..init("U1", "", "pin", "alice")
-    }
+    Init { phase: some(phase), seed, ..seedless("u2f", "U1", "pin", "alice") }
 }
 
 /// Runs the first registration step and returns the registration request.
@@ -58,8 +53,7 @@ fn trigger(state: &mut TestState) -> (String, Value, Value) {
 
 #[track_caller]
 fn answer(state: &mut TestState, transaction: &str, text: &str) -> bool {
-    let request = Check { transaction_id: Some(transaction.to_owned()), ..check_request("alice", text) };
-    run(state, &request).accepted
+    run(state, &answer_request("alice", text, transaction)).accepted
 }
 
 #[track_caller]
@@ -154,10 +148,7 @@ fn offline_data_reflects_the_last_login() {
     let (transaction, sign_request, _) = trigger(&mut state);
     let options = [("use_offline".to_owned(), "true".to_owned())].into();
     let signed = key.log_in(&sign_request);
-    let verdict = run(
-        &mut state,
-        &Check { transaction_id: Some(transaction), options, ..check_request("alice", &signed) },
-    );
+    let verdict = run(&mut state, &Check { options, ..answer_request("alice", &signed, &transaction) });
     let info = verdict.offline.unwrap().info;
     assert_eq!((&info["app_id"], &info["counter"]), (&APP_ID.into(), &1.into()));
     assert_eq!(info["key_handle"], sign_request["keyHandle"]);

@@ -18,8 +18,11 @@ use tessera_core::token::with_sealed_server;
 use tessera_core::user::Serial;
 
 use super::{login, of_type, refused};
+use crate::policies::site::p;
 use crate::state::TestState;
-use crate::tokens::{RFC_OTPS, RFC_SEED, check_request, enroll, init, serial_request};
+use crate::tokens::{
+    RFC_OTPS, RFC_SEED, answer_request, check_request, enroll, init, serial_request, some, with_token,
+};
 
 const ACCEPTED: &str = r#"{"result": {"status": true, "value": true}, "detail": {"x": 1}}"#;
 const REFUSED: &str = r#"{"result": {"status": true, "value": false}}"#;
@@ -27,10 +30,6 @@ const WITH_LENGTHS: &str = r#"{"result": {"status": true, "value": true},
     "detail": {"auth_info": [["pin_length", 6], ["otp_length", 6]]}}"#;
 const CHALLENGED: &str = r#"{"result": {"status": true, "value": false},
     "detail": {"transactionid": "77", "message": "sms submitted"}}"#;
-
-fn some(text: &str) -> Option<String> {
-    Some(text.to_owned())
-}
 
 /// Alice's token `A`, which is `OATH1` on another server.
 fn remote(checks_pin: Option<bool>) -> Init {
@@ -93,8 +92,7 @@ fn only_the_otp_is_sent_if_the_pin_is_checked_locally() {
 
 #[test]
 fn pin_and_otp_are_sent_if_the_pin_is_checked_upstream() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &remote(Some(false)));
+    let mut state = with_token(&remote(Some(false)));
     mock_reply(&mut state, with_pin("theirs123456"), WITH_LENGTHS);
     mock_reply(&mut state, with_pin("pin123456"), REFUSED);
     login(&mut state, "theirs123456", true);
@@ -108,8 +106,7 @@ fn pin_and_otp_are_sent_if_the_pin_is_checked_upstream() {
 /// An upstream outage must not lock users out.
 #[test]
 fn unavailable_server_does_not_count_as_a_failure() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &remote(None));
+    let mut state = with_token(&remote(None));
     for _ in 0..12 {
         login(&mut state, "pin123456", false);
     }
@@ -139,14 +136,13 @@ fn upstream_user_is_the_configured_or_submitted_name() {
     state.set("remote.verify_ssl_certificate", "False");
     login(&mut state, "pin123456", false);
     let last = state.asked.last().unwrap();
-    assert!(format!("{last:?}").contains("verifies: false"), "{last:?}");
+    assert!(format!("{last:?}").contains("verify_tls: false"), "{last:?}");
 }
 
 /// The upstream challenge is wrapped in a local one, and the answer is forwarded with the upstream transaction id.
 #[test]
 fn challenges_of_the_other_server_are_passed_on() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &remote(Some(false)));
+    let mut state = with_token(&remote(Some(false)));
     mock_reply(&mut state, with_pin("theirs"), CHALLENGED);
     login(&mut state, "theirs", false);
     assert_eq!(state.usage("A").fail_count, 1, "without the policy it is a wrong OTP");
@@ -154,10 +150,7 @@ fn challenges_of_the_other_server_are_passed_on() {
     let issued = state.run(&check_request("alice", "theirs")).unwrap();
     let Some(ChallengeReply::One(issued)) = issued.challenge else { panic!("{issued:?}") };
     assert_eq!(issued.message, "sms submitted");
-    let answer = |pass: &str| Check {
-        transaction_id: some(issued.transaction_id.as_str()),
-        ..check_request("alice", pass)
-    };
+    let answer = |pass: &str| answer_request("alice", pass, issued.transaction_id.as_str());
     let parameters = [("serial", "OATH1"), ("state", "77"), ("auth_info", "true")];
     let theirs = |pass: &str| http("/validate/check_s", "", pass, &parameters);
     mock_reply(&mut state, theirs("111111"), REFUSED);
@@ -168,31 +161,18 @@ fn challenges_of_the_other_server_are_passed_on() {
 }
 
 fn set_challenge_response(state: &mut TestState) {
-    let set = tessera_core::decide::system::policy::SetPolicy {
-        name: some("cr"),
-        action: some("challenge_response=*"),
-        scope: some("authentication"),
-        realm: some("*"),
-        user: some("*"),
-        client: some("*"),
-        time: some(""),
-        active: some("True"),
-        enforce: false,
-    };
-    state.run(&set).unwrap();
+    state.run(&p("challenge_response=*").request()).unwrap();
 }
 
 #[test]
 fn locally_checked_pin_triggers_a_challenge() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &remote(None));
+    let mut state = with_token(&remote(None));
     set_challenge_response(&mut state);
     let issued = state.run(&check_request("alice", "pin")).unwrap();
     let Some(ChallengeReply::One(issued)) = issued.challenge else { panic!("{issued:?}") };
     assert_eq!((issued.message.as_str(), query_count(&state)), ("Remote Otp: ", 0));
     mock_reply(&mut state, of_serial("123456"), ACCEPTED);
-    let answer =
-        Check { transaction_id: some(issued.transaction_id.as_str()), ..check_request("alice", "123456") };
+    let answer = answer_request("alice", "123456", issued.transaction_id.as_str());
     assert!(state.run(&answer).unwrap().accepted);
 }
 
@@ -308,8 +288,7 @@ fn the_password_of_a_server_is_never_shown() {
 
 /// Sets up remote token `A` and RADIUS token `R`, whose servers are down, and local token `B` with the RFC 4226 seed.
 fn with_local_token() -> TestState {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &remote(None));
+    let mut state = with_token(&remote(None));
     enroll(&mut state, &Init { serial: some("R"), ..radius(Some(true)) });
     enroll(&mut state, &init("B", RFC_SEED, "pin", "alice"));
     let down = Answer::Unavailable("no server can be reached".to_owned());
@@ -343,8 +322,7 @@ fn local_match_skips_upstream_servers() {
 /// the same PIN still count a failure, or guessing their OTPs would cost nothing.
 #[test]
 fn an_outage_counts_only_against_tokens_with_the_same_pin() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &remote(None));
+    let mut state = with_token(&remote(None));
     enroll(&mut state, &init("B", RFC_SEED, "other", "alice"));
     login(&mut state, "pin123456", false);
     assert_eq!(["A", "B"].map(|serial| state.usage(serial).fail_count), [0, 0]);
@@ -366,8 +344,7 @@ fn an_outage_counts_only_against_tokens_with_the_same_pin() {
 /// Matching an empty PIN proves nothing about the caller.
 #[test]
 fn guesses_still_count_during_an_outage() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &Init { pin: None, ..remote(None) });
+    let mut state = with_token(&Init { pin: None, ..remote(None) });
     enroll(&mut state, &init("B", RFC_SEED, "other", "alice"));
     enroll(&mut state, &Init { serial: some("S"), pin: Some("word".into()), ..of_type("spass", "") });
     login(&mut state, "123456", false);
@@ -401,8 +378,7 @@ fn decided_without(state: &TestState, pass: &str, late: &Question) -> Option<boo
 
 #[test]
 fn one_accepting_server_is_enough() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &remote(None));
+    let mut state = with_token(&remote(None));
     enroll(&mut state, &Init { serial: some("R"), ..radius(Some(true)) });
     mock_reply(&mut state, of_serial("123456"), ACCEPTED);
     mock_reply(&mut state, of_serial("654321"), REFUSED);

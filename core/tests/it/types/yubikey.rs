@@ -1,9 +1,7 @@
 //! Yubikeys in AES mode and in HOTP mode. The AES values are modhex; `openssl enc -d -aes-128-ecb -nopad` decrypts them
 //! to the private identity, the counter and the rest of the block.
 
-use tessera_core::decide::rights::selection::Selection;
 use tessera_core::decide::tokens::find::SerialByOtp;
-use tessera_core::decide::tokens::resync::Resync;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::secret::SecretText;
@@ -11,7 +9,7 @@ use tessera_core::token::init::{Init, SeedSource};
 
 use super::{assert_locks, login, of_type, refused};
 use crate::state::TestState;
-use crate::tokens::{RFC_OTPS, RFC_SEED, enroll, init};
+use crate::tokens::{RFC_OTPS, RFC_SEED, enroll, init, resync_request, with_token};
 
 const KEY: &str = "9163508031b20d2fbb1868954e041729";
 const PREFIX: &str = "ecebeeejedecebeg";
@@ -125,13 +123,7 @@ fn resync_needs_consecutive_otps_not_below_the_counter() {
     ] {
         let mut state = state(None);
         state.change_usage("A", |usage| usage.next_counter = next);
-        let otp = |otp: &str| SecretText::new(format!("{PREFIX}{otp}"));
-        let request = Resync {
-            selection: Selection::serial("A"),
-            otp1: otp(first),
-            otp2: otp(second),
-            challenges: None,
-        };
+        let request = resync_request("A", &format!("{PREFIX}{first}"), &format!("{PREFIX}{second}"));
         assert_eq!(state.run(&request), Ok(expected), "{next} {first} {second}");
         assert_eq!(state.usage("A").next_counter, if expected { 258 } else { next });
     }
@@ -166,8 +158,7 @@ fn key_and_identity_are_checked() {
 /// A slot in OATH-HOTP mode is an `hmac` token with a serial of its own.
 #[test]
 fn slot_in_hotp_mode_is_an_event_based_token() {
-    let mut state = TestState::with_users();
-    enroll(&mut state, &init("UBOM01382015_2", RFC_SEED, "pin", "alice"));
+    let mut state = with_token(&init("UBOM01382015_2", RFC_SEED, "pin", "alice"));
     login(&mut state, &format!("pin{}", RFC_OTPS[0]), true);
     login(&mut state, &format!("pin{}", RFC_OTPS[0]), false);
 }

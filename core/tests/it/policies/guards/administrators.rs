@@ -1,7 +1,7 @@
 //! Administrators are checked against their own tokens, and no policy for users applies.
 
 use super::*;
-use crate::policies::site::{O, answer, request};
+use crate::policies::site::{O, answer, pin_and_otp, request};
 
 /// Hans is an administrator whose token `H1` is in this realm.
 fn with_token_in(realm: &str) -> Site {
@@ -10,10 +10,6 @@ fn with_token_in(realm: &str) -> Site {
     site.state.change_token("H1", |token| token.realms = vec![realm.into()]);
     site.policy(p("mfa_login").named("admins").realm(ADMINS));
     site
-}
-
-fn pin_and_otp(counter: usize) -> String {
-    format!("{PIN}{}", O[counter])
 }
 
 fn is_needed(step: &SecondFactorResult) -> bool {

@@ -1,29 +1,16 @@
 //! A challenge belongs to one login.
 
 use tessera_core::decide::login::privacyidea::PollTransaction;
-use tessera_core::decide::login::transaction::{CheckStatus, CheckTransaction, TransactionVerdict};
 use tessera_core::decide::login::validate::CheckSerial;
 
 use super::*;
-use crate::policies::site::{O, answer, request};
+use crate::policies::site::{O, answer, pin_and_otp, request};
+use crate::tokens::{answers_transaction, status_request};
 
 impl Site {
-    fn check_t(&mut self, transaction: &str, pass: &str) -> bool {
-        let request = CheckTransaction {
-            transaction_id: Some(transaction.to_owned()),
-            pass: Some(pass.into()),
-            ..CheckTransaction::default()
-        };
-        matches!(self.state.run(&request), Ok(TransactionVerdict::Checked { verdict, .. }) if verdict.accepted)
-    }
-
     /// Returns true if a polling client would consider its login complete.
     pub(super) fn is_valid(&mut self, transaction: &str) -> bool {
-        let request = CheckStatus {
-            transaction_id: Some(transaction.to_owned()),
-            pass: Some(PIN.into()),
-            ..CheckStatus::default()
-        };
+        let request = status_request(transaction, PIN);
         self.state.run(&request).unwrap().challenges.iter().any(|status| status.valid)
     }
 }
@@ -128,7 +115,7 @@ fn self_service_challenge_cannot_be_used_for_a_login() {
         for entry in LOGINS {
             assert!(!site.log_in_at(entry, answer("hans", pass, id)).accepted, "{entry:?}");
         }
-        assert!(!site.check_t(id, pass) && !site.is_valid(id));
+        assert!(!answers_transaction(&mut site.state, id, pass) && !site.is_valid(id));
     }
     assert!(site.step(&mut session, VerifyStep::Collect, None, None).accepted);
 }
@@ -168,9 +155,10 @@ fn shared_code_completes_only_one_login() {
             site.init(&device(sent_by, "S1", "r1")).unwrap();
             let ids = [(); 2].map(|()| transaction(&site.verdict("hans", PIN)));
             let code = site.received_code();
-            assert!(site.check_t(&ids[answered], &code));
+            assert!(answers_transaction(&mut site.state, &ids[answered], &code));
             assert!(
-                !site.check_t(&ids[1 - answered], &code) && !site.is_valid(&ids[1 - answered]),
+                !answers_transaction(&mut site.state, &ids[1 - answered], &code)
+                    && !site.is_valid(&ids[1 - answered]),
                 "{sent_by}"
             );
         }
@@ -225,7 +213,7 @@ fn challenge_cannot_be_answered_in_another_realm() {
 fn check_by_serial_rejects_other_users_without_revealing_them() {
     let mut site = site();
     let named = |user: &str, serial: Option<&str>| {
-        CheckSerial(Check { serial: serial.map(str::to_owned), ..request(user, &format!("{PIN}{}", O[0])) })
+        CheckSerial(Check { serial: serial.map(str::to_owned), ..request(user, &pin_and_otp(0)) })
     };
     assert_eq!(site.state.run(&named("eva", Some("H1"))), Ok(Verdict::default()));
     site.enroll("M1", "x", "max", "r2");
@@ -242,7 +230,7 @@ fn request_path_does_not_affect_the_result() {
         let mut site = site();
         site.state.caller.action = label.to_owned();
         site.check("hans", O[0], false).check("hans", &format!("{PASSWORD}{}", O[0]), false);
-        site.check("hans", &format!("{PIN}{}", O[0]), true);
+        site.check("hans", &pin_and_otp(0), true);
     }
 }
 

@@ -7,7 +7,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::record::IndexKey;
 
 use super::*;
-use crate::policies::site::{O, answer, request, with_option};
+use crate::policies::site::{O, answer, pin_and_otp, request, with_option};
 
 impl Site {
     /// Sends thirty logins across the entry points and returns how many were challenged.
@@ -26,7 +26,7 @@ fn a_user_gets_ten_prompts_until_time_passes_or_the_helpdesk_resets_them() {
     let (session, _) = site.start_sign_in(SessionKind::Portal, "hans", "", false).unwrap();
     let ask = VerifyFactor::new(VerifyPurpose::SignIn, VerifyStep::Challenge, Some("P1".to_owned()));
     assert_eq!(site.run_action(&session, ask).err(), Some(Refusal::SentTooOften("push prompts")));
-    site.check("hans", &format!("{PIN}{}", O[0]), true).wait(15 * 60);
+    site.check("hans", &pin_and_otp(0), true).wait(15 * 60);
     assert_eq!(site.flood(), 10);
     site.state.run(&Reset { selection: Selection::serial("P1") }).unwrap();
     assert_eq!(site.flood(), 10);

@@ -9,6 +9,7 @@ use tessera_core::decide::tokens::unpair::Unpair;
 use super::*;
 use crate::phone::{PushPhone, QrPhone};
 use crate::policies::site::{O, answer};
+use crate::tokens::{pairing_url_of, some};
 
 const PHONE: QrPhone = QrPhone([1; 32]);
 
@@ -28,9 +29,7 @@ fn with_key_of(url: &str, other: &str) -> String {
 
 impl Site {
     fn pairing_url(&mut self, request: &Init) -> String {
-        let enrolled = self.state.run(request).unwrap();
-        let (_, EnrollmentDetail::Text(url)) = &enrolled.detail[0] else { panic!("no pairing URL") };
-        url.expose().to_owned()
+        pairing_url_of(&mut self.state, request)
     }
 
     fn pairs(&mut self, token_type: &str, url: &str) -> bool {
@@ -117,15 +116,8 @@ fn unpaired_tokens_are_listed_only_after_the_second_factor() {
         if stage == SessionStage::Password {
             site.step(&mut session, VerifyStep::Answer(O[0].into()), None, None);
         } else {
-            site.run_action(
-                &session,
-                VerifyFactor::new(
-                    VerifyPurpose::Test,
-                    VerifyStep::Answer(O[0].into()),
-                    Some("H1".to_owned()),
-                ),
-            )
-            .unwrap();
+            let test = VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Answer(O[0].into()), some("H1"));
+            site.run_action(&session, test).unwrap();
         }
         assert_eq!(site.run_action(&session, ListTokens).unwrap().len(), 2, "{action}");
     }

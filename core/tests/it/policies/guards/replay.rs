@@ -1,7 +1,7 @@
 //! Replaying the last accepted OTP is rejected but does not lock the token.
 
 use super::*;
-use crate::policies::site::{O, answer};
+use crate::policies::site::{O, answer, pin_and_otp};
 
 impl Site {
     /// Logs in once, replays the credential twenty times, and expects no failure on any token.
@@ -57,7 +57,6 @@ fn the_answer_to_a_challenge_can_be_repeated_without_a_failure() {
 #[test]
 fn old_otp_allows_no_pin_guesses_and_clears_no_failures() {
     let mut site = site();
-    let pin_and_otp = |counter: usize| format!("{PIN}{}", O[counter]);
     site.check("hans", &pin_and_otp(0), true).check("hans", &pin_and_otp(1), true);
     assert_eq!(site.check("hans", &format!("0000{}", O[1]), false).failures("H1"), 1, "a guess at the PIN");
     assert_eq!(site.check("hans", &pin_and_otp(0), false).failures("H1"), 2, "not the last one");
