@@ -1,6 +1,8 @@
 //! Temporarily blocks servers after failures: [`tessera_core::backoff`] driven by this node's clock.
 //!
 //! Reachability is a property of the node, so none of this is replicated.
+//!
+//! Skipping a failed server keeps other requests from waiting for its timeout.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};

@@ -5,7 +5,8 @@
 //!
 //! All nodes must remove the same rows, so removal is replicated: the leader finds the last row beyond the limits,
 //! recomputes the chain up to there, and commits that row's number and hash like any other change. A node removes only
-//! what it has applied, and only if its own row has that hash.
+//! what it has applied, and only if its own row has that hash. Nodes with different limits could neither repair nor
+//! compare each other's audit logs.
 
 use std::time::Duration;
 

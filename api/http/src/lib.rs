@@ -17,6 +17,7 @@ pub mod client_address;
 pub mod connection_limit;
 pub mod csrf;
 pub mod describe;
+mod disabled_controllers;
 pub mod dispatch;
 pub mod endpoint;
 pub mod error;

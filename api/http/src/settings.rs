@@ -6,7 +6,6 @@ use std::time::Duration;
 use crate::auth::cookie::CookieOptions;
 use crate::auth::lifetime::Lifetime;
 use crate::client_address::Network;
-use crate::paths::PRIVACYIDEA;
 use crate::rate_limit::Limits;
 
 /// The largest body of an ordinary call, in bytes.
@@ -81,18 +80,6 @@ impl Default for ApiSettings {
 }
 
 impl ApiSettings {
-    /// Returns true if the path belongs to a disabled controller.
-    pub fn is_disabled(&self, path: &str) -> bool {
-        let controller = match path.strip_prefix(PRIVACYIDEA) {
-            Some(_) if !self.serves_privacyidea => return true,
-            Some("auth" | "token/" | "token/init" | "validate/triggerchallenge") => "admin",
-            Some(_) => "validate",
-            None if path == "/admin/getsession" && !self.serves_getsession => return true,
-            None => path.split('/').nth(1).unwrap_or_default(),
-        };
-        self.disabled_controllers.iter().any(|disabled| disabled == controller)
-    }
-
     pub const fn cookies(&self) -> CookieOptions {
         CookieOptions { secure: self.cookie_secure, session: self.cookie_session }
     }

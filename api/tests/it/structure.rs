@@ -123,7 +123,7 @@ fn imports(name: &str, package: &Value) -> Imports {
             file.iter().map(|name| name.to_str().unwrap()).filter(|name| *name != "mod").collect();
         if !matches!(
             names.as_slice(),
-            ["lib" | "main" | "test_state"] | ["bin", ..] | [.., "tests" | "sample"]
+            ["lib" | "main" | "test_state"] | ["bin", ..] | [.., "tests" | "fixtures"]
         ) {
             modules.insert(names.into_iter().map(str::to_owned).collect::<Vec<_>>(), text);
         }

@@ -104,10 +104,12 @@ impl Add {
         let mut settings = Settings(serde_json::from_str(config).unwrap_or_default());
         let channels = [Channel::Sms, Channel::Email, Channel::Voice, Channel::Push];
         let known_class = channels.into_iter().find_map(|channel| ProviderClass::find(channel, &class));
+        // Before, so that these values are not prompted for, and after, so that they override the flags.
+        self.set.iter().for_each(|(key, value)| settings.set(key, value.clone()));
         if let Some(class) = known_class {
             self.fill(&mut settings, class, existing.is_some())?;
         }
-        settings.0.extend(self.set.iter().cloned());
+        self.set.iter().for_each(|(key, value)| settings.set(key, value.clone()));
         let timeout = self.seconds.clone().or_else(|| existing.map(|existing| existing.timeout));
         let provider = NewProvider {
             sends,

@@ -65,7 +65,8 @@ impl ResolverField {
         if previous.as_ref() == Some(&parameter) {
             return Ok(());
         }
-        if let Some(before) = &before {
+        // `linotpadm` creates a resolver one field at a time, in any order.
+        if let Some(before) = &before && (previous.is_some() || self.is_in_use(cx, before)) {
             self.clear_secrets(before, &mut after);
         }
         if let Some(before) = before.filter(|before| {
@@ -146,10 +147,12 @@ impl ResolverField {
         definition: &ResolverV1,
         problem: &str,
     ) -> Result<(), Stop> {
+        if self.is_in_use(cx, definition) { Err(self.refusal(problem)) } else { Ok(()) }
+    }
+
+    fn is_in_use(&self, cx: &mut Context<'_>, definition: &ResolverV1) -> bool {
         let spec = spec(definition.kind, self.name.as_str());
-        let configuration = cx.view.configuration();
-        let in_use = configuration.realms.values().any(|realm| realm.resolvers.contains(&spec));
-        if in_use { Err(self.refusal(problem)) } else { Ok(()) }
+        cx.view.configuration().realms.values().any(|realm| realm.resolvers.contains(&spec))
     }
 
     fn refusal(&self, problem: &str) -> Stop {

@@ -1,0 +1,18 @@
+//! `http.disabled_controllers`: the paths that a node does not serve.
+
+use crate::paths::PRIVACYIDEA;
+use crate::settings::ApiSettings;
+
+impl ApiSettings {
+    /// Returns true if the path belongs to a disabled controller.
+    pub fn is_disabled(&self, path: &str) -> bool {
+        let controller = match path.strip_prefix(PRIVACYIDEA) {
+            Some(_) if !self.serves_privacyidea => return true,
+            Some("auth" | "token/" | "token/init" | "validate/triggerchallenge") => "admin",
+            Some(_) => "validate",
+            None if path == "/admin/getsession" && !self.serves_getsession => return true,
+            None => path.split('/').nth(1).unwrap_or_default(),
+        };
+        self.disabled_controllers.iter().any(|disabled| disabled == controller)
+    }
+}
