@@ -149,8 +149,8 @@ fn body(route: &RouteSpec) -> Value {
         }
     }
     let mut schema = json!({ "type": "object", "properties": properties, "required": required });
-    if let Some(about) = route.doc.extra_params {
-        let text = json!({ "type": "string", "description": about });
+    if let Some(description) = route.doc.extra_params {
+        let text = json!({ "type": "string", "description": description });
         insert(&mut schema, "additionalProperties", text);
     }
     let media = json!({ "schema": schema });
@@ -164,7 +164,7 @@ fn body(route: &RouteSpec) -> Value {
 
 fn responses(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, Value> {
     let mut responses = Map::new();
-    let page = |about: &str| json!({ "description": about, "content": { "text/html": { "schema": { "type": "string" } } } });
+    let page = |description: &str| json!({ "description": description, "content": { "text/html": { "schema": { "type": "string" } } } });
     let mut add = |status: u16, response: Value| responses.insert(status.to_string(), response);
     add(400, page("The request is malformed."));
     add(413, page("The request is too large."));
@@ -189,10 +189,10 @@ fn responses(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, 
     if route.doc.idempotent {
         add(422, page("The Idempotency-Key was used for another request."));
     }
-    for (status, about) in route.doc.statuses {
+    for (status, description) in route.doc.statuses {
         let redirects = (300..400).contains(status);
-        let response = json!({ "description": about, "content": content });
-        add(*status, if redirects { json!({ "description": about }) } else { response });
+        let response = json!({ "description": description, "content": content });
+        add(*status, if redirects { json!({ "description": description }) } else { response });
     }
     responses
 }
@@ -260,7 +260,7 @@ fn schemas(param: &Param) -> Vec<(String, Value)> {
         ParamType::Secret => json!({ "type": "string", "format": "password" }),
         ParamType::Number => json!({ "type": "integer", "minimum": 0 }),
         ParamType::Flag => json!({ "type": "boolean" }),
-        ParamType::OneOf(words) => json!({ "enum": words }),
+        ParamType::OneOf(values) => json!({ "enum": values }),
         ParamType::File => json!({ "type": "string", "format": "binary" }),
         ParamType::List => {
             let list = (format!("{}[]", param.name), json!({ "type": "array", "items": text }));
@@ -321,19 +321,20 @@ mod tests {
         &[required("pin", ParamType::Secret, "a PIN"), optional("serial", ParamType::List, "serial numbers")],
     ]);
 
-    fn described(access: Access, path: &'static str) -> Value {
+    fn describe_route(access: Access, path: &'static str) -> Value {
         let line = RouteSpec { path, methods: Methods::Any, access, doc: &DOC };
         document(&[line])["paths"][path].clone()
     }
 
     #[test]
     fn parameter_location_depends_on_the_method() {
-        let path = described(Access::Admin(Right::Session), "/x/{name}");
+        let path = describe_route(Access::Admin(Right::Session), "/x/{name}");
         let locations = |method: &str| -> Vec<(Value, Value, Value)> {
             let all = path[method]["parameters"].as_array().unwrap().iter();
             all.map(|param| (param["name"].clone(), param["in"].clone(), param["required"].clone())).collect()
         };
-        let row = |name: &str, place: &str, required: bool| (json!(name), json!(place), json!(required));
+        let row =
+            |name: &str, location: &str, required: bool| (json!(name), json!(location), json!(required));
         let in_path = row("name", "path", true);
         let query =
             [row("pin", "query", true), row("serial", "query", false), row("serial[]", "query", false)];
@@ -347,13 +348,13 @@ mod tests {
 
     #[test]
     fn access_rule_determines_security_and_error_responses() {
-        let open = described(Access::Open, "/x/{name}");
+        let open = describe_route(Access::Open, "/x/{name}");
         assert!(open["get"].get("security").is_none() && open["get"]["responses"].get("401").is_none());
-        let admin = described(Access::Admin(Right::Session), "/x/{name}");
+        let admin = describe_route(Access::Admin(Right::Session), "/x/{name}");
         assert_eq!(admin["post"]["security"], json!([{ "session": [], "csrf": [] }, { "key": [] }]));
         assert!(admin["get"]["responses"]["401"].is_object() && admin["get"]["responses"]["403"].is_object());
         assert!(admin["get"].get("description").is_none());
-        let order = described(Access::Admin(Right::Global(&cluster::KEYS)), "/x/{name}");
+        let order = describe_route(Access::Admin(Right::Global(&cluster::KEYS)), "/x/{name}");
         assert_eq!(order["post"]["description"], "Requires the `cluster/keys` permission.");
     }
 }

@@ -69,9 +69,9 @@ async fn measure(node: &Node, name: &str, conditions: Vec<Condition>, sort: Colu
         let query =
             Query { conditions: conditions.clone(), sort, descending: true, take: 15, ..Query::default() };
         let start = Instant::now();
-        let trail = node.audit_log().await.unwrap();
-        let found = trail.search(query).await.unwrap();
-        let rows = trail.rows(found.numbers).await.unwrap();
+        let audit_log = node.audit_log().await.unwrap();
+        let found = audit_log.search(query).await.unwrap();
+        let rows = audit_log.rows(found.numbers).await.unwrap();
         times.push(start.elapsed());
         assert!(rows.iter().all(|row| row.proven));
         total = found.total;

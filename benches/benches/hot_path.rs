@@ -64,7 +64,7 @@ impl Bench {
         for n in 0..TOKENS {
             let decision = bench.decide(&Init {
                 serial: Some(format!("B{n}")),
-                seed: SeedSource { given: Some(SecretText::from(SEED)), generate: false },
+                seed: SeedSource { provided: Some(SecretText::from(SEED)), generate: false },
                 user: user(n),
                 ..Init::default()
             });

@@ -51,7 +51,7 @@ async fn enroll(nodes: &[Node], tokens: u64) {
                 }
                 let init = Init {
                     serial: Some(serial(number)),
-                    seed: SeedSource { given: Some(SecretText::from(SEED)), generate: false },
+                    seed: SeedSource { provided: Some(SecretText::from(SEED)), generate: false },
                     ..Init::default()
                 };
                 node.run(init, caller("admin/init")).await.unwrap().unwrap();

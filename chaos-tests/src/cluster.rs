@@ -261,8 +261,9 @@ impl Cluster {
     /// Returns the leader with the highest term known to any node, or `None` if no node reports one in time.
     pub async fn current_leader(&self) -> Option<u64> {
         let awake = self.responsive();
-        let asked = self.observers.iter().filter(|client| client.node.is_some_and(|id| awake.contains(&id)));
-        let answers = join_all(asked.map(|client| async {
+        let queried =
+            self.observers.iter().filter(|client| client.node.is_some_and(|id| awake.contains(&id)));
+        let answers = join_all(queried.map(|client| async {
             tokio::time::timeout(STATUS_TIMEOUT, client.client().cluster_status()).await.ok()?.ok()
         }))
         .await;
@@ -278,8 +279,8 @@ impl Cluster {
 
     /// Waits until `count` more logins have been accepted.
     pub async fn wait_accepted(&self, count: usize) -> Result<()> {
-        let goal = self.history.accepted().saturating_add(count);
-        wait::until("logins to be accepted", || async { (self.history.accepted() >= goal).then_some(()) })
+        let target = self.history.accepted().saturating_add(count);
+        wait::until("logins to be accepted", || async { (self.history.accepted() >= target).then_some(()) })
             .await
     }
 

@@ -96,9 +96,9 @@ impl<'a, S: Specification> Search<'a, S> {
             events.push(Event { call, is_answer, previous: index.wrapping_sub(1), next });
         }
         let head = if events.is_empty() { NONE } else { 0 };
-        let placed = vec![0; calls.len().div_ceil(64)];
+        let linearized = vec![0; calls.len().div_ceil(64)];
         let (state, seen, path) = (object.initial(), HashSet::new(), Vec::new());
-        Self { object, calls, events, head, sent_at, answered_at, linearized: placed, state, seen, path }
+        Self { object, calls, events, head, sent_at, answered_at, linearized, state, seen, path }
     }
 
     fn run(&mut self, limit: usize) -> Verdict {
@@ -258,8 +258,8 @@ mod tests {
         expect(&[], Verdict::Linearizable);
         expect(&[call(0, 1, Write(5)), call(2, 3, Read(5))], Verdict::Linearizable);
         expect(&[call(0, 1, Write(5)), call(2, 3, Read(0))], Verdict::NotLinearizable(1));
-        let behind = [call(0, 1, Write(5)), call(2, 3, Read(5)), call(4, 5, Read(6)), call(6, 7, Read(5))];
-        expect(&behind, Verdict::NotLinearizable(2));
+        let stale = [call(0, 1, Write(5)), call(2, 3, Read(5)), call(4, 5, Read(6)), call(6, 7, Read(5))];
+        expect(&stale, Verdict::NotLinearizable(2));
     }
 
     /// Herlihy and Wing's figure of a register: a read concurrent with a write may see the old or the new value.
@@ -365,23 +365,28 @@ mod tests {
     }
 
     /// Brute-force implementation of the definition.
-    fn exists_order(calls: &[Call<Access>], placed: &mut Vec<bool>, state: u64) -> bool {
-        if calls.iter().zip(placed.iter()).all(|(call, placed)| *placed || call.answered.is_none()) {
+    fn exists_order(calls: &[Call<Access>], linearized: &mut Vec<bool>, state: u64) -> bool {
+        if calls
+            .iter()
+            .zip(linearized.iter())
+            .all(|(call, linearized)| *linearized || call.answered.is_none())
+        {
             return true;
         }
         for next in 0..calls.len() {
             let too_early = |other: usize| {
-                !placed[other] && calls[other].answered.is_some_and(|answered| answered < calls[next].sent)
+                !linearized[other]
+                    && calls[other].answered.is_some_and(|answered| answered < calls[next].sent)
             };
-            if placed[next] || (0..calls.len()).any(too_early) {
+            if linearized[next] || (0..calls.len()).any(too_early) {
                 continue;
             }
             if let Some(after) = Register.apply(&state, &calls[next].operation) {
-                placed[next] = true;
-                if exists_order(calls, placed, after) {
+                linearized[next] = true;
+                if exists_order(calls, linearized, after) {
                     return true;
                 }
-                placed[next] = false;
+                linearized[next] = false;
             }
         }
         false

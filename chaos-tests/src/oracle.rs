@@ -14,14 +14,14 @@ pub const DIGITS: u32 = 6;
 pub const TIME_STEP: u64 = 30;
 
 /// Counters, or time steps around now, within which the OTPs of a token do not recur.
-const DISTINCT: u64 = 200;
+const UNIQUE_OTP_RANGE: u64 = 200;
 
 /// Distance below which an OTP must not recur: more than the look-ahead of a login ([`crate::cluster::COUNT_WINDOW`])
 /// and the twenty time steps searched for a TOTP.
 const DISTINCT_WITHIN: usize = 60;
 
 /// A wrong OTP must not match any counter within this distance of the expected one.
-const WRONG_WITHIN: u64 = 2_000;
+const WRONG_OTP_DISTANCE: u64 = 2_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TokenKind {
@@ -76,9 +76,10 @@ impl Token {
 
     /// Returns digits that are not a valid OTP for any counter close to `near`.
     pub fn wrong_otp(&self, near: u64) -> String {
-        let first = near.saturating_sub(WRONG_WITHIN);
-        let right: std::collections::BTreeSet<u32> =
-            (first..near.saturating_add(WRONG_WITHIN)).map(|counter| hotp(&self.key, counter)).collect();
+        let first = near.saturating_sub(WRONG_OTP_DISTANCE);
+        let right: std::collections::BTreeSet<u32> = (first..near.saturating_add(WRONG_OTP_DISTANCE))
+            .map(|counter| hotp(&self.key, counter))
+            .collect();
         let wrong = (0..10_u32.pow(DIGITS)).find(|digits| !right.contains(digits)).unwrap_or_default();
         format!("{wrong:0width$}", width = usize::try_from(DIGITS).unwrap_or(6))
     }
@@ -93,10 +94,10 @@ pub fn time_step() -> u64 {
 fn has_repeated_otp(key: &[u8], kind: TokenKind) -> bool {
     let first = match kind {
         TokenKind::Hotp => 0,
-        TokenKind::Totp => time_step().saturating_sub(DISTINCT / 2),
+        TokenKind::Totp => time_step().saturating_sub(UNIQUE_OTP_RANGE / 2),
     };
     let values: Vec<u32> =
-        (first..first.saturating_add(DISTINCT)).map(|counter| hotp(key, counter)).collect();
+        (first..first.saturating_add(UNIQUE_OTP_RANGE)).map(|counter| hotp(key, counter)).collect();
     values
         .iter()
         .enumerate()

@@ -107,8 +107,8 @@ where
 
 /// Reports progress to anyone watching a long run.
 #[expect(clippy::print_stderr, reason = "progress output, captured by the test runner")]
-pub fn progress(cluster: &Cluster, what: &str) {
-    eprintln!("{:>8} ms  {what}", cluster.history().now().as_millis());
+pub fn progress(cluster: &Cluster, description: &str) {
+    eprintln!("{:>8} ms  {description}", cluster.history().now().as_millis());
 }
 
 /// Runs a future on a multi-threaded runtime, as real clients do.

@@ -12,7 +12,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(25);
 pub const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Polls `probe` until it returns a value. `what` describes the condition for the timeout error.
-pub async fn until<T, F, P>(what: &str, mut probe: P) -> Result<T>
+pub async fn until<T, F, P>(description: &str, mut probe: P) -> Result<T>
 where
     P: FnMut() -> F,
     F: Future<Output = Option<T>>,
@@ -23,7 +23,7 @@ where
             return Ok(found);
         }
         if started.elapsed() >= TIMEOUT {
-            bail!("timed out after {} ms waiting for {what}", TIMEOUT.as_millis());
+            bail!("timed out after {} ms waiting for {description}", TIMEOUT.as_millis());
         }
         pause(POLL_INTERVAL).await;
     }

@@ -84,7 +84,7 @@ enum Command {
     /// Check the configuration and cluster for problems, and suggest fixes.
     Doctor(doctor::Doctor),
     /// Explain why a user cannot log in.
-    Why(why::Why),
+    Why(why::WhyArgs),
     /// Enroll and manage tokens.
     #[command(subcommand)]
     Token(token::Token),
@@ -142,7 +142,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Monitor(monitor) => connection.run(monitor, monitor::Monitor::run),
         Command::Report(report) => connection::block_on(report.run(connection)),
         Command::Doctor(doctor) => connection::block_on(doctor.run(connection)),
-        Command::Why(why) => connection.run(why, why::Why::run),
+        Command::Why(why) => connection.run(why, why::WhyArgs::run),
         Command::Token(token) => connection::block_on(token.run(connection)),
         Command::Realm(realm) => connection.run(realm, realm::Realm::run),
         Command::Policy(policy) => connection.run(policy, policy::Policy::run),

@@ -34,15 +34,15 @@ fn escaped(text: &str) -> String {
         character.is_control()
             || matches!(character, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
     };
-    let mut shown = String::with_capacity(text.len());
+    let mut escaped = String::with_capacity(text.len());
     for character in text.chars() {
         if is_hidden(character) {
-            shown.extend(character.escape_default());
+            escaped.extend(character.escape_default());
         } else {
-            shown.push(character);
+            escaped.push(character);
         }
     }
-    shown
+    escaped
 }
 
 /// Prints one line to standard output.
@@ -108,9 +108,10 @@ fn without_repeated_code(text: &str) -> String {
 /// Wraps a message for the terminal. Indented lines and long words stay whole, so that they can be copied.
 fn wrapped_for_stderr(text: &str) -> String {
     let Some(width) = width(&std::io::stderr()) else { return text.to_owned() };
-    let is_whole =
+    let is_complete =
         |line: &str| line.starts_with(' ') || line.split(' ').any(|word| word.chars().count() > width);
-    let wrapped = |line: &str| if is_whole(line) { vec![line.to_owned()] } else { table::wrap(line, width) };
+    let wrapped =
+        |line: &str| if is_complete(line) { vec![line.to_owned()] } else { table::wrap(line, width) };
     text.split('\n').flat_map(wrapped).collect::<Vec<_>>().join("\n")
 }
 
@@ -142,12 +143,12 @@ pub(crate) fn is_wide() -> bool {
 
 /// Prints a table, or just its header if there are no rows. Empty columns are omitted on a terminal.
 pub(crate) fn table(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>) {
-    show(&lay_out(header, rows, Table::fitted));
+    show(&lay_out(header, rows, Table::fit_to_width));
 }
 
 /// Like [`table()`], but the last column holds long text, which moves below its row on a narrow terminal.
 pub(crate) fn table_with_long_text(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>) {
-    show(&lay_out(header, rows, Table::fitted_with_text_below));
+    show(&lay_out(header, rows, Table::fit_with_text_below));
 }
 
 fn lay_out(
@@ -155,8 +156,8 @@ fn lay_out(
     rows: impl IntoIterator<Item = Vec<String>>,
     fitted: fn(Table, usize) -> Vec<String>,
 ) -> Vec<String> {
-    let shown = |row: Vec<String>| row.iter().map(|cell| escaped(cell)).collect();
-    let table = Table::new(header, rows.into_iter().map(shown));
+    let escape_row = |row: Vec<String>| row.iter().map(|cell| escaped(cell)).collect();
+    let table = Table::new(header, rows.into_iter().map(escape_row));
     match terminal_width() {
         Some(width) => fitted(table, width),
         None => table.lines(),
@@ -219,8 +220,8 @@ mod tests {
     #[test]
     fn untrusted_text_cannot_control_the_terminal() {
         let login = "eve\n7  yes\r\u{1b}[2J\u{9b}1A\u{7f}\u{202e}ecila\u{2066}";
-        let shown = r"eve\n7  yes\r\u{1b}[2J\u{9b}1A\u{7f}\u{202e}ecila\u{2066}";
-        assert_eq!(escaped(login), shown);
+        let expected = r"eve\n7  yes\r\u{1b}[2J\u{9b}1A\u{7f}\u{202e}ecila\u{2066}";
+        assert_eq!(escaped(login), expected);
         assert_eq!(escaped(r"Zoë 李 CORP\zoe"), r"Zoë 李 CORP\zoe");
     }
 }

@@ -25,8 +25,8 @@ use crate::resolver::{
     UserIdResolver,
 };
 use crate::resolver_cache::{PendingLoad, ResolverCache};
-use crate::signature;
 use crate::signing_key;
+use crate::subscription_signature;
 use crate::upstream::forward::{ForwardError, ForwardServers};
 use crate::upstream::yubico::{YubicoError, YubicoServers};
 use crate::user_cache::{LookupKey, UserCache};
@@ -204,7 +204,7 @@ impl Connectors {
             // The node handles queueing itself.
             Question::ListPermit { .. } => Answer::Loaded,
             Question::VerifySignature { public_key, message, signature } => {
-                Answer::Verdict(signature::verify(public_key, message.as_bytes(), signature)?)
+                Answer::Verdict(subscription_signature::verify(public_key, message.as_bytes(), signature)?)
             }
         })
     }
@@ -347,7 +347,7 @@ enum ConnectorError {
     #[error(transparent)]
     Resolver(#[from] ResolverError),
     #[error(transparent)]
-    Signature(#[from] signature::NoPublicKey),
+    Signature(#[from] subscription_signature::NoPublicKey),
     #[error("failed to hash the password")]
     Hash(#[from] admin_password::HashError),
     #[error(transparent)]

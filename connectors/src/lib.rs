@@ -19,8 +19,8 @@ pub mod password;
 pub mod resolver;
 mod resolver_cache;
 mod server_health;
-mod signature;
 mod signing_key;
+mod subscription_signature;
 #[cfg(test)]
 #[path = "../tests/it"]
 #[allow(dead_code, clippy::wildcard_enum_match_arm, reason = "the integration tests use the rest of it")]

@@ -215,22 +215,22 @@ impl Messenger {
     ) -> Result<String, ProviderError> {
         let class = class_of(message.channel, provider)?;
         let Content { to, wording, .. } = &message.content;
-        let carried: MessageValues<'_> = message.content.placeholder_values();
+        let values: MessageValues<'_> = message.content.placeholder_values();
         match (class, wording) {
             (ProviderClass::SmtpEmail, MessageBody::Mail(text)) => {
-                mail::send(settings, self.template_dir.as_deref(), to, text, carried).await
+                mail::send(settings, self.template_dir.as_deref(), to, text, values).await
             }
             (ProviderClass::SmtpEmail, MessageBody::Notice(text)) => {
-                mail::send_plain(settings, to, text, carried).await
+                mail::send_plain(settings, to, text, values).await
             }
             (ProviderClass::CustomVoice, MessageBody::Call(text)) => {
-                http::call(settings, to, text, carried.otp).await
+                http::call(settings, to, text, values.otp).await
             }
             (ProviderClass::DefaultPush, MessageBody::Push) => {
-                http::push(settings, to, &message.content.transaction, carried.otp).await
+                http::push(settings, to, &message.content.transaction, values.otp).await
             }
             (class, MessageBody::Sms(text)) => {
-                let (to, text) = (settings.number(to), text.fill(carried));
+                let (to, text) = (settings.number(to), text.fill(values));
                 self.send_sms(class, settings, &to, &text).await
             }
             _ => Err(refused("the provider does not support this message type")),

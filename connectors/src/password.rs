@@ -103,13 +103,13 @@ pub fn check_database_password(stored: &str, submitted: &[u8]) -> PasswordVerdic
             return check_database_password(rest, submitted);
         }
         ldap_style::matches(scheme, rest, submitted)
-    } else if bcrypt_scheme::recognises(stored) {
+    } else if bcrypt_scheme::recognizes(stored) {
         bcrypt_scheme::matches(stored, submitted)
-    } else if phpass::recognises(stored) {
+    } else if phpass::recognizes(stored) {
         phpass::hash_like(stored, submitted).map(same)
     } else if let Some(computed) = mysql::hash_like(stored, submitted) {
         Ok(computed.as_bytes().ct_eq(stored.to_ascii_uppercase().as_bytes()).into())
-    } else if des_crypt::recognises_extended(stored) {
+    } else if des_crypt::recognizes_extended(stored) {
         des_crypt::hash_like_extended(stored, submitted).map(same)
     } else {
         return check_password(stored, submitted);
@@ -125,9 +125,9 @@ pub fn check_database_password(stored: &str, submitted: &[u8]) -> PasswordVerdic
 #[must_use]
 pub fn is_hash(text: &str) -> bool {
     has_scheme(text)
-        || mysql::recognises(text)
-        || des_crypt::recognises(text)
-        || des_crypt::recognises_extended(text)
+        || mysql::recognizes(text)
+        || des_crypt::recognizes(text)
+        || des_crypt::recognizes_extended(text)
 }
 
 /// Returns true if `text` has a scheme prefix such as `$6$` or `{SSHA}`.
@@ -135,8 +135,8 @@ pub fn is_hash(text: &str) -> bool {
 pub fn has_scheme(text: &str) -> bool {
     let markers = [md5_crypt::MARKER, sha1_crypt::MARKER, sha2_crypt::MARKER_256, sha2_crypt::MARKER_512];
     let is_known = markers.iter().any(|marker| text.starts_with(marker))
-        || bcrypt_scheme::recognises(text)
-        || phpass::recognises(text)
+        || bcrypt_scheme::recognizes(text)
+        || phpass::recognizes(text)
         || ldap_style::split(text).is_some_and(|(scheme, _)| ldap_style::is_known(scheme));
     is_known && text.len() >= HASH_BYTES_MIN
 }
@@ -158,7 +158,7 @@ pub fn hash_password(password: &str, salt: &str) -> Result<String, UnusableHash>
 fn hash_like(stored: &str, submitted: &[u8]) -> Result<String, UnusableHash> {
     if let Some(rest) = stored.strip_prefix(md5_crypt::MARKER) {
         md5_crypt::hash_like(rest, submitted)
-    } else if des_crypt::recognises(stored) {
+    } else if des_crypt::recognizes(stored) {
         des_crypt::hash_like(stored, submitted)
     } else if let Some(rest) = stored.strip_prefix(sha1_crypt::MARKER) {
         sha1_crypt::hash_like(rest, submitted)

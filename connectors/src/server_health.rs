@@ -157,9 +157,9 @@ impl ServerHealth {
         reject.map(|(_, reply)| reply).or(last)
     }
 
-    fn record_result(&self, name: &ServerKey, sent_at: Instant, was_heard: bool) {
+    fn record_result(&self, name: &ServerKey, sent_at: Instant, has_responded: bool) {
         let now = Instant::now();
-        if was_heard {
+        if has_responded {
             self.record_response(name, sent_at, now);
         } else if now >= sent_at + UNRESPONSIVE_AFTER {
             self.record_timeout(name, sent_at, now);
@@ -181,7 +181,7 @@ impl ServerHealth {
             records.retain(|_, record| record.is_recent(now));
         }
         let before = records.get(name).copied().unwrap_or_default();
-        if before.last_timeout.is_some_and(|noticed| sent_at < noticed) {
+        if before.last_timeout.is_some_and(|timed_out_at| sent_at < timed_out_at) {
             return;
         }
         let times = if before.is_recent(sent_at) { before.consecutive_timeouts.saturating_add(1) } else { 1 };
@@ -198,7 +198,7 @@ impl ServerHealth {
 
 impl HealthRecord {
     fn is_recent(&self, now: Instant) -> bool {
-        self.last_timeout.is_some_and(|noticed| now < noticed + RESET_AFTER)
+        self.last_timeout.is_some_and(|timed_out_at| now < timed_out_at + RESET_AFTER)
     }
 
     fn is_down(&self, now: Instant) -> bool {

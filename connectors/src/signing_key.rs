@@ -31,8 +31,8 @@ mod tests {
 
     #[test]
     fn a_new_key_signs() {
-        let made = generate().unwrap();
-        let key = SigningKey::read(&BASE64.decode(made.expose().as_bytes()).unwrap()).unwrap();
+        let generated = generate().unwrap();
+        let key = SigningKey::read(&BASE64.decode(generated.expose().as_bytes()).unwrap()).unwrap();
         assert_eq!(key.sign("text"), key.sign("text"));
         assert_ne!(key.sign("text"), key.sign("texts"));
         // The PKCS#1 public key is not a valid phone key.

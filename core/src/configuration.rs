@@ -62,8 +62,8 @@ impl Configuration {
     pub fn with_policy_changes(&self, changes: &PolicyChanges) -> Self {
         let mut preview = Self { policies: self.policies.with_changes(changes), ..self.clone() };
         // Resolvers fetch only the attributes that policy conditions use.
-        let (now, then) = (self.policies.attributes(), preview.policies.attributes());
-        let both: BTreeSet<&Box<str>> = now.iter().chain(then.iter()).collect();
+        let (now, after) = (self.policies.attributes(), preview.policies.attributes());
+        let both: BTreeSet<&Box<str>> = now.iter().chain(after.iter()).collect();
         if both.len() > now.len() {
             let attributes: Arc<[Box<str>]> = both.into_iter().cloned().collect();
             for source in preview.sources.values_mut() {
@@ -97,7 +97,7 @@ impl Configuration {
             (Key::Provider(channel, name), Record::Provider(provider)) => {
                 self.providers.insert((*channel, name.clone()), provider);
             }
-            (Key::Gateway(name), Record::Gateway(record)) => {
+            (Key::RadiusClient(name), Record::RadiusClient(record)) => {
                 self.radius_clients.push(RadiusClientEntry::new(name.clone(), record));
             }
             (Key::Setting(name), Record::Setting(setting)) => self.settings.insert(name.clone(), setting),

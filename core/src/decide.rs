@@ -4,10 +4,12 @@
 //! a defect. Each family of requests has its own file; rules take effect in the order of the calls in one function.
 
 pub mod admins;
-pub mod authentication;
+pub mod auth_context;
 pub mod challenge;
 pub mod cluster;
 pub mod directory;
+#[cfg(test)]
+mod fixtures;
 pub mod login;
 pub mod messages;
 pub mod pin;
@@ -15,8 +17,6 @@ pub(crate) mod policies;
 pub mod rejected;
 pub mod reports;
 pub mod rights;
-#[cfg(test)]
-mod sample;
 pub mod selfservice;
 pub mod stored;
 pub mod system;
@@ -129,7 +129,7 @@ pub fn decide_dyn(
     let decided = allowed.and_then(|()| handler(&mut cx));
     let decided = decided.and_then(|()| check_sizes(&cx));
     let decided = decided.and_then(|()| tokens::revocation::revoke_changed_tokens(&mut cx));
-    let reply = match decided.and_then(|()| reports::reporting::record_count_changes(&mut cx)) {
+    let reply = match decided.and_then(|()| reports::count_history::record_count_changes(&mut cx)) {
         Ok(()) => Ok(()),
         Err(Stop::Ask(question)) => {
             cx.concurrent_questions.push(question);

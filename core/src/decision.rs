@@ -46,7 +46,7 @@ pub enum LoginSubject {
 /// A side effect that runs after the commit and before the reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Deliver a message. [`crate::decide::messages::outbox::Settle`] follows.
+    /// Deliver a message. [`crate::decide::messages::outbox::Resend`] follows.
     Deliver(Box<OutgoingMessage>),
     /// Wait for the outcome of this challenge's message, which an earlier attempt of the same request has already sent.
     Await(TransactionId),
@@ -116,8 +116,8 @@ pub enum Refusal {
     NoRelyingParty,
     #[error("unknown token type '{0}'")]
     UnknownTokenType(String),
-    #[error("token {serial} already exists with type {stored} and cannot be changed to {wanted}")]
-    TokenTypeMismatch { serial: String, stored: String, wanted: String },
+    #[error("token {serial} already exists with type {stored} and cannot be changed to {requested}")]
+    TokenTypeMismatch { serial: String, stored: String, requested: String },
     /// The user given at enrollment or assignment does not exist.
     #[error("user {login} not found in realm {realm}")]
     UnknownOwner {

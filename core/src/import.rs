@@ -21,7 +21,7 @@ pub mod yubikey_csv;
 
 use std::borrow::Cow;
 
-pub use device::{Device, Holder};
+pub use device::{Device, DeviceAssignment};
 pub use problem::ImportProblem;
 
 /// Maximum number of tokens per file.
@@ -59,7 +59,7 @@ pub enum SerialCollision {
     /// This is the first of several keys with the serial.
     First,
     /// An earlier key has the same serial.
-    Later,
+    Subsequent,
 }
 
 impl Row {
@@ -194,9 +194,12 @@ fn summarize(parsed: &ParsedTokens) -> Vec<String> {
             add("suite", token.ocra_suite.as_deref().map(str::to_owned));
             add("count", counter.map(|number| number.to_string()));
             add("desc", token.description.as_deref().map(str::to_owned));
-            let holder = token.holder.as_ref();
-            add("user", holder.and_then(|holder| holder.user.as_deref()).map(str::to_owned));
-            add("pin", holder.and_then(|holder| holder.pin.as_ref()).map(|pin| pin.expose().to_owned()));
+            let assignment = token.assignment.as_ref();
+            add("user", assignment.and_then(|assignment| assignment.user.as_deref()).map(str::to_owned));
+            add(
+                "pin",
+                assignment.and_then(|assignment| assignment.pin.as_ref()).map(|pin| pin.expose().to_owned()),
+            );
             line
         })
         .collect()

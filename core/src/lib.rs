@@ -26,7 +26,7 @@ pub mod facts;
 pub mod fields;
 pub mod import;
 pub mod json;
-pub mod licence;
+pub mod license;
 pub mod managed_users;
 pub mod message;
 pub mod pattern;

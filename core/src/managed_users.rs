@@ -149,39 +149,39 @@ pub enum FileError {
     )]
     UnknownField(String),
     /// Two lines have the same id or login.
-    #[error("line {line}: duplicate {what}")]
+    #[error("line {line}: duplicate {field}")]
     Duplicate {
         /// The second line.
         line: usize,
         /// `userid` or `username`. The value is omitted because it could be a password if the columns are mixed up.
-        what: &'static str,
+        field: &'static str,
     },
     /// The rest of the file would be parsed as one field.
     #[error("line {0}: unclosed quote")]
     OpenQuote(usize),
     /// Skipping the row instead would delete that user.
-    #[error("line {line}: missing {what}")]
+    #[error("line {line}: missing {field}")]
     Incomplete {
         line: usize,
         /// `userid` or `username`.
-        what: &'static str,
+        field: &'static str,
     },
     /// The header lacks a required column.
-    #[error("line {line}: no column is named {what}; specify the column mapping")]
+    #[error("line {line}: no column is named {field}; specify the column mapping")]
     NoColumn {
         line: usize,
         /// `userid` or `username`.
-        what: &'static str,
+        field: &'static str,
     },
-    #[error("line {line}: there is a control character in the {what}")]
+    #[error("line {line}: there is a control character in the {field}")]
     Control {
         line: usize,
         /// `userid` or `username`.
-        what: &'static str,
+        field: &'static str,
     },
     /// The missing digits are lost.
-    #[error("line {line}: a spreadsheet has rounded the {what}: format the column as text")]
-    Rounded { line: usize, what: &'static str },
+    #[error("line {line}: a spreadsheet has rounded the {field}: format the column as text")]
+    Rounded { line: usize, field: &'static str },
     /// The file has content but no users.
     #[error("the file contains no users")]
     Empty,
@@ -203,11 +203,11 @@ pub fn parse(text: &str, form: &UserFileFormat) -> Result<Vec<ManagedUser>, File
         }
     };
     for (line, user) in rows {
-        for (seen, what, text) in
+        for (seen, field, text) in
             [(&mut ids, "userid", &user.userid), (&mut logins, "username", &user.username)]
         {
             if !seen.insert(text.clone()) {
-                return Err(FileError::Duplicate { line, what });
+                return Err(FileError::Duplicate { line, field });
             }
         }
         users.push(user);
@@ -275,7 +275,7 @@ fn header(rows: &[(usize, Vec<String>)]) -> Result<Option<(usize, Columns)>, Fil
             None => return Ok(Some((index, columns))),
             // A row with this many known column names is a header, not a user.
             Some(what) if columns.len() > 2 || (filled > 1 && known == filled) => {
-                return Err(FileError::NoColumn { line: *line, what });
+                return Err(FileError::NoColumn { line: *line, field: what });
             }
             Some(_) if filled > 1 => return Ok(None),
             Some(_) => {}
@@ -295,17 +295,17 @@ fn from_row(
             text.trim().clone_into(slot);
         }
     }
-    for (what, text) in [("username", &user.username), ("userid", &user.userid)] {
+    for (field_name, text) in [("username", &user.username), ("userid", &user.userid)] {
         if text.is_empty() {
-            return Err(FileError::Incomplete { line, what });
+            return Err(FileError::Incomplete { line, field: field_name });
         }
         if text.chars().any(char::is_control) {
-            return Err(FileError::Control { line, what });
+            return Err(FileError::Control { line, field: field_name });
         }
     }
-    for (what, text) in [("userid", &user.userid), ("phone", &user.phone), ("mobile", &user.mobile)] {
+    for (field_name, text) in [("userid", &user.userid), ("phone", &user.phone), ("mobile", &user.mobile)] {
         if is_rounded(text) {
-            return Err(FileError::Rounded { line, what });
+            return Err(FileError::Rounded { line, field: field_name });
         }
     }
     Ok(user)
@@ -317,27 +317,27 @@ struct Rows {
     full: Vec<(usize, Vec<String>)>,
     last: Vec<String>,
     /// Number of empty fields seen since the end of `last`.
-    blanks: usize,
+    empty_fields: usize,
     fields: usize,
 }
 
 impl Rows {
     fn end_field(&mut self, field: String) -> Result<(), FileError> {
         if field.trim().is_empty() {
-            self.blanks += 1;
+            self.empty_fields += 1;
             return Ok(());
         }
-        let blanks = std::mem::take(&mut self.blanks);
-        self.fields += blanks + 1;
+        let empty_fields = std::mem::take(&mut self.empty_fields);
+        self.fields += empty_fields + 1;
         if self.fields > FIELDS_MAX || self.full.len() >= ROWS_MAX {
             return Err(FileError::TooLong);
         }
-        self.last.extend(std::iter::repeat_n(String::new(), blanks).chain([field]));
+        self.last.extend(std::iter::repeat_n(String::new(), empty_fields).chain([field]));
         Ok(())
     }
 
     fn end_row(&mut self, line: usize) {
-        self.blanks = 0;
+        self.empty_fields = 0;
         if !self.last.is_empty() {
             self.full.push((line, std::mem::take(&mut self.last)));
         }
@@ -518,17 +518,17 @@ mod tests {
 
     #[test]
     fn files_with_the_same_user_twice_or_without_users_are_refused() {
-        let duplicate = |line, what| FileError::Duplicate { line, what };
+        let duplicate = |line, field| FileError::Duplicate { line, field };
         for (text, problem) in [
             ("a,1\nb,2\na,3", duplicate(3, "username")),
             ("a,1\nb,1", duplicate(2, "userid")),
-            ("a,1\nb\n", FileError::Incomplete { line: 2, what: "userid" }),
-            ("a,1\n,2,Adams", FileError::Incomplete { line: 2, what: "username" }),
+            ("a,1\nb\n", FileError::Incomplete { line: 2, field: "userid" }),
+            ("a,1\n,2,Adams", FileError::Incomplete { line: 2, field: "username" }),
             ("a,1,\"Adams,Alice\nb,2", FileError::OpenQuote(1)),
-            ("a,1\n\u{1b}[32mb,2", FileError::Control { line: 2, what: "username" }),
-            ("a,1.001E+03", FileError::Rounded { line: 1, what: "userid" }),
-            ("login,surname,email\na,Adams,a@x", FileError::NoColumn { line: 1, what: "userid" }),
-            ("username,password\na,geheim", FileError::NoColumn { line: 1, what: "userid" }),
+            ("a,1\n\u{1b}[32mb,2", FileError::Control { line: 2, field: "username" }),
+            ("a,1.001E+03", FileError::Rounded { line: 1, field: "userid" }),
+            ("login,surname,email\na,Adams,a@x", FileError::NoColumn { line: 1, field: "userid" }),
+            ("username,password\na,geheim", FileError::NoColumn { line: 1, field: "userid" }),
         ] {
             assert_eq!(parse(text, &UserFileFormat::default()), Err(problem), "{text}");
         }

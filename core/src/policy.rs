@@ -1,12 +1,13 @@
 //! Policies: administrator-defined rules for logins, enrollment, self-service and administrative rights.
 //!
 //! A policy has a scope, a list of actions, and conditions on realm, user, client address and time. Policies are
-//! compiled when the configuration is loaded. [`items`] parses actions, [`condition`] parses conditions, and
+//! compiled when the configuration is loaded. [`action_syntax`] parses actions, [`condition`] parses conditions, and
 //! [`catalogue`] defines every action. All evaluation goes through [`query`]; no code outside this module compares
 //! action names.
 //!
 //! Start reading at [`PolicySet`], then [`query`].
 
+pub mod action_syntax;
 pub mod catalogue;
 pub mod condition;
 #[cfg(test)]
@@ -14,7 +15,6 @@ mod fixtures;
 pub mod form;
 pub mod forward;
 pub mod import_export;
-pub mod items;
 mod passwords;
 pub mod query;
 pub mod radius;

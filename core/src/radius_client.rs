@@ -44,7 +44,9 @@ impl RadiusClientEntry {
     /// Decrypts the shared secret. TLS clients use a fixed secret (RFC 6614 section 2.3).
     pub fn secret(&self, keyring: &Keyring) -> Result<Zeroizing<Vec<u8>>, SealError> {
         match &self.record.credential {
-            RadiusCredential::Secret(sealed) => keyring.open(Purpose::Gateway, self.name.as_str(), sealed),
+            RadiusCredential::Secret(sealed) => {
+                keyring.open(Purpose::RadiusClient, self.name.as_str(), sealed)
+            }
             RadiusCredential::Certificate(_) => Ok(Zeroizing::new(b"radsec".to_vec())),
         }
     }

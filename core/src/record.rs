@@ -9,7 +9,6 @@ mod challenge;
 mod cluster;
 mod configuration;
 mod guard;
-mod head;
 mod message;
 mod node;
 pub mod order;
@@ -17,6 +16,7 @@ mod policy;
 mod radius_client;
 mod session;
 mod token;
+mod token_view;
 
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -35,13 +35,13 @@ pub use configuration::{
     AdminV1, ClusterSecretV1, Parameter, RealmV1, ResolverKind, ResolverV1, SettingV1, SettingValue,
 };
 pub use guard::{ChallengeOriginV1, EntryPoint, QuotaV1, SignedOutV1};
-pub use head::{NameList, OwnerHead, RawStr, TokenHead, TokenRecord, UsageRecord};
 pub use message::{Channel, MessageV1, ProviderV1};
 pub use node::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
 pub use policy::PolicyV1;
 pub use radius_client::{CachedLoginV1, RadiusClientV1, RadiusCredential};
 pub use session::{SessionStage, SessionV1};
 pub use token::{AutoResync, CREDENTIAL_ID, InfoValue, PAIRING, Pin, TokenInfo, TokenType, TokenV1, UsageV1};
+pub use token_view::{NameList, OwnerHead, RawStr, TokenHead, TokenRecord, UsageRecord};
 
 /// A record's key. Keys are ordered, so that listings and snapshots are identical on all nodes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -84,7 +84,7 @@ pub enum Key {
     /// A user's session or link, by a hash of its secret. Format level 4.
     Session(Arc<str>),
     /// A RADIUS client. Format level 4.
-    Gateway(RadiusClientName),
+    RadiusClient(RadiusClientName),
     /// A login that may be repeated, by a keyed hash of client and credential. Format level 4.
     CachedLogin(Arc<str>),
     /// The login that opened a transaction, by its root id. Format level 5.
@@ -119,7 +119,7 @@ pub enum Record {
     ApiKey(Arc<ApiKeyV1>),
     Upgrades(Arc<UpgradesV1>),
     Session(Arc<SessionV1>),
-    Gateway(Arc<RadiusClientV1>),
+    RadiusClient(Arc<RadiusClientV1>),
     CachedLogin(Arc<CachedLoginV1>),
     ChallengeOrigin(Arc<ChallengeOriginV1>),
     Quota(Arc<QuotaV1>),
@@ -183,7 +183,7 @@ impl Record {
                 | Self::Setting(_)
                 | Self::Policy(_)
                 | Self::Provider(_)
-                | Self::Gateway(_),
+                | Self::RadiusClient(_),
                 _,
             ) => {
                 vec![IndexKey::Configuration]
@@ -239,7 +239,7 @@ impl Record {
             | Self::Policy(_)
             | Self::Provider(_)
             | Self::ReportFloors(_)
-            | Self::Gateway(_)
+            | Self::RadiusClient(_)
             | Self::Upgrades(_) => None,
         }
     }

@@ -46,11 +46,12 @@ impl Record {
                 let content = visit(Purpose::Message, id.as_str(), &message.content)?;
                 content.map(|content| Self::Message(Arc::new(MessageV1 { content, ..(**message).clone() })))
             }
-            (Self::Gateway(gateway), Key::Gateway(name)) => {
-                let RadiusCredential::Secret(secret) = &gateway.credential else { return Ok(None) };
-                let fresh = visit(Purpose::Gateway, name.as_str(), secret)?.map(RadiusCredential::Secret);
+            (Self::RadiusClient(client), Key::RadiusClient(name)) => {
+                let RadiusCredential::Secret(secret) = &client.credential else { return Ok(None) };
+                let fresh =
+                    visit(Purpose::RadiusClient, name.as_str(), secret)?.map(RadiusCredential::Secret);
                 fresh.map(|credential| {
-                    Self::Gateway(Arc::new(RadiusClientV1 { credential, ..(**gateway).clone() }))
+                    Self::RadiusClient(Arc::new(RadiusClientV1 { credential, ..(**client).clone() }))
                 })
             }
             // The record has no secrets, or it is stored under a mismatched key, which never happens.
@@ -74,7 +75,7 @@ impl Record {
                 | Self::ReportFloors(_)
                 | Self::ApiKey(_)
                 | Self::Session(_)
-                | Self::Gateway(_)
+                | Self::RadiusClient(_)
                 | Self::CachedLogin(_)
                 | Self::ChallengeOrigin(_)
                 | Self::Quota(_)
@@ -116,7 +117,7 @@ impl Record {
             | Self::ReportFloors(_)
             | Self::ApiKey(_)
             | Self::Session(_)
-            | Self::Gateway(_)
+            | Self::RadiusClient(_)
             | Self::CachedLogin(_)
             | Self::ChallengeOrigin(_)
             | Self::Quota(_)

@@ -104,7 +104,7 @@ pub enum Purpose {
     /// An outbox message, bound to its id.
     Message,
     /// The secret shared with a RADIUS client, bound to its name.
-    Gateway,
+    RadiusClient,
 }
 
 impl Purpose {
@@ -119,7 +119,7 @@ impl Purpose {
             Self::Policy => "policy",
             Self::Provider => "provider",
             Self::Message => "message",
-            Self::Gateway => "gateway",
+            Self::RadiusClient => "gateway",
         }
     }
 

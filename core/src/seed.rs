@@ -25,9 +25,9 @@ pub enum SeedError {
 
 /// Removes spaces and hyphens, and checks that only hex digits remain. An odd number of digits is allowed.
 pub fn clean_hex(input: &SecretText) -> Result<SecretText, SeedError> {
-    let kept = input.expose().chars().filter(|c| !matches!(c, ' ' | '-'));
+    let cleaned = input.expose().chars().filter(|c| !matches!(c, ' ' | '-'));
     let mut digits = String::with_capacity(input.expose().len().min(HEX_DIGITS_MAX));
-    for digit in kept {
+    for digit in cleaned {
         if !digit.is_ascii_hexdigit() {
             return Err(SeedError::NotHex);
         }

@@ -43,8 +43,8 @@ pub fn generate(
     let tokens = view.unrecorded().index_len(&IndexKey::TokensOfType(token_type));
     let mut number = u64::try_from(tokens).unwrap_or(u64::MAX).saturating_add(1);
     let has_phone = matches!(token_type, TokenType::Qr | TokenType::Push);
-    let room = LENGTH_MAX.saturating_sub(prefix.chars().count());
-    let length = if has_phone { PHONE_SUFFIX_LEN.min(room).max(SUFFIX_LEN) } else { SUFFIX_LEN };
+    let remaining = LENGTH_MAX.saturating_sub(prefix.chars().count());
+    let length = if has_phone { PHONE_SUFFIX_LEN.min(remaining).max(SUFFIX_LEN) } else { SUFFIX_LEN };
     let mut tries = 0_u64;
     loop {
         let serial = parse(&candidate(prefix, number, length, random))?;
@@ -61,9 +61,9 @@ pub fn generate(
 
 fn candidate(prefix: &str, number: u64, length: usize, random: &mut Random) -> String {
     let digits = format!("{number:04}");
-    let room = length.saturating_sub(digits.len());
+    let remaining = length.saturating_sub(digits.len());
     let mut serial = format!("{prefix}{digits}");
-    for _ in 0..room {
+    for _ in 0..remaining {
         serial.push(char::from_digit(random.below(16), 16).unwrap_or('0').to_ascii_uppercase());
     }
     serial
@@ -136,7 +136,7 @@ mod tests {
             token_type: Some(token_type.to_owned()),
             serial: serial.map(str::to_owned),
             prefix: prefix.map(str::to_owned),
-            seed: SeedSource { given: None, generate: true },
+            seed: SeedSource { provided: None, generate: true },
             ..Init::default()
         }
     }

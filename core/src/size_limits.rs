@@ -56,11 +56,11 @@ fn check(new: &dyn Fn(FieldVisitor<'_>), stored: &dyn Fn(FieldVisitor<'_>)) -> R
         if length <= limit || result.is_err() {
             return;
         }
-        let mut was_as_long = false;
+        let mut was_already_too_long = false;
         stored(&mut |stored_name, stored_length, _| {
-            was_as_long |= stored_name == name && stored_length >= length;
+            was_already_too_long |= stored_name == name && stored_length >= length;
         });
-        if !was_as_long {
+        if !was_already_too_long {
             let problem = format!("the value is {length} bytes long, but the limit is {limit}");
             result = Err(Refusal::invalid(name.chars().take(NAME_MAX).collect::<String>(), problem));
         }
@@ -111,8 +111,8 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         }
         Record::Message(message) => visit("message", length(&message.content), ENCODED_MAX),
         Record::ApiKey(key) => visit("scopes", key.scopes.iter().map(|scope| scope.len()).sum(), LINE_MAX),
-        Record::Gateway(gateway) => {
-            if let RadiusCredential::Secret(secret) = &gateway.credential {
+        Record::RadiusClient(client) => {
+            if let RadiusCredential::Secret(secret) = &client.credential {
                 visit("secret", length(secret), LINE_MAX);
             }
         }
@@ -193,9 +193,9 @@ mod tests {
     use crate::user::Serial;
 
     /// Stores a string of the given length in the info of token `S`.
-    struct Store(String, usize);
+    struct StoreInfo(String, usize);
 
-    impl Request for Store {
+    impl Request for StoreInfo {
         type Reply = ();
 
         fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
@@ -214,8 +214,8 @@ mod tests {
         state
     }
 
-    fn stores(state: &mut TestState, name: &str, length: usize) -> bool {
-        state.run(&Store(name.to_owned(), length)).is_ok()
+    fn can_store(state: &mut TestState, name: &str, length: usize) -> bool {
+        state.run(&StoreInfo(name.to_owned(), length)).is_ok()
     }
 
     #[test]
@@ -223,18 +223,18 @@ mod tests {
         for (name, limit) in [("phone", 64), ("email_address", 254), ("remote.user", 2048), ("other", 16_384)]
         {
             let mut state = state();
-            assert!(!stores(&mut state, name, limit + 1), "{name}");
+            assert!(!can_store(&mut state, name, limit + 1), "{name}");
             assert!(!state.token("S").info.contains_key(name));
-            assert!(stores(&mut state, name, limit), "{name}");
+            assert!(can_store(&mut state, name, limit), "{name}");
         }
-        assert!(!stores(&mut state(), &"n".repeat(256), 1));
+        assert!(!can_store(&mut state(), &"n".repeat(256), 1));
     }
 
     #[test]
     fn enforces_total_info_limit() {
         let mut state = state();
         assert_eq!(
-            ["a", "b", "c", "d"].map(|name| stores(&mut state, name, 16_384)),
+            ["a", "b", "c", "d"].map(|name| can_store(&mut state, name, 16_384)),
             [true, true, true, false]
         );
     }
@@ -244,9 +244,9 @@ mod tests {
         let mut state = state();
         let phone = InfoValue::Text("1".repeat(1_000_000).into());
         state.change_token("S", |token| drop(token.info.insert("phone".into(), phone)));
-        assert!(stores(&mut state, "other", 10));
-        assert!(!stores(&mut state, "phone", 1_000_001));
-        assert!(!stores(&mut state, "email_address", 1000));
-        assert!(stores(&mut state, "phone", 1000));
+        assert!(can_store(&mut state, "other", 10));
+        assert!(!can_store(&mut state, "phone", 1_000_001));
+        assert!(!can_store(&mut state, "email_address", 1000));
+        assert!(can_store(&mut state, "phone", 1000));
     }
 }

@@ -5,9 +5,9 @@
 const FORMULA: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 /// Characters that may start a new cell even inside quotes. In decimal-comma locales, spreadsheets split at semicolons
 /// and ignore quotes in the middle of a cell.
-const BREAKS: &[char] = &[';', '\t', '\n', '\r'];
+const CELL_SEPARATORS: &[char] = &[';', '\t', '\n', '\r'];
 /// Characters that may start a new cell in an unquoted value.
-const BREAKS_UNQUOTED: &[char] = &[',', ';', '\t', '\n', '\r'];
+const CELL_SEPARATORS_UNQUOTED: &[char] = &[',', ';', '\t', '\n', '\r'];
 
 /// Prefixes each potential formula with an apostrophe, so that spreadsheets treat it as text.
 ///
@@ -15,17 +15,17 @@ const BREAKS_UNQUOTED: &[char] = &[',', ';', '\t', '\n', '\r'];
 /// including phone numbers, are unchanged. The caller must quote values that contain a comma.
 #[must_use]
 pub fn escape_formulas(text: &str) -> String {
-    escape(text, BREAKS)
+    escape(text, CELL_SEPARATORS)
 }
 
 /// Like [`escape_formulas`], for values that are unquoted or use quoting that spreadsheets do not recognize.
 #[must_use]
 pub fn escape_formulas_unquoted(text: &str) -> String {
-    escape(text, BREAKS_UNQUOTED)
+    escape(text, CELL_SEPARATORS_UNQUOTED)
 }
 
 fn escape(text: &str, breaks: &[char]) -> String {
-    let text = text.replace(|c: char| c.is_control() && !BREAKS.contains(&c), " ");
+    let text = text.replace(|c: char| c.is_control() && !CELL_SEPARATORS.contains(&c), " ");
     let mut out = String::with_capacity(text.len());
     if text.starts_with(['\t', '\r']) {
         out.push('\'');

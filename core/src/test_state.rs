@@ -65,7 +65,7 @@ pub(crate) struct TestState {
     /// Resolvers that do not answer.
     pub(crate) unavailable: BTreeSet<ResolverSpec>,
     /// All questions asked, in order; each once per request.
-    pub(crate) asked: Vec<Question>,
+    pub(crate) questions: Vec<Question>,
     /// All list permits that were requested.
     pub(crate) permits: Vec<LongList>,
     pub(crate) max_concurrent_questions: usize,
@@ -151,7 +151,7 @@ impl TestState {
             directory: Vec::new(),
             answers: Vec::new(),
             unavailable: BTreeSet::new(),
-            asked: Vec::new(),
+            questions: Vec::new(),
             permits: Vec::new(),
             max_concurrent_questions: 0,
             messages: Vec::new(),
@@ -361,7 +361,7 @@ impl TestState {
                         if let Question::ListPermit { list, .. } = &question {
                             self.permits.push(*list);
                         } else {
-                            self.asked.push(question.clone());
+                            self.questions.push(question.clone());
                         }
                         let answer = self.answer(&question);
                         answers.push((question, answer));

@@ -7,7 +7,6 @@
 pub mod challenge;
 mod dpw;
 mod email;
-mod exchange;
 pub(crate) mod fido2;
 pub(crate) mod forward;
 mod hmac;
@@ -21,6 +20,7 @@ mod pw;
 mod qr;
 mod radius;
 mod remote;
+mod rule_types;
 mod sms;
 mod spass;
 mod tan;
@@ -31,16 +31,16 @@ mod yubico;
 mod yubikey;
 
 use crate::decide::messages::outbox::Trigger;
-pub use exchange::{
-    AnsweredChallenge, Attempt, Cooldown, DeclineReason, InfoUpdate, LoginModes, NewChallenge, OtpPair,
-    PhoneStatus, Proof, ResponseMode, RestoreWindow, ResyncUpdate, TokenDraft, TokenError, UpcomingOtps,
-    UriNames, Verification,
-};
 pub(crate) use ocra2::{SHARED_SECRET, shared_secret_context};
 pub use profile::Profile;
 pub use push::parse_push_prompt;
 pub use remote::with_sealed_server;
 pub(crate) use remote::{autoassignment_query, is_accepted, mask as mask_server};
+pub use rule_types::{
+    AnsweredChallenge, Attempt, Cooldown, DeclineReason, InfoUpdate, LoginModes, NewChallenge, OtpPair,
+    PhoneStatus, Proof, ResponseMode, RestoreWindow, ResyncUpdate, TokenDraft, TokenError, UpcomingOtps,
+    UriNames, Verification,
+};
 pub use yubico::verdict as yubico_verdict;
 
 use std::collections::BTreeMap;
@@ -48,7 +48,7 @@ use std::collections::BTreeMap;
 use self::init::Init;
 use crate::algo::phone::PairingResponse;
 use crate::context::Context;
-use crate::decide::authentication::AuthContext;
+use crate::decide::auth_context::AuthContext;
 use crate::decide::pin::Split;
 use crate::decision::{Refusal, Stop};
 use crate::facts::Question;
@@ -127,10 +127,10 @@ pub trait TokenRules: Sync {
         &self,
         token: &TokenV1,
         usage: &mut UsageV1,
-        spent: RestoreWindow<'_>,
+        window: RestoreWindow<'_>,
     ) -> Result<(), TokenError> {
         let _ = token;
-        usage.next_counter = usage.next_counter.saturating_add(spent.counters);
+        usage.next_counter = usage.next_counter.saturating_add(window.counters);
         usage.auto_resync = None;
         Ok(())
     }
@@ -308,8 +308,8 @@ impl dyn TokenRules {
 
 /// A corrupt token causes a refusal. A missing cluster key is the node's problem, so the node must not answer at all.
 impl From<TokenError> for Stop {
-    fn from(fault: TokenError) -> Self {
-        match fault {
+    fn from(cause: TokenError) -> Self {
+        match cause {
             TokenError::Seal(error @ SealError::UnknownKey(_)) => error.into(),
             TokenError::Seal(SealError::Corrupt(_))
             | TokenError::NoSeed
@@ -317,7 +317,7 @@ impl From<TokenError> for Stop {
             | TokenError::Digits(_)
             | TokenError::Length(_)
             | TokenError::Info(_)
-            | TokenError::Unusable(_) => Refusal::Other(fault.to_string()).into(),
+            | TokenError::Unusable(_) => Refusal::Other(cause.to_string()).into(),
         }
     }
 }
@@ -329,7 +329,7 @@ pub fn apply_resync_update(usage: &mut UsageV1, update: ResyncUpdate) {
     match update {
         ResyncUpdate::Keep => {}
         ResyncUpdate::Remember(seen) => usage.auto_resync = Some(seen),
-        ResyncUpdate::Forget => usage.auto_resync = None,
+        ResyncUpdate::Clear => usage.auto_resync = None,
     }
 }
 

@@ -37,12 +37,12 @@ pub fn integer(info: &TokenInfo, key: &'static str) -> Result<Option<i64>, Inval
 
 /// Parses `30`, `-30` or `30.0`, discarding any fraction.
 fn parse_integer(text: &str) -> Option<i64> {
-    let whole = match text.split_once('.') {
-        Some((whole, fraction)) if fraction.bytes().all(|byte| byte.is_ascii_digit()) => whole,
+    let integer_part = match text.split_once('.') {
+        Some((integer_part, fraction)) if fraction.bytes().all(|byte| byte.is_ascii_digit()) => integer_part,
         Some(_) => return None,
         None => text,
     };
-    whole.parse().ok()
+    integer_part.parse().ok()
 }
 
 /// Returns an upper limit. Missing, empty, zero and negative values mean no limit.
@@ -60,7 +60,7 @@ mod tests {
 
     #[test]
     fn numbers_are_read_leniently() {
-        let fault = InvalidTokenInfo { key: "k", expected: "a number" };
+        let error = InvalidTokenInfo { key: "k", expected: "a number" };
         for (value, expected) in [
             (InfoValue::Integer(30), Ok(Some(30))),
             (InfoValue::Text("30".into()), Ok(Some(30))),
@@ -68,9 +68,9 @@ mod tests {
             (InfoValue::Json("30.0".into()), Ok(Some(30))),
             (InfoValue::Text("".into()), Ok(None)),
             (InfoValue::Json("null".into()), Ok(None)),
-            (InfoValue::Text("soon".into()), Err(fault)),
-            (InfoValue::Text("3.x".into()), Err(fault)),
-            (InfoValue::Json("[30]".into()), Err(fault)),
+            (InfoValue::Text("soon".into()), Err(error)),
+            (InfoValue::Text("3.x".into()), Err(error)),
+            (InfoValue::Json("[30]".into()), Err(error)),
         ] {
             assert_eq!(integer(&info(value.clone()), "k"), expected, "{value:?}");
         }

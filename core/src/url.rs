@@ -29,9 +29,9 @@ impl<'a> UrlParts<'a> {
             (!port.bytes().all(|byte| byte.is_ascii_digit()) && !port.ends_with(']')).then_some(rest)
         };
         let at = authority.rfind('@').or_else(|| is_cut()?.rfind('@'))?;
-        let (login, behind) = rest.split_at_checked(at)?;
+        let (login, after_login) = rest.split_at_checked(at)?;
         let (user, password) = login.split_once(':').map_or((login, None), |(user, word)| (user, Some(word)));
-        Some(Self { before: url.get(..begin + user.len())?, password, after: behind })
+        Some(Self { before: url.get(..begin + user.len())?, password, after: after_login })
     }
 
     #[must_use]

@@ -80,7 +80,7 @@ impl RealmName {
         let name = text.trim().to_lowercase().replace(' ', "-");
         let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
         if name.is_empty() || !name.chars().all(legal) {
-            return Err(InvalidName { what: "realm name", rule: "letters, digits, '_', '-' and '.'" });
+            return Err(InvalidName { kind: "realm name", rule: "letters, digits, '_', '-' and '.'" });
         }
         Ok(Self(name.into()))
     }
@@ -96,9 +96,9 @@ impl RealmName {
 
 /// A name contains characters that are not allowed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("invalid {what}: only {rule} are allowed")]
+#[error("invalid {kind}: only {rule} are allowed")]
 pub struct InvalidName {
-    pub what: &'static str,
+    pub kind: &'static str,
     pub rule: &'static str,
 }
 

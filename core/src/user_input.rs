@@ -13,9 +13,9 @@ use crate::secret::SecretText;
 #[must_use]
 pub fn strip_whitespace(otp: &str) -> SecretText {
     // Preallocate, because reallocating would leave copies of the secret in memory.
-    let mut kept = String::with_capacity(otp.len());
-    kept.extend(otp.chars().filter(|c| !c.is_whitespace()));
-    SecretText::new(kept)
+    let mut cleaned = String::with_capacity(otp.len());
+    cleaned.extend(otp.chars().filter(|c| !c.is_whitespace()));
+    SecretText::new(cleaned)
 }
 
 /// Returns true if `text` contains U+FFFD, which means that characters were lost in a failed encoding conversion.
@@ -75,8 +75,8 @@ mod tests {
 
     #[test]
     fn strips_all_kinds_of_whitespace() {
-        for typed in ["123456", "123 456", " 123456 ", "12\u{a0}34\u{202f}56", "1\t2 3 4 5 6\r\n"] {
-            assert_eq!(strip_whitespace(typed).expose(), "123456", "{typed:?}");
+        for input in ["123456", "123 456", " 123456 ", "12\u{a0}34\u{202f}56", "1\t2 3 4 5 6\r\n"] {
+            assert_eq!(strip_whitespace(input).expose(), "123456", "{input:?}");
         }
         assert_eq!(strip_whitespace("12-34").expose(), "12-34");
     }

@@ -165,10 +165,10 @@ mod tests {
             ("UTC0", 1795293000, [30, 20, 21, 11, 6, 2026]),
         ] {
             let [minute, hour, day, month, weekday, year] = expected;
-            let moment = Zone::parse(zone)
+            let wall_time = Zone::parse(zone)
                 .unwrap_or_else(|| panic!("{zone}"))
                 .wall_time(UnixMillis::from_seconds(seconds));
-            assert_eq!(moment, WallTime { minute, hour, day, month, weekday, year }, "{zone} {seconds}");
+            assert_eq!(wall_time, WallTime { minute, hour, day, month, weekday, year }, "{zone} {seconds}");
         }
     }
 
@@ -195,8 +195,8 @@ mod tests {
             ("GMT0BST,M3.5.0/1,M10.5.0", "GMT0BST,M3.5.0/1,M10.5.0", 20, 30),
         ] {
             assert_eq!(normalize(text), stored);
-            let moment = Zone::parse(stored).unwrap().wall_time(UnixMillis::from_seconds(1_795_293_000));
-            assert_eq!((moment.hour, moment.minute), (hour, minute), "{text}");
+            let wall_time = Zone::parse(stored).unwrap().wall_time(UnixMillis::from_seconds(1_795_293_000));
+            assert_eq!((wall_time.hour, wall_time.minute), (hour, minute), "{text}");
         }
         for text in ["UTC+25", "UTC+x", "UTC+", "UTC+-1", "ä", "GMT+1:75"] {
             assert_eq!(normalize(text), text);

@@ -3,9 +3,9 @@
 //! Searches never block the Raft log. They read rows that are already written, run on blocking threads, and are limited
 //! to a few at a time.
 
-mod export;
 mod proof;
 pub mod seal;
+mod verify_export;
 
 use std::collections::BTreeMap;
 
@@ -18,10 +18,10 @@ use tessera_raft::cluster::{HistoryError, HistoryHead};
 use tessera_raft::history::{ChainedRow, HistoryReader};
 use tokio::task::spawn_blocking;
 
-pub use self::export::{ExportVerifier, ExportVerifyError};
 use self::proof::RowVerifier;
 pub use self::proof::{AuditCheck, AuditSignatureError};
 use self::seal::PublicKey;
+pub use self::verify_export::{ExportVerifier, ExportVerifyError};
 use crate::list_permits::ListPermits;
 use crate::node::Node;
 use crate::run::RunError;

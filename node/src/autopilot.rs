@@ -57,7 +57,7 @@ pub(crate) async fn run(node: Node) {
         let view = cluster_view(&status, &tracker, preferred.map(|member| member.id).collect());
         if let Some(step) = plan::next(&record, &view, &rules(&node)) {
             // A transfer pauses logins, so a failed one to the preferred zone must not be retried every second.
-            if let Step::HandOver(target) = step {
+            if let Step::TransferLeadership(target) = step {
                 tracker.reset_health(target);
             }
             tracing::info!(?step, "changing cluster membership");
@@ -123,7 +123,7 @@ async fn execute(node: &Node, step: Step) -> Result<(), String> {
         Step::Promote(id) => store.promote(id).await.map_err(text),
         Step::Replace { old, new } => store.replace(old, new).await.map_err(text),
         Step::Remove(id) => store.remove(id).await.map_err(text),
-        Step::HandOver(id) => store.transfer_leadership(id).await.map_err(text),
+        Step::TransferLeadership(id) => store.transfer_leadership(id).await.map_err(text),
         Step::Retire(id) => match node.run_internal("cluster/autopilot", RetireNode { node: id }).await {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(refusal)) => Err(refusal.to_string()),

@@ -31,7 +31,7 @@ pub use source::{BackupStream, StartBackupError};
 
 use crate::file;
 use crate::keys::{ClusterKeys, KeyFileError, KeyLineProblem};
-use container::{Opener, Sealer};
+use container::{Decryptor, Sealer};
 
 /// Larger cluster key files are rejected.
 const KEY_FILE_BYTES_MAX: u32 = 64 * 1024;
@@ -190,7 +190,7 @@ fn persist(temp_path: &Path, path: &Path) -> io::Result<()> {
     }
 }
 
-type FileOpener = Opener<BufReader<File>>;
+type FileOpener = Decryptor<BufReader<File>>;
 
 /// An opened backup file: the archive in it, and the cluster key file if it has one.
 struct OpenBackup {
@@ -200,7 +200,7 @@ struct OpenBackup {
 
 fn open(path: &Path, secret: &BackupSecret) -> Result<OpenBackup, BackupError> {
     let file = File::open(path).map_err(io_error("read", path))?;
-    let opener = Opener::begin(BufReader::new(file), secret).map_err(container_error(path))?;
+    let opener = Decryptor::begin(BufReader::new(file), secret).map_err(container_error(path))?;
     let mut input = BufReader::with_capacity(64 * 1024, opener);
     let failed = |source| archive_error(path)(ArchiveError::Io { action: "read", source });
     let mut length = [0; 4];

@@ -27,16 +27,16 @@ pub fn bytes<const N: usize>() -> Result<[u8; N], NoEntropy> {
 /// New token seeds also come from this pool, so a memory dump reveals the seeds of the next few decisions. Such a dump
 /// also contains the cluster key, which decrypts all seeds anyway.
 pub(crate) fn for_decision() -> Result<[u8; 32], NoEntropy> {
-    POOL.with_borrow_mut(|drawn| {
-        if drawn.is_empty() {
+    POOL.with_borrow_mut(|pool| {
+        if pool.is_empty() {
             let mut fresh = vec![[0; 32]; POOL_SIZE];
             getrandom::fill(fresh.as_flattened_mut()).map_err(|_| NoEntropy)?;
-            *drawn = fresh;
+            *pool = fresh;
         }
-        let last = drawn.last_mut().ok_or(NoEntropy)?;
+        let last = pool.last_mut().ok_or(NoEntropy)?;
         let bytes = *last;
         last.zeroize();
-        drawn.pop();
+        pool.pop();
         Ok(bytes)
     })
 }

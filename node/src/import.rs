@@ -51,7 +51,8 @@ pub struct ImportJob {
 
 impl ImportJob {
     fn batch_size(&self) -> usize {
-        let has_owner = |row: &Row| row.token.holder.as_ref().is_some_and(|holder| holder.user.is_some());
+        let has_owner =
+            |row: &Row| row.token.assignment.as_ref().is_some_and(|assignment| assignment.user.is_some());
         if self.rows.iter().any(has_owner) { BATCH_WITH_OWNERS } else { BATCH }
     }
 
@@ -214,16 +215,16 @@ mod tests {
 
     #[test]
     fn batches_keep_order_and_release_memory() {
-        let row = |place| Row { line_number: place, token: Device::default(), counter: None, identity: None };
+        let row = |line_number| Row { line_number, token: Device::default(), counter: None, identity: None };
         let mut batches = DrainBatches::new((1..=1000).map(row).collect(), 300);
-        let mut places = Vec::new();
+        let mut positions = Vec::new();
         for size in [300, 300, 300, 100] {
             let batch = batches.next().unwrap();
             assert_eq!(batch.len(), size);
-            places.extend(batch.iter().map(|row| row.line_number));
-            assert!(batches.rows.capacity() <= 1000 - places.len() + 125);
+            positions.extend(batch.iter().map(|row| row.line_number));
+            assert!(batches.rows.capacity() <= 1000 - positions.len() + 125);
         }
         assert!(batches.next().is_none());
-        assert_eq!(places, (1..=1000).collect::<Vec<_>>());
+        assert_eq!(positions, (1..=1000).collect::<Vec<_>>());
     }
 }

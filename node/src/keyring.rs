@@ -19,7 +19,7 @@ use crate::keys::{ClusterKeys, KeyFileError, hex};
 
 #[derive(Debug)]
 pub(crate) struct NodeKeys {
-    held: Mutex<ClusterKeys>,
+    loaded: Mutex<ClusterKeys>,
     /// Incremented whenever `held` changes.
     generation: AtomicU64,
     /// The most recently built keyring.
@@ -48,11 +48,11 @@ impl NodeKeys {
     pub(crate) fn new(keys: ClusterKeys) -> Self {
         let ring = Arc::new(keys.keyring());
         let ready = CachedKeyring { generation: 0, revision: Revision(0), ring };
-        Self { held: Mutex::new(keys), generation: AtomicU64::new(0), cached: ArcSwap::from_pointee(ready) }
+        Self { loaded: Mutex::new(keys), generation: AtomicU64::new(0), cached: ArcSwap::from_pointee(ready) }
     }
 
-    fn held(&self) -> MutexGuard<'_, ClusterKeys> {
-        self.held.lock().unwrap_or_else(PoisonError::into_inner)
+    fn loaded(&self) -> MutexGuard<'_, ClusterKeys> {
+        self.loaded.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the keyring for a state. If a key is missing, which [`crate::keys::check`] detects, only operations
@@ -65,7 +65,7 @@ impl NodeKeys {
             return ready.ring.clone();
         }
         // If the keys change concurrently, the ring is newer than its generation and is simply rebuilt.
-        let mut ring = self.held().keyring();
+        let mut ring = self.loaded().keyring();
         if let Err(error) = key_rotation::sync_keyring(state, &mut ring) {
             tracing::error!(error = %error, "this node's keys do not match the cluster");
         }
@@ -80,7 +80,7 @@ impl NodeKeys {
     /// Reloads the key file. On error, the keys are unchanged.
     pub(crate) fn reload(&self, path: &Path) -> Result<KeyFileChanges, KeyFileError> {
         let file = ClusterKeys::load(path)?;
-        let mut held = self.held();
+        let mut held = self.loaded();
         let before: BTreeSet<KeyId> = held.ids().collect();
         let in_file: BTreeSet<KeyId> = file.ids().collect();
         let differs = !held.merge(&file);
@@ -91,7 +91,7 @@ impl NodeKeys {
 
     /// Forgets keys that are no longer needed.
     pub(crate) fn forget(&self, ids: &[KeyId]) {
-        let mut held = self.held();
+        let mut held = self.loaded();
         for id in ids {
             // The last key cannot be removed.
             let _ = held.remove(*id);
@@ -101,7 +101,7 @@ impl NodeKeys {
 
     /// Returns the announcement to other nodes: `keys=1:<check value>,2:<check value>`.
     pub(crate) fn announcement(&self) -> String {
-        let ring = self.held().keyring();
+        let ring = self.loaded().keyring();
         let keys: Vec<String> =
             ring.check_values().map(|(id, check)| format!("{}:{}", id.0, hex(&check))).collect();
         format!("keys={}", keys.join(","))

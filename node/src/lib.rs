@@ -7,26 +7,26 @@
 //! Nothing here knows a URL, a cookie or a token type. Start reading at `run.rs`, the path of every request, then
 //! [`Node::start`].
 
-mod admission;
 pub mod audit;
 mod autopilot;
 mod background;
 pub mod backup;
 mod certificates;
 pub mod config;
-mod confirmation;
 mod discovery;
 mod doctor;
 pub mod entropy;
 pub mod file;
 mod import;
 mod import_users;
+mod join_or_create;
 mod keyring;
 pub mod keys;
 mod lifecycle;
 mod metrics;
 mod node;
 mod outbox;
+mod push_wait;
 mod retention;
 mod rotation;
 mod run;

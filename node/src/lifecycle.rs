@@ -5,7 +5,7 @@ use tessera_raft::job::supervise;
 
 use crate::config::NodeConfig;
 use crate::node::{Node, StartError};
-use crate::{admission, audit, autopilot, background, outbox, retention, rotation, telemetry, upgrade};
+use crate::{audit, autopilot, background, join_or_create, outbox, retention, rotation, telemetry, upgrade};
 
 impl Node {
     /// Starts a node: checks keys and certificates, and opens the store. With an empty data directory, the node then
@@ -17,9 +17,9 @@ impl Node {
 
     fn start_jobs(&self) {
         // Not restartable, because the queue can be taken only once. It merely spawns a task per request.
-        self.spawn(admission::serve_joins(self.clone()));
-        self.start_job("admission", admission::join_or_bootstrap);
-        self.start_job("membership check", admission::watch_membership);
+        self.spawn(join_or_create::serve_joins(self.clone()));
+        self.start_job("admission", join_or_create::join_or_bootstrap);
+        self.start_job("membership check", join_or_create::watch_membership);
         self.start_job("members", autopilot::run);
         self.start_job("key check", rotation::watch_keys);
         self.start_job("key file", rotation::watch_key_file);
@@ -45,7 +45,7 @@ impl Node {
     pub async fn shutdown(&self) {
         self.announce_shutdown();
         // An operator may stop a removed node before it has noticed the removal.
-        admission::record_removal(self);
+        join_or_create::record_removal(self);
         self.stop_tasks().await;
         self.store().shutdown().await;
     }

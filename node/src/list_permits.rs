@@ -111,8 +111,8 @@ mod tests {
         lists.acquire(LongList::Users, &mut second).await.unwrap();
         assert!(matches!(lists.acquire(LongList::Tokens, &mut second).await, Err(NoPermit)));
         lists.acquire_timeout = ACQUIRE_TIMEOUT;
-        let (taken, ()) = tokio::join!(lists.acquire(LongList::Tokens, &mut second), async { drop(first) });
-        taken.unwrap();
+        let (permit, ()) = tokio::join!(lists.acquire(LongList::Tokens, &mut second), async { drop(first) });
+        permit.unwrap();
     }
 
     #[tokio::test(start_paused = true)]

@@ -131,10 +131,10 @@ impl NodeMetrics {
     }
 
     /// Counts a connector call. `answer` is `None` if the request ran out of time.
-    pub(crate) fn count_question(&self, question: &Question, answer: Option<&Answer>, took: Duration) {
+    pub(crate) fn count_question(&self, question: &Question, answer: Option<&Answer>, elapsed: Duration) {
         if let (Question::UserByLogin { .. }, Some(Answer::User(_))) = (question, answer) {
             self.hot.users_answered.inc();
-            return self.hot.user_seconds.observe(took.as_secs_f64());
+            return self.hot.user_seconds.observe(elapsed.as_secs_f64());
         }
         let kind = kind_of(question);
         let result = match answer {
@@ -154,7 +154,7 @@ impl NodeMetrics {
             ) => "answered",
         };
         self.questions.with_label_values(&[kind, result]).inc();
-        self.question_seconds.with_label_values(&[kind]).observe(took.as_secs_f64());
+        self.question_seconds.with_label_values(&[kind]).observe(elapsed.as_secs_f64());
     }
 
     pub(crate) fn set_time_ahead(&self, ahead_ms: u64) {

@@ -170,8 +170,8 @@ fn last_to_remove(history: &HistoryReader, limits: Limits) -> Result<Option<Hist
     };
     let last = last.min(limits.anchor().saturating_add(TRIM_BATCH_ROWS));
     let verified = history.verify(limits.anchor().saturating_add(1), last, usize::MAX)?;
-    match verified.fault {
-        Some(fault) => Err(RetentionError::Corrupt(fault)),
+    match verified.error {
+        Some(error) => Err(RetentionError::Corrupt(error)),
         None => Ok(Some(verified.last)),
     }
 }

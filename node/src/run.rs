@@ -447,10 +447,10 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 Step::Ask(questions) => questions,
             };
             if let [Question::ListPermit { list, .. }] = questions.as_slice() {
-                let asked_at = Instant::now();
+                let queried_at = Instant::now();
                 self.list_limiter.acquire(*list, &mut progress.permits).await.map_err(|_| RunError::Busy)?;
                 // Waiting for a permit does not count towards the deadline.
-                progress.deadline += asked_at.elapsed();
+                progress.deadline += queried_at.elapsed();
                 progress.answers.extend(questions.into_iter().map(|permit| (permit, Answer::Loaded)));
                 continue;
             }
@@ -500,15 +500,15 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         max_wait: Duration,
         until: Instant,
     ) -> Answer {
-        let asked_at = Instant::now();
-        let limit = until.min(asked_at + max_wait);
+        let queried_at = Instant::now();
+        let limit = until.min(queried_at + max_wait);
         let answer = lazy_timeout_at(limit, pin!(self.connectors.answer(question, keyring))).await;
         let none = || {
-            let took = limit.saturating_duration_since(asked_at).as_millis();
-            Answer::Unavailable(format!("timed out after {took} ms"))
+            let elapsed = limit.saturating_duration_since(queried_at).as_millis();
+            Answer::Unavailable(format!("timed out after {elapsed} ms"))
         };
         let answer = if limit < until { Some(answer.unwrap_or_else(|_| none())) } else { answer.ok() };
-        self.metrics.count_question(question, answer.as_ref(), asked_at.elapsed());
+        self.metrics.count_question(question, answer.as_ref(), queried_at.elapsed());
         answer.unwrap_or_else(none)
     }
 

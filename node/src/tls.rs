@@ -65,11 +65,11 @@ pub enum TlsError {
     #[error(transparent)]
     File(#[from] file::FileError),
     /// A file holds no PEM block of the expected kind.
-    #[error("{path} contains no {what} in PEM format")]
+    #[error("{path} contains no {expected} in PEM format")]
     NotPem {
         path: PathBuf,
         /// The expected PEM block type.
-        what: &'static str,
+        expected: &'static str,
     },
     /// The private key does not belong to the certificate, or is of an unsupported kind.
     #[error("the private key {key} does not match the certificate {certificate}")]
@@ -265,7 +265,7 @@ pub fn load(files: &TlsFiles, cluster_id: &str, node_id: u64) -> Result<NodeTls,
 
 /// Parses the certificates in a PEM file, and fails if there are none.
 pub fn certificates(path: &Path, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, TlsError> {
-    let not_pem = || TlsError::NotPem { path: path.to_owned(), what: "certificate" };
+    let not_pem = || TlsError::NotPem { path: path.to_owned(), expected: "certificate" };
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
     found.ok().filter(|found| !found.is_empty()).ok_or_else(not_pem)
 }
@@ -326,7 +326,7 @@ fn check_key(
     pem: &[u8],
 ) -> Result<(), TlsError> {
     let key = PrivateKeyDer::from_pem_slice(pem)
-        .map_err(|_| TlsError::NotPem { path: private_key.to_owned(), what: "private key" })?;
+        .map_err(|_| TlsError::NotPem { path: private_key.to_owned(), expected: "private key" })?;
     let pair = CertifiedKey::from_der(chain.to_vec(), key, &ring::default_provider());
     pair.map(drop).map_err(|source| TlsError::KeyMismatch {
         key: private_key.to_owned(),
@@ -502,11 +502,11 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
     fn nodes_of_different_clusters_refuse_each_other() {
         let (ours, theirs) = (new_ca(CLUSTER).unwrap(), new_ca(CLUSTER).unwrap());
         let one = load(&fixture(&ours, CLUSTER, 1).files, CLUSTER, 1).unwrap();
-        let stranger = load(&fixture(&theirs, CLUSTER, 2).files, CLUSTER, 2).unwrap();
-        let refused = handshake(&one, &stranger, &node_name(CLUSTER, 2)).unwrap_err();
+        let foreign = load(&fixture(&theirs, CLUSTER, 2).files, CLUSTER, 2).unwrap();
+        let refused = handshake(&one, &foreign, &node_name(CLUSTER, 2)).unwrap_err();
         assert!(refused.starts_with("client: "), "{refused}");
         // The other way round: a client that trusts us but holds a certificate we did not issue.
-        let mixed = NodeTls { ca_pem: one.ca_pem.clone(), ..stranger };
+        let mixed = NodeTls { ca_pem: one.ca_pem.clone(), ..foreign };
         let refused = handshake(&mixed, &one, &node_name(CLUSTER, 1)).unwrap_err();
         assert!(refused.starts_with("server: "), "{refused}");
     }

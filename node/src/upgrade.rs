@@ -96,7 +96,7 @@ async fn seal_urls(node: &Node) -> Result<(), MigrationError> {
 async fn fix_token_realms(node: &Node) -> Result<(), MigrationError> {
     let state = node.store().barrier().await.map_err(RunError::from)?;
     let found = spawn_blocking(move || upgrade::in_several_realms(&*state)).await?;
-    let mut placed = RealmFixCounts::default();
+    let mut counts = RealmFixCounts::default();
     if !found.is_empty() {
         let evidence = collect_evidence(node, RealmEvidence::for_tokens(found)).await?;
         for tokens in evidence.tokens().chunks(BATCH) {
@@ -104,15 +104,15 @@ async fn fix_token_realms(node: &Node) -> Result<(), MigrationError> {
                 return Err(MigrationError::NotLeader);
             }
             let batch = node.run_internal("upgrade", FixTokenRealms { tokens: tokens.to_vec() }).await??;
-            placed.moved += batch.moved;
-            placed.ambiguous += batch.ambiguous;
+            counts.moved += batch.moved;
+            counts.ambiguous += batch.ambiguous;
         }
     }
     node.run_internal("upgrade", CompleteMigration { name: TOKEN_REALMS }).await??;
-    if placed != RealmFixCounts::default() {
+    if counts != RealmFixCounts::default() {
         tracing::warn!(
-            moved = placed.moved,
-            doubtful = placed.ambiguous,
+            moved = counts.moved,
+            doubtful = counts.ambiguous,
             "tokens were in realms they do not belong to; `tessera audit search --action upgrade` lists them"
         );
     }

@@ -36,11 +36,11 @@ impl UserQueues {
         let name = self.hasher.hash_one(name);
         let shard = self.shard(name);
         let queue = shard.map(|shard| locked(shard).entry(name).or_default().clone());
-        let mut turn = QueueGuard { shard, name, guard: None };
+        let mut queue_guard = QueueGuard { shard, name, guard: None };
         if let Some(queue) = queue {
-            turn.guard = Some(queue.lock_owned().await);
+            queue_guard.guard = Some(queue.lock_owned().await);
         }
-        turn
+        queue_guard
     }
 
     fn shard(&self, name: u64) -> Option<&Shard> {
@@ -89,13 +89,13 @@ mod tests {
     #[tokio::test]
     async fn queue_admits_one_request_at_a_time() {
         let queues = Arc::new(UserQueues::default());
-        let (inside, most) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
+        let (inside, peak) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
         let tasks: Vec<_> = (0..50)
             .map(|_| {
-                let (queues, inside, most) = (queues.clone(), inside.clone(), most.clone());
+                let (queues, inside, peak) = (queues.clone(), inside.clone(), peak.clone());
                 tokio::spawn(async move {
                     let guard = queues.enter("alice").await;
-                    most.fetch_max(inside.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);
+                    peak.fetch_max(inside.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);
                     tokio::task::yield_now().await;
                     inside.fetch_sub(1, Ordering::SeqCst);
                     drop(guard);
@@ -105,7 +105,7 @@ mod tests {
         for task in tasks {
             task.await.unwrap();
         }
-        assert_eq!(most.load(Ordering::SeqCst), 1);
+        assert_eq!(peak.load(Ordering::SeqCst), 1);
         assert_eq!(queues.in_use(), 0);
     }
 

@@ -103,8 +103,8 @@ impl Checkpoints {
         compared.iter().filter(|(_, compared)| !compared.equal).map(|(node, _)| *node).collect()
     }
 
-    fn add(&self, checkpoint: StateCheckpoint, took: Duration) {
-        self.digest_micros.store(u64::try_from(took.as_micros()).unwrap_or(u64::MAX), Ordering::Relaxed);
+    fn add(&self, checkpoint: StateCheckpoint, elapsed: Duration) {
+        self.digest_micros.store(u64::try_from(elapsed.as_micros()).unwrap_or(u64::MAX), Ordering::Relaxed);
         self.own.send_modify(|own| {
             // After a snapshot is installed, the log may be replayed from an earlier index.
             own.retain(|known| known.index < checkpoint.index);

@@ -208,9 +208,9 @@ impl Clock {
     }
 
     fn prepare_at(&self, now_ms: i64, own: i64, voters: &BTreeSet<NodeId>, state: UnixMillis) {
-        let most = self.sync_state().median(self.node, own, voters, now_ms, TieBreaker::State(state));
-        if let Some(most) = most.filter(|most| !most.is_uncertain && !self.is_synced()) {
-            self.offset_ms.store(most.offset_ms, Ordering::Relaxed);
+        let median = self.sync_state().median(self.node, own, voters, now_ms, TieBreaker::State(state));
+        if let Some(median) = median.filter(|median| !median.is_uncertain && !self.is_synced()) {
+            self.offset_ms.store(median.offset_ms, Ordering::Relaxed);
             self.mark_synced();
         }
     }

@@ -151,10 +151,10 @@ pub(crate) struct ElectionDriver<V> {
 impl<V: VoteTransport> ElectionDriver<V> {
     pub(crate) async fn run(self) {
         let mut not_before = Instant::now();
-        let alone = self.is_sole_voter().await;
+        let is_sole_voter = self.is_sole_voter().await;
         // The timeout is re-read on every iteration because it adapts to the measured round trip.
         let (mut full_timeout, mut extra) =
-            if alone { (false, Duration::ZERO) } else { (true, (self.jitter)()) };
+            if is_sole_voter { (false, Duration::ZERO) } else { (true, (self.jitter)()) };
         let mut lost_rounds = 0;
         loop {
             let quiet_since = self.timers.last_event().max(not_before);
@@ -205,10 +205,10 @@ impl<V: VoteTransport> ElectionDriver<V> {
     /// Returns true if this node is the only voter, so no other node can be the leader.
     async fn is_sole_voter(&self) -> bool {
         let own = BTreeSet::from([self.node]);
-        let alone = self
+        let is_sole_voter = self
             .raft
             .with_raft_state(move |state| is_quorum(state.membership_state.effective().membership(), &own));
-        alone.await.unwrap_or(false)
+        is_sole_voter.await.unwrap_or(false)
     }
 
     async fn run_pre_vote(&self, members: &Membership) -> bool {
@@ -254,9 +254,10 @@ impl<V: VoteTransport> ElectionDriver<V> {
 
 /// Returns the timeout for early votes, or `None` if openraft's own vote timeout should suffice.
 fn early_vote_timeout(timing: Timing, lost_rounds: u32, disk_allowance: Duration) -> Option<Duration> {
-    let usual = Duration::from_millis(timing.election_min_ms);
-    let longer = usual.saturating_mul(2_u32.saturating_pow(lost_rounds)).saturating_add(disk_allowance);
-    (lost_rounds > 0 || disk_allowance > usual).then_some(longer.min(MAX_VOTE_TIMEOUT))
+    let base_timeout = Duration::from_millis(timing.election_min_ms);
+    let longer =
+        base_timeout.saturating_mul(2_u32.saturating_pow(lost_rounds)).saturating_add(disk_allowance);
+    (lost_rounds > 0 || disk_allowance > base_timeout).then_some(longer.min(MAX_VOTE_TIMEOUT))
 }
 
 /// Campaigns without a pre-vote until there is a new leader. `former` is the vote of the leader that requested the
@@ -267,14 +268,14 @@ pub(crate) async fn campaign_for_transfer(
     raft: Raft<TypeConfig>,
     peers: Arc<Peers>,
     node: NodeId,
-    former: Vote,
+    previous_vote: Vote,
     timing: Timing,
 ) {
-    let from = former.leader_id.node_id;
+    let from = previous_vote.leader_id.node_id;
     let deadline = Instant::now() + transfer_timeout(timing);
     // Wait out the vote timeout. Starting another election sooner would discard this one's votes.
     let step = Duration::from_millis(timing.election_min_ms);
-    peers.set_transfer_source(Some(former));
+    peers.set_transfer_source(Some(previous_vote));
     while Instant::now() < deadline {
         let metrics = server_metrics(&raft);
         let other = metrics.current_leader.is_some_and(|leader| leader != from && leader != node);

@@ -104,11 +104,11 @@ mod watcher {
     /// How often the file is read.
     const INTERVAL: Duration = Duration::from_millis(20);
 
-    static WATCHED: LazyLock<Option<Arc<Mutex<Faults>>>> =
+    static WATCHED_FAULTS: LazyLock<Option<Arc<Mutex<Faults>>>> =
         LazyLock::new(|| watch(env::var_os("TESSERA_TEST_FAULTS")?.into()));
 
     pub(crate) fn current() -> Faults {
-        WATCHED.as_ref().map_or_else(Faults::default, |faults| *locked(faults))
+        WATCHED_FAULTS.as_ref().map_or_else(Faults::default, |faults| *locked(faults))
     }
 
     fn watch(file: PathBuf) -> Option<Arc<Mutex<Faults>>> {

@@ -55,7 +55,7 @@ struct Contact {
 
 impl Observations {
     fn touch(&mut self, member: NodeId) -> &mut Contact {
-        self.progress.keeps_up = true;
+        self.progress.is_keeping_up = true;
         let at = Instant::now();
         let new = || Contact { at, round_trip: RoundTrip::default(), sync: Duration::ZERO };
         let contact = self.contacts.entry(member).or_insert_with(new);
@@ -70,23 +70,24 @@ struct ApplyProgress {
     /// The next commit index to reach, and when the leader announced it.
     target: Option<(u64, Instant)>,
     /// Whether the previous target was reached in time. False at startup.
-    keeps_up: bool,
+    is_keeping_up: bool,
 }
 
 impl ApplyProgress {
     fn record_commit(&mut self, committed: u64, applied: Option<u64>, limit: Duration) {
-        if let Some((goal, since)) = self.target {
-            if applied < Some(goal) {
+        if let Some((target, since)) = self.target {
+            if applied < Some(target) {
                 return;
             }
-            self.keeps_up = since.elapsed() < limit;
+            self.is_keeping_up = since.elapsed() < limit;
         }
         self.target = Some((committed, Instant::now()));
     }
 
     fn is_behind(&self, applied: Option<u64>, limit: Duration) -> bool {
-        self.target
-            .is_some_and(|(goal, since)| applied < Some(goal) && (!self.keeps_up || since.elapsed() >= limit))
+        self.target.is_some_and(|(goal, since)| {
+            applied < Some(goal) && (!self.is_keeping_up || since.elapsed() >= limit)
+        })
     }
 }
 

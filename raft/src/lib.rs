@@ -5,6 +5,7 @@ pub mod archive;
 pub mod batch;
 mod batcher;
 pub mod blocking;
+mod btree;
 mod checkpoint;
 mod clock;
 pub mod cluster;
@@ -30,7 +31,6 @@ mod lock;
 #[doc(hidden)]
 pub mod log_store;
 mod membership;
-mod pages;
 mod proposer;
 mod queue;
 mod raft_metrics;

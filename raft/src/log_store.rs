@@ -246,8 +246,8 @@ impl LogReader {
     }
 
     /// Returns this node's vote if it is higher than `former`. The vote is saved before a new leader modifies the log.
-    pub(crate) fn higher_vote(&self, former: Vote) -> Option<Vote> {
-        locked(&self.cache).vote.filter(|vote| *vote > former)
+    pub(crate) fn higher_vote(&self, previous_vote: Vote) -> Option<Vote> {
+        locked(&self.cache).vote.filter(|vote| *vote > previous_vote)
     }
 }
 

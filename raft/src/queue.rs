@@ -172,13 +172,13 @@ mod tests {
 
     #[tokio::test]
     async fn cancelled_or_slow_first_writer_does_not_block_reader() {
-        for gives_up in [true, false] {
+        for cancels in [true, false] {
             let (writer, reader) = queue(10);
             let mut filled = pin!(reader.wait_non_empty());
             assert!(poll!(&mut filled).is_pending());
             let guard = writer.push(1).unwrap();
             assert!(poll!(&mut filled).is_pending());
-            if gives_up {
+            if cancels {
                 drop(guard.wake_after_yield());
             } else {
                 writer.0.items().since -= MAX_WAKE_DELAY;

@@ -177,10 +177,14 @@ impl Service {
     /// openraft denies votes shortly after hearing from a leader, but in a five-node cluster the transfer target needs
     /// them. An append request with the candidate's vote and an impossible `prev_log_id` clears the lease and changes
     /// nothing else. The vote is then decided as usual.
-    async fn expire_leader_lease(&self, former: &Vote, request: &VoteRequest<NodeId>) -> Result<(), Status> {
+    async fn expire_leader_lease(
+        &self,
+        previous_vote: &Vote,
+        request: &VoteRequest<NodeId>,
+    ) -> Result<(), Status> {
         let metrics = server_metrics(&self.context.raft);
-        let known = former.is_committed() && metrics.vote == *former;
-        let newer = !request.vote.is_committed() && request.vote > *former;
+        let known = previous_vote.is_committed() && metrics.vote == *previous_vote;
+        let newer = !request.vote.is_committed() && request.vote > *previous_vote;
         if !known || !newer || last_log_id(&self.context.raft) > request.last_log_id {
             return Ok(());
         }
@@ -285,14 +289,14 @@ impl proto::raft_server::Raft for Arc<Service> {
         let sender = self.authenticate(&request)?;
         let mut request = request.into_inner();
         self.check_header(sender, request.header.take())?;
-        let former: Option<Vote> = request.hand_over.take().map(Into::into);
+        let previous_vote: Option<Vote> = request.hand_over.take().map(Into::into);
         let request =
             VoteRequest::new(required(request.vote, "vote")?.into(), request.last_log.map(Into::into));
         self.check_vote(sender, &request.vote)?;
         // Record the election first, because a slow disk may delay the vote.
         self.context.timers.record_election();
-        if let Some(former) = former {
-            self.expire_leader_lease(&former, &request).await?;
+        if let Some(previous_vote) = previous_vote {
+            self.expire_leader_lease(&previous_vote, &request).await?;
         }
         let reply = self.context.raft.vote(request).await.map_err(|error| stopped(&error))?;
         if reply.vote_granted {

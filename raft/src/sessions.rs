@@ -79,12 +79,12 @@ pub(crate) struct Sessions {
     node: NodeId,
     proposer: Proposer,
     current: Mutex<Option<Arc<Session>>>,
-    opening: tokio::sync::Mutex<()>,
+    open_lock: tokio::sync::Mutex<()>,
 }
 
 impl Sessions {
     pub(crate) fn new(node: NodeId, proposer: Proposer) -> Self {
-        Self { node, proposer, current: Mutex::default(), opening: tokio::sync::Mutex::default() }
+        Self { node, proposer, current: Mutex::default(), open_lock: tokio::sync::Mutex::default() }
     }
 
     /// Opens the first session, so that the first request does not have to wait for it.
@@ -139,7 +139,7 @@ impl Sessions {
         unusable: Option<Arc<Session>>,
         deadline: Instant,
     ) -> Result<Arc<Session>, CommitError> {
-        let _guard = tokio::time::timeout_at(deadline, self.opening.lock())
+        let _guard = tokio::time::timeout_at(deadline, self.open_lock.lock())
             .await
             .map_err(|_| CommitError::Unavailable)?;
         if let Some(session) = self.usable(unusable.as_ref()) {

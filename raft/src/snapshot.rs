@@ -87,8 +87,8 @@ pub enum SnapshotError {
     Io(#[from] FileError),
     #[error("snapshot {} has an unreadable {part}", path.display())]
     Envelope { path: PathBuf, part: &'static str, source: CodecError },
-    #[error("snapshot {} is corrupt: {what}", path.display())]
-    Corrupt { path: PathBuf, what: &'static str },
+    #[error("snapshot {} is corrupt: {reason}", path.display())]
+    Corrupt { path: PathBuf, reason: &'static str },
     #[error("snapshot {} belongs to cluster {found}, but this is cluster {expected}", path.display())]
     WrongCluster { path: PathBuf, expected: ClusterId, found: ClusterId },
     /// A record cannot be encoded, or was written by an incompatible version.
@@ -101,8 +101,8 @@ pub enum SnapshotError {
     #[error("snapshot record of {0} bytes exceeds the limit of {MAX_RECORD}")]
     RecordTooLong(usize),
     /// The record counts do not match the header.
-    #[error("snapshot header declares {announced:?} records per section, but {written:?} were written")]
-    CountMismatch { announced: Vec<(u8, u64)>, written: Vec<(u8, u64)> },
+    #[error("snapshot header declares {declared:?} records per section, but {written:?} were written")]
+    CountMismatch { declared: Vec<(u8, u64)>, written: Vec<(u8, u64)> },
 }
 
 impl SnapshotError {
@@ -112,8 +112,8 @@ impl SnapshotError {
     }
 }
 
-fn corrupt(path: &Path, what: &'static str) -> SnapshotError {
-    SnapshotError::Corrupt { path: path.to_owned(), what }
+fn corrupt(path: &Path, reason: &'static str) -> SnapshotError {
+    SnapshotError::Corrupt { path: path.to_owned(), reason }
 }
 
 /// Record counts per section, in file order.
@@ -137,7 +137,7 @@ impl SectionCounts {
         if announced.iter().filter(|(_, count)| *count > 0).eq(self.0.iter()) {
             return Ok(());
         }
-        Err(SnapshotError::CountMismatch { announced: announced.to_vec(), written: self.0.clone() })
+        Err(SnapshotError::CountMismatch { declared: announced.to_vec(), written: self.0.clone() })
     }
 }
 

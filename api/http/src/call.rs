@@ -107,11 +107,11 @@ impl Call {
         R::Reply: 'static,
     {
         let selection = self.selection();
-        let whole = request(selection.clone());
+        let full_request = request(selection.clone());
         if !selection.has_wildcard() {
-            return Ok(vec![self.run(whole).await?]);
+            return Ok(vec![self.run(full_request).await?]);
         }
-        let parts = self.run(SplitSelection { selection, actions: whole.actions() }).await?;
+        let parts = self.run(SplitSelection { selection, actions: full_request.actions() }).await?;
         let running = async move {
             let mut replies = Vec::new();
             for part in parts {

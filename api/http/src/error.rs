@@ -133,7 +133,7 @@ pub struct HttpErrors<'a> {
 impl HttpErrors<'_> {
     /// The status for an error with this code; `None` leaves it at 200 with JSON.
     fn status(self, code: i32) -> Option<StatusCode> {
-        let wanted = self.requested?;
+        let requested = self.requested?;
         if let Some(codes) = self.limited_to.filter(|codes| !codes.trim().is_empty()) {
             let listed = codes.split(',').any(|listed| listed.trim().parse() == Ok(code));
             if !listed {
@@ -141,7 +141,7 @@ impl HttpErrors<'_> {
             }
         }
         // A status below 200 would not be a final reply (RFC 9110 section 15.2).
-        let number = wanted.trim().parse::<u16>().ok().filter(|number| *number >= 200);
+        let number = requested.trim().parse::<u16>().ok().filter(|number| *number >= 200);
         let status = number.and_then(|number| StatusCode::from_u16(number).ok());
         Some(status.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR))
     }
@@ -179,7 +179,7 @@ mod tests {
             (Refusal::AmbiguousSerial(text()), 1101),
             (Refusal::SeveralTokens, 1200),
             (Refusal::UnknownTokenType(text()), 1610),
-            (Refusal::TokenTypeMismatch { serial: text(), stored: text(), wanted: text() }, 10),
+            (Refusal::TokenTypeMismatch { serial: text(), stored: text(), requested: text() }, 10),
             (Refusal::UnknownOwner { login: text(), realm: text() }, 1112),
             (Refusal::UnknownUser(text()), 1205),
             (Refusal::AmbiguousUser(text()), 1205),
@@ -221,10 +221,10 @@ mod tests {
 
     #[test]
     fn httperror_table() {
-        let status = |wanted, limited_to, code| {
-            HttpErrors { requested: wanted, limited_to }.status(code).map(|s| s.as_u16())
+        let status = |requested, limited_to, code| {
+            HttpErrors { requested, limited_to }.status(code).map(|s| s.as_u16())
         };
-        for (wanted, limited_to, code, expected) in [
+        for (requested, limited_to, code, expected) in [
             (None, None, 905, None),
             (Some("403"), None, 905, Some(403)),
             (Some("418"), None, -311, Some(418)),
@@ -238,7 +238,7 @@ mod tests {
             (Some("403"), Some("-311"), -311, Some(403)),
             (Some("403"), Some(""), 905, Some(403)),
         ] {
-            assert_eq!(status(wanted, limited_to, code), expected, "{wanted:?} {limited_to:?} {code}");
+            assert_eq!(status(requested, limited_to, code), expected, "{requested:?} {limited_to:?} {code}");
         }
     }
 

@@ -38,11 +38,11 @@ pub struct LimitState {
     client: Vec<LimitKey>,
     /// Whether the request could be a credential guess from an untrusted client.
     is_guarded: bool,
-    observed: Mutex<Observed>,
+    observed: Mutex<GuardObservations>,
 }
 
 #[derive(Debug, Default)]
-struct Observed {
+struct GuardObservations {
     /// The users and tokens that the request concerned.
     subjects: Vec<LimitKey>,
     /// The subject whose credential was verified.
@@ -63,7 +63,7 @@ impl LimitState {
         Self { client, is_guarded: !keys.is_empty(), observed: Mutex::default() }
     }
 
-    fn observed(&self) -> MutexGuard<'_, Observed> {
+    fn observed(&self) -> MutexGuard<'_, GuardObservations> {
         self.observed.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -135,7 +135,7 @@ pub fn record_outcome(
     shared: &SharedState,
     mut keys: Vec<LimitKey>,
     limit_state: &LimitState,
-    ending: ReplyOutcome,
+    outcome: ReplyOutcome,
 ) -> Option<Reply> {
     let mut observed = limit_state.observed();
     match observed.throttled {
@@ -159,7 +159,7 @@ pub fn record_outcome(
             keys.push(*key);
         }
     }
-    match (ending, observed.verified) {
+    match (outcome, observed.verified) {
         (ReplyOutcome::Ok, Some(owner)) => shared.failures.refund(&keys, owner),
         // An empty form, a poll or a login that a policy waives proves nothing.
         (ReplyOutcome::Ok, None) | (ReplyOutcome::Unavailable, _) => {}

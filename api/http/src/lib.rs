@@ -10,7 +10,7 @@
     reason = "requests and uploads hold secrets, which must not reach `Debug` output"
 )]
 
-pub mod access_control;
+pub mod admin_auth;
 pub mod auth;
 pub mod call;
 pub mod client_address;

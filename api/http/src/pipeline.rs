@@ -21,7 +21,7 @@ use tessera_node::telemetry::RequestLogContext;
 
 use self::body::read;
 use self::failure::FailureContext;
-use crate::access_control::{self, Denied};
+use crate::admin_auth::{self, Denied};
 use crate::call::Call;
 use crate::client_address::format_address;
 use crate::endpoint::{Endpoint, Methods};
@@ -150,7 +150,7 @@ async fn handle(
         page_request: page_request.clone(),
         timeout: Arc::clone(timeout),
     };
-    let admitted = access_control::admit(&mut call, endpoint, &parts).await;
+    let admitted = admin_auth::admit(&mut call, endpoint, &parts).await;
     // Reload after the barrier to pick up changes made on other nodes.
     let configuration = if access.is_administrative() { shared.node.configuration() } else { configuration };
     let errors =
@@ -159,7 +159,7 @@ async fn handle(
         if endpoint.is_page && matches!(denied, Denied::NotAuthenticated) {
             return page_request.to_login();
         }
-        return Box::pin(access_control::deny(&call, denied, errors)).await;
+        return Box::pin(admin_auth::deny(&call, denied, errors)).await;
     }
     if let Some(page) = guard::caller_rate_limited(shared, &call.caller, &mut limit_keys) {
         return page;
@@ -180,12 +180,12 @@ async fn handle(
     if let Some(time) = rejection_delay {
         time.wait(shared, &limit_state, reply.outcome).await;
     }
-    access_control::refresh(shared, session.as_ref(), reply)
+    admin_auth::refresh(shared, session.as_ref(), reply)
 }
 
 /// Authorizes the call and prepares it for the handler.
 async fn prepare(call: &mut Call, endpoint: &Endpoint) -> Result<(), Failure> {
-    access_control::authorize(call, call.access).await?;
+    admin_auth::authorize(call, call.access).await?;
     if call.access.needs_session() && call.params.has_invalid_utf8() {
         return Err(Failure::Unaudited(invalid("request", "not valid UTF-8")));
     }

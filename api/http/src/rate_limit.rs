@@ -123,8 +123,8 @@ fn request_key(path: &str, params: &Params, user: &UserParams, settings: &Settin
         }
         // Counted separately from the user's other logins, and without the realm, which has many spellings.
         _ if is_selfservice_credential_path(path) => {
-            let typed = params.non_empty("username").or_else(|| params.non_empty("login"))?;
-            Some(name_key("self-service", &[typed.rsplit('\\').next()?.split('@').next()?]))
+            let submitted = params.non_empty("username").or_else(|| params.non_empty("login"))?;
+            Some(name_key("self-service", &[submitted.rsplit('\\').next()?.split('@').next()?]))
         }
         "/validate/check_s" => serial().or_else(user),
         "/validate/check_t" => challenge(),
@@ -303,9 +303,9 @@ pub(crate) fn throttled_reply(key: LimitKey, time: Duration) -> Reply {
     too_many_requests(&format!("failed logins {source}"), time)
 }
 
-fn too_many_requests(what: &str, time: Duration) -> Reply {
+fn too_many_requests(description: &str, time: Duration) -> Reply {
     let seconds = time.as_secs().saturating_add(1);
-    let text = format!("Too many {what}. Try again in {seconds} seconds.");
+    let text = format!("Too many {description}. Try again in {seconds} seconds.");
     plain_page(StatusCode::TOO_MANY_REQUESTS, &text).header(RETRY_AFTER, HeaderValue::from(seconds))
 }
 

@@ -428,10 +428,14 @@ mod tests {
 
     #[tokio::test]
     async fn head_timeout_closes_incomplete_requests_but_not_slow_replies() {
-        let (whole, half) = ("GET / HTTP/1.1\r\nHost: a\r\n\r\n", "GET / HTTP/1.1\r\nHo");
-        for (sent, replies) in
-            [("", 0), (half, 0), (whole, 1), (&[whole, half].concat(), 1), (&whole.repeat(2), 2)]
-        {
+        let (full_request, half) = ("GET / HTTP/1.1\r\nHost: a\r\n\r\n", "GET / HTTP/1.1\r\nHo");
+        for (sent, replies) in [
+            ("", 0),
+            (half, 0),
+            (full_request, 1),
+            (&[full_request, half].concat(), 1),
+            (&full_request.repeat(2), 2),
+        ] {
             assert_eq!(until_closed(sent).await.matches("200 OK").count(), replies, "{sent}");
         }
     }

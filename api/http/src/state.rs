@@ -7,7 +7,7 @@ use http::Extensions;
 use tessera_node::Node;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use crate::auth::membership::MembershipCache;
+use crate::auth::admin_recheck::MembershipCache;
 use crate::metrics::Metrics;
 use crate::page::ErrorPages;
 use crate::rate_limit::FailureLimiter;

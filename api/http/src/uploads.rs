@@ -96,10 +96,10 @@ impl BodyBuffer {
     }
 
     pub fn add(&mut self, mut data: &[u8]) {
-        while let Some((fitting, rest)) = data.split_at_checked(MIB - self.last.len())
+        while let Some((chunk, rest)) = data.split_at_checked(MIB - self.last.len())
             && !rest.is_empty()
         {
-            self.last.extend_from_slice(fitting);
+            self.last.extend_from_slice(chunk);
             self.full.push(std::mem::replace(&mut self.last, Vec::with_capacity(MIB)));
             data = rest;
         }
@@ -110,11 +110,11 @@ impl BodyBuffer {
         if self.full.is_empty() {
             return self.last;
         }
-        let mut whole = Vec::with_capacity(self.len());
+        let mut buffer = Vec::with_capacity(self.len());
         for piece in self.full.into_iter().chain([self.last]) {
-            whole.extend_from_slice(&piece);
+            buffer.extend_from_slice(&piece);
         }
-        whole
+        buffer
     }
 }
 

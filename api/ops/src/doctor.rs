@@ -49,8 +49,8 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
     match finding {
         Finding::PassOnUserNotFound => access::pass_on_user_not_found(language),
         Finding::PassOnUserNoToken => access::pass_on_user_no_token(language),
-        Finding::Policy { name, risk, actions, is_whole_policy, shared } => {
-            let policy = RiskyPolicy { name, actions, is_whole_policy: *is_whole_policy };
+        Finding::Policy { name, risk, actions, has_no_other_actions, shared } => {
+            let policy = RiskyPolicy { name, actions, has_no_other_actions: *has_no_other_actions };
             policy.describe(language, risk, shared.as_ref())
         }
         Finding::AdminMfaMissing { administrators, new_policy } => {

@@ -28,15 +28,17 @@ pub fn read(call: &mut Call) -> Result<Init, Refusal> {
     let given = call.params.take_secret("otpkey").filter(|seed| !seed.expose().is_empty());
     let pin = call.params.take_secret("pin");
     let device_pin = call.params.take_secret("otppin").or_else(|| call.params.take_secret("ocrapin"));
-    let card_pins =
-        CardPins { user: call.params.take_secret("userpin"), officer: call.params.take_secret("sopin") };
+    let card_pins = CardPins {
+        user: call.params.take_secret("userpin"),
+        security_officer: call.params.take_secret("sopin"),
+    };
     let activation_code = call.params.take_secret("activationcode").filter(|code| !code.expose().is_empty());
     let params = &call.params;
     Ok(Init {
         token_type: params.owned("type"),
         serial: params.owned("serial"),
         prefix: params.owned("prefix"),
-        seed: SeedSource { given, generate: parse_genkey(params)? },
+        seed: SeedSource { provided: given, generate: parse_genkey(params)? },
         otplen: params.number("otplen")?,
         hashlib: params.owned("hashlib"),
         pin,

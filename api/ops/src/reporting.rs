@@ -10,7 +10,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid};
 use tessera_core::audit::ReportRowV1;
 use tessera_core::decide::reports::count::TokenStatus;
-use tessera_core::decide::reports::reporting::{DeleteReports, DeletionWatermarks, ViewReports};
+use tessera_core::decide::reports::count_history::{DeleteReports, DeletionWatermarks, ViewReports};
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::Action;
 use tessera_core::time::UnixMillis;

@@ -70,7 +70,7 @@ pub async fn parse_file(
     let ImportOptions { format, options, realm, owners, enable } = options;
     let ParsedTokens { mut rows, skipped, failed } =
         node.read_tokens(TokenFile { format, text, options }).await?;
-    let has_owners = rows.iter().any(|row| row.token.holder.is_some());
+    let has_owners = rows.iter().any(|row| row.token.assignment.is_some());
     owners.apply(&mut rows);
     Ok(ParsedFile { job: ImportJob { rows, realm, enable }, skipped, failed, has_owners })
 }

@@ -79,7 +79,7 @@ impl AdmittedRequest {
         }
         let limit_state = LimitState::new(networks, &keys);
         let rejection_delay =
-            RejectionDelay::for_user(login.password.as_ref().map_or(0, |typed| typed.expose().len()));
+            RejectionDelay::for_user(login.password.as_ref().map_or(0, |submitted| submitted.expose().len()));
         let caller = Caller {
             client,
             action: ACTION.to_owned(),

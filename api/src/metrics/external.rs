@@ -9,9 +9,9 @@ use super::store::{MetricType, family, sample, single};
 /// Writes the metrics. Resolver names are hashed unless `show_names` is set.
 pub(crate) fn write(text: &mut String, call: &Call, show_names: bool) {
     let node = &call.shared.node;
-    let outlook = node.connector_status();
+    let status = node.connector_status();
     let help = "External servers that this node is temporarily skipping after a failure.";
-    single(text, "connector_blocked_servers", MetricType::Gauge, help, outlook.blocked_servers);
+    single(text, "connector_blocked_servers", MetricType::Gauge, help, status.blocked_servers);
     let name = "passwd_file_hash";
     family(
         text,
@@ -21,7 +21,7 @@ pub(crate) fn write(text: &mut String, call: &Call, show_names: bool) {
     );
     // The same key on all nodes, so that their hashes can be compared.
     let Ok(Some(key)) = signing_key(&*node.store().view(), &node.keyring()) else { return };
-    for (resolver, hash) in outlook.files {
+    for (resolver, hash) in status.files {
         let [a, b, c, d, ..] = hmac_sha256(&key, &[b"resolver", resolver.as_bytes()]);
         let label = if show_names { resolver } else { format!("{:08x}", u32::from_be_bytes([a, b, c, d])) };
         sample(text, name, &[("resolver", &label)], hash);

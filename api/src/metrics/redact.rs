@@ -40,9 +40,9 @@ impl RandomRounding {
 
 /// Parses a decimal number as millionths.
 fn millionths(text: &str) -> Option<u128> {
-    let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
+    let (integer_part, fraction) = text.split_once('.').unwrap_or((text, ""));
     let fraction: String = fraction.chars().chain("000000".chars()).take(6).collect();
-    Some(whole.parse::<u128>().ok()?.saturating_mul(MILLION).saturating_add(fraction.parse().ok()?))
+    Some(integer_part.parse::<u128>().ok()?.saturating_mul(MILLION).saturating_add(fraction.parse().ok()?))
 }
 
 /// Redacts metrics in the Prometheus text format.

@@ -303,7 +303,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn microseconds_are_shown_as_seconds() {
+    fn microseconds_are_exported_as_seconds() {
         let mut text = String::new();
         single(&mut text, "raft_sync_last_seconds", MetricType::Micros, "Help.", 1_002_003);
         assert_eq!(

@@ -21,14 +21,14 @@ fn redirect_target(answer: &TestResponse) -> &str {
 async fn anonymous_users_are_redirected_to_sign_in_and_back() {
     let server = Server::start().await;
     assert_eq!(server.get("/").await.headers["location"], "/manage/");
-    let asked = server.get("/manage/tokens?q=a%20b").await;
-    assert_eq!(redirect_target(&asked), "/manage/login?next=%2Fmanage%2Ftokens%3Fq%3Da%2520b");
+    let response = server.get("/manage/tokens?q=a%20b").await;
+    assert_eq!(redirect_target(&response), "/manage/login?next=%2Fmanage%2Ftokens%3Fq%3Da%2520b");
     let password = PASSWORD.replace(' ', "+");
     for (next, expected) in [("/manage/tokens", "/manage/tokens"), ("https://evil.example/", "/manage/")] {
         let fields = format!("username={ADMIN}&password={password}&next={next}");
-        let welcome = server.post("/manage/login", &fields).await;
-        assert_eq!(redirect_target(&welcome), expected);
-        assert!(welcome.cookie("access_token_cookie").is_some());
+        let signed_in = server.post("/manage/login", &fields).await;
+        assert_eq!(redirect_target(&signed_in), expected);
+        assert!(signed_in.cookie("access_token_cookie").is_some());
     }
     let wrong = server.post("/manage/login", &format!("username={ADMIN}&password=wrong")).await;
     assert_eq!(wrong.status, StatusCode::UNAUTHORIZED);
@@ -83,8 +83,8 @@ async fn pages_have_a_strict_csp_and_are_not_cached() {
     assert_eq!(page.headers["x-frame-options"], "DENY");
     let text = page.text();
     let style = text.split('"').find(|part| part.starts_with("/static/tessera.css?v=")).unwrap();
-    let kept = server.get(style).await;
-    assert!(kept.headers["cache-control"].to_str().unwrap().contains("immutable"));
+    let cached = server.get(style).await;
+    assert!(cached.headers["cache-control"].to_str().unwrap().contains("immutable"));
     assert_eq!(server.get("/static/tessera.css?v=other").await.headers["cache-control"], "no-store");
 }
 
@@ -132,8 +132,8 @@ async fn new_token_shows_its_seed_once_and_activates_on_first_code() {
         redirect_target(&first("NEW1", "755224").await),
         "/manage/users/myrealm/alice?did=create&about=NEW1"
     );
-    let person = admin.get("/manage/users/myrealm/alice").await.text();
-    assert!(person.contains("Alice can log in") && !person.contains("GEZD"), "{person}");
+    let user_page = admin.get("/manage/users/myrealm/alice").await.text();
+    assert!(user_page.contains("Alice can log in") && !user_page.contains("GEZD"), "{user_page}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -145,10 +145,10 @@ async fn locked_out_user_can_be_found_and_unlocked() {
         server.post("/validate/check", "user=alice&pass=1234000000").await;
     }
     assert_eq!(redirect_target(&admin.get("/manage/tokens?q=alice").await), "/manage/users/myrealm/alice");
-    let person = admin.get("/manage/users/myrealm/alice").await.text();
+    let user_page = admin.get("/manage/users/myrealm/alice").await.text();
     assert!(
-        person.contains("Alice cannot log in") && person.contains("locked after too many wrong codes"),
-        "{person}"
+        user_page.contains("Alice cannot log in") && user_page.contains("locked after too many wrong codes"),
+        "{user_page}"
     );
     let unlocked = form(&server, &admin, "/manage/users/myrealm/alice", "action=unlock").await;
     assert_eq!(redirect_target(&unlocked), "/manage/users/myrealm/alice?did=unlock&about=alice");
@@ -183,8 +183,8 @@ async fn administrators_need_an_otp_if_a_policy_requires_it() {
         server.post("/manage/login", &format!("proof={proof}&next=/manage/tokens&code={code}")).await
     };
     assert!(second("755224").await.text().contains("Incorrect code"), "the OTP was already used");
-    let welcome = second("287082").await;
-    assert_eq!(redirect_target(&welcome), "/manage/tokens");
+    let signed_in = second("287082").await;
+    assert_eq!(redirect_target(&signed_in), "/manage/tokens");
     // The first-step token must not work as a session.
     let request = Request::get("/manage/tokens").header(COOKIE, format!("access_token_cookie={proof}"));
     assert!(

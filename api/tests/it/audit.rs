@@ -1,9 +1,9 @@
 //! Writing and reading the audit log.
 
 mod auditlog;
+mod export;
 mod rows;
 mod search;
-mod trail;
 
 use serde_json::Value;
 
@@ -21,7 +21,7 @@ async fn all_cases_on_leader_and_follower() {
     cluster.on_both_roles(search::invalid_or_unauthorized_searches_fail).await;
     cluster.on_both_roles(auditlog::records_have_all_fields).await;
     cluster.on_both_roles(auditlog::records_are_filtered_and_sorted).await;
-    cluster.on_both_roles(trail::an_export_is_chained_and_signed).await;
+    cluster.on_both_roles(export::an_export_is_chained_and_signed).await;
     cluster.on_both_roles(rows::every_call_writes_one_row).await;
 }
 

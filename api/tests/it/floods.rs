@@ -69,11 +69,11 @@ impl<'a> Meter<'a> {
     }
 
     #[track_caller]
-    fn expect_at_most(&self, per_minute: u64, what: &str) {
+    fn expect_at_most(&self, per_minute: u64, description: &str) {
         // The node's own jobs commit now and then.
         let allowed = per_minute + (self.began.elapsed().as_secs() + 1) * (per_minute + 60) / 60 + 2;
         let written = Self::commits(self.server) - self.before;
-        assert!(written <= allowed, "{what}: {written} transactions, {allowed} allowed");
+        assert!(written <= allowed, "{description}: {written} transactions, {allowed} allowed");
     }
 }
 
@@ -291,12 +291,12 @@ async fn rejection_time_does_not_reveal_unknown_users() {
     let admin = set_up(&server).await;
     for action in ["passthru", "otppin=1"] {
         policy(&admin, "authentication", action).await;
-        for (user, length, least) in [("nobody", 8, 100), ("alice", 8, 100), ("nobody", 500, 300)] {
+        for (user, length, min) in [("nobody", 8, 100), ("alice", 8, 100), ("nobody", 500, 300)] {
             let began = Instant::now();
             let answer =
                 server.post("/validate/check", &format!("user={user}&pass={}", "x".repeat(length))).await;
             assert_eq!(answer.value(), false);
-            assert!(began.elapsed() >= Duration::from_millis(least), "{action} {user} {length}");
+            assert!(began.elapsed() >= Duration::from_millis(min), "{action} {user} {length}");
         }
     }
 }

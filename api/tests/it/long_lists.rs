@@ -21,7 +21,7 @@ fn between<'a>(text: &'a str, before: &str, after: &str) -> &'a str {
 
 /// URLs for a full list and for its pages.
 struct List {
-    whole: &'static str,
+    full_url: &'static str,
     page: &'static str,
     /// The number of the first page.
     first: usize,
@@ -32,49 +32,49 @@ struct List {
 
 const LISTS: [List; 7] = [
     List {
-        whole: "/admin/show?user_fields=phone,email",
+        full_url: "/admin/show?user_fields=phone,email",
         page: "/admin/show?user_fields=phone,email&pagesize=900&page=",
         first: 1,
         markers: ("\"data\": [", "\n         ],\n         \"resultset\""),
         separator: ",",
     },
     List {
-        whole: "/admin/show?outform=csv&sortby=Userid&sortdir=desc",
+        full_url: "/admin/show?outform=csv&sortby=Userid&sortdir=desc",
         page: "/admin/show?outform=csv&sortby=Userid&sortdir=desc&pagesize=900&page=",
         first: 1,
         markers: ("'User.description'; \n", ""),
         separator: "",
     },
     List {
-        whole: "/manage/tokenview_flexi?rp=100000",
+        full_url: "/manage/tokenview_flexi?rp=100000",
         page: "/manage/tokenview_flexi?rp=900&page=",
         first: 1,
         markers: ("\"rows\": [", "\n         ]\n      }\n   },\n   \"version\""),
         separator: ",",
     },
     List {
-        whole: "/api/v2/tokens/?pageSize=0",
+        full_url: "/api/v2/tokens/?pageSize=0",
         page: "/api/v2/tokens/?pageSize=900&page=",
         first: 0,
         markers: ("\"pageRecords\": [", "\n         ]\n      }\n   },\n   \"version\""),
         separator: ",",
     },
     List {
-        whole: "/admin/userlist?realm=many&username=*",
+        full_url: "/admin/userlist?realm=many&username=*",
         page: "/admin/userlist?realm=many&username=*&rp=900&page=",
         first: 0,
         markers: ("\"value\": [ ", " ], \"queried\""),
         separator: ", ",
     },
     List {
-        whole: "/manage/userview_flexi?realm=many&rp=100000&sortname=surname&sortorder=desc",
+        full_url: "/manage/userview_flexi?realm=many&rp=100000&sortname=surname&sortorder=desc",
         page: "/manage/userview_flexi?realm=many&rp=900&sortname=surname&sortorder=desc&page=",
         first: 1,
         markers: ("\"rows\": [", "\n         ]\n      }\n   },\n   \"version\""),
         separator: ",",
     },
     List {
-        whole: "/api/v2/resolvers/many/users?pageSize=0",
+        full_url: "/api/v2/resolvers/many/users?pageSize=0",
         page: "/api/v2/resolvers/many/users?pageSize=900&page=",
         first: 0,
         markers: ("\"pageRecords\": [", "\n         ]\n      }\n   },\n   \"version\""),
@@ -118,11 +118,11 @@ async fn fill(admin: &Admin<'_>) -> tempfile::TempDir {
 async fn long_list_matches_its_pages() {
     let server = Server::start().await;
     let admin = server.admin().await;
-    let _folder = fill(&admin).await;
-    for List { whole, page, first, markers: (before, after), separator: comma } in LISTS {
-        let answer = admin.get(whole).await;
-        assert_eq!(answer.status, StatusCode::OK, "{whole}");
-        assert!(!answer.headers.contains_key(CONTENT_LENGTH), "{whole} was not streamed");
+    let _dir = fill(&admin).await;
+    for List { full_url, page, first, markers: (before, after), separator: comma } in LISTS {
+        let answer = admin.get(full_url).await;
+        assert_eq!(answer.status, StatusCode::OK, "{full_url}");
+        assert!(!answer.headers.contains_key(CONTENT_LENGTH), "{full_url} was not streamed");
         let all = between(&answer.text(), before, after).to_owned();
         let mut pages = Vec::new();
         for number in first..first + 3 {
@@ -132,12 +132,12 @@ async fn long_list_matches_its_pages() {
         }
         let pages = pages.join(comma);
         let differs = all.bytes().zip(pages.bytes()).position(|(one, other)| one != other);
-        assert!(all == pages, "{whole}: {} and {} bytes, {differs:?}", all.len(), pages.len());
+        assert!(all == pages, "{full_url}: {} and {} bytes, {differs:?}", all.len(), pages.len());
     }
-    let whole = admin.get("/admin/show").await.value();
+    let full_url = admin.get("/admin/show").await.value();
     let numbers = serde_json::json!({"pages": 1, "pagesize": TOKENS, "tokens": TOKENS, "page": 1});
-    assert_eq!(whole["resultset"], numbers);
-    let owned = whole["data"].as_array().unwrap().iter().filter(|row| row["User.username"] != "");
+    assert_eq!(full_url["resultset"], numbers);
+    let owned = full_url["data"].as_array().unwrap().iter().filter(|row| row["User.username"] != "");
     assert_eq!(owned.count(), USERS / 2);
 }
 

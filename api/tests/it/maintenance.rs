@@ -26,8 +26,8 @@ async fn log_levels_are_stored(server: &Server) {
     let set = async |form: &str| admin.post("/maintenance/setLogLevel", form).await;
     assert_eq!(set("loggerName=tessera_raft&level=10").await.value(), true);
     assert_eq!(set("level=30").await.value(), true);
-    let kept = admin.get("/system/getConfig").await.value();
-    assert_eq!((&kept["log_level.tessera_raft"], &kept["log_level"]), (&json!("debug"), &json!("warn")));
+    let config = admin.get("/system/getConfig").await.value();
+    assert_eq!((&config["log_level.tessera_raft"], &config["log_level"]), (&json!("debug"), &json!("warn")));
     assert_eq!(set("loggerName=tessera_raft&level=0").await.value(), true);
     assert_eq!(admin.get("/system/getConfig").await.value().get("log_level.tessera_raft"), None);
     for bad in ["level=loud", "level=-1", "loggerName=a%3Dtrace,b&level=10"] {

@@ -245,9 +245,9 @@ async fn metric_names_are_valid_and_documented() {
 async fn dashboard_and_alerts_use_metrics_that_exist() {
     let families = families().await;
     let exists = |name: &str| families.contains_key(name);
-    let check = |place: &str, expression: &str| {
+    let check = |location: &str, expression: &str| {
         for name in metric_names(expression) {
-            assert!(exists(family_of(name, &exists)), "{place}: there is no metric {name}");
+            assert!(exists(family_of(name, &exists)), "{location}: there is no metric {name}");
         }
     };
     let dashboard: Value = serde_json::from_str(&read("deploy/monitoring/grafana-dashboard.json")).unwrap();

@@ -140,7 +140,7 @@ impl Line {
     /// Returns the expected outcome for this caller, and whether they may see data from `theirs`.
     fn expected(&self, caller: &Caller) -> (Outcome, bool) {
         let is_listed = |name: &str| self.allowed.contains(name);
-        let person = |name: &str| match name {
+        let user = |name: &str| match name {
             _ if is_listed("administrators") || is_listed(name) => (Outcome::Allowed, true),
             _ if is_listed(&format!("({name})")) => (Outcome::Allowed, false),
             _ => (Outcome::Forbidden, false),
@@ -151,13 +151,13 @@ impl Line {
             _ if is_listed("users") => (Outcome::Unauthenticated, false),
             CallerKind::Anonymous => (Outcome::Unauthenticated, false),
             CallerKind::WithoutCsrf if self.is_post => (Outcome::Unauthenticated, false),
-            CallerKind::WithoutCsrf => person(ADMIN),
-            CallerKind::Session => person(&caller.name),
+            CallerKind::WithoutCsrf => user(ADMIN),
+            CallerKind::Session => user(&caller.name),
             CallerKind::ApiKey { .. } if is_page(self.path) => (Outcome::Unauthenticated, false),
             CallerKind::ApiKey { scope, reads } if scope != self.key || (reads && self.is_post) => {
                 (Outcome::OutOfScope, false)
             }
-            CallerKind::ApiKey { .. } => person("keys"),
+            CallerKind::ApiKey { .. } => user("keys"),
         }
     }
 
@@ -167,9 +167,9 @@ impl Line {
         let mut sent = Vec::new();
         for pair in self.params.split('&').filter(|pair| !pair.is_empty()) {
             let (name, value) = pair.split_once('=').unwrap();
-            let place = format!("{{{name}}}");
-            if path.contains(&place) {
-                path = path.replace(&place, value);
+            let placeholder = format!("{{{name}}}");
+            if path.contains(&placeholder) {
+                path = path.replace(&placeholder, value);
             } else {
                 sent.push(pair);
             }

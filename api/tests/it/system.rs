@@ -86,9 +86,9 @@ pub(crate) async fn resolvers_are_shown_and_deleted(server: &Server) {
     );
     let local = &resolvers["LinOTP_local_admins"];
     assert_eq!((&local["admin"], &local["immutable"]), (&json!(true), &json!(true)));
-    let shown = admin.get("/system/getResolver?resolver=pwres").await.value();
-    assert_eq!((&shown["type"], &shown["resolver"]), (&json!("passwdresolver"), &json!("pwres")));
-    assert!(shown["data"]["fileName"].as_str().unwrap().ends_with("/passwd"));
+    let response = admin.get("/system/getResolver?resolver=pwres").await.value();
+    assert_eq!((&response["type"], &response["resolver"]), (&json!("passwdresolver"), &json!("pwres")));
+    assert!(response["data"]["fileName"].as_str().unwrap().ends_with("/passwd"));
     let unknown = admin.get("/system/getResolver?resolver=nope").await.value();
     assert_eq!(unknown, json!({"type": null, "data": {}, "resolver": "nope"}));
     assert_eq!(admin.get("/system/getResolver").await.error().0, 905);

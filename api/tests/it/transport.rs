@@ -137,14 +137,14 @@ async fn draining_server_replies_and_closes_connections() {
     const REQUEST: &str = "GET /validate/ok HTTP/1.1\r\nHost: localhost\r\n\r\n";
     let server = Server::start().await;
     let (address, phase, serving) = listen(&server).await;
-    let mut kept = TcpStream::connect(address).await.unwrap();
+    let mut open_connection = TcpStream::connect(address).await.unwrap();
     let mut idle = TcpStream::connect(address).await.unwrap();
-    let reply = exchange(&mut kept, REQUEST).await;
+    let reply = exchange(&mut open_connection, REQUEST).await;
     assert!(!reply.to_lowercase().contains("connection: close"), "{reply}");
 
     phase.send_replace(ServerState::Draining);
     let mut new = TcpStream::connect(address).await.unwrap();
-    for stream in [&mut kept, &mut new] {
+    for stream in [&mut open_connection, &mut new] {
         let reply = exchange(stream, REQUEST).await;
         assert!(reply.starts_with("HTTP/1.1 200 OK\r\n"), "{reply}");
         assert!(reply.to_lowercase().contains("connection: close"), "{reply}");
@@ -206,9 +206,9 @@ async fn shutdown_waits_up_to_the_drain_timeout() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let (started, end) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
-        let (begins, ends) = (started.clone(), end.clone());
+        let (start_signal, ends) = (started.clone(), end.clone());
         let slow = get(|| async move {
-            begins.notify_one();
+            start_signal.notify_one();
             ends.notified().await;
             "{}"
         });

@@ -256,7 +256,8 @@ impl AdminLayout<'_> {
                 }
             }
         };
-        let sets_up = Section::CONFIGURATION.iter().any(|section| self.visible_sections.contains(section));
+        let can_configure =
+            Section::CONFIGURATION.iter().any(|section| self.visible_sections.contains(section));
         html! {
             header.side {
                 a.brand href="/manage/" { (logo()) "Tessera" }
@@ -265,7 +266,7 @@ impl AdminLayout<'_> {
                 div.menu #menu popover {
                     nav aria-label=(language.say("Main", "Hauptmenü")) {
                         div { (links(&Section::PRIMARY)) }
-                        @if sets_up {
+                        @if can_configure {
                             div {
                                 h2 { (language.say("Configuration", "Konfiguration")) }
                                 (links(&Section::CONFIGURATION))

@@ -17,11 +17,11 @@ use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
 
 const ROUNDS: usize = 151;
-const COUNTERS_IN_A_ROUND: u32 = 10_000;
+const COUNTERS_PER_ROUND: u32 = 10_000;
 
 /// Times one round, and returns microseconds per window.
 fn time(window: u32, work: impl Fn()) -> f64 {
-    let iterations = COUNTERS_IN_A_ROUND / window;
+    let iterations = COUNTERS_PER_ROUND / window;
     let start = Instant::now();
     (0..iterations).for_each(|_| work());
     start.elapsed().as_secs_f64() * 1e6 / f64::from(iterations)

@@ -27,13 +27,13 @@ fn main() -> ExitCode {
 
 fn run() -> Result<ScenarioReport> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let (what, times) = match arguments.as_slice() {
+    let (mode, times) = match arguments.as_slice() {
         [command, program] if command == "upgrade-from" => return block_on(upgrade::run(program.as_ref())),
-        [what] => (what, None),
-        [what, times] => (what, Some(times.parse::<usize>().context(USAGE)?)),
+        [mode] => (mode, None),
+        [mode, times] => (mode, Some(times.parse::<usize>().context(USAGE)?)),
         _ => bail!(USAGE),
     };
-    match what.as_str() {
+    match mode.as_str() {
         "failover" => block_on(measure::failover(times.unwrap_or(50))),
         "handover" => block_on(measure::handover(times.unwrap_or(50))),
         "rolling-restart" => block_on(measure::rolling_restart(times.unwrap_or(5))),

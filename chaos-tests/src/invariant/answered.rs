@@ -15,7 +15,7 @@ const BROKEN_CONNECTION: Duration = Duration::from_secs(5);
 pub fn violations(record: &Record) -> Vec<String> {
     let mut found = Vec::new();
     for attempt in &record.attempts {
-        let excused = record.outages.iter().any(|outage| excuses(outage, attempt));
+        let excused = record.outages.iter().any(|outage| is_explained_by_outage(outage, attempt));
         match &attempt.outcome {
             Outcome::Unanswered(_) | Outcome::NotSent if !excused => {
                 found.push(format!("not answered by a node that was up: {attempt}"));
@@ -31,7 +31,7 @@ pub fn violations(record: &Record) -> Vec<String> {
     found
 }
 
-fn excuses(outage: &Outage, attempt: &Attempt) -> bool {
+fn is_explained_by_outage(outage: &Outage, attempt: &Attempt) -> bool {
     attempt.node.is_none_or(|node| node == outage.node)
         && outage.from <= attempt.ended
         && outage.until.is_none_or(|until| attempt.started <= until.saturating_add(BROKEN_CONNECTION))

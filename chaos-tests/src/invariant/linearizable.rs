@@ -52,9 +52,9 @@ impl Specification for HotpToken {
 
     fn apply(&self, (next, failures): &Counters, operation: &Operation) -> Option<Counters> {
         match operation {
-            Operation::Read(shown) => {
-                let right = u64::try_from(shown.next_counter) == Ok(*next)
-                    && u64::try_from(shown.fail_count) == Ok(*failures);
+            Operation::Read(observed) => {
+                let right = u64::try_from(observed.next_counter) == Ok(*next)
+                    && u64::try_from(observed.fail_count) == Ok(*failures);
                 right.then_some((*next, *failures))
             }
             Operation::Login { sent, accepted } => {
@@ -184,8 +184,8 @@ mod tests {
     #[test]
     fn detects_rejected_fresh_otp() {
         expect(&[attempt(0, 9, 1, Valid(0), Rejected)], &[], 1);
-        let at_once = [attempt(0, 9, 1, Valid(0), Rejected), attempt(0, 9, 1, Valid(0), Accepted)];
-        expect(&at_once, &[], 0);
+        let concurrent = [attempt(0, 9, 1, Valid(0), Rejected), attempt(0, 9, 1, Valid(0), Accepted)];
+        expect(&concurrent, &[], 0);
         let too_late = [attempt(0, 9, 1, Valid(0), Rejected), attempt(10, 19, 1, Valid(0), Accepted)];
         expect(&too_late, &[], 1);
     }

@@ -68,7 +68,7 @@ mod tests {
 
     #[test]
     fn replays_skipped_counters_and_wrong_digits_may_be_refused() {
-        let fine = [
+        let valid = [
             attempt(0, 9, 1, Valid(3), Accepted),
             attempt(5, 9, 2, Valid(3), Rejected),
             attempt(20, 29, 2, Valid(2), Rejected),
@@ -76,7 +76,7 @@ mod tests {
             attempt(40, 49, 2, Valid(4), Rejected),
             attempt(50, 59, 2, Wrong, Rejected),
         ];
-        assert_eq!(violations(&record(&fine)), Vec::<String>::new());
+        assert_eq!(violations(&record(&valid)), Vec::<String>::new());
     }
 
     #[test]

@@ -70,8 +70,8 @@ mod tests {
     fn detects_out_of_order_otps_unless_concurrent() {
         let later = [attempt(0, 9, 1, Valid(5), Accepted), attempt(20, 30, 2, Valid(4), Accepted)];
         assert_eq!(violations(&record(&later)).len(), 1);
-        let at_once = [attempt(0, 25, 1, Valid(5), Accepted), attempt(20, 30, 2, Valid(4), Accepted)];
-        assert_eq!(violations(&record(&at_once)), Vec::<String>::new());
+        let concurrent = [attempt(0, 25, 1, Valid(5), Accepted), attempt(20, 30, 2, Valid(4), Accepted)];
+        assert_eq!(violations(&record(&concurrent)), Vec::<String>::new());
     }
 
     #[test]
@@ -81,13 +81,13 @@ mod tests {
 
     #[test]
     fn allows_a_single_acceptance() {
-        let fine = [
+        let valid = [
             attempt(0, 9, 1, Valid(4), Unavailable),
             attempt(0, 9, 2, Valid(4), Rejected),
             attempt(10, 19, 3, Valid(4), Accepted),
             attempt(30, 39, 3, Valid(4), Rejected),
         ];
-        assert_eq!(violations(&record(&fine)), Vec::<String>::new());
+        assert_eq!(violations(&record(&valid)), Vec::<String>::new());
     }
 
     #[test]

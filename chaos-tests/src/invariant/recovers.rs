@@ -11,13 +11,13 @@ use crate::wait::TIMEOUT;
 
 /// Reports every period in which the cluster should have answered but did not.
 pub fn violations(record: &Record) -> Vec<String> {
-    let silent = |(from, answer, until): &(Duration, Option<Duration>, Duration)| {
+    let unanswered = |(from, answer, until): &(Duration, Option<Duration>, Duration)| {
         let first = answer.unwrap_or(*until);
         first.saturating_sub(*from) > TIMEOUT
     };
     spans(record)
         .iter()
-        .filter(|span| silent(span))
+        .filter(|span| unanswered(span))
         .map(|(from, answer, until)| {
             format!(
                 "a majority was connected from {} to {} ms, but the first answer came {}",
@@ -96,13 +96,13 @@ mod tests {
 
     #[test]
     fn detects_slow_recovery() {
-        let silent = [
+        let unanswered = [
             attempt(SECOND, 1100, 1, Valid(0), Accepted),
             attempt(20 * SECOND, 25 * SECOND, 1, Valid(1), Unavailable),
             attempt(27 * SECOND, 150 * SECOND, 2, Valid(2), Accepted),
             attempt(200 * SECOND, 201 * SECOND, 2, Valid(3), Accepted),
         ];
-        expect(&silent, 1, &[130_000]);
-        expect(&[silent[0].clone(), silent[1].clone(), silent[3].clone()], 1, &[]);
+        expect(&unanswered, 1, &[130_000]);
+        expect(&[unanswered[0].clone(), unanswered[1].clone(), unanswered[3].clone()], 1, &[]);
     }
 }

@@ -84,8 +84,8 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let started = cluster.history().now();
     wait::until("valid OTPs to be accepted again", || users.outcome(&node_clients, Outcome::Accepted))
         .await?;
-    let took = cluster.history().now().saturating_sub(started);
-    summary.add("recovery time after all clocks were a day ahead", format!("{:.1} s", took.as_secs_f64()));
+    let elapsed = cluster.history().now().saturating_sub(started);
+    summary.add("recovery time after all clocks were a day ahead", format!("{:.1} s", elapsed.as_secs_f64()));
     wait::pause(SETTLE_TIME).await;
     users.log_in(&node_clients, "after all clocks were wrong").await
 }

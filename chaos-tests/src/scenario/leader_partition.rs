@@ -43,9 +43,11 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         wait::until("a login on a node other than the old leader", served)
             .await
             .with_context(|| format!("fault: {}", cut.name()))?;
-        let took = cluster.history().now().saturating_sub(started);
-        summary
-            .add(&format!("{}: first login elsewhere after", cut.name()), format!("{} ms", took.as_millis()));
+        let elapsed = cluster.history().now().saturating_sub(started);
+        summary.add(
+            &format!("{}: first login elsewhere after", cut.name()),
+            format!("{} ms", elapsed.as_millis()),
+        );
         wait::pause(Duration::from_secs(1)).await;
         cluster.wait_accepted(LOGINS_EACH).await?;
         active_faults.heal(cluster).await?;

@@ -113,7 +113,7 @@ struct Tokens {
     /// Users who log in at one node after another.
     owned: Vec<Token>,
     /// Tokens that an attacker tries to guess.
-    guessed: Vec<Token>,
+    guess_targets: Vec<Token>,
     /// Time-based tokens, sent to all nodes at once.
     totp: Vec<Token>,
 }
@@ -123,17 +123,17 @@ impl Tokens {
         Self {
             contested: Token::batch("CONTESTED", 160, TokenKind::Hotp, rng),
             owned: Token::batch("OWNED", 64, TokenKind::Hotp, rng),
-            guessed: Token::batch("GUESSED", 12, TokenKind::Hotp, rng),
+            guess_targets: Token::batch("GUESSED", 12, TokenKind::Hotp, rng),
             totp: Token::batch("TIMED", 60, TokenKind::Totp, rng),
         }
     }
 
     fn all(&self) -> Vec<Token> {
-        [&self.contested, &self.owned, &self.guessed].into_iter().flatten().cloned().collect()
+        [&self.contested, &self.owned, &self.guess_targets].into_iter().flatten().cloned().collect()
     }
 
     async fn enroll(&self, node_clients: &[TestClient]) -> Result<()> {
-        for tokens in [&self.contested, &self.owned, &self.guessed, &self.totp] {
+        for tokens in [&self.contested, &self.owned, &self.guess_targets, &self.totp] {
             load::enroll_all(node_clients, tokens).await?;
         }
         Ok(())
@@ -147,7 +147,7 @@ impl Tokens {
         for chunk in self.owned.chunks(8) {
             clients.logins(chunk.to_vec(), node_clients);
         }
-        for chunk in self.guessed.chunks(4) {
+        for chunk in self.guess_targets.chunks(4) {
             clients.guesses(chunk.to_vec(), node_clients);
         }
         clients.simultaneous_totp_logins(self.totp.clone(), node_clients);
@@ -155,7 +155,7 @@ impl Tokens {
             clients.enrollments(&format!("NEW-{admin}-"), rng.next_u64(), node_clients);
         }
         clients.token_reads(self.contested.clone(), node_clients);
-        clients.token_reads([self.owned.clone(), self.guessed.clone()].concat(), node_clients);
+        clients.token_reads([self.owned.clone(), self.guess_targets.clone()].concat(), node_clients);
         clients
     }
 }

@@ -12,7 +12,7 @@ use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
 use crate::{load, operator, wait};
 
-const HANGS: &str = "disk-hangs";
+const DISK_HANGS: &str = "disk-hangs";
 
 fn options() -> Options {
     Options { default_commit_timeout: true, ..Options::default() }
@@ -23,13 +23,13 @@ pub async fn hung_disk() -> Result<ScenarioReport> {
     scenario::run_with("hung_disk", 3, &options(), async |cluster, rng, summary| {
         let (node_clients, mut tokens) = enroll(cluster, rng).await?;
         let guessed = tokens.next().context("there is no token")?;
-        for (role, leads) in [("leader", true), ("follower", false)] {
+        for (role, is_leader) in [("leader", true), ("follower", false)] {
             let leader = cluster.wait_leader().await?;
             let hung =
-                cluster.ids().into_iter().find(|id| (*id == leader) == leads).context("no such node")?;
+                cluster.ids().into_iter().find(|id| (*id == leader) == is_leader).context("no such node")?;
             let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != hung).collect();
             cluster.history().mark_down(hung);
-            cluster.set_fault(hung, HANGS)?;
+            cluster.set_fault(hung, DISK_HANGS)?;
             // Only a write shows that a disk hangs, and the node reads its switches with a delay.
             let writer = cluster.client_for(&others).await?;
             let writes = async {
@@ -45,7 +45,7 @@ pub async fn hung_disk() -> Result<ScenarioReport> {
             summary.add(&format!("/readyz of the {role}"), reason?);
             all_serve(cluster, &node_clients, &others, &mut tokens).await?;
             wait_for_status_warning(cluster, &writer, &others, hung).await?;
-            cluster.clear_fault(hung, HANGS)?;
+            cluster.clear_fault(hung, DISK_HANGS)?;
             all_serve(cluster, &node_clients, &cluster.ids(), &mut tokens).await?;
         }
         invariant::ensure_none(
@@ -65,8 +65,8 @@ async fn wait_for_status_warning(
     wait::until("one leader, three reachable nodes and no failure tolerance", || async {
         let status = client.client().cluster_status().await.ok()?;
         let leaders = status.nodes.iter().filter(|node| node.role == "leader").count();
-        let all_answer = status.nodes.iter().all(|node| node.reachable);
-        (all_answer && leaders == 1 && status.tolerates == Some(0)).then_some(())
+        let all_reachable = status.nodes.iter().all(|node| node.reachable);
+        (all_reachable && leaders == 1 && status.tolerates == Some(0)).then_some(())
     })
     .await?;
     let warning = format!("node {hung}: a write to its disk has stalled");

@@ -31,8 +31,8 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         cluster.set_fault(leader, panic)?;
         let status = cluster.wait_for_exit(leader).await.context(panic)?;
         ensure!(!status.success(), "node {leader} ended with {status} after {panic}");
-        let took = cluster.history().now().saturating_sub(started);
-        summary.add(&format!("time from {panic} to exit"), format!("{} ms", took.as_millis()));
+        let elapsed = cluster.history().now().saturating_sub(started);
+        summary.add(&format!("time from {panic} to exit"), format!("{} ms", elapsed.as_millis()));
         clients.stop().await?;
         cluster.clear_fault(leader, panic)?;
         cluster.restart(&[leader]).await?;

@@ -60,18 +60,18 @@ async fn scenario(
     let mut repeated = 0_u64;
     for round in 0..rounds {
         let phone = round.to_string();
-        let what = format!("the message of round {round}");
-        let arrivals = wait::until(&what, || async {
+        let description = format!("the message of round {round}");
+        let arrivals = wait::until(&description, || async {
             Some(gateway.messages_to(&phone)).filter(|arrivals| arrivals.len() > 1)
         })
         .await?;
         let [first, second, more @ ..] = arrivals.as_slice() else { continue };
-        ensure!(arrivals.iter().all(|one| one.text == first.text), "{what} changed: {arrivals:?}");
+        ensure!(arrivals.iter().all(|one| one.text == first.text), "{description} changed: {arrivals:?}");
         waits.push(second.at.saturating_sub(first.at));
         repeated = repeated.saturating_add(u64::from(!more.is_empty()));
         let login = CheckRequest::serial(serial(round), format!("{PIN}{}", first.text));
-        let verdict = client.client().check_s(&login).await.with_context(|| what.clone())?;
-        ensure!(matches!(verdict, Verdict::Accepted { .. }), "login with {what} failed: {verdict:?}");
+        let verdict = client.client().check_s(&login).await.with_context(|| description.clone())?;
+        ensure!(matches!(verdict, Verdict::Accepted { .. }), "login with {description} failed: {verdict:?}");
     }
     waits.sort();
     summary.add("nodes killed while sending a message", format!("{rounds}, {leaders} of them leaders"));
@@ -122,8 +122,8 @@ async fn kill_while_sending(
     let form = format!("serial={}&pass={PIN}", serial(round));
     let trigger = tokio::spawn(async move { http::request(&url, "/validate/check_s", Some(&form)).await });
     let phone = round.to_string();
-    let what = format!("node {victim} to send the message of round {round}");
-    wait::until(&what, || async { (!gateway.messages_to(&phone).is_empty()).then_some(()) }).await?;
+    let action_name = format!("node {victim} to send the message of round {round}");
+    wait::until(&action_name, || async { (!gateway.messages_to(&phone).is_empty()).then_some(()) }).await?;
     cluster.kill(&[victim]).await?;
     let answer = trigger.await?;
     ensure!(answer.is_err(), "node {victim} answered before the gateway did: {answer:?}");

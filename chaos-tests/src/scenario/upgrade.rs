@@ -26,7 +26,7 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
         default_commit_timeout: true,
         ..Options::default()
     };
-    let body = async |cluster: &mut Cluster, choices: &mut SeededRng, figures: &mut ScenarioReport| {
+    let body = async |cluster: &mut Cluster, choices: &mut SeededRng, report: &mut ScenarioReport| {
         let new_program = environment::program()?;
         let (clients, sites) = measure::start_load(cluster, choices).await?;
         let observer = cluster.cluster_client().await?;
@@ -40,7 +40,7 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
         ] {
             cluster.set_program(program);
             restart_from_snapshot(cluster, leader, follower).await.context(name)?;
-            figures.add(name, "snapshot installed");
+            report.add(name, "snapshot installed");
             let level = wait::until("the cluster status", status).await?.format_level;
             ensure!(level == old_level, "the format level changed while an old node was a member");
         }
@@ -52,12 +52,12 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
                 .filter(|status| status.nodes.iter().all(|node| node.supported_level == status.format_level))
         });
         let new_level = upgraded.await?.format_level;
-        figures.add("format level", format!("{}, then {}", old_level.unwrap_or(1), new_level.unwrap_or(1)));
+        report.add("format level", format!("{}, then {}", old_level.unwrap_or(1), new_level.unwrap_or(1)));
         cluster.wait_accepted(LOGINS_PER_STEP).await?;
         clients.stop().await?;
         invariant::all_accepted(&cluster.history().record())?;
-        figures.add("nodes with equal digests", invariant::equal_digests::check(&sites, 3).await?);
-        measure::finish(cluster, &sites, choices, figures).await
+        report.add("nodes with equal digests", invariant::equal_digests::check(&sites, 3).await?);
+        measure::finish(cluster, &sites, choices, report).await
     };
     scenario::run_with("upgrade", 3, &options, body).await
 }

@@ -13,11 +13,7 @@ pub async fn run() -> Result<ScenarioReport> {
     scenario::run("zones", 3, scenario).await
 }
 
-async fn scenario(
-    cluster: &mut Cluster,
-    choices: &mut SeededRng,
-    figures: &mut ScenarioReport,
-) -> Result<()> {
+async fn scenario(cluster: &mut Cluster, choices: &mut SeededRng, report: &mut ScenarioReport) -> Result<()> {
     for (id, zone) in [(1, "east"), (2, "east"), (3, "west")] {
         cluster.terminate(id).await?;
         cluster.set_zone(id, zone);
@@ -45,5 +41,5 @@ async fn scenario(
     cluster.kill(&[3]).await?;
     ensure!(cluster.wait_leader().await? != 3, "a dead node is reported as the leader");
     cluster.restart(&[3]).await?;
-    measure::finish(cluster, &sites, choices, figures).await
+    measure::finish(cluster, &sites, choices, report).await
 }

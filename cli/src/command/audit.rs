@@ -172,8 +172,8 @@ fn violation(outcome: &NodeResult) -> Option<String> {
     if outcome.is_unsigned() {
         return Some(format!("node {}: no row of the audit log is signed", outcome.node));
     }
-    let fault = outcome.check.as_ref()?.fault.as_ref()?;
-    Some(format!("node {}: {}", outcome.node, fault.text))
+    let error = outcome.check.as_ref()?.fault.as_ref()?;
+    Some(format!("node {}: {}", outcome.node, error.text))
 }
 
 /// Finds the first row that differs between two nodes whose chains are each valid.
@@ -258,16 +258,16 @@ mod tests {
 
     use super::*;
 
-    fn outcome(fault: Option<u64>) -> NodeResult {
+    fn outcome(bad_row: Option<u64>) -> NodeResult {
         let position = |row| ChainPlace { row, hash: "ab".repeat(32) };
         let check = HistoryCheck {
             node: 2,
             anchor: position(10),
             head: position(50),
-            verified: position(fault.map_or(50, |row| row - 1)),
+            verified: position(bad_row.map_or(50, |row| row - 1)),
             signatures: 1,
             signed: 20,
-            fault: fault.map(|row| ChainFault { row, text: format!("row {row} is missing") }),
+            fault: bad_row.map(|row| ChainFault { row, text: format!("row {row} is missing") }),
             complete: true,
         };
         NodeResult {

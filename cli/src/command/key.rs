@@ -126,7 +126,7 @@ async fn status(connection: Connection) -> anyhow::Result<()> {
 }
 
 fn row(status: &KeyStatus, key: &KeyState) -> Vec<String> {
-    let holders: Vec<String> = status
+    let node_ids: Vec<String> = status
         .nodes
         .iter()
         .filter(|node| node.keys.contains(&key.id))
@@ -134,7 +134,7 @@ fn row(status: &KeyStatus, key: &KeyState) -> Vec<String> {
         .collect();
     let id = i64::try_from(key.id).unwrap_or(i64::MAX);
     let is_current = status.current == Some(id);
-    let needed = match (key.needed, holders.is_empty()) {
+    let needed = match (key.needed, node_ids.is_empty()) {
         (true, _) => "yes",
         (false, true) => "no",
         (false, false) if status.current < Some(id) => "not yet",
@@ -147,7 +147,7 @@ fn row(status: &KeyStatus, key: &KeyState) -> Vec<String> {
         none_as_dash(key.check.clone()),
         key.sealed.to_string(),
         key.pins.to_string(),
-        none_as_dash(holders.join(",")),
+        none_as_dash(node_ids.join(",")),
         needed.to_owned(),
     ]
 }
@@ -189,8 +189,8 @@ impl Rotate {
         }
         let status = wait(&connected.client, format).await?;
         let held = |id: u64| status.nodes.iter().any(|node| node.keys.contains(&id));
-        let former = status.keys.iter().filter(|key| !key.needed && key.id < switch.to && held(key.id));
-        let removable: Vec<u64> = former.map(|key| key.id).collect();
+        let old_keys = status.keys.iter().filter(|key| !key.needed && key.id < switch.to && held(key.id));
+        let removable: Vec<u64> = old_keys.map(|key| key.id).collect();
         match format {
             Format::Json => {
                 output::json(&json!({ "current": switch.to, "stale": 0, "removable": removable }))?;
@@ -229,14 +229,14 @@ async fn status_after_reload(client: &Client, to: Option<u64>) -> Result<KeyStat
 
 /// Waits until all secrets are sealed under the current key, printing progress.
 async fn wait(client: &Client, format: Format) -> anyhow::Result<KeyStatus> {
-    let (mut answered, mut shown) = (Instant::now(), None);
+    let (mut answered, mut last_printed) = (Instant::now(), None);
     loop {
         match client.key_status().await {
             Ok(status) => {
                 answered = Instant::now();
-                if format == Format::Text && shown != Some(status.stale) && status.stale > 0 {
+                if format == Format::Text && last_printed != Some(status.stale) && status.stale > 0 {
                     output::note(&format!("{} secrets left to re-encrypt", status.stale));
-                    shown = Some(status.stale);
+                    last_printed = Some(status.stale);
                 }
                 if status.stale == 0 {
                     return Ok(status);
@@ -276,7 +276,7 @@ mod tests {
         assert_eq!(row(&status, &status.keys[1]), ["2", "yes", "-", "7", "2", "1", "yes"]);
         assert_eq!(row(&status, &status.keys[2])[5..], ["-", "no"], "gone, but PINs were hashed under it");
         assert_eq!(row(&status, &status.keys[3])[5..], ["1", "not yet"]);
-        let shown = as_json(&status);
-        assert_eq!((shown["current"].as_u64(), shown["nodes"][1]["keys"][0].as_u64()), (Some(2), Some(1)));
+        let json = as_json(&status);
+        assert_eq!((json["current"].as_u64(), json["nodes"][1]["keys"][0].as_u64()), (Some(2), Some(1)));
     }
 }

@@ -300,11 +300,14 @@ impl Import {
         let text = decode_text(content, self.encoding.as_deref().unwrap_or_default())?;
         if self.dry_run {
             let PoliciesPreview { created, changed, unchanged, .. } = client.preview_policies(&text).await?;
-            let named =
-                |what: &str, names: &[String]| format!("{} {what}: {}", names.len(), names.join(", "));
+            let named = |description: &str, names: &[String]| {
+                format!("{} {description}: {}", names.len(), names.join(", "))
+            };
             let groups = [("created", &created), ("changed", &changed), ("unchanged", &unchanged)];
-            let lines =
-                groups.iter().filter(|(_, names)| !names.is_empty()).map(|(what, names)| named(what, names));
+            let lines = groups
+                .iter()
+                .filter(|(_, names)| !names.is_empty())
+                .map(|(description, names)| named(description, names));
             let value = json!({ "created": created, "changed": changed, "unchanged": unchanged });
             return output::results(format, lines, &value);
         }

@@ -75,25 +75,25 @@ pub(super) fn read_text(path: impl AsRef<Path>) -> anyhow::Result<String> {
 }
 
 /// Reads a secret from one line of standard input. On a terminal, prompts and hides the input.
-pub(super) fn secret_from_stdin(what: &str) -> anyhow::Result<Secret> {
+pub(super) fn secret_from_stdin(description: &str) -> anyhow::Result<Secret> {
     if stdin().is_terminal() {
-        return ask_secret(what);
+        return ask_secret(description);
     }
     let mut line = String::new();
     stdin()
         .read_line(&mut line)
-        .with_context(|| format!("cannot read the {} from standard input", what.to_lowercase()))?;
+        .with_context(|| format!("cannot read the {} from standard input", description.to_lowercase()))?;
     Ok(Secret::new(line.trim_end_matches(['\r', '\n'])))
 }
 
 /// Like [`secret_from_stdin`], but asks twice on a terminal to catch typos in a new secret.
-pub(super) fn new_secret(what: &str) -> anyhow::Result<Secret> {
+pub(super) fn new_secret(description: &str) -> anyhow::Result<Secret> {
     if !stdin().is_terminal() {
-        return secret_from_stdin(what);
+        return secret_from_stdin(description);
     }
     loop {
-        let secret = ask_secret(what)?;
-        if ask_secret(&format!("{what}, again"))?.expose() == secret.expose() {
+        let secret = ask_secret(description)?;
+        if ask_secret(&format!("{description}, again"))?.expose() == secret.expose() {
             return Ok(secret);
         }
         output::note("The entries do not match. Try again.");
@@ -161,10 +161,10 @@ pub(super) fn ask(question: &str, suggestion: &str) -> anyhow::Result<String> {
 /// # Errors
 /// If reading fails, or [`Interrupted`] on Ctrl-C.
 pub(super) fn ask_secret(question: &str) -> anyhow::Result<Secret> {
-    let shown = tcgetattr(stdin()).context("cannot disable terminal echo")?;
-    let code = |index| shown.special_codes[index];
+    let original_mode = tcgetattr(stdin()).context("cannot disable terminal echo")?;
+    let code = |index| original_mode.special_codes[index];
     let ends = [code(SpecialCodeIndex::VINTR), code(SpecialCodeIndex::VQUIT)];
-    let mut hidden = shown.clone();
+    let mut hidden = original_mode.clone();
     // A signal would kill the process before it can restore echo, so Ctrl-C is delivered as a line terminator
     // instead.
     hidden.local_modes.remove(LocalModes::ECHO | LocalModes::ISIG);
@@ -173,14 +173,14 @@ pub(super) fn ask_secret(question: &str) -> anyhow::Result<Secret> {
     // Prompt only once echo is off: a fast answer would otherwise be displayed and then flushed.
     output::question(&format!("{question}: "));
     let answer = hidden_line(ends, code(SpecialCodeIndex::VSUSP));
-    let restored = tcsetattr(stdin(), OptionalActions::Now, &shown);
+    let restored = tcsetattr(stdin(), OptionalActions::Now, &original_mode);
     output::note("");
     restored.context("cannot restore terminal echo; run `stty echo`")?;
     answer
 }
 
 /// Reads a line without its terminator, dropping any suspend characters.
-fn hidden_line(interrupts: [u8; 2], suspends: u8) -> anyhow::Result<Secret> {
+fn hidden_line(interrupts: [u8; 2], suspend_char: u8) -> anyhow::Result<Secret> {
     let mut input = stdin().lock();
     let mut line = Zeroizing::new(Vec::new());
     // A value of 0 means that the control character is disabled.
@@ -193,7 +193,7 @@ fn hidden_line(interrupts: [u8; 2], suspends: u8) -> anyhow::Result<Secret> {
         let end = chunk.iter().position(|byte| *byte == b'\n' || interrupts(*byte));
         let length = end.map_or(chunk.len(), |end| end + 1);
         anyhow::ensure!(length > 0 || !line.is_empty(), "unexpected end of input");
-        line.extend(chunk.iter().take(length).filter(|byte| suspends == 0 || **byte != suspends));
+        line.extend(chunk.iter().take(length).filter(|byte| suspend_char == 0 || **byte != suspend_char));
         input.consume(length);
         if line.last().is_some_and(|last| interrupts(*last)) {
             return Err(Interrupted.into());

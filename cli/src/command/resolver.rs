@@ -40,11 +40,11 @@ pub(super) fn name_of(specification: &str) -> &str {
 
 /// Formats resolvers as names on a terminal, and as full specifications for scripts.
 pub(super) fn names_of(specifications: &[String]) -> String {
-    let shown = |specification: &String| match output::terminal_width() {
+    let display = |specification: &String| match output::terminal_width() {
         Some(_) => name_of(specification).to_owned(),
         None => specification.clone(),
     };
-    specifications.iter().map(shown).collect::<Vec<_>>().join(", ")
+    specifications.iter().map(display).collect::<Vec<_>>().join(", ")
 }
 
 /// Distinguishes an empty resolver from a missing one. Skips the check for administrators who may not list
@@ -113,9 +113,9 @@ async fn test(client: &Client, format: Format, name: &str) -> anyhow::Result<()>
     match check {
         ResolverCheck::Works { users, more, note } => {
             let more_than = if more { "more than " } else { "" };
-            let but = if note.is_empty() { String::new() } else { format!(", but {note}") };
+            let caveat = if note.is_empty() { String::new() } else { format!(", but {note}") };
             let noun = if users == 1 { "user" } else { "users" };
-            let text = format!("resolver {name} works: {more_than}{users} {noun}{but}");
+            let text = format!("resolver {name} works: {more_than}{users} {noun}{caveat}");
             let all = json!({ "name": name, "users": users, "more": more, "note": note });
             output::result(format, &text, &all)
         }

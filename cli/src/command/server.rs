@@ -170,7 +170,7 @@ impl RadiusPorts {
 
     /// Hands the sockets to the RADIUS server. TLS uses the HTTPS certificate, or the node certificate if
     /// there is none.
-    fn hand_to(self, radius: &mut Radius, config: &NodeConfig, https: Option<&Tls>) -> anyhow::Result<()> {
+    fn attach_to(self, radius: &mut Radius, config: &NodeConfig, https: Option<&Tls>) -> anyhow::Result<()> {
         if let Some(socket) = self.udp {
             let address = radius.listen(socket)?;
             tracing::info!(radius.listen = %address, "listening for RADIUS");
@@ -203,7 +203,7 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
     let listener = port.listen(BACKLOG).with_context(listen_error)?;
     tracing::info!(node.id = node.config().node.id, http.listen = %listener.local_addr()?, "node started");
     let (router, mut radius) = tessera_api::services(Api { node: node.clone(), settings })?;
-    radius_ports.hand_to(&mut radius, node.config(), https.as_ref())?;
+    radius_ports.attach_to(&mut radius, node.config(), https.as_ref())?;
     let (phase, serving) = watch::channel(ServerState::Normal);
     if let Some(https) = https.clone() {
         let node = node.clone();

@@ -101,16 +101,16 @@ pub(crate) enum Token {
     SetRealms(change::SetRealms),
     /// Copy the PIN from one token to another.
     #[command(name = "copy-pin", after_help = "Example:\n  tessera token copy-pin OATH0001 OATH0002")]
-    CopyPin(change::FromTo),
+    CopyPin(change::CopyArgs),
     /// Copy the owner and realms from one token to another.
     #[command(name = "copy-owner", after_help = "Example:\n  tessera token copy-owner OATH0001 OATH0002")]
-    CopyOwner(change::FromTo),
+    CopyOwner(change::CopyArgs),
     /// Identify a token by one of its OTPs.
     #[command(after_help = "Example:\n  tessera token find 755224 --realm demo")]
     Find(lookup::Find),
     /// Show when a time-based token generated an OTP.
     #[command(after_help = "Example:\n  tessera token when TOTP0001 94287082 --window 7d")]
-    When(lookup::When),
+    When(lookup::OtpTimeArgs),
     /// Show the details of a token's owner.
     Owner(Serial),
     /// List a token's open challenges.

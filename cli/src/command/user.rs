@@ -232,7 +232,7 @@ fn field_pattern(text: &str) -> Result<(String, String), String> {
 }
 
 /// Awaits a slow request, showing the elapsed time on a terminal.
-async fn with_elapsed_time<T>(what: &str, listing: impl Future<Output = T>) -> T {
+async fn with_elapsed_time<T>(description: &str, listing: impl Future<Output = T>) -> T {
     let mut listing = std::pin::pin!(listing);
     let started = Instant::now();
     loop {
@@ -244,7 +244,7 @@ async fn with_elapsed_time<T>(what: &str, listing: impl Future<Output = T>) -> T
                 return listed;
             }
             Err(_) if output::stderr_is_terminal() => {
-                output::progress(&format!("{what}: {} s", started.elapsed().as_secs()));
+                output::progress(&format!("{description}: {} s", started.elapsed().as_secs()));
             }
             Err(_) => {}
         }

@@ -15,7 +15,7 @@ use crate::output::{self, Format};
 #[command(
     after_help = "Examples:\n  tessera why alice\n  tessera why alice --realm office --client 192.0.2.1"
 )]
-pub(crate) struct Why {
+pub(crate) struct WhyArgs {
     /// User's login
     #[arg(value_name = "LOGIN")]
     owner: String,
@@ -27,7 +27,7 @@ pub(crate) struct Why {
     client: Option<String>,
 }
 
-impl Why {
+impl WhyArgs {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let mut parameters = vec![("user", self.owner.as_str())];
         parameters.extend(self.realm.as_deref().map(|realm| ("realm", realm)));
@@ -95,15 +95,15 @@ fn print(diagnosis: &Diagnosis, code: Option<&str>) {
 
 /// Returns the diagnosis as one sentence, with the remedy.
 fn summary(diagnosis: &Diagnosis, code: Option<&str>) -> String {
-    let who = match diagnosis.realm.as_str() {
+    let user_label = match diagnosis.realm.as_str() {
         "" => diagnosis.user.clone(),
         realm => format!("{} in realm {realm}", diagnosis.user),
     };
     let Some(reason) = Reason::from_name(&diagnosis.reason) else {
-        return format!("{who} cannot log in: {}", diagnosis.reason);
+        return format!("{user_label} cannot log in: {}", diagnosis.reason);
     };
     let why = match reason {
-        Reason::Ready => return describe_ready(&who, diagnosis.last_login.as_ref(), code),
+        Reason::Ready => return describe_ready(&user_label, diagnosis.last_login.as_ref(), code),
         Reason::Locked => {
             "the token is locked after too many wrong PINs or OTPs; `tessera token reset` unlocks it"
         }
@@ -126,28 +126,28 @@ fn summary(diagnosis: &Diagnosis, code: Option<&str>) -> String {
         Reason::UserForbidden => {
             "no policy with the action 'authorize' allows the user to log in from this client"
         }
-        Reason::Forwarded => return format!("logins of {who} are forwarded to another server"),
+        Reason::Forwarded => return format!("logins of {user_label} are forwarded to another server"),
         Reason::UnknownUser => "no resolver in the realm knows this login",
         Reason::AmbiguousUser => "several users in the realm have this login",
         Reason::ResolverUnavailable => "a resolver is not responding; check it with `tessera resolver test`",
         Reason::AccountDisabled => "the account is disabled in Active Directory",
         Reason::AccountExpired => "the account has expired in Active Directory",
     };
-    format!("{who} cannot log in: {why}")
+    format!("{user_label} cannot log in: {why}")
 }
 
 /// Describes a user who is able to log in, based on the result of the last login.
-fn describe_ready(who: &str, last: Option<&LastLogin>, code: Option<&str>) -> String {
-    let Some(login) = last else { return format!("nothing prevents {who} from logging in") };
+fn describe_ready(user_label: &str, last: Option<&LastLogin>, code: Option<&str>) -> String {
+    let Some(login) = last else { return format!("nothing prevents {user_label} from logging in") };
     match login.result.as_str() {
         "accepted" => {
             format!(
-                "{who} can log in, and the last login succeeded; if logins fail now, check the VPN or \
+                "{user_label} can log in, and the last login succeeded; if logins fail now, check the VPN or \
                  portal"
             )
         }
-        "challenged" => format!("{who} can log in; the last login triggered a challenge"),
-        _ => format!("{who} can log in, but the last login was rejected{}", failure_hint(code)),
+        "challenged" => format!("{user_label} can log in; the last login triggered a challenge"),
+        _ => format!("{user_label} can log in, but the last login was rejected{}", failure_hint(code)),
     }
 }
 

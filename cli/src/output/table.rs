@@ -28,13 +28,13 @@ impl Table {
     }
 
     /// Renders the table for a terminal of `max_width` columns, wrapping cells and omitting empty columns.
-    pub(super) fn fitted(mut self, max_width: usize) -> Vec<String> {
+    pub(super) fn fit_to_width(mut self, max_width: usize) -> Vec<String> {
         self.drop_empty();
         self.wrapped(max_width).concat()
     }
 
     /// Like [`Self::fitted`], but moves the last column below its rows if words would otherwise be split.
-    pub(super) fn fitted_with_text_below(mut self, max_width: usize) -> Vec<String> {
+    pub(super) fn fit_with_text_below(mut self, max_width: usize) -> Vec<String> {
         let has_texts = self.rows.iter().skip(1).any(|row| row.last().is_some_and(|text| !text.is_empty()));
         self.drop_empty();
         // If the text column was empty, it has been dropped and another column is last.
@@ -208,22 +208,22 @@ mod tests {
             "wrong otp value; Failcounter exceeded",
         ];
         assert_eq!(
-            table(&[&header, &row]).fitted(80),
+            table(&[&header, &row]).fit_to_width(80),
             [
                 "ROW  TIME (UTC)        ACTION          OK  USER          DETAIL",
                 "27   2026-11-21 20:33  validate/check  no  alice@office  wrong otp value;",
                 "                                                         Failcounter exceeded",
             ]
         );
-        assert_eq!(table(&[&["ID", "NAME"]]).fitted(80), ["ID  NAME"]);
+        assert_eq!(table(&[&["ID", "NAME"]]).fit_to_width(80), ["ID  NAME"]);
     }
 
     #[test]
     fn gaps_shrink_before_words_are_split() {
         let cluster = || table(&[&["ID", "ROLE", "REACHABLE"], &["1", "follower", "yes"]]);
-        assert_eq!(cluster().fitted(23), ["ID  ROLE      REACHABLE", "1   follower  yes"]);
-        assert_eq!(cluster().fitted(21), ["ID ROLE     REACHABLE", "1  follower yes"]);
-        assert_eq!(cluster().fitted(20), ["ID ROLE     REACHABL", "            E", "1  follower yes"]);
+        assert_eq!(cluster().fit_to_width(23), ["ID  ROLE      REACHABLE", "1   follower  yes"]);
+        assert_eq!(cluster().fit_to_width(21), ["ID ROLE     REACHABLE", "1  follower yes"]);
+        assert_eq!(cluster().fit_to_width(20), ["ID ROLE     REACHABL", "            E", "1  follower yes"]);
     }
 
     #[test]
@@ -231,24 +231,24 @@ mod tests {
         let rows = || {
             table(&[&["ACTION", "DETAIL"], &["system/setRealm", "useridresolver.demo"], &["admin/show", ""]])
         };
-        assert_eq!(rows().fitted_with_text_below(40)[1], "system/setRealm  useridresolver.demo");
+        assert_eq!(rows().fit_with_text_below(40)[1], "system/setRealm  useridresolver.demo");
         let below = ["ACTION", "system/setRealm", "    useridresolver.demo", "admin/show"];
-        assert_eq!(rows().fitted_with_text_below(30), below);
+        assert_eq!(rows().fit_with_text_below(30), below);
     }
 
     #[test]
     fn only_the_text_column_moves_below_its_row() {
         let rows = table(&[&["USER", "SERIAL", "DETAIL"], &["alice@example.com", "OATH0001", ""]]);
-        assert_eq!(rows.fitted_with_text_below(20), ["USER        SERIAL", "alice@examp OATH0001", "le.com"]);
+        assert_eq!(rows.fit_with_text_below(20), ["USER        SERIAL", "alice@examp OATH0001", "le.com"]);
     }
 
     #[test]
     fn long_values_are_not_truncated() {
         let value = "0123456789".repeat(30);
-        for fitted in [Table::fitted, Table::fitted_with_text_below] {
+        for fitted in [Table::fit_to_width, Table::fit_with_text_below] {
             let lines = fitted(table(&[&["KEY", "VALUE"], &["DefaultOtpLen", &value]]), 80);
-            let shown: String = lines.iter().skip(1).flat_map(|line| line.split(' ')).collect();
-            assert_eq!(shown, format!("DefaultOtpLen{value}"));
+            let displayed: String = lines.iter().skip(1).flat_map(|line| line.split(' ')).collect();
+            assert_eq!(displayed, format!("DefaultOtpLen{value}"));
             assert!(lines.iter().all(|line| line.len() <= 80), "{lines:?}");
         }
     }

@@ -12,9 +12,9 @@ MCowBQYDK2VwAyEAGb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE=
 ";
 
 /// Runs `tessera audit verify` on an exported file, without any server.
-fn check(env: &DevCluster, trail: &str) -> (Option<i32>, String) {
-    let (trail, key) = (env.path(trail), env.path("audit-key.pem"));
-    let output = tessera(&["audit", "verify", "--file", &trail, "--key", &key]).output().unwrap();
+fn check(env: &DevCluster, audit_log: &str) -> (Option<i32>, String) {
+    let (audit_log, key) = (env.path(audit_log), env.path("audit-key.pem"));
+    let output = tessera(&["audit", "verify", "--file", &audit_log, "--key", &key]).output().unwrap();
     (output.status.code(), stdout(&output) + &stderr(&output))
 }
 
@@ -32,8 +32,8 @@ fn verification_fails_unless_rows_are_signed_with_the_key() {
     std::fs::write(env.path("audit-key.pem"), env.run_ok(&["audit", "key"])).unwrap();
     env.run_ok(&["audit", "export", &env.path("trail.jsonl")]);
     assert_eq!(check(&env, "trail.jsonl").0, Some(0));
-    let trail = std::fs::read_to_string(env.path("trail.jsonl")).unwrap();
-    let lines: Vec<Value> = trail.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    let audit_log = std::fs::read_to_string(env.path("trail.jsonl")).unwrap();
+    let lines: Vec<Value> = audit_log.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let seal = lines.iter().position(|line| line["row"]["Seal"].is_object()).unwrap();
     let signed =
         lines.iter().position(|line| line["number"] == lines[seal]["row"]["Seal"]["number"]).unwrap();
@@ -102,17 +102,17 @@ fn the_audit_log_is_searched_exported_and_verified_offline() {
     std::fs::write(env.path("audit-key.pem"), env.run_ok(&["audit", "key"])).unwrap();
     let (code, text) = check(&env, "trail.jsonl");
     assert!(code == Some(0) && text.contains("good up to row"), "{text}");
-    let trail = std::fs::read_to_string(env.path("trail.jsonl")).unwrap();
-    std::fs::write(env.path("saved.jsonl"), format!("\u{feff}{trail}\n\n")).unwrap();
+    let audit_log = std::fs::read_to_string(env.path("trail.jsonl")).unwrap();
+    std::fs::write(env.path("saved.jsonl"), format!("\u{feff}{audit_log}\n\n")).unwrap();
     let (code, text) = check(&env, "saved.jsonl");
     assert!(code == Some(0), "an export re-saved by an editor must verify: {text}");
-    std::fs::write(env.path("changed.jsonl"), trail.replace("\"A2\"", "\"A9\"")).unwrap();
+    std::fs::write(env.path("changed.jsonl"), audit_log.replace("\"A2\"", "\"A9\"")).unwrap();
     let (code, text) = check(&env, "changed.jsonl");
     assert!(code == Some(1) && text.contains("was changed"), "{text}");
     env.run_failing(&["audit", "export", &env.path("trail.jsonl")]);
     assert_eq!(
         std::fs::read_to_string(env.path("trail.jsonl")).unwrap(),
-        trail,
+        audit_log,
         "a file is never overwritten"
     );
 

@@ -13,10 +13,10 @@ fn tokens() -> usize {
 
 /// Runs `work` and prints how long it took.
 #[expect(clippy::print_stdout, reason = "the figures are for people to read")]
-fn timed<T>(what: &str, work: impl FnOnce() -> T) -> T {
+fn timed<T>(description: &str, work: impl FnOnce() -> T) -> T {
     let started = Instant::now();
     let result = work();
-    println!("{what}: {} ms", started.elapsed().as_millis());
+    println!("{description}: {} ms", started.elapsed().as_millis());
     result
 }
 
@@ -64,8 +64,8 @@ fn a_backup_of_a_running_cluster_becomes_a_new_cluster() {
     assert_eq!(content["counts"]["tokens"], tokens);
     assert_eq!((&content["keys"][0]["id"], &content["keys"][0]["opened"]), (&1.into(), &true.into()));
     assert_eq!(content["keys"][0]["pins"], tokens);
-    let shown = source.run_ok(&["key", "show", &cluster_key]);
-    assert!(shown.contains(content["keys"][0]["check"].as_str().unwrap()), "{shown}");
+    let output = source.run_ok(&["key", "show", &cluster_key]);
+    assert!(output.contains(content["keys"][0]["check"].as_str().unwrap()), "{output}");
     let bytes = fs::read(&file).unwrap();
     assert!(!bytes.windows(4).any(|window| window == b"HOTP"), "serials are readable in the file");
 
@@ -152,7 +152,7 @@ fn corrupt_files_and_wrong_secrets_are_rejected_with_a_reason() {
     assert!(message.contains("wrong passphrase"), "{message}");
 
     let bytes = fs::read(&file).unwrap();
-    let damaged = env.path("damaged.backup");
+    let corrupt_backup = env.path("damaged.backup");
     let mut flipped = bytes.clone();
     flipped[1000] ^= 1;
     for (content, text) in [
@@ -161,8 +161,9 @@ fn corrupt_files_and_wrong_secrets_are_rejected_with_a_reason() {
         (bytes[..60].to_vec(), "not a Tessera backup"),
         (b"something else".to_vec(), "not a Tessera backup"),
     ] {
-        fs::write(&damaged, content).unwrap();
-        let message = env.run_failing(&["backup", "verify", &damaged, "--passphrase-file", &passphrase]);
+        fs::write(&corrupt_backup, content).unwrap();
+        let message =
+            env.run_failing(&["backup", "verify", &corrupt_backup, "--passphrase-file", &passphrase]);
         assert!(message.contains(text), "{message}");
     }
 

@@ -155,8 +155,8 @@ fn the_printed_curl_commands_work() {
     let curl = curl_lines(&printed);
     assert_eq!(run_in_shell(curl[0])["result"]["value"], true, "the first login");
     assert_eq!(run_in_shell(curl[1])["result"]["value"], false, "the replay");
-    let shown = run_in_shell(curl[2]);
-    assert_eq!(shown["result"]["value"]["data"][0]["LinOtp.TokenSerialnumber"], "DEMO-HOTP");
+    let output = run_in_shell(curl[2]);
+    assert_eq!(output["result"]["value"]["data"][0]["LinOtp.TokenSerialnumber"], "DEMO-HOTP");
     dev.stop();
 }
 

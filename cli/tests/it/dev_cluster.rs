@@ -200,10 +200,10 @@ async fn next_counter(client: &Client, number: usize) -> Option<usize> {
 
 /// Waits for a condition.
 #[track_caller]
-pub(crate) fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
+pub(crate) fn wait_until(description: &str, mut condition: impl FnMut() -> bool) {
     let deadline = Instant::now() + WAIT_LIMIT;
     while !condition() {
-        assert!(Instant::now() < deadline, "not within {WAIT_LIMIT:?}: {what}");
+        assert!(Instant::now() < deadline, "not within {WAIT_LIMIT:?}: {description}");
         std::thread::park_timeout(Duration::from_millis(200));
     }
 }

@@ -185,9 +185,9 @@ fn program_yubikeys(fixture: &Fixture, first_otp: fn(&[u8]) -> String) -> Vec<St
         fixture.run_ok(&line, "\nx\n")
     };
     assert_eq!(program("--slot 2"), "UBOM1382015_2\n");
-    let typed = fixture.recorded("typed");
-    assert!(typed.ends_with("\ny\n") && typed.len() == 35, "{typed}");
-    let key = BASE32_NOPAD.decode(typed.lines().next().unwrap().as_bytes()).unwrap();
+    let input = fixture.recorded("typed");
+    assert!(input.ends_with("\ny\n") && input.len() == 35, "{input}");
+    let key = BASE32_NOPAD.decode(input.lines().next().unwrap().as_bytes()).unwrap();
     assert!(fixture.is_accepted("UBOM1382015_2", &first_otp(&key)));
     assert_eq!(program("--mode aes --prefix ecebeeejedecebeg"), "UBAM1382015_1\n");
     assert!(fixture.is_accepted("UBAM1382015_1", AES_OTP), "the key that was read back");
@@ -196,7 +196,7 @@ fn program_yubikeys(fixture: &Fixture, first_otp: fn(&[u8]) -> String) -> Vec<St
     assert_eq!(program("--challenge-response"), "UBOM1382015_1\n");
 
     let calls = fixture.recorded("calls");
-    assert!(!calls.contains(typed.trim_end_matches("\ny\n")), "a secret on a command line: {calls}");
+    assert!(!calls.contains(input.trim_end_matches("\ny\n")), "a secret on a command line: {calls}");
     let printed = fixture.run_ok("token program-yubikeys --mode aes --print 77 78", "");
     assert_eq!(printed.lines().count(), 2);
 

@@ -25,9 +25,9 @@ impl Files<'_> {
 
     /// Runs an import without a terminal, and returns the last output line and standard error.
     fn import(&self, path: &Path, kind: &str, more: &[&str]) -> (String, String) {
-        let (_, shown, problem) =
+        let (_, output, problem) =
             self.operator.run_script(&[&[kind, "import", path.to_str().unwrap()], more].concat());
-        (shown.lines().last().unwrap_or_default().to_owned(), problem)
+        (output.lines().last().unwrap_or_default().to_owned(), problem)
     }
 }
 
@@ -55,18 +55,18 @@ fn an_import_that_removes_users_asks_for_confirmation() {
     let all = files.write("all.csv", "username,userid\nanna,0001\nbob,0002\n");
     assert!(files.import(&all, "user", &staff).0.starts_with("2 users created"));
     let fewer = files.write("fewer.csv", "username,userid\nanna,0001\n");
-    let (code, shown) = files
+    let (code, output) = files
         .operator
         .run_on_terminal(&[&["user", "import", fewer.to_str().unwrap()], &staff[..]].concat(), "n");
-    assert!(code == Some(1) && shown.contains("This removes bob. Continue? [y/N]"), "{shown}");
+    assert!(code == Some(1) && output.contains("This removes bob. Continue? [y/N]"), "{output}");
     assert!(files.import(&all, "user", &staff).0.ends_with("2 unchanged"), "nothing was changed");
 }
 
 fn user_import_previews_removals(files: &Files<'_>) {
     let staff = ["--resolver", "staff"];
     let all = files.write("all.csv", "Benutzer;Personalnummer;Nachname\nanna;0001;Müller\nbob;0002;Brown\n");
-    let (shown, _) = files.import(&all, "user", &[&staff[..], &["--dry-run"]].concat());
-    assert_eq!(shown, "without --dry-run: 2 users created, 0 changed, 0 removed, 0 unchanged");
+    let (output, _) = files.import(&all, "user", &[&staff[..], &["--dry-run"]].concat());
+    assert_eq!(output, "without --dry-run: 2 users created, 0 changed, 0 removed, 0 unchanged");
     assert!(files.import(&all, "user", &staff).0.starts_with("2 users created"));
     // Windows ANSI, where `ü` is one byte.
     let ansi = files.write("ansi.csv", b"username,userid,surname\nanna,0001,M\xfcller\n");
@@ -95,16 +95,16 @@ fn hardware_tokens_come_with_their_users(files: &Files<'_>) {
     );
     let entra = files.write("entra.csv", text);
     let options = ["--format", "oathcsv", "--realm", "office"];
-    let (shown, _) = files.import(&entra, "token", &options);
-    assert!(shown.starts_with("0 created, 0 replaced, 0 unchanged, 2 failed"), "{shown}");
+    let (output, _) = files.import(&entra, "token", &options);
+    assert!(output.starts_with("0 created, 0 replaced, 0 unchanged, 2 failed"), "{output}");
     let options = [&options[..], &["--owners", "without-domain"]].concat();
     let dry_run = [&["token", "import", entra.to_str().unwrap()], &options[..], &["--dry-run"]].concat();
-    let shown = files.operator.run_ok(&dry_run);
-    assert!(shown.contains("6 digits, sha1, 60 s  bob"), "{shown}");
-    assert!(!shown.contains(BASE32) && !shown.contains(HEX), "{shown}");
+    let output = files.operator.run_ok(&dry_run);
+    assert!(output.contains("6 digits, sha1, 60 s  bob"), "{output}");
+    assert!(!output.contains(BASE32) && !output.contains(HEX), "{output}");
     assert!(
-        shown.ends_with("would be: 2 created, 0 replaced, 0 unchanged, 0 failed, 0 skipped\n"),
-        "{shown}"
+        output.ends_with("would be: 2 created, 0 replaced, 0 unchanged, 0 failed, 0 skipped\n"),
+        "{output}"
     );
     assert_eq!(files.operator.serials(&[]), Vec::<String>::new());
     assert!(files.import(&entra, "token", &options).0.starts_with("2 created"));
@@ -121,7 +121,7 @@ fn policy_import_previews_changes(files: &Files<'_>) {
     let next =
         [policy("pin", "otppin=1"), policy("text", "smstext=Hello"), policy("new", "autosms")].concat();
     let next = files.write("next.cfg", next);
-    let shown = files.operator.run_ok(&["policy", "import", next.to_str().unwrap(), "--dry-run"]);
-    assert_eq!(shown, "1 created: new\n1 changed: text\n1 unchanged: pin\n");
+    let output = files.operator.run_ok(&["policy", "import", next.to_str().unwrap(), "--dry-run"]);
+    assert_eq!(output, "1 created: new\n1 changed: text\n1 unchanged: pin\n");
     assert!(!files.operator.run_ok(&["policy", "list"]).contains("autosms"));
 }

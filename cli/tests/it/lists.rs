@@ -21,19 +21,19 @@ struct Reply {
 
 /// Sends a request and discards most of the response. Completeness is judged by the length or the final
 /// chunk.
-fn send_request(port: u16, what: &str, key: &str) -> Reply {
+fn send_request(port: u16, target: &str, key: &str) -> Reply {
     let stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
     stream.set_read_timeout(Some(WAIT_LIMIT)).unwrap();
     let authorization =
         if key.is_empty() { String::new() } else { format!("Authorization: Bearer {key}\r\n") };
     let request = format!(
-        "{what} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\nConnection: close\r\n{authorization}\r\n"
+        "{target} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\nConnection: close\r\n{authorization}\r\n"
     );
     (&stream).write_all(request.as_bytes()).unwrap();
     let mut reader = BufReader::new(stream);
     let mut head = String::new();
     while !head.ends_with("\r\n\r\n") {
-        assert!(reader.read_line(&mut head).unwrap() > 0, "no reply to {what}");
+        assert!(reader.read_line(&mut head).unwrap() > 0, "no reply to {target}");
     }
     let (mut length, mut end, mut part) = (0, Vec::new(), vec![0; 64 * 1024]);
     loop {
@@ -46,8 +46,8 @@ fn send_request(port: u16, what: &str, key: &str) -> Reply {
         end.drain(..end.len().saturating_sub(200));
     }
     let end = String::from_utf8_lossy(&end).into_owned();
-    let is_whole = !head.contains("transfer-encoding: chunked") || end.ends_with("\r\n0\r\n\r\n");
-    Reply { head, length: is_whole.then_some(length), end }
+    let is_complete = !head.contains("transfer-encoding: chunked") || end.ends_with("\r\n0\r\n\r\n");
+    Reply { head, length: is_complete.then_some(length), end }
 }
 
 /// A process's peak memory since its start, or since the peak was reset.
@@ -105,7 +105,7 @@ pub(crate) fn list_ten_times_during_logins(token_count: usize) {
         (replies, logins.join().unwrap())
     });
     let growth = peak_kib(pid).saturating_sub(before);
-    let mut whole = 0;
+    let mut complete_count = 0;
     for Reply { head, length, end } in &replies {
         if head.starts_with("HTTP/1.1 503") {
             assert!(head.contains("retry-after: "), "{head}");
@@ -115,10 +115,10 @@ pub(crate) fn list_ten_times_during_logins(token_count: usize) {
         // A record has 900 bytes.
         assert!(length.is_some_and(|length| length > token_count * 500), "{length:?} {end}");
         assert!(end.contains("\"id\": 1\n}"), "{end}");
-        whole += 1;
+        complete_count += 1;
     }
-    println!("{whole} whole lists, {logins} logins, {growth} KiB more than {before} KiB");
-    assert!(whole > 0);
+    println!("{complete_count} whole lists, {logins} logins, {growth} KiB more than {before} KiB");
+    assert!(complete_count > 0);
     assert!(growth < GROWTH_KIB, "{growth} KiB more than {before} KiB");
     dev.stop();
 }

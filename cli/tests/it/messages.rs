@@ -76,9 +76,9 @@ async fn sms_policies_apply_across_nodes() {
     assert!(reply["detail"]["transactionid"].is_null(), "{reply}");
     env.policy("authentication", "sms_provider=nosuch dead gateway, smstext=\"Code <otp> of <serial>\"")
         .await;
-    let kept = env.post(2, "/system/delProvider", &[("type", "sms"), ("name", "gateway")]).await.unwrap();
-    assert_eq!(kept["result"]["value"], false);
-    assert!(kept["detail"]["message"].as_str().unwrap().contains("policies P"), "{kept}");
+    let response = env.post(2, "/system/delProvider", &[("type", "sms"), ("name", "gateway")]).await.unwrap();
+    assert_eq!(response["result"]["value"], false);
+    assert!(response["detail"]["message"].as_str().unwrap().contains("policies P"), "{response}");
 
     // The resolver has no number for the user, so the token's number is used.
     assert_eq!(env.trigger(&[], &file).await.1, format!("555:Code {} of S1", OTPS[3]));
@@ -103,8 +103,8 @@ async fn sms_policies_apply_across_nodes() {
     timeout(WAIT_LIMIT, next).await.unwrap();
     // `oathtool -c 6` with the seed.
     assert_eq!(std::fs::read_to_string(&file).unwrap(), "555:287922");
-    let shown = env.clients[1].call(Method::Get, "/system/getProvider", &[("type", "sms")]).await.unwrap();
-    assert_eq!(shown["result"]["value"]["gateway"]["Default"], true);
+    let listing = env.clients[1].call(Method::Get, "/system/getProvider", &[("type", "sms")]).await.unwrap();
+    assert_eq!(listing["result"]["value"]["gateway"]["Default"], true);
     env.cluster.stop();
 }
 
@@ -123,8 +123,8 @@ async fn email_policies_apply_across_nodes() {
         .spawn()
         .unwrap();
     let mut lines = BufReader::new(server.stdout.take().unwrap()).lines();
-    let listens = async { while TcpStream::connect(("127.0.0.1", port)).await.is_err() {} };
-    timeout(WAIT_LIMIT, listens).await.unwrap();
+    let wait_for_listener = async { while TcpStream::connect(("127.0.0.1", port)).await.is_err() {} };
+    timeout(WAIT_LIMIT, wait_for_listener).await.unwrap();
 
     providers_by_command(&env.cluster, port);
     env.post(0, "/admin/remove", &[("serial", "H1")]).await.unwrap();
@@ -164,9 +164,9 @@ fn providers_by_command(cluster: &DevCluster, port: u16) {
 
     // Settings that are not given stay unchanged.
     cluster.run_ok(&["provider", "add", "mail", "--seconds", "59", "--set", "EMAIL_SUBJECT=Code"]);
-    let shown = cluster.json(&["provider", "show", "mail"]);
+    let output = cluster.json(&["provider", "show", "mail"]);
     let config = json!({"SMTP_SERVER": server, "EMAIL_FROM": "otp@example.org", "EMAIL_SUBJECT": "Code"});
-    assert_eq!((&shown["config"], &shown["timeout"]), (&config, &json!("59")));
+    assert_eq!((&output["config"], &output["timeout"]), (&config, &json!("59")));
 
     assert!(cluster.run_failing(&["provider", "remove", "dead"]).contains("is the default;"));
     cluster.run_ok(&["provider", "set-default", "mail"]);
@@ -197,7 +197,7 @@ fn provider_flags_map_to_the_keys_of_each_class() {
         cluster.run_ok(&[add, flags].concat());
         // An update needs none of the flags again.
         cluster.run_ok(&add);
-        let shown = cluster.json(&["provider", "show", &name]);
-        assert_eq!(shown["config"].pointer(key), Some(&json!(expected)), "{shown}");
+        let output = cluster.json(&["provider", "show", &name]);
+        assert_eq!(output["config"].pointer(key), Some(&json!(expected)), "{output}");
     }
 }

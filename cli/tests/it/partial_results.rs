@@ -24,8 +24,8 @@ fn a_prompt_does_not_count_hidden_tokens() {
     let env = with_three_realms(temp.path());
     sees_one_realm(&env, temp.path());
     let eve = Operator { home: &temp.path().join("eve"), url: &env.urls[0] };
-    let (_, shown) = eve.run_on_terminal(&["realm", "delete", "shop"], "n");
-    assert!(shown.contains("Delete realm shop? [y/N] "), "{shown}");
+    let (_, output) = eve.run_on_terminal(&["realm", "delete", "shop"], "n");
+    assert!(output.contains("Delete realm shop? [y/N] "), "{output}");
 }
 
 fn with_three_realms(temp: &Path) -> DevCluster {
@@ -79,15 +79,15 @@ fn forward(mut client: TcpStream, mut server: TcpStream) {
 
 fn searches_without_owners(env: &DevCluster, home: &Path) {
     let url = without_owners(&env.urls[0]);
-    let asked = |arguments: &[&str]| {
+    let prompt_for = |arguments: &[&str]| {
         let connection = ["--url", &url, "--user", "admin", "--password", PASSWORD];
         let output = run(&[arguments, &connection].concat(), home);
         (output.status.code(), stdout(&output), stderr(&output))
     };
-    let (code, listed, messages) = asked(&["token", "list", "--filter", "spare"]);
+    let (code, listed, messages) = prompt_for(&["token", "list", "--filter", "spare"]);
     assert_eq!((code, listed.lines().count()), (Some(0), 4), "{listed}{messages}");
     assert!(messages.starts_with("Owner logins were not searched: "), "{messages}");
-    let (code, _, messages) = asked(&["token", "disable", "--filter", "spare", "--yes"]);
+    let (code, _, messages) = prompt_for(&["token", "disable", "--filter", "spare", "--yes"]);
     assert_eq!(code, Some(3), "{messages}");
     let expected = "tessera: nothing was changed: failed to search owner logins for 'spare': ";
     assert!(messages.starts_with(expected), "{messages}");

@@ -116,8 +116,9 @@ impl Fixture {
 
     /// Whether a token is active, and its fail counter, as seen by one node.
     async fn state_of(&self, serial: &str, node: usize) -> (Value, Value) {
-        let shown = self.clients[node].call(Method::Get, "/admin/show", &[("serial", serial)]).await.unwrap();
-        let row = &shown["result"]["value"]["data"][0];
+        let response =
+            self.clients[node].call(Method::Get, "/admin/show", &[("serial", serial)]).await.unwrap();
+        let row = &response["result"]["value"]["data"][0];
         (row["LinOtp.Isactive"].clone(), row["LinOtp.FailCount"].clone())
     }
 
@@ -245,8 +246,8 @@ async fn exceed(env: &mut Fixture) {
     env.policy("authentication", "delete_on_authentication_exceed").await;
     env.post(0, "/admin/enable", &[("serial", "H1")]).await.unwrap();
     env.check("hans", &pin(OTPS[1]), false).await;
-    let shown = env.clients[1].call(Method::Get, "/admin/show", &[("serial", "H1")]).await.unwrap();
-    assert_eq!(shown["result"]["value"]["data"], json!([]));
+    let response = env.clients[1].call(Method::Get, "/admin/show", &[("serial", "H1")]).await.unwrap();
+    assert_eq!(response["result"]["value"]["data"], json!([]));
     env.delete_policy("P").await;
 }
 
@@ -276,9 +277,9 @@ async fn enrollment(env: &mut Fixture) {
     let init = [("serial", "H2"), ("otpkey", SEED), ("user", "hans")];
     let refused = env.post(2, "/admin/init", &init).await.unwrap_err();
     assert!(refused.contains("411"), "{refused}");
-    let shown =
+    let response =
         env.post(2, "/admin/init", &[("serial", "E1"), ("otpkey", SEED), ("user", "eva")]).await.unwrap();
-    assert!(shown.to_string().contains("otpauth://hotp/Example:eva%40r1?"), "{shown}");
+    assert!(response.to_string().contains("otpauth://hotp/Example:eva%40r1?"), "{response}");
     env.post(2, "/admin/remove", &[("serial", "E1")]).await.unwrap();
     env.policy("enrollment", "tokencount=1").await;
     let refused =

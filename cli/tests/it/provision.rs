@@ -43,8 +43,8 @@ fn a_removed_node_discards_its_identity_without_the_cluster() {
     let path = |name: &str| directory.path().join(name).to_str().unwrap().to_owned();
     let (config, ca_key) = (path("node.toml"), path("ca-key.pem"));
     let provision = ["cluster", "provision", "--config", &config, "--ca-key", &ca_key, "--wait", "1"];
-    let kept = run_as_admin(&closed_port, &provision);
-    assert!(stdout(&kept).contains("node 3 keeps its place"), "{}", stderr(&kept));
+    let output = run_as_admin(&closed_port, &provision);
+    assert!(stdout(&output).contains("node 3 keeps its place"), "{}", stderr(&output));
 
     // The marker file that the server writes when it is removed.
     std::fs::write(directory.path().join("data/removed"), "").unwrap();

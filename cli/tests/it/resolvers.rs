@@ -26,15 +26,15 @@ fn a_database_and_a_directory_are_added_at_a_terminal() {
     let operator = Operator { home, url: &env.urls[0] };
     operator.log_in();
     let answered = |answers: &str, more: &[&str]| {
-        let (code, shown) = operator.run_on_terminal(&[&["resolver", "add"], more].concat(), answers);
-        assert_eq!(code, Some(0), "{shown}");
-        shown
+        let (code, output) = operator.run_on_terminal(&[&["resolver", "add"], more].concat(), answers);
+        assert_eq!(code, Some(0), "{output}");
+        output
     };
     let file = temp.path().join("people.db").display().to_string();
     let created = Command::new("python3").args(["-c", DATABASE, &file]).output().unwrap();
     assert!(created.status.success(), "{}", stderr(&created));
-    let shown = answered(&format!("sql|people|sqlite|{file}|people"), &[]);
-    assert!(shown.contains("resolver people works: 1 user, but the table people has no column"), "{shown}");
+    let output = answered(&format!("sql|people|sqlite|{file}|people"), &[]);
+    assert!(output.contains("resolver people works: 1 user, but the table people has no column"), "{output}");
     json(&["realm", "set", "people", "--resolver", "people", "--json"], home);
     let users = json(&["user", "list", "--realm", "people", "--json"], home);
     assert_eq!(users[0]["username"], "carol", "{users}");
@@ -42,10 +42,10 @@ fn a_database_and_a_directory_are_added_at_a_terminal() {
     // Setting up a directory does not contact it.
     let closed_port = ClosedPort::new();
     let answers = format!("ldap|corp|ldap://{}|dc=x|cn=otp|geheim", closed_port.address);
-    let shown = answered(&answers, &["--no-test"]);
-    assert!(shown.contains("resolver corp set") && !shown.contains("geheim"), "{shown}");
-    let kept = json(&["resolver", "show", "corp", "--json"], home);
-    assert_eq!(kept["parameters"]["BINDDN"], "cn=otp", "{kept}");
+    let output = answered(&answers, &["--no-test"]);
+    assert!(output.contains("resolver corp set") && !output.contains("geheim"), "{output}");
+    let stored = json(&["resolver", "show", "corp", "--json"], home);
+    assert_eq!(stored["parameters"]["BINDDN"], "cn=otp", "{stored}");
     let failed = run(&["resolver", "test", "corp", "--json"], home);
     assert!(stdout(&failed).contains(r#""cause": "connection_refused""#), "{failed:?}");
     assert!(!failed.status.success() && stderr(&failed).contains("check --server"), "{failed:?}");

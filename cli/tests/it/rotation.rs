@@ -11,7 +11,7 @@ use crate::dev_cluster::{DevCluster, UNANSWERED, accepted, enroll, otp, serial, 
 
 const TOKENS: usize = 300;
 /// Tokens left unused until after the rotation.
-const KEPT: usize = 10;
+const UNUSED_TOKENS: usize = 10;
 const TASKS: usize = 6;
 
 /// Users who log in repeatedly until told to stop.
@@ -29,7 +29,7 @@ impl Load {
             let (client, stop, run_ok) = (client.clone(), stop.clone(), run_ok.clone());
             tasks.spawn(async move {
                 for counter in 0..usize::MAX {
-                    for number in (KEPT + task..TOKENS).step_by(TASKS) {
+                    for number in (UNUSED_TOKENS + task..TOKENS).step_by(TASKS) {
                         if stop.load(Ordering::Relaxed) {
                             return;
                         }
@@ -114,13 +114,13 @@ fn the_cluster_key_is_replaced_while_users_log_in() {
     assert!(message.contains("add a new key"), "{message}");
     let (shared, own) = (env.path("cluster.key"), env.path("node-3/own.key"));
     env.run_ok(&["key", "add", &shared]);
-    let holders = |env: &DevCluster, key: u64| {
+    let nodes_with_key = |env: &DevCluster, key: u64| {
         let status = env.json(&["key", "status"]);
         let nodes = status["nodes"].as_array().unwrap().clone();
         let holds = |node: &serde_json::Value| node["keys"].as_array().unwrap().contains(&key.into());
         nodes.iter().filter(|node| holds(node)).count()
     };
-    wait_until("two nodes have read the new key", || holders(&env, 2) == 2);
+    wait_until("two nodes have read the new key", || nodes_with_key(&env, 2) == 2);
     let message = env.run_failing(&["key", "rotate", "--to", "2"]);
     assert!(
         message.contains("missing on node 3") || message.contains("this node does not hold key 2"),
@@ -148,9 +148,9 @@ fn the_cluster_key_is_replaced_while_users_log_in() {
     for file in [&shared, &own] {
         env.run_ok(&["key", "remove", file, "1"]);
     }
-    wait_until("all nodes have forgotten the old key", || holders(&env, 1) == 0);
+    wait_until("all nodes have forgotten the old key", || nodes_with_key(&env, 1) == 0);
     let check = |client: &Client, counter: usize| {
-        for number in 0..KEPT {
+        for number in 0..UNUSED_TOKENS {
             assert!(runtime.block_on(accepted(client, number, counter)), "{}", serial(number));
         }
     };

@@ -51,11 +51,11 @@ fn prompts_for_secrets_and_confirmations() {
     let env = DevCluster::start(temp.path(), "live", 2);
     let home = temp.path().join("person");
     let operator = Operator { home: &home, url: "" };
-    let (code, shown) =
+    let (code, output) =
         operator.run_on_terminal(&["login", "--url", &env.urls[0]], &format!("admin|{PASSWORD}"));
-    assert_eq!(code, Some(0), "{shown}");
+    assert_eq!(code, Some(0), "{output}");
     confirms_node_removal(&Operator { home: &home, url: &env.urls[1] });
-    types_secrets(&Operator { home: &home, url: &env.urls[0] });
+    prompts_for_secrets(&Operator { home: &home, url: &env.urls[0] });
 }
 
 fn confirms_node_removal(operator: &Operator<'_>) {
@@ -65,29 +65,29 @@ fn confirms_node_removal(operator: &Operator<'_>) {
         (&["cluster", "leave"][..], "Permanently remove node 2? For maintenance, just stop it"),
         (&["cluster", "shrink", "--keep", keep], "Permanently remove these nodes: 2? [y/N] "),
     ] {
-        let (code, shown) = operator.run_on_terminal(arguments, "n");
-        assert_eq!(code, Some(1), "{shown}");
-        assert!(shown.contains(question) && shown.contains("nothing was changed"), "{shown}");
+        let (code, output) = operator.run_on_terminal(arguments, "n");
+        assert_eq!(code, Some(1), "{output}");
+        assert!(output.contains(question) && output.contains("nothing was changed"), "{output}");
     }
 }
 
-fn types_secrets(operator: &Operator<'_>) {
+fn prompts_for_secrets(operator: &Operator<'_>) {
     // A typo is noticed, and the input is not shown.
     let add = ["admin", "add", "eve", "--new-password", "-"];
-    let (code, shown) =
+    let (code, output) =
         operator.run_on_terminal(&add, "first secret|frist secret|second secret|second secret");
-    assert_eq!(code, Some(0), "{shown}");
-    assert!(shown.contains("do not match") && !shown.contains(" secret"), "{shown}");
+    assert_eq!(code, Some(0), "{output}");
+    assert!(output.contains("do not match") && !output.contains(" secret"), "{output}");
     let login = ["token", "list", "--user", "eve", "--password"];
     operator.run_ok(&[&login[..], &["second secret"]].concat());
     // An existing secret is asked for only once.
-    let (code, shown) = operator.run_on_terminal(&[&login[..], &["-"]].concat(), "second secret");
-    assert_eq!(code, Some(0), "{shown}");
+    let (code, output) = operator.run_on_terminal(&[&login[..], &["-"]].concat(), "second secret");
+    assert_eq!(code, Some(0), "{output}");
     for answers in ["^C", "first secret|^C"] {
-        let (code, shown) =
+        let (code, output) =
             operator.run_on_terminal(&["admin", "set-password", "eve", "--new-password", "-"], answers);
-        assert_eq!(code, Some(130), "{shown}");
-        assert!(!shown.contains("NO ECHO") && !shown.contains("tessera:"), "{shown}");
+        assert_eq!(code, Some(130), "{output}");
+        assert!(!output.contains("NO ECHO") && !output.contains("tessera:"), "{output}");
     }
 }
 
@@ -133,8 +133,8 @@ fn ca_certificates_are_saved_at_login_and_can_be_overridden() {
     // An empty variable counts as unset.
     assert!(with_ca(&status[..2], "").status.success());
     // The login saved the CA certificates, and `--ca ''` overrides them.
-    let kept = || std::fs::read_to_string(home.join("tessera/session.json")).unwrap();
-    assert!(kept().contains("BEGIN CERTIFICATE"));
+    let read_session_file = || std::fs::read_to_string(home.join("tessera/session.json")).unwrap();
+    assert!(read_session_file().contains("BEGIN CERTIFICATE"));
     assert_public(&[&login[..], &["--url", &url, "--ca", ""]].concat(), &home);
 }
 

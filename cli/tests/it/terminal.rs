@@ -33,9 +33,9 @@ fn terminals_get_prompts_and_compact_output() {
     let env = DevCluster::start(temp.path(), "cluster", 1);
     let home = temp.path().join("person");
     let operator = Operator { home: &home, url: &env.urls[0] };
-    let (code, shown) = operator.run_on_terminal(&["login"], &format!("admin|{PASSWORD}"));
-    assert_eq!(code, Some(0), "{shown}");
-    assert!(shown.contains("Password for admin: ") && !shown.contains(PASSWORD), "{shown}");
+    let (code, output) = operator.run_on_terminal(&["login"], &format!("admin|{PASSWORD}"));
+    assert_eq!(code, Some(0), "{output}");
+    assert!(output.contains("Password for admin: ") && !output.contains(PASSWORD), "{output}");
     fill(&operator, temp.path());
     gets_errors_for_missing_objects(&operator);
     gets_the_short_form(&operator);
@@ -49,8 +49,8 @@ fn saves_the_ca_with_the_session(operator: &Operator<'_>, temp: &Path) {
     operator.run_ok(&["login", "--user", "admin", "--password", PASSWORD, "--ca", ca.to_str().unwrap()]);
     // The CA certificates are saved, not the path of their file.
     std::fs::remove_file(ca).unwrap();
-    let kept = std::fs::read_to_string(operator.home.join("tessera/session.json")).unwrap();
-    assert!(kept.contains("BEGIN CERTIFICATE"), "{kept}");
+    let saved = std::fs::read_to_string(operator.home.join("tessera/session.json")).unwrap();
+    assert!(saved.contains("BEGIN CERTIFICATE"), "{saved}");
     operator.run_ok(&["cluster", "status"]);
     let output = tessera(&["token", "list"])
         .env("XDG_STATE_HOME", operator.home)
@@ -128,11 +128,11 @@ fn gets_empty_lists_for_missing_objects(operator: &Operator<'_>) {
         (&["token", "challenges", "new", "--json"], "[]\n", "there is no token new\n"),
         (&["user", "list", "--realm", "new"], "LOGIN  ID  NAME  EMAIL  RESOLVER\n", realm),
     ] {
-        let (code, shown, messages) = operator.run_script(arguments);
-        assert_eq!((code, shown.as_str(), messages.as_str()), (Some(0), result, note), "{arguments:?}");
+        let (code, output, messages) = operator.run_script(arguments);
+        assert_eq!((code, output.as_str(), messages.as_str()), (Some(0), result, note), "{arguments:?}");
     }
-    let (code, shown, messages) = operator.run_script(&["token", "export", "--realm", "new"]);
-    assert_eq!((code, shown.lines().count(), messages.as_str()), (Some(0), 1, realm));
+    let (code, output, messages) = operator.run_script(&["token", "export", "--realm", "new"]);
+    assert_eq!((code, output.lines().count(), messages.as_str()), (Some(0), 1, realm));
     // A script that pages through results continues until it gets an error.
     let page = ["token", "list", "--filter", "alice", "--page-size", "3", "--page"];
     assert_eq!(operator.run_script(&[&page[..], &["3"]].concat()).0, Some(1));
@@ -140,34 +140,35 @@ fn gets_empty_lists_for_missing_objects(operator: &Operator<'_>) {
 }
 
 fn gets_errors_for_missing_objects(operator: &Operator<'_>) {
-    let (code, shown) = operator.run_on_terminal(&["token", "list", "--realm", "new"], "");
-    assert_eq!((code, shown.as_str()), (Some(1), "tessera: there is no realm new\r\n"));
-    let (_, shown) = operator.run_on_terminal(&["token", "list", "--owner", "nobody"], "");
-    assert!(shown.contains("no resolver lists a user nobody"), "{shown}");
+    let (code, output) = operator.run_on_terminal(&["token", "list", "--realm", "new"], "");
+    assert_eq!((code, output.as_str()), (Some(1), "tessera: there is no realm new\r\n"));
+    let (_, output) = operator.run_on_terminal(&["token", "list", "--owner", "nobody"], "");
+    assert!(output.contains("no resolver lists a user nobody"), "{output}");
 }
 
 /// Terminals get the short form, while scripts get the full, stable output.
 fn gets_the_short_form(operator: &Operator<'_>) {
     for arguments in [&["realm", "list"][..], &["user", "list"]] {
-        let (read, (_, shown)) = (operator.run_ok(arguments), operator.run_on_terminal(arguments, ""));
+        let (read, (_, output)) = (operator.run_ok(arguments), operator.run_on_terminal(arguments, ""));
         assert!(read.contains("useridresolver.") && read.contains(".staff"), "{read}");
-        assert!(shown.contains("staff") && !shown.contains("useridresolver"), "{shown}");
+        assert!(output.contains("staff") && !output.contains("useridresolver"), "{output}");
     }
     operator.run_ok(&["token", "limit", "O1", "--until", "2036-12-31"]);
-    let (read, (_, shown)) =
+    let (read, (_, output)) =
         (operator.run_ok(&["token", "show", "O1"]), operator.run_on_terminal(&["token", "show", "O1"], ""));
     assert!(read.contains("31/12/36 23:59") && read.contains(" GMT"), "{read}");
-    assert!(shown.contains("2036-12-31 23:59") && !shown.contains(" GMT"), "{shown}");
-    let (read, (_, shown)) =
+    assert!(output.contains("2036-12-31 23:59") && !output.contains(" GMT"), "{output}");
+    let (read, (_, output)) =
         (operator.run_ok(&["cluster", "status"]), operator.run_on_terminal(&["cluster", "status"], ""));
-    assert!(read.contains("APPLIED") && !shown.contains("APPLIED"), "{read}{shown}");
-    assert!(shown.contains("REACHABLE") && shown.contains("leader"), "{shown}");
-    let (_, shown) = operator.run_on_terminal(&["audit", "search", "--action", "admin/init", "-n", "1"], "");
-    let head: Vec<&str> = shown.lines().next().unwrap().split("  ").filter(|name| !name.is_empty()).collect();
-    assert_eq!(head[..3], ["TIME (UTC)", "ACTION", "OK"], "{shown}");
+    assert!(read.contains("APPLIED") && !output.contains("APPLIED"), "{read}{output}");
+    assert!(output.contains("REACHABLE") && output.contains("leader"), "{output}");
+    let (_, output) = operator.run_on_terminal(&["audit", "search", "--action", "admin/init", "-n", "1"], "");
+    let head: Vec<&str> =
+        output.lines().next().unwrap().split("  ").filter(|name| !name.is_empty()).collect();
+    assert_eq!(head[..3], ["TIME (UTC)", "ACTION", "OK"], "{output}");
     assert!(
-        shown.contains(" admin") && !shown.contains("linotp_admins") && !shown.contains("127.0.0.1"),
-        "{shown}"
+        output.contains(" admin") && !output.contains("linotp_admins") && !output.contains("127.0.0.1"),
+        "{output}"
     );
 }
 
@@ -182,13 +183,13 @@ fn finds_rows_by_the_time_they_show(operator: &Operator<'_>) {
 }
 
 fn enrolls_a_phone(operator: &Operator<'_>) {
-    let (code, shown) = operator
+    let (code, output) = operator
         .run_on_terminal(&["token", "init", "--type", "totp", "--owner", "bob", "--serial", "PHONE"], "");
-    assert_eq!(code, Some(0), "{shown}");
+    assert_eq!(code, Some(0), "{output}");
     // The cluster has no domain name to use as the issuer.
-    assert!(shown.contains("otpauth://totp/Tessera:bob?secret="), "{shown}");
+    assert!(output.contains("otpauth://totp/Tessera:bob?secret="), "{output}");
     // The dark border of the QR code's upper left corner, after the light one.
-    assert!(shown.contains("\u{1b}[30;107m    █▀▀▀▀▀█ "), "{shown}");
+    assert!(output.contains("\u{1b}[30;107m    █▀▀▀▀▀█ "), "{output}");
 }
 
 fn enrolls_a_serial_again(operator: &Operator<'_>) {
@@ -214,9 +215,9 @@ fn confirms_removals(operator: &Operator<'_>) {
         (&remove, "3 tokens will be removed. Continue? [y/N] "),
         (&["cluster", "remove", "1"], "Permanently remove node 1?"),
     ] {
-        let (code, shown) = operator.run_on_terminal(arguments, "n");
-        assert_eq!(code, Some(1), "{shown}");
-        assert!(shown.contains(question) && shown.contains("nothing was changed"), "{shown}");
+        let (code, output) = operator.run_on_terminal(arguments, "n");
+        assert_eq!(code, Some(1), "{output}");
+        assert!(output.contains(question) && output.contains("nothing was changed"), "{output}");
     }
     assert_eq!(operator.serials(&["--realm", "shop"]), ["S1", "S2", "S3"]);
 }
@@ -226,8 +227,8 @@ fn removes_without_a_prompt(operator: &Operator<'_>) {
     assert_eq!(operator.run_ok(&remove), "3 tokens removed\n");
     for (realm, logins) in [("office", &["LOGIN"][..]), ("shop", &["LOGIN", "alice", "bob"])] {
         let without_token = operator.run_ok(&["user", "list", "--realm", realm, "--without-token"]);
-        let shown: Vec<&str> = without_token.lines().filter_map(|line| line.split(' ').next()).collect();
-        assert_eq!(shown, logins, "{realm}");
+        let output: Vec<&str> = without_token.lines().filter_map(|line| line.split(' ').next()).collect();
+        assert_eq!(output, logins, "{realm}");
     }
     assert_eq!(operator.run_ok(&["realm", "delete", "shop"]), "realm shop deleted\n");
 }

@@ -263,14 +263,14 @@ async fn exercise(device: &mut Device, nodes: &[Client; 3]) {
 }
 
 /// Waits for a leader other than `former` and returns its ID.
-fn leader(url: &str, home: &Path, former: Option<u64>) -> u64 {
+fn leader(url: &str, home: &Path, old_leader: Option<u64>) -> u64 {
     let deadline = Instant::now() + WAIT_LIMIT;
     let status = ["cluster", "status", "--url", url, "--user", "admin", "--password", PASSWORD, "--json"];
     loop {
         let status = json(&status, home);
         let nodes = status["nodes"].as_array().unwrap();
-        let leads = |node: &&Value| node["role"] == "leader" && node["id"].as_u64() != former;
-        if let Some(node) = nodes.iter().find(leads) {
+        let is_leader = |node: &&Value| node["role"] == "leader" && node["id"].as_u64() != old_leader;
+        if let Some(node) = nodes.iter().find(is_leader) {
             return node["id"].as_u64().unwrap();
         }
         assert!(Instant::now() < deadline, "no leader: {status}");
@@ -300,10 +300,10 @@ async fn every_token_type_works_across_nodes_and_leader_changes() {
         exercise(device, &nodes).await;
     }
 
-    let former = leader(&urls[0], &home, None);
-    cluster.kill(former);
-    let left: Vec<usize> = (0..3_usize).filter(|index| u64::try_from(index + 1) != Ok(former)).collect();
-    leader(&urls[left[0]], &home, Some(former));
+    let old_leader = leader(&urls[0], &home, None);
+    cluster.kill(old_leader);
+    let left: Vec<usize> = (0..3_usize).filter(|index| u64::try_from(index + 1) != Ok(old_leader)).collect();
+    leader(&urls[left[0]], &home, Some(old_leader));
     for device in &mut devices {
         let again = device.replay(&nodes[left[0]]).await;
         assert_eq!(again, device.repeats, "{}: a replay at the new leader's", device.serial);

@@ -64,8 +64,8 @@ pub(crate) async fn remote_tokens(env: &mut Fixture, second: &mut Fixture) {
 
     // The second cluster checks the PIN as well, which is 1234 there.
     second.reenroll("H1", SECOND_SEED, "hans").await;
-    let there = [("remote.user", "hans"), ("remote.realm", "r1"), ("remote.local_checkpin", "0")];
-    env.upstream("remote", &[&[("remote.server", url.as_str())][..], &there].concat()).await;
+    let remote_user = [("remote.user", "hans"), ("remote.realm", "r1"), ("remote.local_checkpin", "0")];
+    env.upstream("remote", &[&[("remote.server", url.as_str())][..], &remote_user].concat()).await;
     env.check("hans", &with_pin(SECOND_OTPS[0]), false).await;
     let pass = format!("1234{}", SECOND_OTPS[0]);
     let reply = env.ask(&[("user", "hans"), ("pass", &pass), ("auth_info", "true")]).await;

@@ -13,15 +13,15 @@ fn exit_codes_distinguish_failures() {
         (output.status.code(), stderr(&output))
     };
     let closed_port = ClosedPort::new();
-    let nowhere = &closed_port.url();
+    let unreachable_url = &closed_port.url();
     for (arguments, expected) in [
         (vec!["token", "frobnicate"], 2),
         (vec!["token", "list"], 2),
         (vec!["token", "list", "--url", "ftp://a", "--user", "a", "--password", "b"], 2),
-        (vec!["token", "list", "--url", nowhere], 4),
+        (vec!["token", "list", "--url", unreachable_url], 4),
         (vec!["logout"], 4),
-        (vec!["token", "list", "--url", nowhere, "--user", "a", "--password", "b"], 3),
-        (vec!["token", "check", "--owner", "a", "123456", "--url", nowhere], 3),
+        (vec!["token", "list", "--url", unreachable_url, "--user", "a", "--password", "b"], 3),
+        (vec!["token", "check", "--owner", "a", "123456", "--url", unreachable_url], 3),
         (vec!["server", "--config", "/nonexistent/node.toml"], 1),
     ] {
         let (found, text) = code(&arguments);

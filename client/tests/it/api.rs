@@ -197,15 +197,15 @@ async fn a_passwd_resolver_is_created_or_updated() {
 
 #[tokio::test]
 async fn all_resolver_test_reply_formats_are_parsed() {
-    let works = |users, more| ResolverCheck::Works { users, more, note: String::new() };
+    let success = |users, more| ResolverCheck::Works { users, more, note: String::new() };
     for (reply, expected) in [
-        (r#"{"result": "success", "desc": [{"userid": "a"}, {"userid": "b"}]}"#, works(2, false)),
-        (r#"{"result": "success SIZELIMIT_EXCEEDED", "desc": [{"userid": "a"}]}"#, works(1, true)),
+        (r#"{"result": "success", "desc": [{"userid": "a"}, {"userid": "b"}]}"#, success(2, false)),
+        (r#"{"result": "success SIZELIMIT_EXCEEDED", "desc": [{"userid": "a"}]}"#, success(1, true)),
         (
             r#"{"result": "success", "desc": [{"userid": "a"}], "note": "no mail"}"#,
             ResolverCheck::Works { users: 1, more: false, note: "no mail".to_owned() },
         ),
-        (r#"{"result": true, "desc": {"rows": 7, "err_string": ""}}"#, works(7, false)),
+        (r#"{"result": true, "desc": {"rows": 7, "err_string": ""}}"#, success(7, false)),
         (
             r#"{"result": true, "desc": {"rows": 7, "err_string": "no mail"}}"#,
             ResolverCheck::Works { users: 7, more: false, note: "no mail".to_owned() },

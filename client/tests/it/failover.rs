@@ -98,10 +98,10 @@ async fn a_503_takes_precedence_over_a_refused_connection() {
 
 #[tokio::test]
 async fn an_unresponsive_node_times_out_without_a_retry() {
-    let silent = Server::start(|_| MockResponse::Silence).await;
+    let unresponsive = Server::start(|_| MockResponse::NoReply).await;
     let second = Server::start(|_| value("{}")).await;
     let client =
-        builder().urls([&silent.url, &second.url]).timeout(Duration::from_millis(200)).build().unwrap();
+        builder().urls([&unresponsive.url, &second.url]).timeout(Duration::from_millis(200)).build().unwrap();
     let error = client.list_realms().await.unwrap_err();
     assert!(matches!(error, ClientError::Timeout { .. }) && error.outcome_is_unknown(), "{error}");
     assert_eq!(second.received().len(), 0);
@@ -110,7 +110,7 @@ async fn an_unresponsive_node_times_out_without_a_retry() {
 /// A frozen node keeps connections open without responding. It must not consume the caller's whole timeout.
 #[tokio::test]
 async fn retryable_requests_are_hedged_when_a_node_freezes() {
-    let frozen = Server::start(|_| MockResponse::Silence).await;
+    let frozen = Server::start(|_| MockResponse::NoReply).await;
     let second = Server::start(|_| value("{}")).await;
     let client = builder().urls([&frozen.url, &second.url]).timeout(100 * TEST_TIMEOUT).build().unwrap();
     let realms = tokio::time::timeout(TEST_TIMEOUT, client.list_realms()).await;

@@ -47,7 +47,7 @@ pub(crate) enum MockResponse {
     /// Close the connection without a reply.
     HangUp,
     /// Never reply.
-    Silence,
+    NoReply,
 }
 
 /// A reply with status 200.
@@ -153,7 +153,7 @@ where
                 stream.flush().await.ok();
             }
             MockResponse::HangUp => return,
-            MockResponse::Silence => std::future::pending().await,
+            MockResponse::NoReply => std::future::pending().await,
         }
     }
 }

@@ -37,10 +37,10 @@ async fn start() -> (String, String) {
 #[tokio::test]
 async fn only_a_trusted_certificate_is_accepted() {
     let (url, pem) = start().await;
-    let trusting = builder().url(&url).ca_certificate_pem(pem).build().unwrap();
-    trusting.list_realms().await.unwrap();
-    let careless = builder().url(&url).insecure(true).build().unwrap();
-    careless.list_realms().await.unwrap();
+    let client_with_ca = builder().url(&url).ca_certificate_pem(pem).build().unwrap();
+    client_with_ca.list_realms().await.unwrap();
+    let insecure_client = builder().url(&url).insecure(true).build().unwrap();
+    insecure_client.list_realms().await.unwrap();
     let default = builder().url(&url).build().unwrap();
     let error = default.list_realms().await.unwrap_err();
     assert!(matches!(error, ClientError::Connect { .. }), "{error}");

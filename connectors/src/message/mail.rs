@@ -157,9 +157,9 @@ impl Server {
     /// tried.
     async fn submit(&self, envelope: &Envelope, source: &[u8]) -> Result<String, ProviderError> {
         let mut connection = self.connect().await.map_err(classify_error)?;
-        let taken = mail_transaction(&mut connection, envelope, source).await;
+        let result = mail_transaction(&mut connection, envelope, source).await;
         quit(connection);
-        taken
+        result
     }
 }
 
@@ -226,10 +226,10 @@ pub(super) async fn send(
     templates: Option<&Path>,
     to: &str,
     text: &MailText,
-    carried: MessageValues<'_>,
+    values: MessageValues<'_>,
 ) -> Result<String, ProviderError> {
     let Some(template) = template::find(settings, templates).await? else {
-        return send_plain(settings, to, text, carried).await;
+        return send_plain(settings, to, text, values).await;
     };
     let from = mailbox(settings.text_or_default("EMAIL_FROM"))?;
     let to = mailbox(to)?;
@@ -243,7 +243,7 @@ pub(super) async fn send(
     let date = now.map_err(refused)?.headers().get_raw("Date").unwrap_or_default().to_owned();
     let (sender, recipient, id) = (from.to_string(), to.to_string(), new_id(&from.email)?);
     let headers = Headers { from: &sender, to: &recipient, date: &date, id: &id, subject };
-    let letter = text.render(carried, &template, &headers);
+    let letter = text.render(values, &template, &headers);
     let envelope = Envelope::new(Some(from.email), vec![to.email]).map_err(refused)?;
     server.submit(&envelope, &source(&letter)).await
 }
@@ -253,10 +253,10 @@ pub(super) async fn send_plain(
     settings: &Settings,
     to: &str,
     text: &MailText,
-    carried: MessageValues<'_>,
+    values: MessageValues<'_>,
 ) -> Result<String, ProviderError> {
     let from = mailbox(settings.text_or_default("EMAIL_FROM"))?;
-    let mail = text.fill(carried, settings.text("EMAIL_SUBJECT"));
+    let mail = text.fill(values, settings.text("EMAIL_SUBJECT"));
     let message = plain(&from, mailbox(to)?, mail.subject.expose(), mail.body.expose())?;
     server(settings, &EMAIL).await?.submit(message.envelope(), &message.formatted()).await
 }

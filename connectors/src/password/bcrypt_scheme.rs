@@ -16,7 +16,7 @@ const TRIMMED_CHARS: [char; 6] = [' ', '\t', '\n', '\r', '\0', '\x0b'];
 /// The work doubles with each step; 12 takes a quarter of a second.
 const COST_MAX: u32 = 15;
 
-pub(super) fn recognises(stored: &str) -> bool {
+pub(super) fn recognizes(stored: &str) -> bool {
     [SHA256_MARKER, WORDPRESS_MARKER].iter().any(|marker| stored.starts_with(marker))
         || MARKERS.iter().any(|marker| stored.starts_with(marker))
 }
@@ -63,7 +63,7 @@ fn verify_sha256(rest: &str, password: &[u8]) -> Option<Result<bool, UnusableHas
         }
     };
     let stored = format!("${kind}${:02}${salt}{checksum}", cost.parse::<u32>().ok()?);
-    Some(if recognises(&stored) {
+    Some(if recognizes(&stored) {
         verify(&stored, BASE64.encode(&key).as_bytes())
     } else {
         Err(UnusableHash::Malformed)

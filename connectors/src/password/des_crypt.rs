@@ -89,12 +89,12 @@ const SELECTION: [[u8; 64]; 8] = [
 ];
 
 /// Returns true if `stored` has the shape of this scheme: 13 digits of the `crypt(3)` alphabet.
-pub(super) fn recognises(stored: &str) -> bool {
+pub(super) fn recognizes(stored: &str) -> bool {
     stored.len() == HASH_LENGTH && stored.bytes().all(crypt64::is_digit)
 }
 
 /// Returns true if `stored` has the shape of the extended scheme.
-pub(super) fn recognises_extended(stored: &str) -> bool {
+pub(super) fn recognizes_extended(stored: &str) -> bool {
     stored.len() == EXTENDED_LENGTH
         && stored.strip_prefix(EXTENDED_MARKER).is_some_and(|rest| rest.bytes().all(crypt64::is_digit))
 }

@@ -7,7 +7,7 @@ fn is_hex(text: &str, length: usize) -> bool {
     text.len() == length && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
-pub(super) fn recognises(stored: &str) -> bool {
+pub(super) fn recognizes(stored: &str) -> bool {
     stored.strip_prefix('*').is_some_and(|rest| is_hex(rest, 40)) || is_hex(stored, 16)
 }
 

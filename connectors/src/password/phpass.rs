@@ -11,7 +11,7 @@ const CHECKSUM_LENGTH: usize = 22;
 const EXPONENTS: std::ops::RangeInclusive<u8> = 7..=20;
 const ORDER: [&[usize]; 6] = [&[2, 1, 0], &[5, 4, 3], &[8, 7, 6], &[11, 10, 9], &[14, 13, 12], &[15]];
 
-pub(super) fn recognises(stored: &str) -> bool {
+pub(super) fn recognizes(stored: &str) -> bool {
     MARKERS.iter().any(|marker| stored.starts_with(marker))
 }
 

@@ -47,7 +47,7 @@ mod tests {
 
     #[tokio::test]
     async fn next_attempt_starts_only_if_needed() {
-        for (results, expected, asked) in [
+        for (results, expected, expected_queries) in [
             (vec![Ok(1), Ok(2)], Ok(1), 1),
             (vec![Err(1), Ok(2), Ok(3)], Ok(2), 2),
             (vec![Err(1), Err(2)], Err(vec![1, 2]), 2),
@@ -60,20 +60,20 @@ mod tests {
             };
             let attempts = results.iter().map(|result| (LONG_DELAY, attempt(*result))).collect();
             assert_eq!(hedged(attempts).await, expected);
-            assert_eq!(started.load(Ordering::Relaxed), asked);
+            assert_eq!(started.load(Ordering::Relaxed), expected_queries);
         }
     }
 
     /// The first server responds only after the second one has failed.
     #[tokio::test]
     async fn late_response_is_used() {
-        let is_asked = Notify::new();
+        let queried = Notify::new();
         let attempt = async |number: u8| {
             if number == 1 {
-                is_asked.notified().await;
+                queried.notified().await;
                 return Ok(1);
             }
-            is_asked.notify_one();
+            queried.notify_one();
             Err(2)
         };
         let attempts = vec![(Duration::ZERO, attempt(1)), (LONG_DELAY, attempt(2))];

@@ -54,7 +54,7 @@ impl PasswdConfig {
 /// A resolver that reads a password file. Cloning is cheap and shares the loaded file.
 #[derive(Debug, Clone)]
 pub struct PasswdResolver {
-    store: Arc<Store>,
+    store: Arc<FileState>,
 }
 
 impl PasswdResolver {
@@ -70,7 +70,7 @@ impl PasswdResolver {
     }
 
     fn with_snapshot(name: &str, path: PathBuf, snapshot: Snapshot, is_file: bool) -> Self {
-        let store = Store {
+        let file_state = FileState {
             name: name.to_owned(),
             path,
             is_file,
@@ -79,7 +79,7 @@ impl PasswdResolver {
             opened: Instant::now(),
             refreshing: Mutex::new(()),
         };
-        Self { store: Arc::new(store) }
+        Self { store: Arc::new(file_state) }
     }
 
     /// Loads the file and fails if it is unusable. Blocks while reading.
@@ -119,8 +119,8 @@ impl PasswdResolver {
     /// Returns the users, first checking the file for changes if a check is due.
     async fn table(&self) -> Result<Arc<Table>, ResolverError> {
         if self.store.is_check_due() {
-            let store = Arc::clone(&self.store);
-            self.blocking(move || store.refresh()).await?;
+            let file_state = Arc::clone(&self.store);
+            self.blocking(move || file_state.refresh()).await?;
         }
         self.store.table()
     }
@@ -197,8 +197,8 @@ impl UserIdResolver for PasswdResolver {
 
     fn test(&self) -> ResolverFuture<'_, ResolverTest> {
         Box::pin(async move {
-            let store = Arc::clone(&self.store);
-            self.blocking(move || store.refresh()).await?;
+            let file_state = Arc::clone(&self.store);
+            self.blocking(move || file_state.refresh()).await?;
             let table = self.store.table()?;
             let rows = u64::try_from(table.user_count()).unwrap_or(u64::MAX);
             let mut problems = Vec::new();
@@ -219,7 +219,7 @@ impl UserIdResolver for PasswdResolver {
 
 /// The loaded file and the state for detecting changes.
 #[derive(Debug)]
-struct Store {
+struct FileState {
     name: String,
     path: PathBuf,
     /// Whether there is a file that can change.
@@ -231,7 +231,7 @@ struct Store {
     refreshing: Mutex<()>,
 }
 
-impl Store {
+impl FileState {
     fn table(&self) -> Result<Arc<Table>, ResolverError> {
         match &self.current.load().content {
             Ok(table) => Ok(Arc::clone(table)),

@@ -222,8 +222,8 @@ mod tests {
         for _ in 0..2 {
             sockets.push(UdpSocket::bind("127.0.0.1:0").await.unwrap());
         }
-        let [silent, answering] = &sockets[..] else { panic!() };
-        let addresses = vec![silent.local_addr().unwrap(), answering.local_addr().unwrap()];
+        let [unresponsive, answering] = &sockets[..] else { panic!() };
+        let addresses = vec![unresponsive.local_addr().unwrap(), answering.local_addr().unwrap()];
         let (secret, known) = (SecretText::from("geheim"), RadiusState::default());
         let server = Server { host: "radius.test", port: 1812, secret: &secret, signs: false };
         let request = Request { user: "eva", password: &secret, state: None, nas_identifier: "otp" };
@@ -234,6 +234,6 @@ mod tests {
             let (outcome, ()) = clock.run(futures::future::join(query, accept(answering))).await;
             assert_eq!(outcome.map_err(|error| error.to_string()), accepted);
         }
-        assert!(silent.try_recv(&mut [0; PACKET_MAX]).is_ok(), "the first address was not tried");
+        assert!(unresponsive.try_recv(&mut [0; PACKET_MAX]).is_ok(), "the first address was not tried");
     }
 }

@@ -83,12 +83,12 @@ impl YubicoServers {
         }
         let max_wait = self.health.login_timeout(&servers, std::time::Instant::now());
         let (health, secret, otp) = (Arc::clone(&self.health), secret.clone(), otp.clone());
-        let asking = async move {
+        let request_future = async move {
             let deadline = Instant::now() + TIMEOUT;
             let attempt = async |target: &Url| {
                 let decided = match validate(&client, target, deadline).await {
                     Ok(body) => yubico_verdict(&body, otp.expose(), &nonce, &secret)
-                        .map(|is_right| (is_right, body.clone()))
+                        .map(|is_correct| (is_correct, body.clone()))
                         .ok_or_else(|| undecided(&host_and_port(target.as_str()), &body)),
                     Err(error) => Err(error),
                 };
@@ -103,7 +103,7 @@ impl YubicoServers {
             let response = health.query(attempts.collect(), false, is_response).await;
             response.unwrap_or(Err(YubicoError::NoResponse)).map(|body| YubicoReply { nonce, body })
         };
-        spawn_with_timeout(asking, max_wait).await.unwrap_or(Err(YubicoError::NoResponse))
+        spawn_with_timeout(request_future, max_wait).await.unwrap_or(Err(YubicoError::NoResponse))
     }
 
     /// Returns the number of servers that are down.

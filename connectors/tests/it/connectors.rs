@@ -128,26 +128,26 @@ async fn users_stored_in_the_cluster_need_no_file() {
         (ResolverKind::Sql, "Users", users.as_str()),
     ] {
         let parameters = [("fileName".into(), "/nowhere".into()), (parameter.into(), text.into())];
-        let mut store = TestResolver::new(super::support::resolver(kind, &parameters.into()));
-        Arc::make_mut(&mut store.resolver.definition).readonly = true;
-        let alice = store.by_login("alice").await.unwrap().unwrap();
-        assert_eq!(store.by_id("7").await.unwrap(), Some(alice.clone()));
+        let mut resolver = TestResolver::new(super::support::resolver(kind, &parameters.into()));
+        Arc::make_mut(&mut resolver.resolver.definition).readonly = true;
+        let alice = resolver.by_login("alice").await.unwrap().unwrap();
+        assert_eq!(resolver.by_id("7").await.unwrap(), Some(alice.clone()));
         assert!(!format!("{alice:?}").contains("abJn"), "{alice:?}");
-        assert_eq!(store.by_login("carol").await, Ok(None));
+        assert_eq!(resolver.by_login("carol").await, Ok(None));
         for (login, password, expected) in [
             ("alice", "password", true),
             ("alice", "passwort", false),
             ("alice", "", false),
             ("bob", "", false),
         ] {
-            assert_eq!(store.accepts(login, password).await, Ok(expected), "{login} {password}");
+            assert_eq!(resolver.accepts(login, password).await, Ok(expected), "{login} {password}");
         }
-        assert_eq!(store.search(&[("username", "b*")]).await.unwrap(), ["bob"]);
+        assert_eq!(resolver.search(&[("username", "b*")]).await.unwrap(), ["bob"]);
         assert_eq!(
-            store.search(&[("password", "x")]).await.unwrap().len(),
+            resolver.search(&[("password", "x")]).await.unwrap().len(),
             2,
             "password must not be a searchable field"
         );
-        assert_eq!(store.test().await, Answer::ResolverTested(ResolverTest::Rows(2)));
+        assert_eq!(resolver.test().await, Answer::ResolverTested(ResolverTest::Rows(2)));
     }
 }

@@ -14,15 +14,15 @@ pub(crate) const OTP: &str = "287082";
 const HANG_GUARD: Duration = Duration::from_secs(120);
 
 /// `hans` has a password for NAS `otp`, and `max` has an OTP. `eva` always gets a challenge, whose answer is 4711.
-fn configuration(folder: &Path, port: u16) -> String {
+fn configuration(dir: &Path, port: u16) -> String {
     format!(
         r#"
 prefix = /usr
-logdir = {folder}
-run_dir = {folder}
-db_dir = {folder}
+logdir = {dir}
+run_dir = {dir}
+db_dir = {dir}
 libdir = /usr/lib/freeradius
-pidfile = {folder}/radiusd.pid
+pidfile = {dir}/radiusd.pid
 security {{
     reject_delay = 1
 }}
@@ -76,7 +76,7 @@ server default {{
     }}
 }}
 "#,
-        folder = folder.display()
+        dir = dir.display()
     )
 }
 

@@ -14,7 +14,7 @@ use super::support::{TestResolver, UnresponsiveServer, mock_server, resolver};
 type Pairs<'a> = &'a [(&'a str, &'a str)];
 
 /// Builds a resolver without TLS, with the given parameter overrides.
-pub(crate) fn store(uris: &str, changes: Pairs<'_>) -> TestResolver {
+pub(crate) fn ldap_resolver(uris: &str, changes: Pairs<'_>) -> TestResolver {
     TestResolver::new(resolver(ResolverKind::Ldap, &parameters(uris, changes)))
 }
 
@@ -29,12 +29,12 @@ async fn password_change_is_detected_without_reading_the_password() {
     let elsewhere = UnresponsiveServer::new();
     let slapd = Slapd::start(0, elsewhere.port(), false);
     for uid_type in ["DN", "entryUUID"] {
-        let store = store(&uri(slapd.port), &[("UIDTYPE", uid_type)]);
-        let (alice, bob) = (store.password_version("alice").await, store.password_version("bob").await);
-        assert_eq!(store.password_version("alice").await, alice);
+        let resolver = ldap_resolver(&uri(slapd.port), &[("UIDTYPE", uid_type)]);
+        let (alice, bob) = (resolver.password_version("alice").await, resolver.password_version("bob").await);
+        assert_eq!(resolver.password_version("alice").await, alice);
         slapd.set_password("uid=alice,dc=example", "another").await;
-        assert_ne!(store.password_version("alice").await, alice, "{uid_type}");
-        assert_eq!(store.password_version("bob").await, bob, "{uid_type}");
+        assert_ne!(resolver.password_version("alice").await, alice, "{uid_type}");
+        assert_eq!(resolver.password_version("bob").await, bob, "{uid_type}");
     }
 }
 
@@ -52,24 +52,24 @@ async fn users_are_found_and_their_passwords_checked() {
         ("GUID", Some(guid)),
         ("uid", Some("alice")),
     ] {
-        let store = store(&uri(slapd.port), &[("UIDTYPE", uid_type)]);
-        let alice = store.by_login("alice").await.unwrap().unwrap();
+        let resolver = ldap_resolver(&uri(slapd.port), &[("UIDTYPE", uid_type)]);
+        let alice = resolver.by_login("alice").await.unwrap().unwrap();
         if let Some(id) = id {
             assert_eq!(alice.user_id.as_str(), id);
         }
         let visible = |name: &str| alice.attributes.get(name).map(String::as_str);
         assert_eq!((visible("email"), visible("givenname")), (Some("alice@example.com"), Some("Alice")));
         assert_eq!(visible("userid"), Some(alice.user_id.as_str()));
-        assert_eq!(store.by_id(alice.user_id.as_str()).await.unwrap(), Some(alice.clone()));
+        assert_eq!(resolver.by_id(alice.user_id.as_str()).await.unwrap(), Some(alice.clone()));
         for id in ["", "uid=nobody,dc=example", "no name", "*", "ffffffffffffffffffffffffffffffff"] {
-            assert_eq!(store.by_id(id).await, Ok(None), "{uid_type} {id}");
+            assert_eq!(resolver.by_id(id).await, Ok(None), "{uid_type} {id}");
         }
         for (password, expected) in [("alice-password", true), ("bob-password", false), ("", false)] {
-            assert_eq!(store.accepts("alice", password).await, Ok(expected), "{uid_type} {password}");
+            assert_eq!(resolver.accepts("alice", password).await, Ok(expected), "{uid_type} {password}");
         }
-        assert_eq!(store.accepts_id("", "alice-password").await, Ok(false));
+        assert_eq!(resolver.accepts_id("", "alice-password").await, Ok(false));
     }
-    let store = store(&uri(slapd.port), &[]);
+    let resolver = ldap_resolver(&uri(slapd.port), &[]);
     // Each of these searches returns a referral, which must not be followed.
     for login in [
         "nobody",
@@ -84,10 +84,10 @@ async fn users_are_found_and_their_passwords_checked() {
         "(",
         "\u{fffd}",
     ] {
-        assert_eq!(store.by_login(login).await, Ok(None), "{login:?}");
+        assert_eq!(resolver.by_login(login).await, Ok(None), "{login:?}");
     }
     assert!(!elsewhere.was_contacted());
-    let bob = store.by_login("BOB").await.unwrap().unwrap();
+    let bob = resolver.by_login("BOB").await.unwrap().unwrap();
     assert_eq!(bob.attributes.get("cn").map(String::as_str), Some("Böb"));
     let searches: [(Pairs<'_>, &[&str]); 8] = [
         (&[], &["alice", "bob"]),
@@ -100,7 +100,7 @@ async fn users_are_found_and_their_passwords_checked() {
         (&[("userPassword", "x")], &["alice", "bob"]),
     ];
     for (terms, expected) in searches {
-        assert_eq!(store.search(terms).await.unwrap(), expected, "{terms:?}");
+        assert_eq!(resolver.search(terms).await.unwrap(), expected, "{terms:?}");
     }
 }
 
@@ -116,12 +116,12 @@ async fn accepts_attribute_aliases_and_whitespace_in_filters() {
         ("LDAPFILTER", "(& (userid=%s) (objectClass=inetOrgPerson) )"),
         ("LDAPSEARCHFILTER", "(userid=*) (objectClass=inetOrgPerson)"),
     ];
-    let store = store(&uri(slapd.port), &changes);
-    let alice = store.by_login("alice").await.unwrap().unwrap();
+    let resolver = ldap_resolver(&uri(slapd.port), &changes);
+    let alice = resolver.by_login("alice").await.unwrap().unwrap();
     let visible = |name: &str| alice.attributes.get(name).map(String::as_str);
     assert_eq!((alice.login.as_str(), visible("username")), ("alice", Some("alice")));
     assert_eq!((visible("email"), visible("surname")), (Some("alice@example.com"), Some("Adams")));
-    assert_eq!(store.search(&[("surname", "A*")]).await.unwrap(), ["alice"]);
+    assert_eq!(resolver.search(&[("surname", "A*")]).await.unwrap(), ["alice"]);
 }
 
 #[tokio::test]
@@ -130,22 +130,24 @@ async fn fails_over_only_if_a_server_is_unreachable() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let (dead, second) = (free_ports(1), UnresponsiveServer::new());
-    let store =
-        store(&format!("{}, {}, {}", uri(dead), uri(slapd.port), uri(second.port())), &[("UIDTYPE", "DN")]);
+    let resolver = ldap_resolver(
+        &format!("{}, {}, {}", uri(dead), uri(slapd.port), uri(second.port())),
+        &[("UIDTYPE", "DN")],
+    );
     let alice = "uid=alice,dc=example";
-    assert_eq!(store.accepts("alice", "alice-password").await, Ok(true));
+    assert_eq!(resolver.accepts("alice", "alice-password").await, Ok(true));
     // The first one is back, but blocked for a minute.
     let first = UnresponsiveServer::at(dead);
-    assert_eq!(store.accepts_id(alice, "alice-password").await, Ok(true));
-    assert_eq!(store.accepts_id(alice, "wrong").await, Ok(false));
-    assert_eq!(store.accepts_id("uid=nobody,dc=example", "wrong").await, Ok(false));
+    assert_eq!(resolver.accepts_id(alice, "alice-password").await, Ok(true));
+    assert_eq!(resolver.accepts_id(alice, "wrong").await, Ok(false));
+    assert_eq!(resolver.accepts_id("uid=nobody,dc=example", "wrong").await, Ok(false));
     assert!(!first.was_contacted() && !second.was_contacted());
 
     // An empty password is rejected without contacting the server.
-    let silent = UnresponsiveServer::new();
-    let unasked = self::store(&uri(silent.port()), &[("UIDTYPE", "DN")]);
-    assert_eq!(unasked.accepts_id(alice, "").await, Ok(false));
-    assert!(!silent.was_contacted());
+    let unresponsive = UnresponsiveServer::new();
+    let unqueried = ldap_resolver(&uri(unresponsive.port()), &[("UIDTYPE", "DN")]);
+    assert_eq!(unqueried.accepts_id(alice, "").await, Ok(false));
+    assert!(!unresponsive.was_contacted());
 }
 
 /// Starts a server that rejects binds like Active Directory: `invalidCredentials` (RFC 4511, 4.2.2) with the Windows
@@ -173,13 +175,13 @@ async fn logs_account_problems_but_not_wrong_passwords() {
     for (data, reason) in
         [("52e", None), ("532", Some("the password has expired")), ("775", Some("the account is locked"))]
     {
-        let store = store(&uri(rejecting_server(data)), &[("UIDTYPE", "DN")]);
-        assert_eq!(store.accepts_id(alice, "geheim").await, Ok(false));
+        let resolver = ldap_resolver(&uri(rejecting_server(data)), &[("UIDTYPE", "DN")]);
+        assert_eq!(resolver.accepts_id(alice, "geheim").await, Ok(false));
         let lines = log.lines("rejected a user's bind");
         let is_logged =
             reason.map(|reason| lines.iter().any(|line| line.contains(reason) && line.contains(alice)));
         assert!(is_logged.unwrap_or(lines.is_empty()), "{data}: {lines:?}");
-        let problem = store.by_login("alice").await.unwrap_err();
+        let problem = resolver.by_login("alice").await.unwrap_err();
         assert!(
             problem.contains("the service account bind") && problem.contains(reason.unwrap_or("49")),
             "{problem}"
@@ -193,8 +195,9 @@ async fn logs_account_problems_but_not_wrong_passwords() {
 async fn password_is_never_sent_to_a_second_server() {
     let clock = Clock::stop();
     let (first, second) = (UnresponsiveServer::new(), UnresponsiveServer::new());
-    let store = store(&format!("{},{}", uri(first.port()), uri(second.port())), &[("UIDTYPE", "DN")]);
-    let problem = clock.skip(store.accepts_id("uid=alice,dc=example", "x")).await.unwrap_err();
+    let resolver =
+        ldap_resolver(&format!("{},{}", uri(first.port()), uri(second.port())), &[("UIDTYPE", "DN")]);
+    let problem = clock.skip(resolver.accepts_id("uid=alice,dc=example", "x")).await.unwrap_err();
     assert!(problem.contains("bind timed out"), "{problem}");
     assert!(first.was_contacted() && !second.was_contacted());
 }
@@ -225,8 +228,8 @@ async fn connections_are_encrypted_and_certificates_checked_as_configured() {
     ] {
         let ca = if has_ca { slapd.certificate.as_str() } else { "" };
         let changes = [("EnforceTLS", start_tls), ("only_trusted_certs", verifies), ("CACERTIFICATE", ca)];
-        let store = store(uri, &changes);
-        let found = store.by_login("alice").await;
+        let resolver = ldap_resolver(uri, &changes);
+        let found = resolver.by_login("alice").await;
         let case = format!("{uri} {changes:?}: {found:?}");
         match problem {
             None => assert!(found.unwrap().is_some(), "{case}"),
@@ -241,17 +244,17 @@ async fn connections_are_encrypted_and_certificates_checked_as_configured() {
 async fn lists_are_paged_and_tests_respect_the_size_limit() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(10_000, 1, false);
-    let store = store(&uri(slapd.port), &[]);
-    assert_eq!(store.search(&[]).await.unwrap().len(), 10_002);
-    assert_eq!(store.search(&[("username", "user0999*")]).await.unwrap().len(), 10);
-    let Answer::ResolverTested(ResolverTest::Users { uids, size_limit_exceeded, .. }) = store.test().await
+    let resolver = ldap_resolver(&uri(slapd.port), &[]);
+    assert_eq!(resolver.search(&[]).await.unwrap().len(), 10_002);
+    assert_eq!(resolver.search(&[("username", "user0999*")]).await.unwrap().len(), 10);
+    let Answer::ResolverTested(ResolverTest::Users { uids, size_limit_exceeded, .. }) = resolver.test().await
     else {
         panic!("no users");
     };
     assert_eq!((uids.len(), size_limit_exceeded), (500, true));
     assert!(uids.contains(&"uid=alice,dc=example".to_owned()));
     // A filter that matches all users fetches only two of them, and the login is ambiguous.
-    let too_broad = self::store(&uri(slapd.port), &[("LDAPFILTER", "(|(uid=%s)(objectClass=*))")]);
+    let too_broad = ldap_resolver(&uri(slapd.port), &[("LDAPFILTER", "(|(uid=%s)(objectClass=*))")]);
     assert_eq!(too_broad.by_login("x").await.unwrap_err(), "2 users");
 }
 
@@ -274,11 +277,11 @@ async fn errors_give_the_cause_without_the_password() {
         (&here, &[("CACERTIFICATE", "x"), ("EnforceTLS", "True")], "PEM"),
     ];
     for (uris, changes, expected) in cases {
-        let store = store(uris, changes);
-        let problem = store.by_login("alice").await.unwrap_err();
+        let resolver = ldap_resolver(uris, changes);
+        let problem = resolver.by_login("alice").await.unwrap_err();
         assert!(problem.contains(expected), "{problem} should contain {expected}");
         assert!(!problem.contains("geheim") && !problem.contains(SERVICE.1), "{problem}");
-        let Answer::ResolverFailed(tested) = store.test().await else { panic!("{changes:?} works") };
+        let Answer::ResolverFailed(tested) = resolver.test().await else { panic!("{changes:?} works") };
         let cause = match expected {
             "invalidCredentials" | "requires BINDPW" => "credentials_refused",
             "noSuchObject" => "base_dn_not_found",
@@ -292,7 +295,7 @@ async fn errors_give_the_cause_without_the_password() {
 }
 
 /// A successful bind: message 1, `BindResponse`, `success` (RFC 4511, 4.2.2).
-const BOUND: &[u8] = b"\x30\x0c\x02\x01\x01\x61\x07\x0a\x01\x00\x04\x00\x04\x00";
+const BIND_SUCCESS: &[u8] = b"\x30\x0c\x02\x01\x01\x61\x07\x0a\x01\x00\x04\x00\x04\x00";
 /// An entry `uid=a` with the attributes `uid` and `entryUUID`, as message 2.
 const ENTRY: &[u8] = b"\x30\x2e\x02\x01\x02\x64\x29\x04\x05uid=a\x30\x20\x30\x0a\x04\x03uid\x31\x03\x04\x01a\
     \x30\x12\x04\x09entryUUID\x31\x05\x04\x03abc";
@@ -304,7 +307,7 @@ fn scripted(answer: &'static [u8], times: usize, end: &'static [u8]) -> u16 {
     mock_server(move |mut stream| {
         let mut request = [0; 4096];
         let _ = stream.read(&mut request);
-        let _ = stream.write_all(BOUND);
+        let _ = stream.write_all(BIND_SUCCESS);
         let _ = stream.read(&mut request);
         let block = answer.repeat(100);
         // The client closes the connection when it reaches its limit.
@@ -326,30 +329,30 @@ async fn malformed_responses_fail_cleanly() {
         (b"\x30\x05\x02\x01\x02\x7f\x00", 100, ""),
     ];
     for (answer, times, expected) in answers {
-        let store = store(&uri(scripted(answer, times, DONE)), &[]);
-        let problem = store.by_login("a").await.unwrap_err();
+        let resolver = ldap_resolver(&uri(scripted(answer, times, DONE)), &[]);
+        let problem = resolver.by_login("a").await.unwrap_err();
         assert!(problem.contains(expected), "{problem} should contain {expected}");
     }
     // The same entries are fine as a list.
-    let store = store(&uri(scripted(ENTRY, 100_000, DONE)), &[]);
-    assert_eq!(store.search(&[]).await.unwrap().len(), 100_000);
+    let resolver = ldap_resolver(&uri(scripted(ENTRY, 100_000, DONE)), &[]);
+    assert_eq!(resolver.search(&[]).await.unwrap().len(), 100_000);
 }
 
 /// The server accepts connections but never responds. The first request times out, and later ones fail fast.
 #[tokio::test]
 async fn unresponsive_server_is_blocked_after_one_attempt() {
     let clock = Clock::stop();
-    let silent = UnresponsiveServer::new();
-    let store = store(&uri(silent.port()), &[]);
-    let problem = clock.skip(store.by_login("alice")).await.unwrap_err();
+    let unresponsive = UnresponsiveServer::new();
+    let resolver = ldap_resolver(&uri(unresponsive.port()), &[]);
+    let problem = clock.skip(resolver.by_login("alice")).await.unwrap_err();
     assert!(problem.contains("timed out after"), "{problem}");
-    assert!(silent.was_contacted());
+    assert!(unresponsive.was_contacted());
     for _ in 0..100 {
-        let problem = store.by_login("alice").await.unwrap_err();
+        let problem = resolver.by_login("alice").await.unwrap_err();
         assert!(problem.contains("will be retried in"), "{problem}");
     }
-    assert!(!silent.was_contacted());
+    assert!(!unresponsive.was_contacted());
     // The resolver test ignores the backoff.
-    assert!(matches!(clock.skip(store.test()).await, Answer::ResolverFailed(_)));
-    assert!(silent.was_contacted());
+    assert!(matches!(clock.skip(resolver.test()).await, Answer::ResolverFailed(_)));
+    assert!(unresponsive.was_contacted());
 }

@@ -4,7 +4,7 @@ use tessera_core::time::UnixMillis;
 use tessera_core::user::AccountStatus;
 
 use super::clock::Clock;
-use super::ldap::{store, uri};
+use super::ldap::{ldap_resolver, uri};
 use super::slapd::Slapd;
 
 #[tokio::test]
@@ -12,8 +12,8 @@ use super::slapd::Slapd;
 async fn active_directory_users_include_account_status() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
-    let directory = store(&uri(slapd.port), &[("UIDTYPE", "objectGUID")]);
-    let other = store(&uri(slapd.port), &[]);
+    let directory = ldap_resolver(&uri(slapd.port), &[("UIDTYPE", "objectGUID")]);
+    let other = ldap_resolver(&uri(slapd.port), &[]);
     assert_eq!(directory.by_login("alice").await.unwrap().unwrap().account, AccountStatus::ENABLED);
     // 2020-01-01T00:00:00Z, in both units.
     let (filetime, end) = ("132223104000000000", UnixMillis::from_seconds(1_577_836_800));

@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use super::clock::Clock;
 use super::gateway::{FaultyProxy, NO_FAULTS, ResponseFaults};
-use super::ldap::{store, uri};
+use super::ldap::{ldap_resolver, uri};
 use super::slapd::Slapd;
 
 #[tokio::test]
@@ -15,16 +15,16 @@ use super::slapd::Slapd;
 async fn lookups_succeed_after_firewall_drops_idle_connection() {
     let clock = Clock::stop();
     let slapd = Slapd::start(10, 1, false);
-    let gateway = FaultyProxy::start(slapd.port).await;
-    let store = store(&uri(gateway.port()), &[]);
-    assert!(store.by_login("alice").await.unwrap().is_some());
-    gateway.drop_connections();
+    let proxy = FaultyProxy::start(slapd.port).await;
+    let resolver = ldap_resolver(&uri(proxy.port()), &[]);
+    assert!(resolver.by_login("alice").await.unwrap().is_some());
+    proxy.drop_connections();
     let logins = ["user00001", "user00002", "user00003", "user00004", "user00005"];
-    let lookups = join_all(logins.map(|login| store.by_login(login)));
-    let found = clock.skip_while(|| gateway.is_stalled(), lookups).await;
+    let lookups = join_all(logins.map(|login| resolver.by_login(login)));
+    let found = clock.skip_while(|| proxy.is_stalled(), lookups).await;
     let found: Vec<_> = found.into_iter().map(|user| user.unwrap().is_some()).collect();
     assert_eq!(found, [true; 5]);
-    assert!(store.by_login("user00006").await.unwrap().is_some(), "the server must not be blocked");
+    assert!(resolver.by_login("user00006").await.unwrap().is_some(), "the server must not be blocked");
 }
 
 /// The response timeout applies to each search separately.
@@ -33,12 +33,12 @@ async fn lookups_succeed_after_firewall_drops_idle_connection() {
 async fn search_is_retried_even_with_short_response_timeout() {
     let clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
-    let gateway = FaultyProxy::start(slapd.port).await;
-    let store = store(&uri(gateway.port()), &[("TIMEOUT", "5;1")]);
-    assert!(store.by_login("alice").await.unwrap().is_some());
-    gateway.drop_connections();
-    assert!(clock.skip_while(|| gateway.is_stalled(), store.by_login("bob")).await.unwrap().is_some());
-    assert_eq!(store.connectors.status().blocked_servers, 0);
+    let proxy = FaultyProxy::start(slapd.port).await;
+    let resolver = ldap_resolver(&uri(proxy.port()), &[("TIMEOUT", "5;1")]);
+    assert!(resolver.by_login("alice").await.unwrap().is_some());
+    proxy.drop_connections();
+    assert!(clock.skip_while(|| proxy.is_stalled(), resolver.by_login("bob")).await.unwrap().is_some());
+    assert_eq!(resolver.connectors.status().blocked_servers, 0);
 }
 
 /// Such a server passes a connection-only health check.
@@ -47,21 +47,24 @@ async fn search_is_retried_even_with_short_response_timeout() {
 async fn fails_over_from_server_that_answers_only_binds() {
     let clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
-    let mute = FaultyProxy::with_faults(slapd.port, ResponseFaults { count: 1, ..NO_FAULTS }).await;
-    let both = store(&format!("{},{}", uri(mute.port()), uri(slapd.port)), &[]);
+    let unresponsive = FaultyProxy::with_faults(slapd.port, ResponseFaults { count: 1, ..NO_FAULTS }).await;
+    let both = ldap_resolver(&format!("{},{}", uri(unresponsive.port()), uri(slapd.port)), &[]);
     // A search waits 1.8 s before it is also made on a new connection.
     let started = Instant::now();
-    let waits = || mute.is_stalled() && started.elapsed() < Duration::from_millis(1900);
+    let waits = || unresponsive.is_stalled() && started.elapsed() < Duration::from_millis(1900);
     for login in ["alice", "bob", "alice"] {
         assert!(clock.skip_while(waits, both.by_login(login)).await.unwrap().is_some());
     }
     assert_eq!(both.accepts("alice", "alice-password").await, Ok(true));
     // Without another server, it is eventually blocked.
-    let alone = store(&uri(mute.port()), &[("TIMEOUT", "5;1")]);
+    let single_server = ldap_resolver(&uri(unresponsive.port()), &[("TIMEOUT", "5;1")]);
     for _ in 0..3 {
-        let problem = clock.skip_while(|| mute.is_stalled(), alone.by_login("alice")).await.unwrap_err();
+        let problem = clock
+            .skip_while(|| unresponsive.is_stalled(), single_server.by_login("alice"))
+            .await
+            .unwrap_err();
         assert!(problem.contains("request timed out"), "{problem}");
     }
-    let problem = alone.by_login("alice").await.unwrap_err();
+    let problem = single_server.by_login("alice").await.unwrap_err();
     assert!(problem.contains("will be retried in"), "{problem}");
 }

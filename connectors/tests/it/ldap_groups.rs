@@ -9,7 +9,7 @@ use tessera_core::facts::{Answer, Question, ResolverTest};
 use tessera_core::user::UserEntry;
 
 use super::clock::Clock;
-use super::ldap::{store, uri};
+use super::ldap::{ldap_resolver, uri};
 use super::log::Log;
 use super::slapd::{ROOT, Slapd};
 use super::support::TestResolver;
@@ -24,9 +24,9 @@ async fn add(slapd: &Slapd, dn: &str, attributes: &[(&str, &[&str])]) {
     ldap.add(dn, attributes).await.unwrap().success().unwrap();
 }
 
-fn with_policy_attributes(mut store: TestResolver, attributes: &[&str]) -> TestResolver {
-    store.resolver.attributes = attributes.iter().map(|name| Box::from(*name)).collect();
-    store
+fn with_policy_attributes(mut resolver: TestResolver, attributes: &[&str]) -> TestResolver {
+    resolver.resolver.attributes = attributes.iter().map(|name| Box::from(*name)).collect();
+    resolver
 }
 
 fn values<'a>(user: &'a UserEntry, name: &str) -> Vec<&'a str> {
@@ -38,7 +38,7 @@ fn values<'a>(user: &'a UserEntry, name: &str) -> Vec<&'a str> {
 async fn all_aliases_resolve_to_one_canonical_login() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
-    let person = |uids: &'static [&'static str], mails: &'static [&'static str]| {
+    let user_entry = |uids: &'static [&'static str], mails: &'static [&'static str]| {
         [
             ("objectClass", &["inetOrgPerson"][..]),
             ("cn", &["x"]),
@@ -47,12 +47,12 @@ async fn all_aliases_resolve_to_one_canonical_login() {
             ("mail", mails),
         ]
     };
-    let robert = person(&["rbrown", "robert", "Bobby"], &["r@example.com", "b@example.com"]);
+    let robert = user_entry(&["rbrown", "robert", "Bobby"], &["r@example.com", "b@example.com"]);
     add(&slapd, "uid=robert,dc=example", &robert).await;
-    let carla = person(&["Zorro", "carla", "anna"], &["c@example.com"]);
+    let carla = user_entry(&["Zorro", "carla", "anna"], &["c@example.com"]);
     add(&slapd, "cn=x,dc=example", &carla).await;
-    let store = store(&uri(slapd.port), &[]);
-    for (typed, login) in [
+    let resolver = ldap_resolver(&uri(slapd.port), &[]);
+    for (input, login) in [
         ("robert", "robert"),
         ("rbrown", "robert"),
         ("ROBERT", "robert"),
@@ -61,12 +61,12 @@ async fn all_aliases_resolve_to_one_canonical_login() {
         ("zorro", "anna"),
         ("alice", "alice"),
     ] {
-        let user = store.by_login(typed).await.unwrap().unwrap();
-        assert_eq!((user.login.as_str(), user.ignores_case), (login, true), "{typed}");
-        assert_eq!(user.attributes.get("username").map(String::as_str), Some(login), "{typed}");
-        assert_eq!(store.by_id(user.user_id.as_str()).await.unwrap(), Some(user), "{typed}");
+        let user = resolver.by_login(input).await.unwrap().unwrap();
+        assert_eq!((user.login.as_str(), user.ignores_case), (login, true), "{input}");
+        assert_eq!(user.attributes.get("username").map(String::as_str), Some(login), "{input}");
+        assert_eq!(resolver.by_id(user.user_id.as_str()).await.unwrap(), Some(user), "{input}");
     }
-    let robert = store.by_login("robert").await.unwrap().unwrap();
+    let robert = resolver.by_login("robert").await.unwrap().unwrap();
     assert_eq!(values(&robert, "username"), ["robert", "Bobby", "rbrown"]);
     let mails = ["b@example.com", "r@example.com"];
     assert_eq!(values(&robert, "email"), mails);
@@ -83,9 +83,9 @@ async fn multi_valued_id_is_logged_once() {
     let slapd = Slapd::start(0, 1, false);
     let (log, _guard) = Log::capture();
     for (uid_type, times) in [("uid", 0), ("mail", 1)] {
-        let store = store(&uri(slapd.port), &[("UIDTYPE", uid_type)]);
+        let resolver = ldap_resolver(&uri(slapd.port), &[("UIDTYPE", uid_type)]);
         for login in ["alice", "bob", "alice"] {
-            assert!(store.by_login(login).await.unwrap().is_some());
+            assert!(resolver.by_login(login).await.unwrap().is_some());
         }
         assert_eq!(log.lines("UIDTYPE attribute has several values").len(), times, "{uid_type}");
     }
@@ -105,8 +105,8 @@ async fn resolver_test_reports_missing_attributes() {
         (&[("UIDTYPE", "GUIDE"), ("LOGINNAMEATTRIBUTE", "x")], "x (LOGINNAMEATTRIBUTE), GUIDE (UIDTYPE)"),
     ];
     for (changes, names) in cases {
-        let store = store(&uri(slapd.port), changes);
-        let Answer::ResolverTested(ResolverTest::Users { problem, .. }) = store.test().await else {
+        let resolver = ldap_resolver(&uri(slapd.port), changes);
+        let Answer::ResolverTested(ResolverTest::Users { problem, .. }) = resolver.test().await else {
             panic!("no users");
         };
         let expected = if names.is_empty() { String::new() } else { format!("{wrong}{names}") };
@@ -124,20 +124,23 @@ async fn groups_are_read_only_if_a_policy_uses_them() {
         add(&slapd, &dn, &[("objectClass", &["groupOfNames"]), ("cn", &[name]), ("member", &[&member])])
             .await;
     }
-    let alice = async |store: TestResolver| store.by_login("alice").await.unwrap().unwrap();
-    let without_groups = alice(store(&uri(slapd.port), &[])).await;
+    let alice = async |resolver: TestResolver| resolver.by_login("alice").await.unwrap().unwrap();
+    let without_groups = alice(ldap_resolver(&uri(slapd.port), &[])).await;
     assert_eq!(without_groups.values("memberOf"), None);
     let groups = ["cn=staff,dc=example", "cn=vpn,dc=example"];
-    let with_groups =
-        alice(with_policy_attributes(store(&uri(slapd.port), &[]), &["memberOf", "userPassword", "no such"]))
-            .await;
+    let with_groups = alice(with_policy_attributes(
+        ldap_resolver(&uri(slapd.port), &[]),
+        &["memberOf", "userPassword", "no such"],
+    ))
+    .await;
     assert_eq!(values(&with_groups, "memberOf"), groups);
     assert_eq!(with_groups.multi_valued.len(), 2, "two addresses, two groups, no password: {with_groups:?}");
     assert_eq!(with_groups.attributes, without_groups.attributes, "displayed attributes must not change");
     // Groups mapped to a custom field name.
     let map = r#"{"username": "uid", "groups": "memberOf"}"#;
     let mapped =
-        alice(with_policy_attributes(store(&uri(slapd.port), &[("USERINFO", map)]), &["groups"])).await;
+        alice(with_policy_attributes(ldap_resolver(&uri(slapd.port), &[("USERINFO", map)]), &["groups"]))
+            .await;
     assert_eq!(values(&mapped, "groups"), groups);
 }
 
@@ -179,7 +182,7 @@ const RULE: &[u8] = b"1.2.840.113556.1.4.1941";
 
 /// Mocks Active Directory: Bob is in `Sales` directly, and in `All` through `Sales`. Records the searches for
 /// groups, and answers them only if `knows_groups`.
-fn active_directory(knows_groups: bool) -> (u16, Arc<Mutex<Vec<Vec<u8>>>>) {
+fn active_directory(supports_groups: bool) -> (u16, Arc<Mutex<Vec<Vec<u8>>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
     let searches = Arc::new(Mutex::new(Vec::new()));
@@ -187,13 +190,13 @@ fn active_directory(knows_groups: bool) -> (u16, Arc<Mutex<Vec<Vec<u8>>>>) {
     std::thread::spawn(move || {
         while let Ok((stream, _)) = listener.accept() {
             let saved = Arc::clone(&saved);
-            std::thread::spawn(move || serve(stream, &saved, knows_groups));
+            std::thread::spawn(move || serve(stream, &saved, supports_groups));
         }
     });
     (port, searches)
 }
 
-fn serve(mut stream: TcpStream, saved: &Mutex<Vec<Vec<u8>>>, knows_groups: bool) {
+fn serve(mut stream: TcpStream, saved: &Mutex<Vec<Vec<u8>>>, supports_groups: bool) {
     let done: &[u8] = &[0x0a, 1, 0, 4, 0, 4, 0];
     while let Some((number, operation)) = message(&mut stream) {
         let answers = match operation.first() {
@@ -201,7 +204,7 @@ fn serve(mut stream: TcpStream, saved: &Mutex<Vec<Vec<u8>>>, knows_groups: bool)
             Some(&SEARCH) if operation.windows(RULE.len()).any(|part| part == RULE) => {
                 saved.lock().unwrap().push(operation);
                 let group = |name: &str| entry(&format!("CN={name},OU=Groups,DC=corp,DC=example"), &[]);
-                if knows_groups { vec![group("Sales"), group("All"), tlv(0x65, done)] } else { Vec::new() }
+                if supports_groups { vec![group("Sales"), group("All"), tlv(0x65, done)] } else { Vec::new() }
             }
             Some(&SEARCH) => {
                 let group = ("memberOf", "CN=Sales,OU=Groups,DC=corp,DC=example");
@@ -230,18 +233,19 @@ const ACTIVE_DIRECTORY: [(&str, &str); 6] = [
 async fn slow_group_search_does_not_block_the_server() {
     let clock = Clock::stop();
     let (port, searches) = active_directory(false);
-    let mut store = with_policy_attributes(store(&uri(port), &ACTIVE_DIRECTORY), &["memberOf"]);
+    let mut resolver = with_policy_attributes(ldap_resolver(&uri(port), &ACTIVE_DIRECTORY), &["memberOf"]);
     // Advance the clock only once the directory has received all group searches.
     let has_searches = |count| searches.lock().unwrap().len() >= count;
-    assert!(clock.skip_while(|| has_searches(1), store.by_login("bob")).await.is_err());
+    assert!(clock.skip_while(|| has_searches(1), resolver.by_login("bob")).await.is_err());
     // Run concurrently, so that no successful response resets the timeout count.
-    let three = futures::future::join3(store.by_login("bob"), store.by_login("bob"), store.by_login("bob"));
+    let three =
+        futures::future::join3(resolver.by_login("bob"), resolver.by_login("bob"), resolver.by_login("bob"));
     let timed_out = clock.skip_while(|| has_searches(4), three).await;
     assert!(timed_out.0.is_err() && timed_out.1.is_err() && timed_out.2.is_err(), "{timed_out:?}");
     assert_eq!(searches.lock().unwrap().len(), 4);
-    assert_eq!(store.connectors.status().blocked_servers, 0);
-    store.resolver.attributes = Arc::default();
-    assert!(store.by_login("bob").await.unwrap().is_some());
+    assert_eq!(resolver.connectors.status().blocked_servers, 0);
+    resolver.resolver.attributes = Arc::default();
+    assert!(resolver.by_login("bob").await.unwrap().is_some());
 }
 
 #[tokio::test]
@@ -249,26 +253,30 @@ async fn active_directory_resolves_nested_groups() {
     let _clock = Clock::stop();
     let (port, searches) = active_directory(true);
     let changes = ACTIVE_DIRECTORY;
-    let plain = store(&uri(port), &changes);
+    let plain = ldap_resolver(&uri(port), &changes);
     assert!(plain.by_login("bob").await.unwrap().is_some());
     assert!(searches.lock().unwrap().is_empty(), "no policy asks for groups");
 
-    let store = with_policy_attributes(store(&uri(port), &changes), &["memberOf"]);
-    let bob = store.by_login("bob").await.unwrap().unwrap();
+    let test_resolver = with_policy_attributes(ldap_resolver(&uri(port), &changes), &["memberOf"]);
+    let bob = test_resolver.by_login("bob").await.unwrap().unwrap();
     let all = ["CN=All,OU=Groups,DC=corp,DC=example", "CN=Sales,OU=Groups,DC=corp,DC=example"];
     assert_eq!(values(&bob, "memberOf"), all);
-    let asked = searches.lock().unwrap().pop().unwrap();
+    let search = searches.lock().unwrap().pop().unwrap();
     // A MatchingRuleAssertion (RFC 4511, 4.5.1.7.7): rule, attribute, value; and the search begins at the domain.
     let short = |tag: u8, content: &[u8]| [&[tag, u8::try_from(content.len()).unwrap()], content].concat();
     let condition = [short(0x81, RULE), short(0x82, b"member"), short(0x83, BOB.as_bytes())].concat();
     let base = short(4, b"DC=corp,DC=example");
     for part in [condition, base] {
-        assert!(asked.windows(part.len()).any(|found| found == part), "{}", String::from_utf8_lossy(&asked));
+        assert!(
+            search.windows(part.len()).any(|found| found == part),
+            "{}",
+            String::from_utf8_lossy(&search)
+        );
     }
 
     // Listings do not fetch groups.
-    let (resolver, user_ids) = (store.resolver.clone(), vec![BOB.into()]);
-    let listed = store.ask(&Question::UsersById { resolver, user_ids, page: None }).await;
+    let (resolver, user_ids) = (test_resolver.resolver.clone(), vec![BOB.into()]);
+    let listed = test_resolver.ask(&Question::UsersById { resolver, user_ids, page: None }).await;
     let Answer::Users(users) = listed else { panic!("{listed:?}") };
     assert_eq!((users.len(), searches.lock().unwrap().len()), (1, 0));
 }

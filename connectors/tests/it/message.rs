@@ -177,8 +177,8 @@ async fn redirect_that_drops_the_message_is_an_error() {
 #[tokio::test]
 async fn unresponsive_gateway_is_skipped_in_time() {
     let clock = Clock::stop();
-    let silent = TcpListener::bind("127.0.0.1:0").unwrap();
-    let url = format!("http://{}/", silent.local_addr().unwrap());
+    let unresponsive = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}/", unresponsive.local_addr().unwrap());
     let mut first = provider(Channel::Sms, "A", "HttpSMSProvider", &json!({ "URL": url }));
     Arc::make_mut(&mut first.definition).timeout = "0.2".into();
     let (url, task) = server(reply("200 OK", "")).await;
@@ -191,9 +191,9 @@ async fn unresponsive_gateway_is_skipped_in_time() {
 #[tokio::test]
 async fn supports_digest_authentication() {
     let _clock = Clock::stop();
-    let asks = |what: &str| {
+    let asks = |description: &str| {
         format!(
-            "HTTP/1.1 401 No\r\nwww-authenticate: {what}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n"
+            "HTTP/1.1 401 No\r\nwww-authenticate: {description}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n"
         )
     };
     let challenge = r#"Digest realm="gw", nonce="n1""#;
@@ -404,11 +404,11 @@ async fn providers_are_tested_without_a_message() {
     let refused = test(Channel::Sms, "RestSMSProvider", &json!({ "URL": url })).await;
     assert_eq!(refused, Err("the server rejected the credentials".to_owned()));
     assert!(test(Channel::Sms, "HttpSMSProvider", &json!({ "URL": unreachable_url() })).await.is_err());
-    for (status, works) in [("400 Bad Request", true), ("200 OK", false)] {
+    for (status, succeeds) in [("400 Bad Request", true), ("200 OK", false)] {
         let (url, task) = server(reply(status, "")).await;
         assert_eq!(
             test(Channel::Voice, "CustomVoiceProvider", &json!({ "server_url": url })).await.is_ok(),
-            works
+            succeeds
         );
         assert!(task.await.unwrap().ends_with("\r\n\r\n{}"));
     }

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use tessera_test_ports::free_ports;
 
 use super::clock::Clock;
-use super::sql::{USERS, store};
+use super::sql::{USERS, sql_resolver};
 use super::sql_server::{ACCOUNT, DATABASE, DatabaseKind, NOBODY, SqlServer, is_root};
 use super::support::{ServerProcess, require};
 
@@ -56,7 +56,7 @@ async fn users_are_found_through_pgbouncer() {
     // In session mode each client keeps its connection, and one node already uses both.
     for (mode, nodes) in [("session", 1), ("transaction", 3)] {
         let pool = PgBouncer::start(&server, mode);
-        let nodes: Vec<_> = (0..nodes).map(|_| store("postgresql", pool.port, &[])).collect();
+        let nodes: Vec<_> = (0..nodes).map(|_| sql_resolver("postgresql", pool.port, &[])).collect();
         for _ in 0..3 {
             for node in &nodes {
                 let (alice, bob) = tokio::join!(node.by_login("alice"), node.by_id("2"));

@@ -44,11 +44,11 @@ async fn freeradius_accepts_rejects_and_challenges() {
     assert_eq!(ask(right(), "eva", "4712", Some("abc")).await, Answer::Remote(RemoteReply::Rejected));
 
     // An unreachable server is skipped. A server with a different secret does not respond.
-    let silent = vec![server(free_ports(1), SECRET, false), server(radius.port, SECRET, false)];
+    let unresponsive = vec![server(free_ports(1), SECRET, false), server(radius.port, SECRET, false)];
     // Each of two servers has 1.8 s before the next one is asked.
     let start = Instant::now();
     let first_has_time = || start.elapsed() < Duration::from_millis(1900);
-    let answer = clock.skip_while(first_has_time, ask(silent, "hans", PASSWORD, None)).await;
+    let answer = clock.skip_while(first_has_time, ask(unresponsive, "hans", PASSWORD, None)).await;
     assert_eq!(answer, Answer::Remote(RemoteReply::Accepted));
     let start = Instant::now();
     let answer = clock.skip(ask(vec![server(radius.port, "another", false)], "hans", PASSWORD, None)).await;

@@ -104,8 +104,8 @@ async fn down_server_is_still_tried() {
         assert!(matches!(connectors.answer(question, &keys).await, Answer::Unavailable(_)));
         started.elapsed()
     };
-    let (briefly, fully) = wait_out(&clock, join(waited(&wrong), waited(&right))).await;
-    assert!(briefly < TIMEOUT && fully >= TIMEOUT, "{briefly:?} {fully:?}");
+    let (short_wait, fully) = wait_out(&clock, join(waited(&wrong), waited(&right))).await;
+    assert!(short_wait < TIMEOUT && fully >= TIMEOUT, "{short_wait:?} {fully:?}");
 
     let mut request = [0; 4096];
     while socket.try_recv(&mut request).is_ok() {}

@@ -79,8 +79,8 @@ async fn smsc_accepts_short_and_long_messages() {
         let headers = parts.each_ref().map(|part| part["header"].as_str().unwrap());
         let reference = &headers[0][6..8];
         assert_eq!(headers, ["01", "02"].map(|number| format!("050003{reference}02{number}")));
-        let whole: String = parts.iter().map(|part| part["text"].as_str().unwrap()).collect();
-        assert_eq!((whole, &parts[0]["esm_class"]), (format!("{OTP}{text}"), &json!(0x40)));
+        let full_text: String = parts.iter().map(|part| part["text"].as_str().unwrap()).collect();
+        assert_eq!((full_text, &parts[0]["esm_class"]), (format!("{OTP}{text}"), &json!(0x40)));
     }
 
     let error = send(&config, "0", "<otp>").await.unwrap_err();

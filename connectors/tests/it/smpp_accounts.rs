@@ -54,7 +54,7 @@ impl MockSmsc {
                 tokio::spawn(async move { serving.serve(stream).await });
             }
         });
-        (gateway(port), smsc)
+        (smpp_provider(port), smsc)
     }
 
     async fn serve(&self, mut stream: TcpStream) -> std::io::Result<()> {
@@ -109,7 +109,7 @@ async fn write(stream: &mut TcpStream, head: [u32; 3], body: &[u8]) -> std::io::
     stream.write_all(&head.chain(body.iter().copied()).collect::<Vec<u8>>()).await
 }
 
-fn gateway(port: u16) -> ProviderRef {
+fn smpp_provider(port: u16) -> ProviderRef {
     let config = json!({"server": "127.0.0.1", "port": port, "system_id": "otp", "password": "geheim"});
     let mut gateway = provider(Channel::Sms, &port.to_string(), "SMPPSMSProvider", &config);
     Arc::make_mut(&mut gateway.definition).timeout = "10".into();
@@ -173,7 +173,7 @@ async fn busy_smsc_is_skipped_but_not_blocked() {
 async fn fails_over_if_connection_breaks_during_bind() {
     let _clock = Clock::stop();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let broken = gateway(listener.local_addr().unwrap().port());
+    let broken = smpp_provider(listener.local_addr().unwrap().port());
     tokio::spawn(async move { while listener.accept().await.is_ok() {} });
     let (spare, _centre) = MockSmsc::start([0; 3]).await;
     assert_eq!(send(&Connectors::new(PathBuf::new()), &[&broken, &spare]).await, Ok(()));

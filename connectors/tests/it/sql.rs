@@ -45,7 +45,7 @@ INSERT INTO "Users" VALUES
 "#;
 
 /// Builds a resolver for the `Users` table, with the given parameter overrides.
-pub(crate) fn store(driver: &str, port: u16, changes: Pairs<'_>) -> TestResolver {
+pub(crate) fn sql_resolver(driver: &str, port: u16, changes: Pairs<'_>) -> TestResolver {
     let port = port.to_string();
     let mut parameters: BTreeMap<String, String> = [
         ("Driver", driver),
@@ -66,8 +66,8 @@ pub(crate) fn store(driver: &str, port: u16, changes: Pairs<'_>) -> TestResolver
 }
 
 /// Checks that users are returned without their hashes, passwords are verified, and SQL injection has no effect.
-async fn check_users(store: &TestResolver, name: &str) {
-    let alice = store.by_login("alice").await.unwrap().unwrap();
+async fn check_users(resolver: &TestResolver, name: &str) {
+    let alice = resolver.by_login("alice").await.unwrap().unwrap();
     assert_eq!(alice.user_id.as_str(), "1");
     let visible: Vec<(&str, &str)> =
         alice.attributes.iter().map(|(name, value)| (&**name, &**value)).collect();
@@ -79,7 +79,7 @@ async fn check_users(store: &TestResolver, name: &str) {
         ("username", "alice"),
     ];
     assert_eq!(visible, expected, "{name}");
-    assert_eq!(store.by_id("1").await.unwrap(), Some(alice));
+    assert_eq!(resolver.by_id("1").await.unwrap(), Some(alice));
     for (login, password, expected) in [
         ("alice", "password", true),
         ("bob", "password", true),
@@ -90,7 +90,7 @@ async fn check_users(store: &TestResolver, name: &str) {
         ("erin", "", false),
         ("gone", "password", false),
     ] {
-        assert_eq!(store.accepts(login, password).await, Ok(expected), "{name}: {login} {password}");
+        assert_eq!(resolver.accepts(login, password).await, Ok(expected), "{name}: {login} {password}");
     }
     for login in [
         "nobody",
@@ -114,9 +114,9 @@ async fn check_users(store: &TestResolver, name: &str) {
         "😀",
         "\u{fffd}",
     ] {
-        assert_eq!(store.by_login(login).await, Ok(None), "{name}: {login:?}");
+        assert_eq!(resolver.by_login(login).await, Ok(None), "{name}: {login:?}");
     }
-    assert_eq!(store.by_login("twin").await, Err("2 users".to_owned()), "{name}");
+    assert_eq!(resolver.by_login("twin").await, Err("2 users".to_owned()), "{name}");
     for id in [
         "",
         "0",
@@ -130,14 +130,14 @@ async fn check_users(store: &TestResolver, name: &str) {
         "1\0",
         "99999999999999999999",
     ] {
-        assert_eq!(store.by_id(id).await, Ok(None), "{name}: {id:?}");
-        assert_eq!(store.accepts_id(id, "password").await, Ok(false), "{name}: {id:?}");
+        assert_eq!(resolver.by_id(id).await, Ok(None), "{name}: {id:?}");
+        assert_eq!(resolver.accepts_id(id, "password").await, Ok(false), "{name}: {id:?}");
     }
-    check_searches(store, name).await;
-    assert_eq!(store.test().await, Answer::ResolverTested(ResolverTest::Rows(7)), "{name}");
+    check_searches(resolver, name).await;
+    assert_eq!(resolver.test().await, Answer::ResolverTested(ResolverTest::Rows(7)), "{name}");
 }
 
-async fn check_searches(store: &TestResolver, name: &str) {
+async fn check_searches(resolver: &TestResolver, name: &str) {
     let all_users: &[&str] = &["alice", "bob", "carol", "dave", "erin", "twin", "twin"];
     let searches: [(Pairs<'_>, &[&str]); 19] = [
         (&[], all_users),
@@ -162,17 +162,17 @@ async fn check_searches(store: &TestResolver, name: &str) {
         (&[("username", "😀*")], &[]),
     ];
     for (terms, expected) in searches {
-        assert_eq!(store.search(terms).await.unwrap(), expected, "{name}: {terms:?}");
+        assert_eq!(resolver.search(terms).await.unwrap(), expected, "{name}: {terms:?}");
     }
 }
 
 /// Checks that each configuration error is reported without leaking a password.
 async fn check_config_errors(driver: &str, port: u16, cases: &[(Pairs<'_>, &str)]) {
     for (changes, expected) in cases {
-        let store = store(driver, port, changes);
-        let problem = store.by_login("alice").await.unwrap_err();
+        let resolver = sql_resolver(driver, port, changes);
+        let problem = resolver.by_login("alice").await.unwrap_err();
         assert!(problem.contains(expected), "{problem} should contain {expected}");
-        let Answer::ResolverFailed(tested) = store.test().await else { panic!("{changes:?} works") };
+        let Answer::ResolverFailed(tested) = resolver.test().await else { panic!("{changes:?} works") };
         assert!(tested.message.contains(expected), "{tested} should contain {expected}");
         let cause = match *expected {
             "Access denied" => Some("credentials_refused"),
@@ -194,20 +194,20 @@ async fn check_case_sensitivity(driver: &str, port: u16, changes: Pairs<'_>, col
     for (column, ignores_case) in columns {
         let map = format!(r#"{{"userid": "id", "username": "{column}"}}"#);
         let own: Pairs<'_> = &[("Table", "spelling"), ("Map", &map), ("Where", "")];
-        let store = store(driver, port, &[changes, own].concat());
-        let hans = store.by_login("Hans").await.unwrap().unwrap();
+        let resolver = sql_resolver(driver, port, &[changes, own].concat());
+        let hans = resolver.by_login("Hans").await.unwrap().unwrap();
         assert_eq!((hans.login.trim_end(), hans.ignores_case), ("Hans", *ignores_case), "{driver} {column}");
-        let capitals = store.by_login("HANS").await.unwrap();
-        assert_eq!(capitals, Some(hans.clone()).filter(|_| *ignores_case), "{driver} {column}");
-        assert_eq!(store.by_id("1").await, Ok(Some(hans)), "{driver} {column}");
+        let uppercase = resolver.by_login("HANS").await.unwrap();
+        assert_eq!(uppercase, Some(hans.clone()).filter(|_| *ignores_case), "{driver} {column}");
+        assert_eq!(resolver.by_id("1").await, Ok(Some(hans)), "{driver} {column}");
     }
 }
 
 /// Checks listing, search and lookup on the table `many`, which has 100,000 users.
-async fn check_many(store: &TestResolver, name: &str) {
-    assert_eq!(store.search(&[]).await.unwrap().len(), 100_000, "{name}");
-    assert_eq!(store.search(&[("username", "user0*")]).await.unwrap().len(), 1000, "{name}");
-    assert_eq!(store.by_login("user077777").await.unwrap().unwrap().user_id.as_str(), "77777", "{name}");
+async fn check_many(resolver: &TestResolver, name: &str) {
+    assert_eq!(resolver.search(&[]).await.unwrap().len(), 100_000, "{name}");
+    assert_eq!(resolver.search(&[("username", "user0*")]).await.unwrap().len(), 1000, "{name}");
+    assert_eq!(resolver.by_login("user077777").await.unwrap().unwrap().user_id.as_str(), "77777", "{name}");
 }
 
 const MANY: Pairs<'_> =
@@ -228,16 +228,16 @@ async fn resolves_postgresql_users() {
          GRANT SELECT (key, name) ON hr.people TO otp;",
     );
     let driver = "postgresql+psycopg2";
-    let whole = store(driver, server.port, &[]);
-    check_users(&whole, "postgresql").await;
-    check_many(&store(driver, server.port, MANY), "postgresql").await;
+    let unfiltered = sql_resolver(driver, server.port, &[]);
+    check_users(&unfiltered, "postgresql").await;
+    check_many(&sql_resolver(driver, server.port, MANY), "postgresql").await;
 
     // An account that may only read what it needs.
     let map = r#"{"userid": "key", "username": "name"}"#;
-    let people = store(driver, server.port, &[("Table", "hr.people"), ("Map", map), ("Where", "")]);
-    let alice = people.by_login("alice").await.unwrap().unwrap();
-    assert_eq!(people.by_id("6ccd780c-baba-1026-9564-5b8c656024db").await, Ok(Some(alice)));
-    assert_eq!(people.by_id("alice").await, Ok(None));
+    let resolver = sql_resolver(driver, server.port, &[("Table", "hr.people"), ("Map", map), ("Where", "")]);
+    let alice = resolver.by_login("alice").await.unwrap().unwrap();
+    assert_eq!(resolver.by_id("6ccd780c-baba-1026-9564-5b8c656024db").await, Ok(Some(alice)));
+    assert_eq!(resolver.by_id("alice").await, Ok(None));
 
     server.run(
         "CREATE EXTENSION citext;
@@ -250,11 +250,11 @@ async fn resolves_postgresql_users() {
     check_case_sensitivity(driver, server.port, &[], &columns).await;
 
     let url = format!("postgresql://{}@localhost:{}/{DATABASE}?sslmode=require", ACCOUNT.0, server.port);
-    let by_url = store("", 1, &[("Connect", &url), ("Server", "x"), ("User", ""), ("Database", "")]);
+    let by_url = sql_resolver("", 1, &[("Connect", &url), ("Server", "x"), ("User", ""), ("Database", "")]);
     assert!(by_url.by_login("alice").await.unwrap().is_some());
 
     let host = format!("localhost:{}", server.port);
-    let with_port = store(driver, 0, &[("Server", &host), ("Port", "")]);
+    let with_port = sql_resolver(driver, 0, &[("Server", &host), ("Port", "")]);
     assert!(with_port.by_login("alice").await.unwrap().is_some());
     let unreachable = free_ports(1).to_string();
     let cases: [(Pairs<'_>, &str); 12] = [
@@ -283,13 +283,13 @@ async fn resolves_postgresql_users() {
          SELECT pg_reload_conf();",
     );
     server.restart();
-    assert!(store(driver, server.port, &[]).by_login("alice").await.unwrap().is_some());
-    let tls_required = store(driver, server.port, &[("conParams", "sslmode=require")]);
+    assert!(sql_resolver(driver, server.port, &[]).by_login("alice").await.unwrap().is_some());
+    let tls_required = sql_resolver(driver, server.port, &[("conParams", "sslmode=require")]);
     assert!(tls_required.by_login("alice").await.is_err());
 
     // The restart breaks all pooled connections.
     server.restart();
-    assert!(whole.by_login("alice").await.unwrap().is_some());
+    assert!(unfiltered.by_login("alice").await.unwrap().is_some());
     check_locked_table(&clock, driver, &server).await;
 }
 
@@ -314,7 +314,7 @@ async fn check_certificates(driver: &str, server: &SqlServer) {
         (&[("CACERTIFICATE", "x")], Some("certificate")),
     ];
     for (changes, problem) in cases {
-        let found = store(driver, server.port, changes).by_login("alice").await;
+        let found = sql_resolver(driver, server.port, changes).by_login("alice").await;
         let case = format!("{driver} {changes:?}: {found:?}");
         match problem {
             None => assert!(found.unwrap().is_some(), "{case}"),
@@ -326,21 +326,21 @@ async fn check_certificates(driver: &str, server: &SqlServer) {
 /// With the table locked, the first lookup times out within the login timeout, later ones fail fast, and a successful
 /// resolver test unblocks the server.
 async fn check_locked_table(clock: &Clock, driver: &str, server: &SqlServer) {
-    let store = store(driver, server.port, &[]);
+    let resolver = sql_resolver(driver, server.port, &[]);
     let mut tool = server.sql_client().stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
     let mut input = tool.stdin.take().unwrap();
     input.write_all(b"BEGIN; LOCK TABLE \"Users\"; SELECT 'locked';\n").unwrap();
     let mut line = String::new();
     BufReader::new(tool.stdout.take().unwrap()).read_line(&mut line).unwrap();
     let start = Instant::now();
-    assert!(clock.skip(store.by_login("alice")).await.unwrap_err().contains("timed out after"));
+    assert!(clock.skip(resolver.by_login("alice")).await.unwrap_err().contains("timed out after"));
     assert!(start.elapsed() < Duration::from_secs(4), "on the test's clock");
-    let problem = store.by_login("alice").await.unwrap_err();
+    let problem = resolver.by_login("alice").await.unwrap_err();
     assert!(problem.contains("will be retried in"), "{problem}");
     drop(input);
     tool.wait().unwrap();
-    assert_eq!(store.test().await, Answer::ResolverTested(ResolverTest::Rows(7)));
-    assert!(store.by_login("alice").await.unwrap().is_some());
+    assert_eq!(resolver.test().await, Answer::ResolverTested(ResolverTest::Rows(7)));
+    assert!(resolver.by_login("alice").await.unwrap().is_some());
 }
 
 #[tokio::test]
@@ -355,12 +355,12 @@ async fn resolves_mariadb_users() {
          CREATE TABLE numbered (id VARCHAR(20), login INT); INSERT INTO numbered VALUES ('A', 0);",
     );
     let driver = "mysql+mysqldb";
-    let whole = store(driver, server.port, &[]);
-    check_users(&whole, "mariadb").await;
-    check_many(&store(driver, server.port, MANY), "mariadb").await;
+    let unfiltered = sql_resolver(driver, server.port, &[]);
+    check_users(&unfiltered, "mariadb").await;
+    check_many(&sql_resolver(driver, server.port, MANY), "mariadb").await;
     // MariaDB considers any word equal to 0, and 'a' equal to 'A'.
     let map = r#"{"userid": "id", "username": "login"}"#;
-    let numbered = store(driver, server.port, &[("Table", "numbered"), ("Map", map), ("Where", "")]);
+    let numbered = sql_resolver(driver, server.port, &[("Table", "numbered"), ("Map", map), ("Where", "")]);
     assert!(numbered.by_login("0").await.unwrap().is_some());
     assert_eq!(numbered.by_login("alice").await, Ok(None));
     assert_eq!(numbered.by_id("a").await, Ok(None));
@@ -382,7 +382,7 @@ async fn resolves_mariadb_users() {
     check_config_errors(driver, server.port, &cases).await;
     check_certificates(driver, &server).await;
     server.restart();
-    assert!(whole.by_login("alice").await.unwrap().is_some());
+    assert!(unfiltered.by_login("alice").await.unwrap().is_some());
 }
 
 #[tokio::test]
@@ -399,15 +399,15 @@ async fn resolves_sqlite_users() {
     let file = file.to_str().unwrap();
     let here: Pairs<'_> = &[("Database", file), ("Password", "")];
     check_case_sensitivity("sqlite", 0, here, &[("exact", false), ("folded", true)]).await;
-    check_users(&store("sqlite", 0, here), "sqlite").await;
-    let store_here = store("sqlite", 0, here);
-    let before = store_here.password_version("alice").await;
-    assert_eq!(store_here.password_version("alice").await, before);
+    check_users(&sql_resolver("sqlite", 0, here), "sqlite").await;
+    let local_resolver = sql_resolver("sqlite", 0, here);
+    let before = local_resolver.password_version("alice").await;
+    assert_eq!(local_resolver.password_version("alice").await, before);
     sqlx::raw_sql("UPDATE users SET hash = 'x' || hash WHERE login = 'alice'")
         .execute(&mut connection)
         .await
         .unwrap();
-    assert_ne!(store_here.password_version("alice").await, before);
+    assert_ne!(local_resolver.password_version("alice").await, before);
     check_config_errors(
         "sqlite",
         0,
@@ -420,7 +420,7 @@ async fn resolves_sqlite_users() {
     .await;
     // A missing column is reported but not fatal. SQLite itself would treat the name as a string literal.
     let map = r#"{"userid": "id", "username": "login", "email": "e-mail"}"#;
-    let partly = store("sqlite", 0, &[here, &[("Map", map)]].concat());
+    let partly = sql_resolver("sqlite", 0, &[here, &[("Map", map)]].concat());
     assert_eq!(partly.by_login("alice").await.unwrap().unwrap().attributes.get("email"), None);
     let Answer::ResolverTested(ResolverTest::RowsWithWarning { rows, problem }) = partly.test().await else {
         panic!("expected a partial result")
@@ -442,11 +442,11 @@ async fn queued_lookup_timeouts_do_not_block_the_server() {
     // Lookups after the tenth get no answer while the test runs.
     let sleep = "pg_sleep(seconds * CASE WHEN nextval('asked') > 10 THEN 1000 ELSE 1 END)";
     let slow = format!("(SELECT {sleep} FROM pause) IS NOT NULL");
-    let store = store("postgresql", server.port, &[("Where", &slow)]);
+    let resolver = sql_resolver("postgresql", server.port, &[("Where", &slow)]);
     let answered = async |lookups: usize| {
         let answered = Cell::new(0);
         let ask = async |_| {
-            let is_answered = store.by_login("alice").await.is_ok();
+            let is_answered = resolver.by_login("alice").await.is_ok();
             answered.set(answered.get() + usize::from(is_answered));
         };
         clock.run_while(|| answered.get() >= 10, join_all((0..lookups).map(ask))).await;
@@ -456,7 +456,7 @@ async fn queued_lookup_timeouts_do_not_block_the_server() {
     assert_eq!(answered(10).await, 10);
     server.run("UPDATE pause SET seconds = 2.5; ALTER SEQUENCE asked RESTART;");
     assert_eq!(answered(15).await, 10);
-    assert_eq!(store.connectors.status().blocked_servers, 0);
+    assert_eq!(resolver.connectors.status().blocked_servers, 0);
 }
 
 /// Pooled connections go stale after an IP failover, or when a firewall drops them.
@@ -466,20 +466,20 @@ async fn lookups_on_stale_connections_are_retried() {
     let clock = Clock::stop();
     let server = SqlServer::start(DatabaseKind::Postgres);
     server.run(USERS);
-    let gateway = FaultyProxy::start(server.port).await;
-    let store = store("postgresql", gateway.port(), &[]);
+    let proxy = FaultyProxy::start(server.port).await;
+    let resolver = sql_resolver("postgresql", proxy.port(), &[]);
     let four = async || {
-        let [a, b, c, d] = ["alice", "bob", "carol", "dave"].map(|login| store.by_login(login));
+        let [a, b, c, d] = ["alice", "bob", "carol", "dave"].map(|login| resolver.by_login(login));
         let found = tokio::join!(a, b, c, d);
         <[_; 4]>::from(found).map(|user| user.unwrap().is_some())
     };
     assert_eq!(Box::pin(four()).await, [true; 4]);
-    gateway.drop_connections();
+    proxy.drop_connections();
     // A lookup waits 1.2 s on a pooled connection.
     let started = Instant::now();
     let waits = || started.elapsed() < Duration::from_millis(1300);
     assert_eq!(clock.skip_while(waits, four()).await, [true; 4]);
-    assert_eq!(store.connectors.status().blocked_servers, 0);
+    assert_eq!(resolver.connectors.status().blocked_servers, 0);
 }
 
 /// The server offers only an obsolete cipher suite. Single-threaded, because log capture is per thread.
@@ -491,19 +491,19 @@ async fn tls_failure_falls_back_to_plaintext_with_a_warning() {
     server.run(&format!("SET sql_mode = 'ANSI_QUOTES'; {USERS}"));
     server.restart_with(&["--tls-version=TLSv1.2", "--ssl-cipher=AES256-SHA256"]);
     let (log, _guard) = Log::capture();
-    let prefers = store("mysql", server.port, &[]);
-    assert!(prefers.by_login("alice").await.unwrap().is_some());
-    assert_eq!(prefers.test().await, Answer::ResolverTested(ResolverTest::Rows(7)));
+    let tls_preferred = sql_resolver("mysql", server.port, &[]);
+    assert!(tls_preferred.by_login("alice").await.unwrap().is_some());
+    assert_eq!(tls_preferred.test().await, Answer::ResolverTested(ResolverTest::Rows(7)));
     assert_eq!(log.lines("without encryption").len(), 1);
-    let tls_required = store("mysql", server.port, &[("conParams", "sslmode=require")]);
+    let tls_required = sql_resolver("mysql", server.port, &[("conParams", "sslmode=require")]);
     assert!(tls_required.by_login("alice").await.unwrap_err().contains("TLS"));
 
     // The handshake is at fault, not the account.
     server.run(&format!("ALTER USER {} REQUIRE SSL;", ACCOUNT.0));
-    let store = store("mysql", server.port, &[]);
-    let problem = store.by_login("alice").await.unwrap_err();
+    let resolver = sql_resolver("mysql", server.port, &[]);
+    let problem = resolver.by_login("alice").await.unwrap_err();
     assert!(problem.contains("TLS") && problem.contains("Access denied"), "{problem}");
-    assert_eq!(store.connectors.status().blocked_servers, 1);
+    assert_eq!(resolver.connectors.status().blocked_servers, 1);
 }
 
 /// Otherwise an attacker could cut connections in order to read the next ones.
@@ -519,7 +519,7 @@ async fn broken_connection_does_not_downgrade_to_plaintext() {
             counted.fetch_add(1, Ordering::Relaxed);
             let _ = stream.write_all(answer);
         });
-        assert!(store(driver, port, &[]).by_login("alice").await.is_err());
+        assert!(sql_resolver(driver, port, &[]).by_login("alice").await.is_err());
         assert_eq!(times.load(Ordering::Relaxed), 1, "{driver}");
     }
 }
@@ -528,24 +528,24 @@ async fn broken_connection_does_not_downgrade_to_plaintext() {
 #[tokio::test]
 async fn unresponsive_server_is_blocked_and_fails_to_load() {
     let clock = Clock::stop();
-    let silent = UnresponsiveServer::new();
-    let store = store("mysql", silent.port(), &[("Server", "127.0.0.1")]);
-    let problem = clock.skip(store.by_login("alice")).await.unwrap_err();
+    let unresponsive = UnresponsiveServer::new();
+    let test_resolver = sql_resolver("mysql", unresponsive.port(), &[("Server", "127.0.0.1")]);
+    let problem = clock.skip(test_resolver.by_login("alice")).await.unwrap_err();
     assert!(problem.contains("timed out after"), "{problem}");
-    assert!(silent.was_contacted());
-    assert_eq!(store.connectors.status().blocked_servers, 1);
+    assert!(unresponsive.was_contacted());
+    assert_eq!(test_resolver.connectors.status().blocked_servers, 1);
     for _ in 0..100 {
-        let problem = store.by_login("alice").await.unwrap_err();
+        let problem = test_resolver.by_login("alice").await.unwrap_err();
         assert!(problem.contains("will be retried in"), "{problem}");
     }
-    assert!(!silent.was_contacted());
-    let load = Question::LoadResolver { resolver: store.resolver.clone() };
-    assert!(matches!(clock.skip(store.ask(&load)).await, Answer::ResolverFailed(_)));
-    assert!(silent.was_contacted());
+    assert!(!unresponsive.was_contacted());
+    let load = Question::LoadResolver { resolver: test_resolver.resolver.clone() };
+    assert!(matches!(clock.skip(test_resolver.ask(&load)).await, Answer::ResolverFailed(_)));
+    assert!(unresponsive.was_contacted());
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("empty.db");
     std::fs::write(&file, "").unwrap();
-    let empty = self::store("sqlite", 0, &[("Database", file.to_str().unwrap())]);
+    let empty = sql_resolver("sqlite", 0, &[("Database", file.to_str().unwrap())]);
     let load = Question::LoadResolver { resolver: empty.resolver.clone() };
     assert_eq!(empty.ask(&load).await, Answer::Loaded);
 }
@@ -570,10 +570,10 @@ async fn malformed_responses_fail_cleanly() {
             let _ = stream.write_all(answer);
         });
         for driver in ["postgresql", "mysql"] {
-            let store = store(driver, port, &[]);
-            let problem = store.by_login("alice").await.unwrap_err();
+            let resolver = sql_resolver(driver, port, &[]);
+            let problem = resolver.by_login("alice").await.unwrap_err();
             assert!(problem.contains("localhost"), "{driver} {answer:?}: {problem}");
-            assert!(matches!(store.test().await, Answer::ResolverFailed(_)), "{driver} {answer:?}");
+            assert!(matches!(resolver.test().await, Answer::ResolverFailed(_)), "{driver} {answer:?}");
         }
     }
 }

@@ -78,7 +78,7 @@ fn check_status(answer: &Answer, status: &str) {
 }
 
 #[tokio::test]
-async fn next_server_is_asked_when_one_does_not_answer() {
+async fn fails_over_when_a_server_does_not_respond() {
     let _clock = Clock::stop();
     let (url, task) = server("OK").await;
     let answer = ask(vec![unreachable_url(), url]).await;
@@ -95,7 +95,7 @@ async fn next_server_is_asked_when_one_does_not_answer() {
 
 /// An error status says nothing about whether the OTP is valid.
 #[tokio::test]
-async fn next_server_is_asked_when_one_has_a_problem() {
+async fn fails_over_when_a_server_returns_an_error() {
     let _clock = Clock::stop();
     for status in [
         "BACKEND_ERROR",
@@ -111,21 +111,21 @@ async fn next_server_is_asked_when_one_has_a_problem() {
         check_status(&ask(vec![first, second]).await, "OK");
     }
     for status in ["BAD_OTP", "REPLAYED_OTP"] {
-        let ((first, _task), (second, unasked)) = (server(status).await, server("OK").await);
+        let ((first, _task), (second, unqueried)) = (server(status).await, server("OK").await);
         check_status(&ask(vec![first, second]).await, status);
-        assert!(!unasked.is_finished(), "{status} should be final");
+        assert!(!unqueried.is_finished(), "{status} should be final");
     }
 }
 
 /// The second server is synchronised with the first, whose reply is still pending.
 #[tokio::test]
-async fn a_slow_server_is_waited_for_and_not_asked_twice() {
+async fn slow_server_is_awaited_and_not_queried_twice() {
     let clock = Clock::stop();
     let go = Arc::new(Notify::new());
     let (first, _task) = slow_server("OK", Some(Arc::clone(&go))).await;
-    let (second, asked) = server("REPLAYED_REQUEST").await;
+    let (second, request_task) = server("REPLAYED_REQUEST").await;
     let answering = tokio::spawn(ask(vec![first, second]));
-    clock.skip(asked).await.unwrap();
+    clock.skip(request_task).await.unwrap();
     go.notify_one();
     check_status(&answering.await.unwrap(), "OK");
 }
@@ -200,7 +200,7 @@ async fn uses_proxy_from_environment() {
     }
     let proxy = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("http://{}", proxy.local_addr().unwrap());
-    let asked = std::thread::spawn(move || {
+    let request_task = std::thread::spawn(move || {
         let (mut client, _) = proxy.accept().unwrap();
         let mut request = [0; 1024];
         let length = client.read(&mut request).unwrap();
@@ -216,5 +216,5 @@ async fn uses_proxy_from_environment() {
         .output()
         .unwrap();
     check_child(&output);
-    assert!(asked.join().unwrap().starts_with("CONNECT yubico.invalid:443 "));
+    assert!(request_task.join().unwrap().starts_with("CONNECT yubico.invalid:443 "));
 }

@@ -4,8 +4,8 @@
 
 use libfuzzer_sys::fuzz_target;
 use tessera_core::policy::Scope;
+use tessera_core::policy::action_syntax::{ActionMap, RawValue, quoted, replace_legacy_names};
 use tessera_core::policy::forward::{replace_sealed, seal_secrets, servers};
-use tessera_core::policy::items::{ActionMap, RawValue, quoted, replace_legacy_names};
 use tessera_core::policy::validate::check_actions;
 
 fuzz_target!(|text: &str| {

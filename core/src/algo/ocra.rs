@@ -151,9 +151,9 @@ fn convert_base(digits: &str, from: u32, to: u32) -> Vec<u32> {
     let mut result: Vec<u32> = vec![0];
     for digit in digits.chars().map(|c| c.to_digit(from).unwrap_or(0)) {
         let mut carry = digit;
-        for place in &mut result {
-            let value = *place * from + carry;
-            *place = value.checked_rem(to).unwrap_or(0);
+        for slot in &mut result {
+            let value = *slot * from + carry;
+            *slot = value.checked_rem(to).unwrap_or(0);
             carry = value.checked_div(to).unwrap_or(0);
         }
         while carry > 0 {

@@ -1,6 +1,6 @@
 //! Splits the submitted credential into PIN and OTP, and checks the PIN.
 
-use super::authentication::AuthContext;
+use super::auth_context::AuthContext;
 use super::policies::{PolicyTarget, value, value_at};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, resolver_ref};
@@ -24,12 +24,15 @@ pub fn otp_pin_mode(
     serials: &[Serial],
 ) -> Result<OtpPinMode, Stop> {
     if let Some(user) = auth.user {
-        let who = PolicyTarget::user(user);
+        let target = PolicyTarget::user(user);
         // Administrators of an upgraded cluster may not know the PIN of their token.
         let keeps_old_rule =
             auth.entry == EntryPoint::Admin && !cx.view.configuration().settings.admins_use_token_pin();
-        let mode =
-            if keeps_old_rule { value(cx, &OTPPIN, who)? } else { value_at(cx, auth.entry, &OTPPIN, who)? };
+        let mode = if keeps_old_rule {
+            value(cx, &OTPPIN, target)?
+        } else {
+            value_at(cx, auth.entry, &OTPPIN, target)?
+        };
         return Ok(mode.unwrap_or_default());
     }
     for serial in serials {

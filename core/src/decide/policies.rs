@@ -79,10 +79,10 @@ impl Directory for Context<'_> {
 }
 
 /// Builds the subject of a lookup from the user and the request's client and time.
-pub(crate) fn subject<'a>(cx: &mut Context<'_>, who: PolicyTarget<'a>) -> Result<Subject<'a>, Stop> {
+pub(crate) fn subject<'a>(cx: &mut Context<'_>, target: PolicyTarget<'a>) -> Result<Subject<'a>, Stop> {
     Ok(Subject {
-        user: who.user,
-        realm: who.realm.map(RealmName::as_str),
+        user: target.user,
+        realm: target.realm.map(RealmName::as_str),
         client: parse_client(cx.simulated_client.as_deref().unwrap_or(&cx.facts.caller.client))?,
         time: Some(local_time(cx)),
     })
@@ -108,9 +108,9 @@ pub(crate) fn parse_client(text: &str) -> Result<Option<IpAddr>, Refusal> {
 pub(crate) fn value<T: ActionValue>(
     cx: &mut Context<'_>,
     action: &Action<T>,
-    who: PolicyTarget<'_>,
+    target: PolicyTarget<'_>,
 ) -> Result<Option<T>, Stop> {
-    named_value(cx, action.scope, action.name, who)
+    named_value(cx, action.scope, action.name, target)
 }
 
 /// Like [`value`], for an action whose name is built at run time.
@@ -118,13 +118,13 @@ pub(crate) fn named_value<T: ActionValue>(
     cx: &mut Context<'_>,
     scope: Scope,
     name: &str,
-    who: PolicyTarget<'_>,
+    target: PolicyTarget<'_>,
 ) -> Result<Option<T>, Stop> {
     let configuration = cx.view.configuration();
     if !configuration.policies.has_active(scope) {
         return Ok(None);
     }
-    let subject = subject(cx, who)?;
+    let subject = subject(cx, target)?;
     let found = configuration.policies.named_value::<T>(scope, name, &subject, cx)?;
     Ok(found.map(|PolicyValue { value, policy, contradicted_by }| {
         if let Some(other) = contradicted_by {
@@ -138,22 +138,22 @@ pub(crate) fn named_value<T: ActionValue>(
 pub(crate) fn merged_list(
     cx: &mut Context<'_>,
     action: &Action<Box<str>>,
-    who: PolicyTarget<'_>,
+    target: PolicyTarget<'_>,
 ) -> Result<Vec<Box<str>>, Stop> {
-    Ok(all_values(cx, action, who)?.iter().flat_map(|text| words(text)).map(Box::from).collect())
+    Ok(all_values(cx, action, target)?.iter().flat_map(|text| words(text)).map(Box::from).collect())
 }
 
 /// Returns the values of all matching policies, most specific first.
 pub(crate) fn all_values<T: ActionValue>(
     cx: &mut Context<'_>,
     action: &Action<T>,
-    who: PolicyTarget<'_>,
+    target: PolicyTarget<'_>,
 ) -> Result<Vec<T>, Stop> {
     let configuration = cx.view.configuration();
     if !configuration.policies.may_set(action.scope, action.name) {
         return Ok(Vec::new());
     }
-    let subject = subject(cx, who)?;
+    let subject = subject(cx, target)?;
     configuration.policies.all_values(action, &subject, cx)
 }
 
@@ -192,22 +192,22 @@ pub(crate) fn value_for_token(
 pub(crate) fn is_on(
     cx: &mut Context<'_>,
     action: &Action<bool>,
-    who: PolicyTarget<'_>,
+    target: PolicyTarget<'_>,
 ) -> Result<bool, Stop> {
-    Ok(value(cx, action, who)?.unwrap_or(false))
+    Ok(value(cx, action, target)?.unwrap_or(false))
 }
 
 /// Returns true if a presence-only action is set. Policies that set it to false are skipped.
 pub(crate) fn is_set(
     cx: &mut Context<'_>,
     action: &Action<bool>,
-    who: PolicyTarget<'_>,
+    target: PolicyTarget<'_>,
 ) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
     if !configuration.policies.has_active(action.scope) {
         return Ok(false);
     }
-    let subject = subject(cx, who)?;
+    let subject = subject(cx, target)?;
     configuration.policies.is_set(action.scope, action.name, &subject, cx)
 }
 
@@ -215,10 +215,10 @@ pub(crate) fn is_set(
 pub(crate) fn has_explicit_realm<T: ActionValue>(
     cx: &mut Context<'_>,
     action: &Action<T>,
-    who: PolicyTarget<'_>,
+    target: PolicyTarget<'_>,
 ) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
-    let subject = subject(cx, who)?;
+    let subject = subject(cx, target)?;
     let lookup = Lookup { set_only: T::KIND == ValueType::Bool, ..Lookup::strict(action.scope, action.name) };
     let found = configuration.policies.select(&lookup, &subject, cx)?;
     let has_action = |policy: &Policy| {
@@ -233,10 +233,10 @@ pub(crate) fn value_at<T: ActionValue>(
     cx: &mut Context<'_>,
     entry: EntryPoint,
     action: &Action<T>,
-    who: PolicyTarget<'_>,
+    target: PolicyTarget<'_>,
 ) -> Result<Option<T>, Stop> {
-    if entry == EntryPoint::Admin && !has_explicit_realm(cx, action, who)? {
+    if entry == EntryPoint::Admin && !has_explicit_realm(cx, action, target)? {
         return Ok(None);
     }
-    value(cx, action, who)
+    value(cx, action, target)
 }

@@ -1,4 +1,4 @@
 //! Current and historical token and user counts.
 
 pub mod count;
-pub mod reporting;
+pub mod count_history;

@@ -1,10 +1,10 @@
 //! Administrator permissions.
 //!
 //! A scope with no active policy is open to all administrators. Once it has one, administrators who match no policy are
-//! denied. Permissions in scope `admin` are per realm; all others are [`global`].
+//! denied. Permissions in scope `admin` are per realm; all others are [`system_wide`].
 
-mod global;
 pub mod selection;
+mod system_wide;
 mod upgrade;
 
 use std::collections::BTreeSet;
@@ -22,8 +22,8 @@ use crate::record::{TokenHead, TokenType, TokenV1};
 use crate::resolver_name::name_of;
 use crate::user::{RealmName, Serial};
 
-pub use global::{Permission, Right};
-pub(crate) use global::{has_cluster_right, require};
+pub use system_wide::{Permission, Right};
+pub(crate) use system_wide::{has_cluster_right, require};
 pub use upgrade::lost_by_upgrade;
 
 pub(crate) fn require_system(cx: &mut Context<'_>, right: SystemRight) -> Result<(), Stop> {
@@ -37,7 +37,7 @@ pub(crate) fn require_system(cx: &mut Context<'_>, right: SystemRight) -> Result
 pub(crate) fn visible_realms(
     cx: &mut Context<'_>,
     action: &Action<bool>,
-    asked: &str,
+    requested: &str,
 ) -> Result<Vec<RealmName>, Stop> {
     require(cx, action)?;
     let configuration = cx.view.configuration();
@@ -52,21 +52,25 @@ pub(crate) fn visible_realms(
     }
     let everywhere = granted.is_empty() || granted.contains("*");
     let visible = |realm: &&RealmName| everywhere || granted.contains(realm.as_str());
-    let asked: Vec<RealmName> =
-        asked.split(',').map(str::trim).filter(|name| !name.is_empty()).map(RealmName::normalized).collect();
-    let all = asked.is_empty() || asked.iter().any(|name| name.as_str() == "*");
+    let requested: Vec<RealmName> = requested
+        .split(',')
+        .map(str::trim)
+        .filter(|name| !name.is_empty())
+        .map(RealmName::normalized)
+        .collect();
+    let all = requested.is_empty() || requested.iter().any(|name| name.as_str() == "*");
     let mut result: Vec<RealmName> = configuration
         .realms
         .keys()
         .filter(visible)
-        .filter(|realm| all || asked.contains(realm))
+        .filter(|realm| all || requested.contains(realm))
         .cloned()
         .collect();
-    if asked.iter().any(|name| matches!(name.as_str(), "*" | NO_REALM)) {
+    if requested.iter().any(|name| matches!(name.as_str(), "*" | NO_REALM)) {
         result.push(RealmName::from(NO_REALM));
     }
-    if result.is_empty() && !asked.is_empty() {
-        let names: Vec<&str> = asked.iter().map(RealmName::as_str).collect();
+    if result.is_empty() && !requested.is_empty() {
+        let names: Vec<&str> = requested.iter().map(RealmName::as_str).collect();
         let text = format!("these realms do not exist or you cannot access them: {}", names.join(", "));
         return Err(Refusal::NotAllowed(text).into());
     }
@@ -186,8 +190,8 @@ impl GrantedRealms {
     }
 }
 
-pub(crate) fn denied(action: &str, what: &str) -> Stop {
-    Refusal::NotAllowed(format!("you do not have the right '{action}' for {what}")).into()
+pub(crate) fn denied(action: &str, description: &str) -> Stop {
+    Refusal::NotAllowed(format!("you do not have the right '{action}' for {description}")).into()
 }
 
 /// Requires permission for an action in `realm`, or in all realms if it is `None`.
@@ -200,8 +204,8 @@ pub(crate) fn require_realm(
     if granted == GrantedRealms::Everywhere || realm.is_some_and(|realm| granted.has_realm(realm)) {
         return Ok(granted);
     }
-    let what = realm.map_or("tokens without a realm".to_owned(), |realm| format!("realm {realm}"));
-    Err(denied(action.name, &what))
+    let target = realm.map_or("tokens without a realm".to_owned(), |realm| format!("realm {realm}"));
+    Err(denied(action.name, &target))
 }
 
 /// Requires permission for an action on each token. A nonexistent token is treated as having no realm.

@@ -7,4 +7,4 @@ pub mod policy;
 pub mod provider;
 pub mod radius_clients;
 pub mod settings;
-pub mod support;
+pub mod subscription;

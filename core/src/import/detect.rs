@@ -34,8 +34,8 @@ pub fn detect_format(text: &str) -> Option<Format> {
             best = (Some(format), count);
         }
     }
-    let has_words = || dpw::parse(text).is_ok_and(|parsed| !parsed.rows.is_empty());
-    best.0.or_else(|| has_words().then_some(Format::Dpw))
+    let is_dpw = || dpw::parse(text).is_ok_and(|parsed| !parsed.rows.is_empty());
+    best.0.or_else(|| is_dpw().then_some(Format::Dpw))
 }
 
 /// Returns the complete lines within the first `SAMPLE_BYTES`.

@@ -27,12 +27,12 @@ pub struct Device {
     /// The suite of an ocra2 token.
     pub ocra_suite: Option<Box<str>>,
     /// The token's owner and PIN, if the file includes them.
-    pub holder: Option<Box<Holder>>,
+    pub assignment: Option<Box<DeviceAssignment>>,
 }
 
 /// The owner and PIN to assign to an imported token.
 #[derive(Clone, Debug, Default)]
-pub struct Holder {
+pub struct DeviceAssignment {
     /// The login or e-mail address.
     pub user: Option<Box<str>>,
     pub pin: Option<SecretText>,
@@ -50,12 +50,13 @@ impl Device {
     }
 
     /// Sets the owner and PIN. Empty strings are ignored.
-    pub(super) fn set_holder(&mut self, user: &str, pin: &str) {
-        let holder = Holder {
+    pub(super) fn set_assignment(&mut self, user: &str, pin: &str) {
+        let assignment = DeviceAssignment {
             user: Some(user.into()).filter(|_| !user.is_empty()),
             pin: Some(SecretText::from(pin)).filter(|_| !pin.is_empty()),
         };
-        self.holder = (holder.user.is_some() || holder.pin.is_some()).then(|| Box::new(holder));
+        self.assignment =
+            (assignment.user.is_some() || assignment.pin.is_some()).then(|| Box::new(assignment));
     }
 
     /// Returns the enrollment parameters, without the owner.
@@ -65,13 +66,13 @@ impl Device {
         Init {
             token_type: Some(self.token_type.to_string()),
             serial: Some(self.serial.to_string()),
-            seed: SeedSource { given: Some(self.seed.clone()), generate: false },
+            seed: SeedSource { provided: Some(self.seed.clone()), generate: false },
             description: text(&self.description),
             otplen: self.otplen,
             hashlib: text(&self.hashlib),
             time_step: self.time_step,
             time_shift: self.time_shift,
-            pin: self.holder.as_ref().and_then(|holder| holder.pin.clone()),
+            pin: self.assignment.as_ref().and_then(|assignment| assignment.pin.clone()),
             ocra: OcraParams {
                 suite: self.ocra_suite.as_deref().map(str::to_owned),
                 ..OcraParams::default()

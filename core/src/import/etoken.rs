@@ -135,7 +135,8 @@ impl Block {
         if let Some(problem) = problem {
             return Err(problem);
         }
-        let missing = |what: &str| ImportError::at(line_number, format!("the token has no {what}"));
+        let missing =
+            |description: &str| ImportError::at(line_number, format!("the token has no {description}"));
         let serial =
             serial.filter(|serial| !serial.is_empty()).ok_or_else(|| missing("sccAuthenticatorId"))?;
         let kind = kind.ok_or_else(|| missing("sccMode (T or E)"))?;
@@ -254,8 +255,8 @@ mod tests {
         ] {
             assert_eq!(parse_start_date(text), Some(seconds), "{text}");
         }
-        for unclear in ["31.2.2013", "12/3/2013", "12.3.13", "20130312", "yesterday", "2013-03-12T11"] {
-            assert_eq!(parse_start_date(unclear), None, "{unclear}");
+        for ambiguous in ["31.2.2013", "12/3/2013", "12.3.13", "20130312", "yesterday", "2013-03-12T11"] {
+            assert_eq!(parse_start_date(ambiguous), None, "{ambiguous}");
         }
     }
 }

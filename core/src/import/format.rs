@@ -98,7 +98,7 @@ fn without_overwritten(mut parsed: ParsedTokens) -> ParsedTokens {
     let last: BTreeMap<_, usize> = parsed.rows.iter().map(|row| (slot(row), row.line_number)).collect();
     let (mut rows, overwritten): (Vec<Row>, Vec<Row>) = std::mem::take(&mut parsed.rows)
         .into_iter()
-        .partition(|row| last.get(&slot(row)).is_none_or(|place| *place == row.line_number));
+        .partition(|row| last.get(&slot(row)).is_none_or(|line_number| *line_number == row.line_number));
     let mut keys: BTreeMap<String, usize> = BTreeMap::new();
     for (serial, _) in last.into_keys() {
         *keys.entry(serial).or_default() += 1;
@@ -110,7 +110,7 @@ fn without_overwritten(mut parsed: ParsedTokens) -> ParsedTokens {
             && keys.get(&serial).is_some_and(|count| *count > 1)
         {
             identity.collision =
-                if seen.insert(serial) { SerialCollision::First } else { SerialCollision::Later };
+                if seen.insert(serial) { SerialCollision::First } else { SerialCollision::Subsequent };
         }
     }
     parsed.rows = rows;
@@ -207,7 +207,7 @@ mod tests {
             rows,
             [
                 (2, same, SerialCollision::First),
-                (3, same, SerialCollision::Later),
+                (3, same, SerialCollision::Subsequent),
                 (4, other, SerialCollision::Unique)
             ]
         );

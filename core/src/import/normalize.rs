@@ -81,16 +81,20 @@ const THOUSANDS: [char; 5] = [',', '\'', '\u{2019}', '\u{a0}', '\u{202f}'];
 pub(crate) fn is_formatted(text: &str) -> bool {
     let is_grouped = |separator: char| {
         let mut groups = text.split(separator);
-        let begins = groups.next().is_some_and(|first| first.len() <= 3 && is_number(first));
-        begins && groups.clone().count() > 0 && groups.all(|group| group.len() == 3 && is_number(group))
+        let has_valid_start = groups.next().is_some_and(|first| first.len() <= 3 && is_number(first));
+        has_valid_start
+            && groups.clone().count() > 0
+            && groups.all(|group| group.len() == 3 && is_number(group))
     };
-    whole_number(text) != text || THOUSANDS.into_iter().any(is_grouped)
+    strip_zero_decimals(text) != text || THOUSANDS.into_iter().any(is_grouped)
 }
 
 /// Strips the zero decimals that spreadsheets and scripts add, as in `6.0`.
-pub(super) fn whole_number(text: &str) -> &str {
+pub(super) fn strip_zero_decimals(text: &str) -> &str {
     let ends = [".0", ",0", ".00", ",00"];
-    ends.iter().find_map(|end| text.strip_suffix(end).filter(|whole| is_number(whole))).unwrap_or(text)
+    ends.iter()
+        .find_map(|end| text.strip_suffix(end).filter(|integer_part| is_number(integer_part)))
+        .unwrap_or(text)
 }
 
 fn is_number(text: &str) -> bool {

@@ -98,7 +98,8 @@ impl Columns {
             // If the first columns are in default order, unrecognized headers keep their default meaning.
             let taken =
                 [columns.length, columns.step, columns.hash, columns.counter, columns.owner, columns.pin];
-            let free = |usual: Option<usize>| usual.filter(|_| !taken.contains(&usual));
+            let free =
+                |default_value: Option<usize>| default_value.filter(|_| !taken.contains(&default_value));
             columns.length = columns.length.or(free(DEFAULT_COLUMNS.length));
             columns.step = columns.step.or(free(DEFAULT_COLUMNS.step));
             columns.hash = columns.hash.or(free(DEFAULT_COLUMNS.hash));
@@ -228,7 +229,7 @@ fn token<'c>(
         return Err(ImportError::at(line_number, "the user column contains a spreadsheet error"));
     }
     let pin = normalize::pin(cell(columns.pin)).map_err(|problem| ImportError::at(line_number, problem))?;
-    token.set_holder(owner, pin);
+    token.set_assignment(owner, pin);
     let counter = match cell(columns.counter) {
         "" if kind == "hmac" && !columns.has_header => {
             step.parse().ok().filter(|step| !TIME_STEPS.contains(step))
@@ -257,7 +258,7 @@ fn number<T: std::str::FromStr>(
     if text.is_empty() {
         return Ok(fallback);
     }
-    normalize::whole_number(text).parse().map_err(|_| ImportError::at(line_number, problem))
+    normalize::strip_zero_decimals(text).parse().map_err(|_| ImportError::at(line_number, problem))
 }
 
 #[cfg(test)]

@@ -36,7 +36,7 @@ impl OwnerMode {
     /// Rewrites or removes the owner of each row.
     pub fn apply(self, rows: &mut [Row]) {
         for token in rows.iter_mut().map(|row| &mut row.token) {
-            match (self, &mut token.holder) {
+            match (self, &mut token.assignment) {
                 (Self::Ignored, holder) => *holder = None,
                 (Self::WithoutDomain, Some(holder)) => {
                     holder.user = holder.user.take().map(|user| split_login(&user).0.into());

@@ -231,7 +231,7 @@ mod tests {
         let many = format!("<r><a>{}</a></r>", "<b/>".repeat(ELEMENTS_MAX + 1));
         let long = format!("<r><a>{}</a></r>", "x".repeat(TEXT_MAX + 1));
         let attributes = format!("<r><a{}/></r>", " b=\"\"".repeat(ATTRIBUTES_MAX + 1));
-        let laughs = "<!DOCTYPE r [<!ENTITY a \"ha\"><!ENTITY b \"&a;&a;\">]><r><x>&b;</x></r>";
+        let billion_laughs = "<!DOCTYPE r [<!ENTITY a \"ha\"><!ENTITY b \"&a;&a;\">]><r><x>&b;</x></r>";
         for (text, problem) in [
             ("", "no XML element"),
             ("serial,key", "text before"),
@@ -239,7 +239,7 @@ mod tests {
             ("<r><a></b></r>", "not well-formed"),
             ("<r><a b=1/></r>", "malformed"),
             ("<r><a>&nbsp;</a></r>", "entity"),
-            (laughs, "document type"),
+            (billion_laughs, "document type"),
             (deep.as_str(), "too deeply"),
             (many.as_str(), "too large"),
             (long.as_str(), "too large"),

@@ -147,8 +147,8 @@ impl MailText {
         // Line breaks would allow header injection.
         let subject = fill(subject, value_of).replace(['\r', '\n'], " ");
         let body = self.body.as_deref().unwrap_or(OTP);
-        let ending = if body.contains(OTP) { "" } else { OTP };
-        let body = fill(&format!("{body}{ending}"), |name| match name {
+        let suffix = if body.contains(OTP) { "" } else { OTP };
+        let body = fill(&format!("{body}{suffix}"), |name| match name {
             "${Subject}" => Some(&subject),
             _ => value_of(name),
         });

@@ -24,10 +24,10 @@ impl FakeDirectory {
 
     /// `hans` in `res1` with some attributes, and `max` in `res2`.
     pub(super) fn with_sample_users() -> Self {
-        let mut people = Self::empty();
-        people.add("res1", "hans", &[("mobile", "+49 170 1234"), ("department", "sales "), ("email", "")]);
-        people.add("res2", "max", &[]);
-        people
+        let mut directory = Self::empty();
+        directory.add("res1", "hans", &[("mobile", "+49 170 1234"), ("department", "sales "), ("email", "")]);
+        directory.add("res2", "max", &[]);
+        directory
     }
 
     pub(super) fn add(&mut self, resolver: &'static str, login: &'static str, attributes: &[(&str, &str)]) {

@@ -1,7 +1,7 @@
 //! Conversion between a policy's action string and form fields.
 
+use super::action_syntax::{ActionParseError, RawValue, parse_items, quoted, split};
 use super::catalogue;
-use super::items::{ActionParseError, RawValue, parse_items, quoted, split};
 use super::scope::Scope;
 use super::value::{ActionValue as _, ValueType};
 

@@ -5,8 +5,8 @@
 
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
+use super::action_syntax::{ActionParseError, RawValue, parse_items, quoted, split};
 use super::catalogue::authentication::FORWARD_SERVER;
-use super::items::{ActionParseError, RawValue, parse_items, quoted, split};
 use crate::secret::Sealed;
 use crate::settings::parse_auto;
 use crate::url::UrlParts;

@@ -353,7 +353,7 @@ scope = authentication
             text.encode_utf16().flat_map(bytes).collect()
         };
         let marked = format!("\u{feff}{plain}");
-        for (file, what) in [
+        for (file, expected_error) in [
             (plain.as_bytes().to_vec(), "plain"),
             (marked.clone().into_bytes(), "with a BOM"),
             (utf16(&marked, u16::to_le_bytes), "UTF-16, little endian"),
@@ -365,7 +365,7 @@ scope = authentication
             (plain.replace('\n', " \u{a0}\n\n").replace(" = ", "\t=\u{a0} ").into_bytes(), "whitespace"),
             (format!("; policies\n# of today\n{plain}").into_bytes(), "comments"),
         ] {
-            assert_eq!(import(&decode_text(file, "").unwrap()).as_ref(), Ok(&expected), "{what}");
+            assert_eq!(import(&decode_text(file, "").unwrap()).as_ref(), Ok(&expected), "{expected_error}");
         }
     }
 

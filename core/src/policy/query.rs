@@ -3,10 +3,10 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use super::action_syntax::RawValue;
 use super::catalogue::Action;
 use super::condition::Specificity;
 use super::condition::time::never_matches_warning;
-use super::items::RawValue;
 use super::scope::Scope;
 use super::set::{ColumnError, Policy, PolicySet};
 use super::value::ActionValue;
@@ -368,13 +368,13 @@ fn keep_most_specific<'s>(matches: &mut Vec<Match<'s>>, class: impl Fn(&Match<'s
 
 fn wrong_type_error<T: ActionValue>(policy: &Policy, action: &str, raw: &RawValue) -> Stop {
     let kind = T::KIND.name();
-    let shown = match raw {
+    let displayed = match raw {
         RawValue::On => "nothing",
         RawValue::Off => "false",
         RawValue::Text(text) => text,
     };
     Refusal::Other(format!(
-        "policy {}: the value of {action} is {shown}, but {kind} is expected",
+        "policy {}: the value of {action} is {displayed}, but {kind} is expected",
         policy.name
     ))
     .into()
@@ -448,8 +448,8 @@ impl Policy {
                 class => class,
             },
         };
-        if let Some(moment) = subject.time
-            && !self.time.as_ref().map_err(|error| invalid_policy_error(self, error))?.matches(moment)
+        if let Some(wall_time) = subject.time
+            && !self.time.as_ref().map_err(|error| invalid_policy_error(self, error))?.matches(wall_time)
         {
             return Ok(Err(Column::Time));
         }

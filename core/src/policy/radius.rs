@@ -1,6 +1,6 @@
 //! The value of `radius_reply`: `Session-Timeout=3600; Class={groups:vpn-*}`.
 
-use super::items::RawValue;
+use super::action_syntax::RawValue;
 use super::value::{ActionValue, ValueType};
 use crate::algo::radius::dictionary::ReplyAttribute;
 use crate::pattern::matches_pattern;

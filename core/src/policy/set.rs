@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::action_syntax::{ActionMap, ActionParseError};
 use super::catalogue::authorization::RADIUS_REPLY;
 use super::condition::client::{ClientCondition, InvalidClient};
 use super::condition::realm::RealmCondition;
 use super::condition::time::{InvalidTime, TimeCondition};
 use super::condition::user::{InvalidUser, UserCondition};
-use super::items::{ActionMap, ActionParseError};
 use super::radius::RadiusReply;
 use super::scope::Scope;
 use super::value::ActionValue as _;
@@ -127,13 +127,13 @@ impl Policy {
     }
 
     pub fn errors(&self) -> impl Iterator<Item = &ColumnError> {
-        let faults = [
+        let errors = [
             self.items.as_ref().err(),
             self.user.as_ref().err(),
             self.client.as_ref().err(),
             self.time.as_ref().err(),
         ];
-        faults.into_iter().flatten()
+        errors.into_iter().flatten()
     }
 
     pub fn items(&self) -> Result<&ActionMap, &ColumnError> {

@@ -1,10 +1,10 @@
 //! Validation of policies before they are stored.
 
+use super::action_syntax::{ActionMap, RawValue};
 use super::catalogue::authentication::AUTH_CACHE;
 use super::catalogue::authorization::RADIUS_REPLY;
 use super::catalogue::{self, AllowedValues, Definition, admin};
 use super::condition::time::{self, InvalidTime};
-use super::items::{ActionMap, RawValue};
 use super::radius::RadiusReply;
 use super::scope::Scope;
 use super::set::{Policy, none_as_empty};
@@ -64,7 +64,7 @@ pub fn normalize_policy(record: PolicyV1) -> Result<PolicyV1, InvalidColumn> {
 /// set, which follows the `policy_action_validation` setting.
 pub fn check_actions(scope: &str, items: &ActionMap, strict: bool) -> Result<(), InvalidAction> {
     let known = Scope::find(scope);
-    if strict && known.is_none() && !is_misspelt(scope, items) {
+    if strict && known.is_none() && !is_misspelled(scope, items) {
         return Err(InvalidAction::Scope(scope.into()));
     }
     let Some(scope) = known else { return Ok(()) };
@@ -104,7 +104,7 @@ fn check_grammar(action: &'static str, written: &RawValue) -> Result<(), Invalid
 
 /// LinOTP's own list of scopes misspells `gettoken`, with `*` as its only action. Such policies are kept and have no
 /// effect, as in LinOTP.
-fn is_misspelt(scope: &str, items: &ActionMap) -> bool {
+fn is_misspelled(scope: &str, items: &ActionMap) -> bool {
     scope == "getToken" && items.iter().all(|(key, _)| key == "*")
 }
 

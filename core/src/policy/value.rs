@@ -1,6 +1,6 @@
 //! Typed action values and their parsers.
 
-use super::items::RawValue;
+use super::action_syntax::RawValue;
 use crate::settings::parse_duration;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -201,7 +201,7 @@ impl ActionValue for AuthCache {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::policy::items::ActionMap;
+    use crate::policy::action_syntax::ActionMap;
 
     fn read<T: ActionValue>(action: &str) -> Option<T> {
         let items = ActionMap::parse(action).unwrap();

@@ -18,11 +18,11 @@ pub(crate) fn validity_seconds(settings: &Settings, token: &TokenV1) -> u64 {
     match own {
         Ok(Some(seconds)) => u64::try_from(seconds).unwrap_or(VALIDITY_DEFAULT),
         Err(_) => VALIDITY_DEFAULT,
-        Ok(None) => settings.challenge_validity_seconds(&capitalised(token.token_type.stored_name())).into(),
+        Ok(None) => settings.challenge_validity_seconds(&capitalize(token.token_type.stored_name())).into(),
     }
 }
 
-pub(crate) fn capitalised(name: &str) -> String {
+pub(crate) fn capitalize(name: &str) -> String {
     let mut letters = name.chars();
     letters
         .next()

@@ -27,7 +27,7 @@ impl TokenRules for Dpw {
 
     /// The seed is used verbatim. It must match the printed password list, so it cannot be generated.
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
-        let seed = request.seed.given.clone().ok_or(Refusal::MissingParameter("otpkey"))?;
+        let seed = request.seed.provided.clone().ok_or(Refusal::MissingParameter("otpkey"))?;
         let digits = request.otplen.unwrap_or_else(|| cx.view.configuration().settings.default_digits());
         if !DIGITS.contains(&digits) {
             let problem = format!("{digits} is not between {} and {}", DIGITS.start(), DIGITS.end());

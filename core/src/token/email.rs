@@ -30,7 +30,7 @@ impl TokenRules for Email {
         const PROFILE: Profile = Profile {
             is_challenged_by_pin: true,
             binds_transactions: true,
-            response_mode: ResponseMode::WheneverOpen,
+            response_mode: ResponseMode::WhileOpen,
             prompt: "e-mail with otp submitted",
             ..Profile::new("email", "email", "LSEM", LoginModes::Challenge)
         };

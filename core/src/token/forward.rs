@@ -53,7 +53,7 @@ impl TokenRules for Forward {
 
     /// Issues the target's challenge and adds the target's details.
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
-        let refuse = |fault: TokenError| Stop::from(Refusal::Other(fault.to_string()));
+        let refuse = |error: TokenError| Stop::from(Refusal::Other(error.to_string()));
         let Some(Target { serial, token, .. }) = find(cx, trigger.token).map_err(refuse)? else {
             return Err(refuse(TokenError::Unusable("not a forward token")));
         };

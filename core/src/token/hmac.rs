@@ -34,11 +34,11 @@ impl TokenRules for Hmac {
     }
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
-        if request.seed.given.is_some() && request.seed.generate {
+        if request.seed.provided.is_some() && request.seed.generate {
             return Err(Refusal::SeedGivenAndGenerated.into());
         }
         let hash_name = request.hashlib.as_deref().unwrap_or("sha1");
-        let seed = match &request.seed.given {
+        let seed = match &request.seed.provided {
             Some(input) => parse_seed(input)?,
             None if request.seed.generate => {
                 seed::generate(&mut cx.random, seed_bytes(parse_hash(hash_name).unwrap_or_default()))
@@ -111,9 +111,9 @@ fn auto_resync(attempt: &Attempt<'_>, counter: u64) -> Verification {
             Verification::Refused(ResyncUpdate::Remember(AutoResync { counter, due_at }))
         }
         Some(first) if follows(first, counter) && first.due_at.is_some_and(|due_at| due_at > now) => {
-            Verification::Accepted(Proof { resync: ResyncUpdate::Forget, ..Proof::at(counter) })
+            Verification::Accepted(Proof { resync: ResyncUpdate::Clear, ..Proof::at(counter) })
         }
-        Some(_) => Verification::Refused(ResyncUpdate::Forget),
+        Some(_) => Verification::Refused(ResyncUpdate::Clear),
     }
 }
 

@@ -8,7 +8,7 @@ use crate::token::ocra2::callback::CallbackParams;
 #[derive(Clone, Debug, Default)]
 pub struct SeedSource {
     /// `otpkey`.
-    pub given: Option<SecretText>,
+    pub provided: Option<SecretText>,
     /// `genkey=1`: the server generates the seed.
     pub generate: bool,
 }
@@ -132,5 +132,5 @@ pub struct CardPins {
     /// `userpin`: unlocks the card.
     pub user: Option<SecretText>,
     /// `sopin`: the security officer PIN, which can reset the user PIN.
-    pub officer: Option<SecretText>,
+    pub security_officer: Option<SecretText>,
 }

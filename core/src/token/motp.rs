@@ -37,7 +37,7 @@ impl TokenRules for Motp {
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         // As for `totp`, a request to generate a seed takes precedence over a given one.
-        let seed = match &request.seed.given {
+        let seed = match &request.seed.provided {
             _ if request.seed.generate => {
                 let key = Zeroizing::new(cx.random.bytes::<SEED_BYTES>());
                 SecretText::new(HEXUPPER.encode(&*key))
@@ -74,9 +74,9 @@ impl TokenRules for Motp {
         &self,
         _: &TokenV1,
         usage: &mut UsageV1,
-        spent: RestoreWindow<'_>,
+        window: RestoreWindow<'_>,
     ) -> Result<(), TokenError> {
-        usage.next_counter = usage.next_counter.max(spent.now.seconds() / SLOT_SECONDS);
+        usage.next_counter = usage.next_counter.max(window.now.seconds() / SLOT_SECONDS);
         Ok(())
     }
 

@@ -38,7 +38,7 @@ pub(super) struct Ocra2;
 const SUITE: &str = "ocrasuite";
 const SEED_BYTES: usize = 20;
 /// Digits of a value that is not truncated.
-const DIGITS_WHOLE: u32 = 10;
+const UNTRUNCATED_DIGITS: u32 = 10;
 
 #[derive(Deserialize)]
 struct ChallengeData {
@@ -54,7 +54,7 @@ impl TokenRules for Ocra2 {
             is_challenged_by_pin: true,
             resync_needs_challenges: true,
             binds_transactions: true,
-            response_mode: ResponseMode::WheneverOpen,
+            response_mode: ResponseMode::WhileOpen,
             ..Profile::new("ocra2", "ocra2", "LSO2", LoginModes::Challenge)
         };
         &PROFILE
@@ -73,7 +73,7 @@ impl TokenRules for Ocra2 {
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         let suite = select_suite(request, &draft.token, &cx.view.configuration().settings)?;
-        draft.token.digits = if suite.digits == 0 { DIGITS_WHOLE } else { suite.digits };
+        draft.token.digits = if suite.digits == 0 { UNTRUNCATED_DIGITS } else { suite.digits };
         draft.token.info.insert(SUITE.into(), InfoValue::Text(suite.text().into()));
         if let Some(pin) = &request.device_pin {
             draft.device_pin = Some(pin.clone());
@@ -84,10 +84,10 @@ impl TokenRules for Ocra2 {
         if request.ocra.shared_secret {
             return rollout::begin(cx, request, draft, &suite);
         }
-        if request.seed.given.is_some() && request.seed.generate {
+        if request.seed.provided.is_some() && request.seed.generate {
             return Err(Refusal::SeedGivenAndGenerated.into());
         }
-        let seed = match &request.seed.given {
+        let seed = match &request.seed.provided {
             Some(input) => parse_seed(input)?,
             None if request.seed.generate => seed::generate(&mut cx.random, SEED_BYTES),
             None => return Err(Refusal::MissingParameter("otpkey").into()),
@@ -182,13 +182,13 @@ impl TokenRules for Ocra2 {
         &self,
         token: &TokenV1,
         usage: &mut UsageV1,
-        spent: RestoreWindow<'_>,
+        window: RestoreWindow<'_>,
     ) -> Result<(), TokenError> {
         let suite = stored_suite(token)?;
         if suite.counter {
-            usage.next_counter = usage.next_counter.saturating_add(spent.counters);
+            usage.next_counter = usage.next_counter.saturating_add(window.counters);
         } else if suite.step_seconds.is_some() {
-            let now = spent.now.seconds().saturating_add_signed(usage.time_shift);
+            let now = window.now.seconds().saturating_add_signed(usage.time_shift);
             usage.next_counter = usage.next_counter.max(now.saturating_add(1));
         }
         usage.auto_resync = None;
@@ -204,12 +204,12 @@ impl TokenRules for Ocra2 {
         let Some(first) = device.find(&first_question, pair.first, &search) else { return Ok(None) };
         let Some(second) = device.find(&second_question, pair.second, &search) else { return Ok(None) };
         let distance = second.checked_sub(first);
-        let in_step = match device.suite.step_seconds {
+        let in_sync = match device.suite.step_seconds {
             _ if device.suite.counter => distance == Some(1) && first >= attempt.usage.next_counter,
             Some(step) => distance.is_some_and(|distance| distance <= step.saturating_mul(2)),
             None => false,
         };
-        Ok(in_step.then(|| Proof { time_shift: device.shift_to(attempt, second), ..Proof::at(second) }))
+        Ok(in_sync.then(|| Proof { time_shift: device.shift_to(attempt, second), ..Proof::at(second) }))
     }
 
     fn on_success(&self, token: &TokenV1) -> Option<TokenV1> {
@@ -235,9 +235,9 @@ fn select_suite(request: &Init, token: &TokenV1, settings: &Settings) -> Result<
 }
 
 fn stored_suite(token: &TokenV1) -> Result<Suite, TokenError> {
-    let fault = InvalidTokenInfo { key: SUITE, expected: "an OCRA suite" };
-    let text = token_info::text(&token.info, SUITE).ok_or(fault)?;
-    Suite::parse(text).map_err(|_| fault.into())
+    let error = InvalidTokenInfo { key: SUITE, expected: "an OCRA suite" };
+    let text = token_info::text(&token.info, SUITE).ok_or(error)?;
+    Suite::parse(text).map_err(|_| error.into())
 }
 
 fn challenge_data(
@@ -262,14 +262,14 @@ fn parse_challenge_data(data: &str) -> Result<ChallengeData, TokenError> {
 /// Decrypts the token's key, refusing the request if the key is unusable.
 fn open_key(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<Zeroizing<Vec<u8>>, Stop> {
     let refuse = |problem: String| Stop::from(Refusal::Other(problem));
-    let text = seed_text(cx.facts.keyring, serial, token).map_err(|fault| match fault {
+    let text = seed_text(cx.facts.keyring, serial, token).map_err(|cause| match cause {
         TokenError::Seal(error) => error.into(),
         TokenError::NoSeed
         | TokenError::Seed(_)
         | TokenError::Digits(_)
         | TokenError::Length(_)
         | TokenError::Info(_)
-        | TokenError::Unusable(_) => refuse(fault.to_string()),
+        | TokenError::Unusable(_) => refuse(cause.to_string()),
     })?;
     seed::key_bytes(&text).map_err(|problem| refuse(problem.to_string()))
 }
@@ -342,8 +342,8 @@ impl Device {
             Some(seconds) => seconds,
             None => attempt.settings.number("ocra.timeWindow", 180).into(),
         };
-        let reach = (seconds / step).saturating_mul(step);
-        let mut range = self.around(attempt, reach);
+        let max_distance = (seconds / step).saturating_mul(step);
+        let mut range = self.around(attempt, max_distance);
         if !by_transaction {
             range.start = range.start.max(next);
         }
@@ -368,9 +368,9 @@ impl Device {
         now..now.saturating_add(1)
     }
 
-    fn around(&self, attempt: &Attempt<'_>, reach: u64) -> std::ops::Range<u64> {
+    fn around(&self, attempt: &Attempt<'_>, max_distance: u64) -> std::ops::Range<u64> {
         let now = self.now(attempt).start;
-        now.saturating_sub(reach)..now.saturating_add(reach)
+        now.saturating_sub(max_distance)..now.saturating_add(max_distance)
     }
 
     /// Returns the first counter, or the first second of the time step, that produces `otp`.
@@ -429,7 +429,7 @@ impl Device {
             }));
         }
         Verification::Accepted(Proof {
-            resync: ResyncUpdate::Forget,
+            resync: ResyncUpdate::Clear,
             time_shift: self.shift_to(attempt, position),
             ..Proof::at(position)
         })

@@ -72,11 +72,11 @@ impl Callback {
                 None => None,
             },
         };
-        for (action, text, most) in [(Some(url), &found.url, URL_MAX), (sms, &found.sms, SMS_MAX)] {
+        for (action, text, max) in [(Some(url), &found.url, URL_MAX), (sms, &found.sms, SMS_MAX)] {
             let (Some(action), Some(text)) = (action, text) else { continue };
-            if text.len() > most {
+            if text.len() > max {
                 let text =
-                    format!("policy action {}: the phone app accepts at most {most} bytes", action.name);
+                    format!("policy action {}: the phone app accepts at most {max} bytes", action.name);
                 return Err(Refusal::Other(text).into());
             }
         }

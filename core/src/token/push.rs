@@ -155,7 +155,7 @@ impl TokenRules for Push {
             let problem = format!("the phone app accepts at most {MESSAGE_MAX} bytes");
             return Err(Refusal::invalid("data", problem).into());
         }
-        Quota::of_token(trigger.serial, trigger.token).spend(cx, QuotaKind::Prompt)?;
+        Quota::of_token(trigger.serial, trigger.token).consume(cx, QuotaKind::Prompt)?;
         let prompt = self.challenge_prompt(&cx.view.configuration().settings);
         let mut stored = PushChallengeData { logins: 1, ..PushChallengeData::default() };
         let message = if uses_privacyidea_app(&trigger.token.info) {

@@ -38,7 +38,7 @@ impl TokenRules for Pw {
                 Refusal::invalid("genkey", "a password cannot be generated, send it as 'otpkey'").into()
             );
         }
-        let password = request.seed.given.as_ref().ok_or(Refusal::MissingParameter("otpkey"))?;
+        let password = request.seed.provided.as_ref().ok_or(Refusal::MissingParameter("otpkey"))?;
         draft.token.digits = length(password)?;
         let salt = cx.random.bytes();
         draft.seed = Some(stored_form(&cx.facts.keyring.hash_pin(password.expose(), salt)?));

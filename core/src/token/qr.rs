@@ -170,9 +170,9 @@ impl TokenRules for Qr {
         let expected: QrChallengeData = serde_json::from_str(answered.data)
             .map_err(|_| TokenError::Unusable("the stored challenge is corrupt"))?;
         let sent = fingerprint(attempt.keyring, attempt.otp.trim_end_matches('='))?;
-        let is_right = [&expected.answer, &expected.tan]
+        let is_correct = [&expected.answer, &expected.tan]
             .map(|right| constant_time_eq(right.as_bytes(), sent.as_bytes()));
-        if is_right.contains(&true) { Ok(Verification::Accepted(Proof::at(1))) } else { refused }
+        if is_correct.contains(&true) { Ok(Verification::Accepted(Proof::at(1))) } else { refused }
     }
 
     /// The first correct response completes the pairing.

@@ -11,7 +11,7 @@ use super::{
     TokenError, TokenRules, Verification,
 };
 use crate::context::Context;
-use crate::decide::authentication::AuthContext;
+use crate::decide::auth_context::AuthContext;
 use crate::decide::messages::compose::{may_trigger_sms, sends_next_sms, sms_text};
 use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
 use crate::decide::stored::transaction_id::fresh_id;
@@ -151,10 +151,10 @@ pub(super) fn non_blank(parameter: Option<&str>) -> Option<&str> {
 
 /// Uses the given seed or generates one. The seed never leaves the server.
 pub(super) fn set_seed(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
-    if request.seed.given.is_some() && request.seed.generate {
+    if request.seed.provided.is_some() && request.seed.generate {
         return Err(Refusal::SeedGivenAndGenerated.into());
     }
-    draft.seed = Some(match &request.seed.given {
+    draft.seed = Some(match &request.seed.provided {
         Some(input) => parse_seed(input)?,
         None => seed::generate(&mut cx.random, SEED_BYTES),
     });

@@ -25,7 +25,7 @@ impl TokenRules for Spass {
     }
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
-        let seed = match &request.seed.given {
+        let seed = match &request.seed.provided {
             Some(given) => given.clone(),
             None => seed::generate(&mut cx.random, SEED_BYTES),
         };

@@ -41,7 +41,7 @@ impl TokenRules for Tan {
 
     /// New codes replace those that are left.
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
-        if request.seed.given.is_some() {
+        if request.seed.provided.is_some() {
             return Err(Refusal::invalid("otpkey", "recovery codes are always generated").into());
         }
         let mut codes: Vec<SecretText> = Vec::with_capacity(COUNT);

@@ -43,7 +43,7 @@ impl TokenRules for Totp {
         let fallback = settings.totp_hash();
         let hash_name = request.hashlib.as_deref().unwrap_or(fallback);
         // Unlike for `hmac`, a request to generate a seed takes precedence over a given one.
-        let seed = match &request.seed.given {
+        let seed = match &request.seed.provided {
             _ if request.seed.generate => seed::generate(&mut cx.random, generated_bytes(hash_name)?),
             Some(input) => parse_seed(input)?,
             None => return Err(Refusal::MissingParameter("otpkey").into()),
@@ -89,8 +89,8 @@ impl TokenRules for Totp {
         let clock = Clock::of(attempt)?;
         let shift = attempt.usage.time_shift;
         let value = |step: u64| {
-            let begins = step.saturating_mul(clock.step).saturating_add_signed(shift.saturating_neg());
-            (step, UnixMillis::from_seconds(begins), SecretText::from(hotp.code(step).as_str()))
+            let step_start = step.saturating_mul(clock.step).saturating_add_signed(shift.saturating_neg());
+            (step, UnixMillis::from_seconds(step_start), SecretText::from(hotp.code(step).as_str()))
         };
         let steps = clock.current..clock.current.saturating_add(count.into());
         Ok(UpcomingOtps::Steps { values: steps.map(value).collect(), shift, length: clock.step })
@@ -119,10 +119,10 @@ impl TokenRules for Totp {
         &self,
         token: &TokenV1,
         usage: &mut UsageV1,
-        spent: RestoreWindow<'_>,
+        window: RestoreWindow<'_>,
     ) -> Result<(), TokenError> {
-        let step = stored_step(token)?.unwrap_or_else(|| default_step(spent.settings));
-        let current = step_at(spent.now.seconds(), usage.time_shift, step).ok_or(BAD_STEP)?;
+        let step = stored_step(token)?.unwrap_or_else(|| default_step(window.settings));
+        let current = step_at(window.now.seconds(), usage.time_shift, step).ok_or(BAD_STEP)?;
         usage.next_counter = usage.next_counter.max(current.saturating_add(1));
         usage.auto_resync = None;
         Ok(())
@@ -137,7 +137,7 @@ impl TokenRules for Totp {
         if !matches!(seconds, 30 | 60) {
             return Err(bad_step(seconds));
         }
-        let old = stored_step(token).map_err(|fault| Refusal::Other(fault.to_string()))?.unwrap_or(30);
+        let old = stored_step(token).map_err(|error| Refusal::Other(error.to_string()))?.unwrap_or(30);
         let rescaled = u128::from(usage.next_counter) * u128::from(old) / u128::from(seconds);
         usage.next_counter = u64::try_from(rescaled).unwrap_or(u64::MAX);
         // The resync state was measured in the old step length.
@@ -152,7 +152,7 @@ impl TokenRules for Totp {
         seed: &SecretText,
         names: UriNames<'_>,
     ) -> Result<Option<SecretText>, Refusal> {
-        let step = stored_step(token).map_err(|fault| Refusal::Other(fault.to_string()))?.unwrap_or(30);
+        let step = stored_step(token).map_err(|error| Refusal::Other(error.to_string()))?.unwrap_or(30);
         if !matches!(step, 30 | 60) {
             return Err(bad_step(step));
         }
@@ -213,7 +213,7 @@ fn auto_resync(attempt: &Attempt<'_>, hotp: &Hotp, clock: &Clock) -> Verificatio
         None => Verification::Refused(seen),
         Some(None | Some(0)) => Verification::Refused(ResyncUpdate::Keep),
         Some(Some(distance)) if distance > AUTO_RESYNC_STEPS_MAX => Verification::Refused(seen),
-        Some(Some(_)) => clock.accept(step, ResyncUpdate::Forget),
+        Some(Some(_)) => clock.accept(step, ResyncUpdate::Clear),
     }
 }
 

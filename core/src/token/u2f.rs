@@ -116,7 +116,7 @@ impl TokenRules for U2f {
         let known = counter_of(attempt.token, attempt.usage)?;
         match verify_response(attempt, answered)? {
             Ok(counter) => Ok(check_counter(attempt, answered, known, counter)),
-            Err(fault) => Ok(Verification::Rejected { reason: fault.to_string(), is_cloned: false }),
+            Err(error) => Ok(Verification::Rejected { reason: error.to_string(), is_cloned: false }),
         }
     }
 
@@ -240,7 +240,7 @@ fn finish(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Resul
     if !PinCheck::new(OtpPinMode::TokenPin, None).accepts(cx, &draft.serial, &draft.token, pin)? {
         return Err(invalid("pin", "does not match the PIN from the first step"));
     }
-    let answer = request.seed.given.as_ref().ok_or(Refusal::MissingParameter("otpkey"))?;
+    let answer = request.seed.provided.as_ref().ok_or(Refusal::MissingParameter("otpkey"))?;
     let sent = ClientResponse::read(answer.expose()).map_err(|problem| invalid("otpkey", problem))?;
     let info = &draft.token.info;
     let pending = token_info::text(info, CHALLENGE).zip(token_info::text(info, APP_ID));
@@ -250,7 +250,7 @@ fn finish(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Resul
     };
     let (challenge, app_id) = (challenge.to_owned(), app_id.to_owned());
     let facets = facets(cx, draft.token.realms.first())?;
-    let refuse = |fault: U2fError| invalid("otpkey", &fault.to_string());
+    let refuse = |error: U2fError| invalid("otpkey", &error.to_string());
     let client_data = base64url::decode(&sent.client_data).unwrap_or_default();
     let expected = ExpectedClientData { challenge: &challenge, facets: &facets, app_id: &app_id };
     expected.check(&client_data, &["navigator.id.finishEnrollment"]).map_err(refuse)?;

@@ -32,7 +32,7 @@ impl TokenRules for Voice {
         const PROFILE: Profile = Profile {
             is_challenged_by_pin: true,
             binds_transactions: true,
-            response_mode: ResponseMode::WheneverOpen,
+            response_mode: ResponseMode::WhileOpen,
             prompt: "voice call triggered",
             ..Profile::new("voice", "voice", "KIVO", LoginModes::Challenge)
         };
@@ -41,7 +41,7 @@ impl TokenRules for Voice {
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         let phone = non_blank(request.phone.as_deref()).ok_or(Refusal::MissingParameter(PHONE))?;
-        if request.seed.given.is_some() {
+        if request.seed.provided.is_some() {
             return Err(Refusal::invalid("otpkey", "the seed of a voice token is always generated").into());
         }
         draft.seed = Some(seed::generate(&mut cx.random, SEED_BYTES));

@@ -44,10 +44,10 @@ impl TokenRules for Yubikey {
     }
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
-        if request.seed.given.is_some() && request.seed.generate {
+        if request.seed.provided.is_some() && request.seed.generate {
             return Err(Refusal::SeedGivenAndGenerated.into());
         }
-        let key = match &request.seed.given {
+        let key = match &request.seed.provided {
             Some(input) => parse_seed(input)?,
             None if request.seed.generate => seed::generate(&mut cx.random, KEY_BYTES),
             None => return Err(Refusal::MissingParameter("otpkey").into()),
@@ -103,9 +103,9 @@ impl TokenRules for Yubikey {
         &self,
         _: &TokenV1,
         usage: &mut UsageV1,
-        spent: RestoreWindow<'_>,
+        window: RestoreWindow<'_>,
     ) -> Result<(), TokenError> {
-        let skipped = spent.counters.saturating_mul(SESSION_COUNTS);
+        let skipped = window.counters.saturating_mul(SESSION_COUNTS);
         usage.next_counter = usage.next_counter.saturating_add(skipped);
         Ok(())
     }

@@ -125,11 +125,11 @@ fn several_tokens_share_a_root() {
     // A sub-transaction id refers to its root, and answering with either token closes both.
     assert!(run(&mut state, &answer_request("alice", RFC_OTPS[0], ids[0])).accepted);
     assert_eq!((state.usage("A").next_counter, state.usage("B").next_counter), (0, 1));
-    let shown: Vec<(String, bool, bool)> = status(&mut state, root)
+    let views: Vec<(String, bool, bool)> = status(&mut state, root)
         .iter()
-        .map(|shown| (shown.serial.as_str().to_owned(), shown.open, shown.valid))
+        .map(|views| (views.serial.as_str().to_owned(), views.open, views.valid))
         .collect();
-    assert_eq!(shown, [("B".to_owned(), false, true), ("A".to_owned(), false, false)]);
+    assert_eq!(views, [("B".to_owned(), false, true), ("A".to_owned(), false, false)]);
     assert!(!run(&mut state, &answer_request("alice", OTPS[0], root)).accepted);
 }
 
@@ -206,9 +206,14 @@ fn status_tracks_challenge_progress() {
     let mut state = state(false);
     let transaction = single_id(trigger(&mut state));
     let progress = |state: &mut TestState| {
-        let shown = status(state, &transaction);
-        assert_eq!(shown.len(), 1);
-        (shown[0].received_count, shown[0].received, shown[0].valid, shown[0].open)
+        let challenge_status = status(state, &transaction);
+        assert_eq!(challenge_status.len(), 1);
+        (
+            challenge_status[0].received_count,
+            challenge_status[0].received,
+            challenge_status[0].valid,
+            challenge_status[0].open,
+        )
     };
     assert_eq!(progress(&mut state), (0, false, false, true));
     assert!(!run(&mut state, &answer_request("alice", "000000", &transaction)).accepted);

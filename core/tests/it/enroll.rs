@@ -14,7 +14,7 @@ use crate::tokens::{RFC_OTPS, RFC_SEED, SEED, alice_with_token, check, enroll, i
 fn generated(token_type: &str, hashlib: Option<&str>) -> Init {
     Init {
         token_type: Some(token_type.to_owned()),
-        seed: SeedSource { given: None, generate: true },
+        seed: SeedSource { provided: None, generate: true },
         hashlib: hashlib.map(str::to_owned),
         ..Init::default()
     }
@@ -157,7 +157,7 @@ fn unknown_hash_falls_back_to_sha1_except_for_generated_totp_seeds() {
 
 #[test]
 fn seed_needs_exactly_one_source() {
-    let both = SeedSource { given: Some(SecretText::from(SEED)), generate: true };
+    let both = SeedSource { provided: Some(SecretText::from(SEED)), generate: true };
     let typed = |token_type: &str, seed: SeedSource| Init {
         token_type: Some(token_type.to_owned()),
         seed,
@@ -169,7 +169,7 @@ fn seed_needs_exactly_one_source() {
     assert_ne!(seed.expose(), SEED, "generated");
     for token_type in ["hmac", "totp"] {
         assert_eq!(refused(&typed(token_type, SeedSource::default())), Refusal::MissingParameter("otpkey"));
-        let empty = SeedSource { given: Some(SecretText::from("")), generate: false };
+        let empty = SeedSource { provided: Some(SecretText::from("")), generate: false };
         assert_eq!(refused(&typed(token_type, empty)), Refusal::MissingParameter("otpkey"));
     }
 }

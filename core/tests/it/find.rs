@@ -15,7 +15,7 @@ fn init(token_type: &str, serial: &str, seed: &str, user: &str) -> Init {
     Init {
         token_type: Some(token_type.to_owned()),
         serial: Some(serial.to_owned()),
-        seed: SeedSource { given: Some(SecretText::from(seed)), generate: false },
+        seed: SeedSource { provided: Some(SecretText::from(seed)), generate: false },
         otplen: (token_type == "totp").then_some(8),
         user: UserParams::login(user),
         ..Init::default()

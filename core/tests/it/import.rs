@@ -20,7 +20,7 @@ fn read_all(text: &str) {
 }
 
 /// Building blocks for files of all formats.
-fn piece() -> impl Strategy<Value = String> {
+fn file_fragment() -> impl Strategy<Value = String> {
     prop_oneof![
         "[ -~\u{a0}-\u{ff}]{0,12}",
         proptest::sample::select(vec![
@@ -72,7 +72,7 @@ fn piece() -> impl Strategy<Value = String> {
 
 proptest! {
     #[test]
-    fn no_file_makes_an_importer_panic(pieces in proptest::collection::vec(piece(), 0..60)) {
+    fn no_file_makes_an_importer_panic(pieces in proptest::collection::vec(file_fragment(), 0..60)) {
         read_all(&pieces.concat());
     }
 }
@@ -82,11 +82,11 @@ proptest! {
 fn hostile_files_are_refused() {
     let nested = "<a>".repeat(1_000_000);
     let line = "x".repeat(20_000_000);
-    let laughs =
+    let billion_laughs =
         "<!DOCTYPE a [<!ENTITY a \"aaaaaaaaaa\"><!ENTITY b \"&a;&a;&a;\">]><KeyContainer>&b;</KeyContainer>";
     // Comparing every pair would take an hour.
     let attributes = format!("<Tokens><Token {}/></Tokens>", "a=\"\" ".repeat(1_000_000));
-    for text in [nested.as_str(), line.as_str(), laughs, attributes.as_str()] {
+    for text in [nested.as_str(), line.as_str(), billion_laughs, attributes.as_str()] {
         assert!(pskc::parse(text, &Protection::Plain, false).is_err());
         assert!(safenet::parse(text, "").is_err());
     }

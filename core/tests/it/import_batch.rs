@@ -108,7 +108,7 @@ fn tokens_are_assigned_to_the_users_in_the_file() {
     let unknown = ImportOutcome::Failed("user nobody not found in realm corp".into());
     assert_eq!(results, [ImportOutcome::Created, ImportOutcome::Created, ImportOutcome::Created, unknown]);
     assert_eq!(
-        (state.asked.len(), state.max_concurrent_questions),
+        (state.questions.len(), state.max_concurrent_questions),
         (3, 3),
         "all users are looked up concurrently"
     );
@@ -148,7 +148,7 @@ fn email_domains_are_stripped_only_on_request() {
     assert!(state.token("B0").owner.is_some());
     let mut state = TestState::with_users();
     assert_eq!(import_for(&mut state, &address, Some("corp"), OwnerMode::Ignored), [ImportOutcome::Created]);
-    assert!(state.token("B0").owner.is_none() && state.asked.is_empty());
+    assert!(state.token("B0").owner.is_none() && state.questions.is_empty());
 }
 
 /// The user may exist, so reimporting the file later assigns the token.

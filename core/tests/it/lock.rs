@@ -302,10 +302,10 @@ fn the_target_of_a_forward_token_is_locked_by_its_owners_rule() {
 fn owner_is_not_looked_up_until_the_token_locks() {
     let mut state = alice_with_token();
     policy(&mut state, "p", "lock_ends=1h", "alice", "*");
-    state.asked.clear();
+    state.questions.clear();
     for (failure, questions) in (1..=12).zip([0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 1]) {
         assert_eq!(check_serial(&mut state, "A", "pin000000"), Ok(false));
-        assert_eq!(state.asked.len(), questions, "after failure {failure}");
+        assert_eq!(state.questions.len(), questions, "after failure {failure}");
     }
 }
 

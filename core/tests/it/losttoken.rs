@@ -104,8 +104,8 @@ fn email_or_sms_token_replaces_the_lost_token() {
             add_provider(&mut state, kind, "A");
         }
         let replacement = state.run(&request).unwrap();
-        let shown = Some(replacement.password.expose()).filter(|text| text.starts_with("Please"));
-        assert_eq!((replacement.token_type, shown), expected, "{request:?}");
+        let displayed = Some(replacement.password.expose()).filter(|text| text.starts_with("Please"));
+        assert_eq!((replacement.token_type, displayed), expected, "{request:?}");
         assert_eq!(state.token("lostA").pin, state.token("A").pin);
     }
 }

@@ -181,14 +181,14 @@ proptest! {
     ) {
         let mut run = Run::new(token_type);
         run.state.change_token("A", |token| token.sync_window = window);
-        let reach = i64::from(window);
+        let max_distance = i64::from(window);
         let expected = if run.time_based {
             let next_counter = run.counter(counter_offset);
             run.state.change_usage("A", |usage| usage.next_counter = next_counter);
-            distance >= counter_offset && (-1 - reach..reach - 1).contains(&distance) && (-reach..reach).contains(&(distance + 1))
+            distance >= counter_offset && (-1 - max_distance..max_distance - 1).contains(&distance) && (-max_distance..max_distance).contains(&(distance + 1))
         } else {
             run.state.change_usage("A", |usage| usage.next_counter = 100);
-            (0..reach).contains(&distance)
+            (0..max_distance).contains(&distance)
         };
         let counter = run.counter(distance);
         prop_assert_eq!(run.resync(counter), expected);

@@ -78,7 +78,7 @@ impl Run {
         let given = (!seed.is_empty()).then(|| SecretText::from(seed));
         let mut state = with_token(&Init {
             token_type: Some(name.to_owned()),
-            seed: SeedSource { given, generate: false },
+            seed: SeedSource { provided: given, generate: false },
             once: matches!(kind, TokenKind::PwOnce | TokenKind::SpassOnce),
             yubico_id: Some("vvincredible".to_owned()),
             ..init("A", "", "pin", "alice")
@@ -132,9 +132,9 @@ impl Run {
     }
 
     /// Attempts a login and returns the actual and expected results.
-    fn login(&mut self, pass: &str, is_right: bool) -> (bool, bool) {
+    fn login(&mut self, pass: &str, is_correct: bool) -> (bool, bool) {
         let used_up = matches!(self.kind, TokenKind::PwOnce | TokenKind::SpassOnce) && self.successes > 0;
-        let expected = is_right && self.failures < FAILURES_MAX && !used_up;
+        let expected = is_correct && self.failures < FAILURES_MAX && !used_up;
         let accepted = check(&mut self.state, "alice", pass);
         self.failures = if expected { 0 } else { self.failures + 1 };
         self.successes += usize::from(expected);
@@ -146,18 +146,18 @@ impl Run {
             Event::Correct(number) => {
                 self.prepare(number);
                 let pass = format!("pin{}", self.correct(number));
-                let asked = self.failures < FAILURES_MAX;
-                let is_right = self.kind != TokenKind::Yubico || !self.seen.contains(&number);
-                if asked {
+                let is_checked = self.failures < FAILURES_MAX;
+                let is_correct = self.kind != TokenKind::Yubico || !self.seen.contains(&number);
+                if is_checked {
                     self.seen.push(number);
                 }
-                self.login(&pass, is_right)
+                self.login(&pass, is_correct)
             }
             Event::Wrong(days_ago) => {
                 let value = self.wrong(days_ago);
                 // One time in a million, two days share a password.
-                let is_right = self.kind == TokenKind::Dpw && value == self.correct(0);
-                self.login(&format!("pin{value}"), is_right)
+                let is_correct = self.kind == TokenKind::Dpw && value == self.correct(0);
+                self.login(&format!("pin{value}"), is_correct)
             }
             Event::WrongPin => {
                 self.prepare(0);
@@ -195,7 +195,7 @@ proptest! {
             prop_assert!(usage.next_counter >= before, "{event:?} moved the counter back");
         }
         // Only Yubikey OTPs may go to the validation server.
-        let questions = run.state.asked.iter().filter(|asked| matches!(asked, Question::ValidateYubico { .. }));
+        let questions = run.state.questions.iter().filter(|question| matches!(question, Question::ValidateYubico { .. }));
         prop_assert!(kind == TokenKind::Yubico || questions.count() == 0);
     }
 }

@@ -177,9 +177,9 @@ proptest! {
             prop_assert!(after >= before, "{event:?} moved the counter from {before} back to {after}");
             match accepted {
                 None => prop_assert_eq!(after, before, "{:?} was refused but moved the counter", event),
-                Some(place) => {
-                    prop_assert!(used.insert(place), "{event:?} accepted {place} again");
-                    run.accepted.push(place);
+                Some(position) => {
+                    prop_assert!(used.insert(position), "{event:?} accepted {position} again");
+                    run.accepted.push(position);
                 }
             }
         }
@@ -195,13 +195,13 @@ proptest! {
     ) {
         let mut run = Run::new(kind);
         run.state.change_token("A", |token| token.count_window = window);
-        let reach = i64::from(window);
+        let max_distance = i64::from(window);
         let expected = match kind {
-            TokenKind::Motp => (-2 * reach..2 * reach).contains(&distance),
+            TokenKind::Motp => (-2 * max_distance..2 * max_distance).contains(&distance),
             TokenKind::Yubikey => distance >= 0,
-            TokenKind::Ocra2 => (0..reach).contains(&distance),
+            TokenKind::Ocra2 => (0..max_distance).contains(&distance),
         };
-        let place = run.position(distance);
-        prop_assert_eq!(run.login("pin", place), expected);
+        let position = run.position(distance);
+        prop_assert_eq!(run.login("pin", position), expected);
     }
 }

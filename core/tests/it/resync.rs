@@ -98,10 +98,10 @@ fn all_tokens_of_a_user_are_tried() {
     let mut state = alice_with_token();
     enroll(&mut state, &init("B", SEED, "other", "alice"));
     enroll(&mut state, &init("C", RFC_SEED, "third", "alice"));
-    let of = |user: &str| Selection { user: UserParams::login(user), ..Selection::default() };
-    assert_eq!(state.run(&request(of("alice"), "719818", "204809")), Ok(true));
+    let selection_for = |user: &str| Selection { user: UserParams::login(user), ..Selection::default() };
+    assert_eq!(state.run(&request(selection_for("alice"), "719818", "204809")), Ok(true));
     assert_eq!(["A", "B", "C"].map(|serial| state.usage(serial).next_counter), [40, 40, 0]);
-    assert_eq!(state.run(&request(of("bob"), "719818", "204809")), Ok(false));
+    assert_eq!(state.run(&request(selection_for("bob"), "719818", "204809")), Ok(false));
 }
 
 #[test]

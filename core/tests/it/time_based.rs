@@ -220,10 +220,10 @@ fn manual_resync_needs_two_unused_consecutive_otps_in_the_window() {
     assert!(!resync(&mut used, otp(20), otp(21)));
     used.change_usage("T", |usage| usage.next_counter = STEP + 20);
     assert!(resync(&mut used, otp(20), otp(21)));
-    for (sync_window, in_step) in [(21, false), (22, true)] {
+    for (sync_window, in_sync) in [(21, false), (22, true)] {
         let mut state = state();
         state.change_token("T", |token| token.sync_window = sync_window);
-        assert_eq!(resync(&mut state, otp(20), otp(21)), in_step, "sync window {sync_window}");
+        assert_eq!(resync(&mut state, otp(20), otp(21)), in_sync, "sync window {sync_window}");
     }
 }
 

@@ -42,7 +42,7 @@ pub(crate) fn add_policy(state: &mut TestState, name: &str, scope: &str, action:
 pub(crate) fn init(serial: &str, seed: &str, pin: &str, user: &str) -> Init {
     Init {
         serial: Some(serial.to_owned()),
-        seed: SeedSource { given: Some(SecretText::from(seed)), generate: false },
+        seed: SeedSource { provided: Some(SecretText::from(seed)), generate: false },
         pin: Some(SecretText::from(pin)),
         user: UserParams::login(user),
         ..Init::default()

@@ -31,7 +31,7 @@ fn state() -> TestState {
     let resolvers = vec![TestState::spec("staff")];
     let admins = Key::Realm(RealmName::from("linotp_admins"));
     state.put(admins, Record::Realm(std::sync::Arc::new(RealmV1 { resolvers })));
-    state.asked.clear();
+    state.questions.clear();
     state
 }
 
@@ -49,7 +49,7 @@ fn administrator() -> Administrator {
 fn ages<R: Request>(mut state: TestState, request: &R) -> Vec<Option<u64>> {
     let _ = state.run(request);
     let ages: Vec<Option<u64>> =
-        state.asked.iter().filter_map(queried_resolver).map(|resolver| resolver.max_age).collect();
+        state.questions.iter().filter_map(queried_resolver).map(|resolver| resolver.max_age).collect();
     assert!(!ages.is_empty(), "no resolver was queried");
     ages
 }

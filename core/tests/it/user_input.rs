@@ -59,7 +59,7 @@ fn passwords_are_checked_verbatim() {
     pin_policy(&mut state, "otppin=password, challenge_response=*");
     assert!(!check(&mut state, "alice", "alice-password 870581"));
     let mut passwords = Vec::new();
-    for question in &state.asked {
+    for question in &state.questions {
         if let Question::CheckPassword { password, .. } = question {
             passwords.push(password.expose());
         }
@@ -71,15 +71,15 @@ fn passwords_are_checked_verbatim() {
 
 #[test]
 fn challenge_responses_may_contain_spaces() {
-    for typed in ["870 581", " 870581", "870581 "] {
+    for input in ["870 581", " 870581", "870581 "] {
         let mut state = with_token(&init("A", SEED, "", "alice"));
         pin_policy(&mut state, "otppin=password, challenge_response=*");
         let challenge = run(&mut state, &check_request("alice", "alice-password")).challenge;
         let Some(ChallengeReply::One(token)) = challenge else { panic!("{challenge:?}") };
         let transaction_id = Some(token.transaction_id.to_string());
-        let answer = Check { transaction_id, ..check_request("alice", typed) };
-        assert!(run(&mut state, &answer).accepted, "{typed}");
-        assert!(!run(&mut state, &answer).accepted, "{typed} again");
+        let answer = Check { transaction_id, ..check_request("alice", input) };
+        assert!(run(&mut state, &answer).accepted, "{input}");
+        assert!(!run(&mut state, &answer).accepted, "{input} again");
     }
 }
 
@@ -105,14 +105,14 @@ fn logins_and_pins_match_in_any_unicode_normalization() {
     let texts = ["h\u{fc}h\u{fc}", "hu\u{308}hu\u{308}", "hu\u{308}h\u{fc}"];
     for reversible in [false, true] {
         for stored in &texts[..2] {
-            for typed in texts {
+            for input in texts {
                 let mut state = TestState::with_users();
                 state.add_user("staff", stored, "u7");
                 let mut request = init("A", SEED, stored, stored);
                 request.encrypt_pin = reversible;
                 enroll(&mut state, &request);
-                assert!(!check(&mut state, typed, "huhu870581"));
-                assert!(check(&mut state, typed, &format!("{typed}870581")), "{stored:?} {typed:?}");
+                assert!(!check(&mut state, input, "huhu870581"));
+                assert!(check(&mut state, input, &format!("{input}870581")), "{stored:?} {input:?}");
             }
         }
     }
@@ -154,7 +154,7 @@ fn garbled_password_does_not_count_as_a_failure() {
     // The resolver, which may count wrong passwords, is not asked either.
     pin_policy(&mut state, "otppin=password, challenge_response=*");
     assert!(!check(&mut state, "alice", &lost("793334")));
-    assert!(!state.asked.iter().any(|question| matches!(question, Question::CheckPassword { .. })));
+    assert!(!state.questions.iter().any(|question| matches!(question, Question::CheckPassword { .. })));
     assert_eq!(state.usage("A").fail_count, 0);
     // If the PIN is ignored, so are encoding errors in it.
     pin_policy(&mut state, "otppin=ignore_pin");
@@ -179,7 +179,8 @@ fn only_accented_names_need_a_second_lookup() {
     for (login, questions) in [("alice ", 1), ("nobody", 1), ("corp\\nobody ", 1), ("m\u{fc}ller", 2)] {
         let mut state = TestState::with_users();
         assert!(!check(&mut state, login, "870 581"));
-        let lookups = state.asked.iter().filter(|question| matches!(question, Question::UserByLogin { .. }));
+        let lookups =
+            state.questions.iter().filter(|question| matches!(question, Question::UserByLogin { .. }));
         assert_eq!((lookups.count(), state.max_concurrent_questions), (questions, questions), "{login}");
     }
 }

@@ -464,10 +464,10 @@ fn resolver_password_can_replace_the_pin() {
     expect(&mut state, "alice", "alice-password000000", false, "wrong user password -1");
     assert_eq!(state.usage("A").fail_count, 2, "the failure counts against every token in this mode");
     assert_eq!(state.usage("A").next_counter, 0, "a wrong password does not consume the OTP");
-    state.asked.clear();
+    state.questions.clear();
     expect(&mut state, "alice", "alice-password000000", false, "wrong user password -1");
     let asks_password = |state: &TestState| {
-        state.asked.iter().filter(|question| matches!(question, Question::CheckPassword { .. })).count()
+        state.questions.iter().filter(|question| matches!(question, Question::CheckPassword { .. })).count()
     };
     assert_eq!(asks_password(&state), 1, "the full input is checked once, as a possible challenge trigger");
     expect(&mut state, "alice", "alice-password870581", true, ALICE);

@@ -126,7 +126,7 @@ pub struct AuditCheck {
     /// The last row covered by a signature, or 0.
     pub signed: u64,
     /// The first invalid signature.
-    pub fault: Option<AuditSignatureError>,
+    pub error: Option<AuditSignatureError>,
 }
 
 impl Node {
@@ -145,7 +145,7 @@ fn check_seals(
     from: u64,
     chain: HistoryCheck,
 ) -> Result<AuditCheck, HistoryError> {
-    let mut check = AuditCheck { chain, seals: 0, signed: 0, fault: None };
+    let mut check = AuditCheck { chain, seals: 0, signed: 0, error: None };
     let mut next = from.max(chain.anchor.number.saturating_add(1));
     while next <= chain.verified.number {
         let rows = history.range(next, chain.verified.number, READ_ROWS)?;
@@ -154,13 +154,13 @@ fn check_seals(
         for row in &rows {
             let Some(seal) = seal_in(row) else { continue };
             if !key.is_some_and(|key| key.verifies(&seal)) {
-                check.fault = Some(AuditSignatureError::Forged(row.number));
+                check.error = Some(AuditSignatureError::Forged(row.number));
                 return Ok(check);
             }
             // The signed row may have been removed since.
             let removed = seal.number < chain.anchor.number;
             if !removed && history.hash(seal.number)? != Some(seal.hash) {
-                check.fault = Some(AuditSignatureError::RowMismatch(row.number));
+                check.error = Some(AuditSignatureError::RowMismatch(row.number));
                 return Ok(check);
             }
             check.seals += 1;

@@ -75,9 +75,9 @@ mod tests {
             watch.record(&[answer(2, reachable)], now, |_| Some(lag));
             watch.health(now).get(&2).copied().unwrap()
         };
-        let health = |healthy_for: Option<u64>, silent_for: Option<u64>, lag| Health {
+        let health = |healthy_for: Option<u64>, unreachable_for: Option<u64>, lag| Health {
             healthy_for: healthy_for.map(Duration::from_secs),
-            unreachable_for: silent_for.map(Duration::from_secs),
+            unreachable_for: unreachable_for.map(Duration::from_secs),
             lag: Some(lag),
         };
         assert_eq!(at(0, true, PROMOTION_LAG), health(None, None, PROMOTION_LAG));

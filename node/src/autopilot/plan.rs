@@ -61,7 +61,7 @@ pub(super) enum Step {
     },
     Remove(u64),
     /// Transfer leadership, because this node is being removed or is outside the preferred zone.
-    HandOver(u64),
+    TransferLeadership(u64),
     /// Retire an ID permanently. A later step removes the node.
     Retire(u64),
 }
@@ -187,7 +187,7 @@ impl Planner<'_> {
                 return Some(Step::Remove(id));
             }
             if let Some(successor) = self.successor() {
-                return Some(Step::HandOver(successor));
+                return Some(Step::TransferLeadership(successor));
             }
         }
         None
@@ -195,8 +195,9 @@ impl Planner<'_> {
 
     /// Picks the next leader: the most up-to-date reachable voter that is not being removed.
     fn successor(&self) -> Option<u64> {
-        let stays = |id: &&u64| **id != self.view.leader && self.is_member(**id) && self.live.contains(*id);
-        let candidates = self.view.voters.iter().filter(stays).copied();
+        let is_staying =
+            |id: &&u64| **id != self.view.leader && self.is_member(**id) && self.live.contains(*id);
+        let candidates = self.view.voters.iter().filter(is_staying).copied();
         candidates.min_by_key(|id| self.health(*id).lag.unwrap_or(u64::MAX))
     }
 
@@ -233,7 +234,7 @@ impl Planner<'_> {
                 return None;
             }
             match old {
-                Some(old) if old == self.view.leader => self.successor().map(Step::HandOver),
+                Some(old) if old == self.view.leader => self.successor().map(Step::TransferLeadership),
                 Some(old) => Some(Step::Replace { old, new: id }),
                 None => Some(Step::Promote(id)),
             }
@@ -261,7 +262,7 @@ impl Planner<'_> {
         let mut candidates = self.view.preferred_leaders.intersection(&self.view.voters).copied();
         candidates
             .find(|id| self.is_member(*id) && self.health(*id).healthy_for >= Some(STABLE_BEFORE_TRANSFER))
-            .map(Step::HandOver)
+            .map(Step::TransferLeadership)
     }
 }
 

@@ -296,8 +296,8 @@ impl<W: Write> Write for Sealer<W> {
             // More data follows, so this is not the last chunk.
             self.write_chunk(false)?;
         }
-        let room = limit.saturating_sub(self.chunk.len());
-        let taken = bytes.get(..room).unwrap_or(bytes);
+        let remaining = limit.saturating_sub(self.chunk.len());
+        let taken = bytes.get(..remaining).unwrap_or(bytes);
         self.chunk.extend_from_slice(taken);
         Ok(taken.len())
     }
@@ -309,7 +309,7 @@ impl<W: Write> Write for Sealer<W> {
 }
 
 /// Decrypts a file. Returns data only after its chunk is verified, and EOF only after the last chunk.
-pub struct Opener<R> {
+pub struct Decryptor<R> {
     input: R,
     cipher: Aes256Gcm,
     /// Size of an encrypted chunk, including the tag.
@@ -322,13 +322,13 @@ pub struct Opener<R> {
     ended: bool,
 }
 
-impl<R> std::fmt::Debug for Opener<R> {
+impl<R> std::fmt::Debug for Decryptor<R> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Opener(chunk {})", self.number)
     }
 }
 
-impl<R: Read> Opener<R> {
+impl<R: Read> Decryptor<R> {
     /// Reads the header and checks the secret.
     pub fn begin(mut input: R, secret: &BackupSecret) -> Result<Self, ContainerError> {
         let mut bytes = [0; HEADER_LEN];
@@ -390,7 +390,7 @@ impl<R: Read> Opener<R> {
     }
 }
 
-impl<R: Read> Read for Opener<R> {
+impl<R: Read> Read for Decryptor<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         while self.offset == self.chunk.len() {
             if self.ended || buffer.is_empty() {

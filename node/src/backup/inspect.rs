@@ -29,7 +29,7 @@ impl BackupContents {
     /// [`BackupError::WrongKeys`] names the key that is missing or fails to decrypt a secret.
     pub fn require_keys(&self) -> Result<(), BackupError> {
         for key in self.keys.iter().filter(|key| key.sealed > 0) {
-            if !key.held {
+            if !key.is_available {
                 return Err(BackupError::WrongKeys(format!(
                     "the cluster key file lacks key {}, which is needed to decrypt secrets in the backup",
                     key.id.0
@@ -57,7 +57,7 @@ pub struct KeyReport {
     /// Its check value in hexadecimal digits, as `tessera key status` and `tessera key show` print it.
     pub check: String,
     /// Whether it is among the given or the included keys.
-    pub held: bool,
+    pub is_available: bool,
     /// Number of corrupt secrets, which fail to decrypt although the key is available.
     pub unreadable: u64,
 }
@@ -92,7 +92,7 @@ pub fn inspect(
             sealed: key.sealed,
             pins: key.pins,
             check: hex(&key.check),
-            held: ring.as_ref().is_some_and(|ring| ring.check_value(id).is_some()),
+            is_available: ring.as_ref().is_some_and(|ring| ring.check_value(id).is_some()),
             unreadable: unreadable.get(&id).copied().unwrap_or_default(),
         }
     };
@@ -149,7 +149,7 @@ const fn kind(key: &Key) -> &'static str {
         Key::ApiKey(_) => "API keys",
         Key::Upgrades => "lists of upgrades",
         Key::Session(_) => "sessions of users",
-        Key::Gateway(_) => "RADIUS clients",
+        Key::RadiusClient(_) => "RADIUS clients",
         Key::CachedLogin(_) => "cached logins",
         Key::ChallengeOrigin(_) => "origins of challenges",
         Key::Quota(_) => "message counters",

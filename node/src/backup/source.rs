@@ -97,8 +97,8 @@ impl Write for ChunkWriter {
         if self.chunk.len() >= CHUNK_BYTES {
             self.send()?;
         }
-        let room = CHUNK_BYTES.saturating_sub(self.chunk.len());
-        let taken = bytes.get(..room).unwrap_or(bytes);
+        let remaining = CHUNK_BYTES.saturating_sub(self.chunk.len());
+        let taken = bytes.get(..remaining).unwrap_or(bytes);
         self.chunk.extend_from_slice(taken);
         Ok(taken.len())
     }

@@ -27,7 +27,7 @@ fn parse(text: &str, environment: &[(&str, &str)]) -> Result<NodeConfig, Vec<Str
 }
 
 /// Returns the example with every commented-out key switched on.
-fn whole_example() -> String {
+fn full_example() -> String {
     let uncommented = |line: &str| {
         let visible = line
             .strip_prefix('#')
@@ -54,12 +54,12 @@ fn defaults_complete_a_minimal_file() {
         }
     );
     assert!(!config.cluster.bootstrap && config.admin.first.is_none() && !config.node.name.is_empty());
-    let alone = MemberConfig {
+    let single_node = MemberConfig {
         id: 1,
         cluster: "otp1.example.com:7580".to_owned(),
         http: "http://otp1.example.com:7480".to_owned(),
     };
-    assert_eq!(config.members, [alone]);
+    assert_eq!(config.members, [single_node]);
 }
 
 /// With IPv6, both families are served; an address in the configuration is never changed.
@@ -281,7 +281,7 @@ fn rejects_unroutable_advertise_address() {
 
 #[test]
 fn the_example_documents_every_key_and_no_other() {
-    let text = whole_example();
+    let text = full_example();
     let mut reader = Reader::new(&text, Path::new("/etc/tessera"));
     assert_eq!(reader.problems, []);
     for (key, _) in KEYS {

@@ -102,8 +102,8 @@ impl ExternalServices for MockConnectors {
         if self.unresponsive || is_down {
             std::future::pending::<()>().await;
         }
-        if let Some(together) = &self.barrier {
-            together.wait().await;
+        if let Some(barrier) = &self.barrier {
+            barrier.wait().await;
         }
         Answer::Verdict(true)
     }
@@ -159,14 +159,14 @@ impl Request for Listing {
 }
 
 /// Asks a new question every time.
-struct Endless;
+struct EndlessQuestions;
 
-impl Request for Endless {
+impl Request for EndlessQuestions {
     type Reply = ();
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let asked = cx.facts.answers.len();
-        cx.ask(question(&asked.to_string())).map(|_| ())
+        let answer_count = cx.facts.answers.len();
+        cx.ask(question(&answer_count.to_string())).map(|_| ())
     }
 }
 
@@ -346,9 +346,9 @@ async fn batched_questions_run_concurrently() {
 #[tokio::test(start_paused = true)]
 async fn endless_questions_hit_the_limit() {
     let runner = runner(MockStore::new([]));
-    let result = runner.run(&Endless, Caller::default()).await;
+    let result = runner.run(&EndlessQuestions, Caller::default()).await;
     assert!(matches!(result, Err(RunError::Defect(RunDefect::Questions))));
-    assert_eq!(runner.connectors.calls.load(Ordering::SeqCst), Endless::QUESTIONS_MAX);
+    assert_eq!(runner.connectors.calls.load(Ordering::SeqCst), EndlessQuestions::QUESTIONS_MAX);
 }
 
 #[tokio::test(start_paused = true)]

@@ -12,7 +12,7 @@ use tracing_subscriber::fmt::{FmtContext, FormatEvent, FormatFields};
 use tracing_subscriber::registry::LookupSpan;
 
 tokio::task_local! {
-    static SERVED: RequestLogContext;
+    static CURRENT_REQUEST: RequestLogContext;
 }
 
 /// Identifies a request in the log.
@@ -26,7 +26,7 @@ pub struct RequestLogContext {
 impl RequestLogContext {
     /// Runs `work` with this as the current request.
     pub fn scope<F: Future>(self, work: F) -> TaskLocalFuture<Self, F> {
-        SERVED.scope(self, work)
+        CURRENT_REQUEST.scope(self, work)
     }
 }
 
@@ -40,7 +40,7 @@ pub fn request_span() -> Span {
 fn new_span() -> Span {
     // Use the error level, so that no filter disables the span.
     let span = |RequestLogContext { id, endpoint }: &RequestLogContext| tracing::error_span!(target: "tessera_api::call", "request", request.id = %id, endpoint);
-    SERVED.try_with(span).unwrap_or_else(|_| Span::none())
+    CURRENT_REQUEST.try_with(span).unwrap_or_else(|_| Span::none())
 }
 
 /// An event formatter that writes each line inside its request's span.

@@ -17,14 +17,14 @@ pub struct HistoryCheck {
     /// The last row that passed verification.
     pub verified: HistoryHead,
     /// The error that stopped verification, if any.
-    pub fault: Option<ChainError>,
+    pub error: Option<ChainError>,
 }
 
 impl HistoryCheck {
     /// Returns true if verification reached the latest row or found an error.
     #[must_use]
     pub const fn is_complete(&self) -> bool {
-        self.fault.is_some() || self.verified.number >= self.head.number
+        self.error.is_some() || self.verified.number >= self.head.number
     }
 }
 
@@ -73,9 +73,9 @@ impl Store {
             if anchor.number > history.reader().anchor().number {
                 match history.trim(anchor) {
                     Err(HistoryError::ChainMismatch(row)) => {
-                        let (last, fault) =
+                        let (last, error) =
                             (history.reader().anchor(), Some(ChainError::AnchorMismatch(row)));
-                        return Ok(VerifyResult { last, fault });
+                        return Ok(VerifyResult { last, error });
                     }
                     other => other?,
                 }
@@ -83,10 +83,10 @@ impl Store {
             history.reader().verify(from, head.number, limit)
         });
         let verified = verified.await?;
-        let mut fault = verified.fault;
-        if fault.is_none() && verified.last.number == head.number && verified.last.hash != head.hash {
-            fault = Some(ChainError::HeadMismatch(head.number));
+        let mut error = verified.error;
+        if error.is_none() && verified.last.number == head.number && verified.last.hash != head.hash {
+            error = Some(ChainError::HeadMismatch(head.number));
         }
-        Ok(HistoryCheck { anchor, head, verified: verified.last, fault })
+        Ok(HistoryCheck { anchor, head, verified: verified.last, error })
     }
 }

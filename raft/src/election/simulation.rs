@@ -107,13 +107,13 @@ impl Cluster {
         let endpoint = Endpoint::new(&self.network, node, log.reader.clone());
         let raft = Raft::new(node, Arc::new(raft_config), endpoint.clone(), log, state).await.unwrap();
         let health = Arc::new(Health::new(&config, Arc::default(), published.clone()));
-        let (heard, network) = (Arc::new(ElectionTimers::new()), self.network.clone());
+        let (timers, network) = (Arc::new(ElectionTimers::new()), self.network.clone());
         self.network
-            .attach(node, RunningNode { raft: raft.clone(), timers: heard.clone(), health: health.clone() });
+            .attach(node, RunningNode { raft: raft.clone(), timers: timers.clone(), health: health.clone() });
         let driver = ElectionDriver {
             raft,
             peers: Arc::new(endpoint),
-            timers: heard,
+            timers,
             clock: Arc::new(Clock::new(node)),
             published,
             health,
@@ -133,8 +133,8 @@ impl Cluster {
     }
 
     /// Returns the leader with the highest vote among the given nodes.
-    fn leader(&self, among: &BTreeSet<NodeId>) -> Option<(NodeId, Raft<TypeConfig>)> {
-        let rafts = among.iter().filter_map(|id| Some((*id, self.network.running(*id)?.raft)));
+    fn leader(&self, candidates: &BTreeSet<NodeId>) -> Option<(NodeId, Raft<TypeConfig>)> {
+        let rafts = candidates.iter().filter_map(|id| Some((*id, self.network.running(*id)?.raft)));
         let leaders = rafts.filter(|(_, raft)| server_metrics(raft).state.is_leader());
         leaders.max_by_key(|(_, raft)| server_metrics(raft).vote.leader_id)
     }

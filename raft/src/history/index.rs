@@ -309,9 +309,9 @@ impl Index {
         let segment = match self.read(number, history) {
             Some(segment) => Arc::new(segment),
             None => {
-                let made = Arc::new(self.build(number, history)?);
-                self.write(number, &made);
-                made
+                let built = Arc::new(self.build(number, history)?);
+                self.write(number, &built);
+                built
             }
         };
         self.lock().cache(number, &segment);

@@ -62,9 +62,9 @@ fn open_or_recover(dir: &Path) -> Result<OpenDatabase, HistoryError> {
         tracing::warn!(path = %dir.display(), error = %with_source(&error), "discarded a corrupt audit log snapshot");
         return Ok(opened);
     }
-    let aside = move_aside(dir)?;
+    let moved_to = move_aside(dir)?;
     tracing::error!(
-        path = %aside.display(),
+        path = %moved_to.display(),
         error = %with_source(&error),
         "moved the corrupt audit log aside; its rows will be fetched from other nodes"
     );

@@ -118,13 +118,13 @@ fn long_rows_are_split_to_avoid_blob_files() {
 fn open_waits_for_directory_lock() {
     let (dir, history) = history_with_rows(3);
     let path = dir.path().join("history");
-    let holder = std::thread::spawn(move || {
+    let lock_thread = std::thread::spawn(move || {
         std::thread::park_timeout(Duration::from_millis(200));
         drop(history);
     });
     let reopened = History::open(&path).unwrap();
     assert_eq!(reopened.reader().range(1, 9, 9).unwrap(), rows(3));
-    holder.join().unwrap();
+    lock_thread.join().unwrap();
 }
 
 #[test]
@@ -135,7 +135,7 @@ fn corrupt_row_fails_hash_check() {
     let mut value = reader.rows.get(key(1, 0)).unwrap().unwrap().to_vec();
     *value.last_mut().unwrap() ^= 1;
     reader.rows.insert(key(1, 0), value).unwrap();
-    assert_eq!(reader.verify(1, 9, 9).unwrap().fault, Some(ChainError::Modified(9)));
+    assert_eq!(reader.verify(1, 9, 9).unwrap().error, Some(ChainError::Modified(9)));
 }
 
 #[test]
@@ -171,13 +171,13 @@ fn truncated_sled_snapshot_loses_no_rows() {
     let (dir, history) = history_with_rows(2000);
     drop(history);
     let path = dir.path().join("history");
-    for damage in ["snap.7FFFFFFFFFFFFFFF.generating", "snap.7FFFFFFFFFFFFFFF"] {
-        fs::write(path.join(damage), b"").unwrap();
+    for corrupt_file in ["snap.7FFFFFFFFFFFFFFF.generating", "snap.7FFFFFFFFFFFFFFF"] {
+        fs::write(path.join(corrupt_file), b"").unwrap();
         let history = History::open(&path).unwrap();
-        assert!(!path.with_extension("damaged-1").exists(), "{damage}");
+        assert!(!path.with_extension("damaged-1").exists(), "{corrupt_file}");
         let rows = history.reader().range(1, u64::MAX, 3000).unwrap();
-        assert_eq!(rows.len(), 2000, "{damage}");
-        assert!(!path.join(damage).exists());
+        assert_eq!(rows.len(), 2000, "{corrupt_file}");
+        assert!(!path.join(corrupt_file).exists());
     }
 }
 
@@ -211,7 +211,7 @@ fn restart_reclaims_space_of_removed_rows() {
     let history = History::open(&path).unwrap();
     let left = history.reader().range(1, u64::MAX, 6000).unwrap();
     assert_eq!(left, all[5500..]);
-    assert_eq!(history.reader().verify(1, 6000, 9000).unwrap().fault, None);
+    assert_eq!(history.reader().verify(1, 6000, 9000).unwrap().error, None);
     drop(history);
     assert!(size(&path) < before / 2, "{} of {before} bytes", size(&path));
     assert!(!dir.path().join("history.new").exists() && !dir.path().join("history.old").exists());
@@ -226,10 +226,10 @@ fn head_at(number: u64) -> HistoryHead {
     HistoryHead { number, hash: rows(number).last().unwrap().hash }
 }
 
-fn wait_for(what: &str, mut condition: impl FnMut() -> bool) {
+fn wait_for(description: &str, mut condition: impl FnMut() -> bool) {
     let deadline = Instant::now() + TEST_TIMEOUT;
     while !condition() {
-        assert!(Instant::now() < deadline, "{what}");
+        assert!(Instant::now() < deadline, "{description}");
         std::thread::park_timeout(Duration::from_millis(5));
     }
 }
@@ -243,7 +243,7 @@ fn trimmed_history_verifies_from_anchor() {
     assert_eq!(reader.anchor(), head_at(1234));
     assert_eq!(reader.range(1, u64::MAX, 3000).unwrap(), all[1234..]);
     assert_eq!(reader.first_gap(2000).unwrap(), None);
-    assert_eq!(reader.verify(1, 2000, 5000).unwrap(), VerifyResult { last: head_at(2000), fault: None });
+    assert_eq!(reader.verify(1, 2000, 5000).unwrap(), VerifyResult { last: head_at(2000), error: None });
     wait_for("the old rows are deleted", || {
         reader.rows.iter().keys().all(|key| number_of(&key.unwrap()).unwrap() > 1234)
     });
@@ -297,8 +297,8 @@ fn mismatched_anchor_removes_nothing() {
 fn verification_reports_first_bad_row() {
     let (_dir, history) = history_with_rows(2000);
     let reader = history.reader();
-    let fault = |reader: &HistoryReader| reader.verify(1, 2000, 5000).unwrap().fault;
-    assert_eq!(fault(&reader), None);
+    let verify_error = |reader: &HistoryReader| reader.verify(1, 2000, 5000).unwrap().error;
+    assert_eq!(verify_error(&reader), None);
     let block_of = |number: u64| {
         let key = reader.rows.range(..=key(number, u16::MAX)).next_back().unwrap().unwrap().0;
         (number_of(&key).unwrap(), key)
@@ -311,8 +311,8 @@ fn verification_reports_first_bad_row() {
     let length = "row ".len() + first.to_string().len();
     value[2 + 32 + 4 + length - 1] ^= 1;
     reader.rows.insert(&block, value).unwrap();
-    assert_eq!(fault(&reader), Some(ChainError::Modified(first)));
-    assert_eq!(reader.verify(1, first - 1, 5000).unwrap().fault, None);
+    assert_eq!(verify_error(&reader), Some(ChainError::Modified(first)));
+    assert_eq!(reader.verify(1, first - 1, 5000).unwrap().error, None);
 
     // Swap the first two rows of the block.
     let mut rows = reader.range(first, first + 1, 2).unwrap();
@@ -325,21 +325,21 @@ fn verification_reports_first_bad_row() {
         at += 32 + 4 + row.bytes.len();
     }
     reader.rows.insert(&block, value).unwrap();
-    assert_eq!(fault(&reader), Some(ChainError::Modified(first)));
+    assert_eq!(verify_error(&reader), Some(ChainError::Modified(first)));
 
     // Truncate the block.
     reader.rows.insert(&block, &good[..good.len() - 1]).unwrap();
-    assert_eq!(fault(&reader), Some(ChainError::Unreadable(first)));
+    assert_eq!(verify_error(&reader), Some(ChainError::Unreadable(first)));
 
     // Delete the block.
     reader.rows.remove(&block).unwrap();
-    assert_eq!(fault(&reader), Some(ChainError::Missing(first)));
+    assert_eq!(verify_error(&reader), Some(ChainError::Missing(first)));
     reader.rows.insert(&block, good).unwrap();
-    assert_eq!(fault(&reader), None);
-    assert_eq!(reader.verify(1, 2001, 5000).unwrap().fault, Some(ChainError::Missing(2001)));
+    assert_eq!(verify_error(&reader), None);
+    assert_eq!(reader.verify(1, 2001, 5000).unwrap().error, Some(ChainError::Missing(2001)));
 
     // Verify incrementally.
     let part = reader.verify(1, 2000, 700).unwrap();
-    assert_eq!(part, VerifyResult { last: head_at(700), fault: None });
-    assert_eq!(reader.verify(701, 2000, 5000).unwrap(), VerifyResult { last: head_at(2000), fault: None });
+    assert_eq!(part, VerifyResult { last: head_at(700), error: None });
+    assert_eq!(reader.verify(701, 2000, 5000).unwrap(), VerifyResult { last: head_at(2000), error: None });
 }

@@ -46,7 +46,7 @@ pub struct VerifyResult {
     /// The last valid row, or the starting position if the first row is invalid.
     pub last: HistoryHead,
     /// The error that stopped verification, if any.
-    pub fault: Option<ChainError>,
+    pub error: Option<ChainError>,
 }
 
 impl HistoryReader {
@@ -86,11 +86,11 @@ impl HistoryReader {
                 last = HistoryHead { number: row.number, hash: row.hash };
             }
         }
-        Ok(VerifyResult { last, fault: None })
+        Ok(VerifyResult { last, error: None })
     }
 }
 
 #[expect(clippy::unnecessary_wraps, reason = "matches the caller's return type")]
-const fn failed_at(last: HistoryHead, fault: ChainError) -> Result<VerifyResult, HistoryError> {
-    Ok(VerifyResult { last, fault: Some(fault) })
+const fn failed_at(last: HistoryHead, error: ChainError) -> Result<VerifyResult, HistoryError> {
+    Ok(VerifyResult { last, error: Some(error) })
 }

@@ -145,11 +145,11 @@ fn received_snapshot_is_verified_before_rename() {
     assert!(half.finish().is_err());
     assert_eq!(fs::read_dir(receiver.path()).unwrap().count(), 0);
 
-    let mut whole = dir.receive().unwrap();
+    let mut complete = dir.receive().unwrap();
     for chunk in bytes.chunks(1000) {
-        whole.push(chunk).unwrap();
+        complete.push(chunk).unwrap();
     }
-    let received = whole.finish().unwrap();
+    let received = complete.finish().unwrap();
     assert_eq!((received.id(), &received.header), (file.id(), &file.header));
     assert_eq!(read(&received).unwrap(), contents());
 

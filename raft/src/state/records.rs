@@ -20,9 +20,9 @@ use tessera_core::time::UnixMillis;
 use tessera_core::txn::Revision;
 
 pub(crate) use self::loader::RecordLoader;
+use crate::btree::PagedMap;
 use crate::codec::reader::Reader;
 use crate::codec::{self, CodecError};
-use crate::pages::PagedMap;
 
 /// Records, indexes and expiries.
 #[derive(Clone, Debug, Default)]

@@ -236,13 +236,13 @@ proptest! {
         let (versions, _, _) = run(&decisions);
         for pair in versions.windows(2) {
             let (before, after) = (&pair[0], &pair[1]);
-            let (was, is) = (expected_indexes(before), expected_indexes(after));
-            for index in was.keys().chain(is.keys()) {
+            let (old, is) = (expected_indexes(before), expected_indexes(after));
+            for index in old.keys().chain(is.keys()) {
                 let (revision, members) = after.index(index);
                 let expected: Vec<Key> = is.get(index).into_iter().flatten().cloned().collect();
                 prop_assert_eq!(&members, &expected);
                 prop_assert_eq!(after.index_len(index), expected.len());
-                if was.get(index) != is.get(index) {
+                if old.get(index) != is.get(index) {
                     prop_assert_ne!(revision, before.index_revision(index), "stale revision for {:?}", index);
                 } else if !index.tracks_content() {
                     prop_assert_eq!(revision, before.index_revision(index));

@@ -172,8 +172,8 @@ impl Peers {
     }
 
     /// Marks vote requests as part of a leadership transfer from `former`. `None` clears the mark.
-    pub(crate) fn set_transfer_source(&self, former: Option<Vote>) {
-        *locked(&self.transfer_source) = former;
+    pub(crate) fn set_transfer_source(&self, previous_vote: Option<Vote>) {
+        *locked(&self.transfer_source) = previous_vote;
     }
 
     /// Pauses or resumes entries and heartbeats. Pending requests wait while paused.

@@ -128,7 +128,7 @@ pub(crate) fn withhold_membership(
     target: NodeId,
     rpc: &mut AppendEntriesRequest<TypeConfig>,
 ) -> Option<AppendReply> {
-    let is_held_back = |entry: &Entry| match &entry.payload {
+    let is_withheld = |entry: &Entry| match &entry.payload {
         EntryPayload::Membership(members) => {
             Some(entry.log_id) > rpc.leader_commit
                 && !members.voter_ids().any(|id| id == target)
@@ -138,7 +138,7 @@ pub(crate) fn withhold_membership(
         }
         EntryPayload::Blank | EntryPayload::Normal(_) => false,
     };
-    let first = rpc.entries.iter().position(is_held_back)?;
+    let first = rpc.entries.iter().position(is_withheld)?;
     rpc.entries.truncate(first);
     Some(AppendReply::PartialSuccess(rpc.entries.last().map(|entry| entry.log_id).or(rpc.prev_log_id)))
 }

@@ -107,7 +107,7 @@ pub(crate) struct Forwarder {
     peers: Arc<Peers>,
     runtime: Handle,
     link: ArcSwapOption<LeaderLink>,
-    opening: tokio::sync::Mutex<()>,
+    open_lock: tokio::sync::Mutex<()>,
     pub(crate) counters: ForwardCounters,
 }
 
@@ -125,7 +125,7 @@ impl Forwarder {
             peers,
             runtime,
             link: ArcSwapOption::empty(),
-            opening: tokio::sync::Mutex::default(),
+            open_lock: tokio::sync::Mutex::default(),
             counters: ForwardCounters::default(),
         }
     }
@@ -189,7 +189,7 @@ impl Forwarder {
     }
 
     async fn new_link(&self, leader: NodeId, info: &Member) -> Result<Arc<LeaderLink>, Status> {
-        let _guard = self.opening.lock().await;
+        let _guard = self.open_lock.lock().await;
         if let Some(link) = self.current_link(leader) {
             return Ok(link);
         }

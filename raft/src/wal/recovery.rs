@@ -37,8 +37,8 @@ pub enum OpenError {
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum Corruption {
     /// An invalid record that cannot be explained by a torn write.
-    #[error("{fault}, but record {later} of a later write follows")]
-    BadRecord { fault: RecordError, later: u64 },
+    #[error("{error}, but record {later} of a later write follows")]
+    BadRecord { error: RecordError, later: u64 },
     #[error("{0}, but a newer segment exists")]
     BadRecordInSealedSegment(RecordError),
     /// A record this version cannot read.
@@ -189,7 +189,7 @@ pub(super) fn recover(config: &WalConfig) -> Result<RecoveredLog, OpenError> {
     for (position, (number, path)) in segments.into_iter().enumerate() {
         let bytes = fs::read(&path).map_err(io_error("read", &path))?;
         let corrupt = |offset, corruption| OpenError::Corrupt { path: path.clone(), offset, corruption };
-        let header = SegmentHeader::decode(&bytes).map_err(|fault| corrupt(0, Corruption::Header(fault)))?;
+        let header = SegmentHeader::decode(&bytes).map_err(|error| corrupt(0, Corruption::Header(error)))?;
         config.check_owner(&path, header.cluster, header.node)?;
         let expected = next_number.unwrap_or(number);
         if number != expected || header.number != number {
@@ -291,13 +291,13 @@ fn read_segment(
                 sequence = sequence.saturating_add(1);
                 at += decoded.len;
             }
-            Err(fault @ (RecordError::UnknownKind(_) | RecordError::Body { .. })) => {
-                return Err((offset, Corruption::Unreadable(fault)));
+            Err(error @ (RecordError::UnknownKind(_) | RecordError::Body { .. })) => {
+                return Err((offset, Corruption::Unreadable(error)));
             }
-            Err(fault) if !is_newest => return Err((offset, Corruption::BadRecordInSealedSegment(fault))),
-            Err(fault) => {
+            Err(error) if !is_newest => return Err((offset, Corruption::BadRecordInSealedSegment(error))),
+            Err(error) => {
                 if let Some(later) = find_later_write(rest, sequence) {
-                    return Err((offset, Corruption::BadRecord { fault, later }));
+                    return Err((offset, Corruption::BadRecord { error, later }));
                 }
                 let torn = rest.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
                 torn_bytes = byte_offset(torn);

@@ -226,8 +226,9 @@ impl Writer {
         };
         self.active = Some(draft.complete(&header)?);
         let WriterState { vote, purged, committed, .. } = self.position;
-        let carried = [vote.map(Record::Vote), purged.map(Record::Purge), committed.map(Record::Committed)];
-        for record in carried.into_iter().flatten() {
+        let carried_over =
+            [vote.map(Record::Vote), purged.map(Record::Purge), committed.map(Record::Committed)];
+        for record in carried_over.into_iter().flatten() {
             self.stage(&record).map_err(io::Error::other)?;
         }
         Ok(())

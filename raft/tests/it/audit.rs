@@ -56,14 +56,14 @@ async fn with_rows(count: u64) -> TestCluster {
     nodes.converged_state().await;
     for store in nodes.all() {
         let check = store.verify_history(1, 1000).await.unwrap();
-        assert_eq!((check.fault, check.verified), (None, store.view().history()));
+        assert_eq!((check.error, check.verified), (None, store.view().history()));
         assert!(check.is_complete());
     }
     nodes
 }
 
 async fn chain_error(store: &Store) -> Option<ChainError> {
-    store.verify_history(1, 1000).await.unwrap().fault
+    store.verify_history(1, 1000).await.unwrap().error
 }
 
 #[tokio::test]
@@ -136,7 +136,7 @@ async fn retention_applies_to_all_nodes_including_offline_ones() {
     .await;
     assert_eq!(leader.history().range(1, 99, 99).unwrap()[0].number, 21);
     let check = leader.verify_history(1, 1000).await.unwrap();
-    assert_eq!((check.fault, check.anchor, check.verified.number), (None, anchor, 41));
+    assert_eq!((check.error, check.anchor, check.verified.number), (None, anchor, 41));
 
     // The offline node has also lost its history, and must fetch only the retained rows.
     let history = nodes.data_dir(offline).join("history");
@@ -148,6 +148,6 @@ async fn retention_applies_to_all_nodes_including_offline_ones() {
     wait_until("the rows are fetched from the others", || restarted.history().status().contiguous == 41)
         .await;
     let check = restarted.verify_history(1, 1000).await.unwrap();
-    assert_eq!((check.fault, check.anchor, check.verified), (None, anchor, restarted.view().history()));
+    assert_eq!((check.error, check.anchor, check.verified), (None, anchor, restarted.view().history()));
     assert_eq!(restarted.history().range(1, 99, 99).unwrap()[0].number, 21);
 }

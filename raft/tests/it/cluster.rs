@@ -28,7 +28,7 @@ async fn commit_from_any_node_reaches_every_node() {
 }
 
 #[tokio::test]
-async fn barrier_sees_what_any_node_has_committed() {
+async fn barrier_sees_commits_from_all_nodes() {
     let nodes = TestCluster::bootstrap(3, |_| {}).await;
     for round in 0..30 {
         let revision = assert_committed(nodes.get(1 + round % 3).commit(set("t", round)).await);
@@ -190,8 +190,8 @@ async fn node_is_added_promoted_and_removed() {
     let joined = nodes.start(4).await;
     leader.add_learner(4, nodes.member(4)).await.unwrap();
     leader.add_learner(4, nodes.member(4)).await.unwrap();
-    let taken = leader.add_learner(5, nodes.member(4)).await;
-    assert!(matches!(taken, Err(ClusterError::SameAddress(4, 5))));
+    let result = leader.add_learner(5, nodes.member(4)).await;
+    assert!(matches!(result, Err(ClusterError::SameAddress(4, 5))));
     wait_until("the learner is in sync", || {
         leader.lag(4) == Some(0) && joined.status().role == Role::Learner
     })

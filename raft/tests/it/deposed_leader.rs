@@ -16,34 +16,34 @@ const PAST_MAX_BACKOFF: Duration = Duration::from_millis(1500);
 
 /// Node roles after the leadership transfer.
 struct Roles {
-    former: u64,
+    old_leader: u64,
     successor: u64,
     offline: u64,
 }
 
 /// Kills a follower, commits more entries, and transfers leadership while replication to that follower is backing off.
 async fn transfer_with_lagging_follower(nodes: &mut TestCluster) -> Roles {
-    let (former, away) = (nodes.leader().await, nodes.any_follower().await);
-    assert_committed(nodes.get(former).commit(set("t", 1)).await);
+    let (old_leader, away) = (nodes.leader().await, nodes.any_follower().await);
+    assert_committed(nodes.get(old_leader).commit(set("t", 1)).await);
     nodes.converged_state().await;
     nodes.kill(away).await;
     let pause = tokio::time::sleep(UNTIL_MAX_BACKOFF);
-    commit_each(&nodes.get(former), "t", 2..=10).await;
+    commit_each(&nodes.get(old_leader), "t", 2..=10).await;
     pause.await;
     let successor = nodes.any_follower().await;
     nodes.transfer_leadership(successor).await;
-    Roles { former, successor, offline: away }
+    Roles { old_leader, successor, offline: away }
 }
 
 #[tokio::test]
 async fn deposed_leader_survives_purge_of_unreplicated_entries() {
     let mut nodes = TestCluster::bootstrap(3, |config| config.snapshot = short_log()).await;
     let roles = transfer_with_lagging_follower(&mut nodes).await;
-    let former = nodes.get(roles.former);
-    former.snapshot().await.unwrap();
-    wait_until("there is a snapshot", || former.status().snapshot_index > 0).await;
-    assert_stays_true("the old leader keeps running", PAST_MAX_BACKOFF, || former.is_running()).await;
-    assert_committed(former.commit(set("t", 11)).await);
+    let old_leader = nodes.get(roles.old_leader);
+    old_leader.snapshot().await.unwrap();
+    wait_until("there is a snapshot", || old_leader.status().snapshot_index > 0).await;
+    assert_stays_true("the old leader keeps running", PAST_MAX_BACKOFF, || old_leader.is_running()).await;
+    assert_committed(old_leader.commit(set("t", 11)).await);
     nodes.start(roles.offline).await;
     assert_eq!(counter(&*nodes.converged_state().await, "t"), 11);
 }

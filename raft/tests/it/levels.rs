@@ -18,7 +18,7 @@ use crate::support::{
 };
 
 /// A version that is one format level ahead.
-const NEWER: u32 = FIRST_LEVEL + 1;
+const NEXT_LEVEL: u32 = FIRST_LEVEL + 1;
 
 /// Builds the transaction that raises the format level.
 pub(crate) fn raise_level(state: &State, level: u32) -> Txn {
@@ -31,21 +31,21 @@ pub(crate) fn raise_level(state: &State, level: u32) -> Txn {
 }
 
 fn newer(mut config: StoreConfig) -> StoreConfig {
-    config.format_level = NEWER;
+    config.format_level = NEXT_LEVEL;
     config
 }
 
 /// Starts three nodes of the newer version and raises the format level.
 async fn upgraded_cluster() -> TestCluster {
     let nodes = TestCluster::bootstrap(3, |config| {
-        config.format_level = NEWER;
+        config.format_level = NEXT_LEVEL;
         config.snapshot = short_log();
     })
     .await;
     let store = nodes.get(1);
     wait_until("a leader is elected", || store.status().leader.is_some()).await;
-    assert_eq!(wait_for_upgrade(&store).await, NEWER);
-    assert_committed(store.commit(raise_level(&store.view(), NEWER)).await);
+    assert_eq!(wait_for_upgrade(&store).await, NEXT_LEVEL);
+    assert_committed(store.commit(raise_level(&store.view(), NEXT_LEVEL)).await);
     nodes.converged_state().await;
     nodes
 }
@@ -93,16 +93,16 @@ async fn level_stays_low_until_all_nodes_are_upgraded() {
         assert_committed(nodes.get(node).commit(set("t", 10 + node)).await);
     }
     let store = nodes.get(2);
-    assert_eq!(wait_for_upgrade(&store).await, NEWER);
-    assert_committed(store.commit(raise_level(&store.view(), NEWER)).await);
+    assert_eq!(wait_for_upgrade(&store).await, NEXT_LEVEL);
+    assert_committed(store.commit(raise_level(&store.view(), NEXT_LEVEL)).await);
     let state = nodes.converged_state().await;
-    assert_eq!((state.format_level(), counter(&*state, "t")), (NEWER, 13));
+    assert_eq!((state.format_level(), counter(&*state, "t")), (NEXT_LEVEL, 13));
     assert_eq!(available_upgrade(&store).await, None, "already at the highest level");
 }
 
 #[tokio::test]
 async fn level_is_not_raised_while_a_member_is_unreachable() {
-    let mut nodes = TestCluster::bootstrap(3, |config| config.format_level = NEWER).await;
+    let mut nodes = TestCluster::bootstrap(3, |config| config.format_level = NEXT_LEVEL).await;
     nodes.kill_follower().await;
     let leader = nodes.get(nodes.leader().await);
     assert_eq!(leader.available_format_upgrade().await, None);

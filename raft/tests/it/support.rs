@@ -131,12 +131,12 @@ impl TestCluster {
     }
 
     pub(crate) async fn start_with(&mut self, node: u64, config: StoreConfig) -> Store {
-        let store =
+        let resolver =
             open(config).await.unwrap_or_else(|error| panic!("failed to start node {node}: {error:?}"));
-        store.admit(GENESIS).await.unwrap();
-        self.addresses.insert(node, store.listen_addr());
-        self.running.insert(node, store.clone());
-        store
+        resolver.admit(GENESIS).await.unwrap();
+        self.addresses.insert(node, resolver.listen_addr());
+        self.running.insert(node, resolver.clone());
+        resolver
     }
 
     /// Stops a node without transferring leadership.
@@ -260,15 +260,15 @@ pub(crate) fn short_log() -> SnapshotPolicy {
 
 /// Waits for a condition.
 #[track_caller]
-pub(crate) fn wait_until(what: &str, mut condition: impl FnMut() -> bool) -> impl Future<Output = ()> {
+pub(crate) fn wait_until(description: &str, mut condition: impl FnMut() -> bool) -> impl Future<Output = ()> {
     let caller = std::panic::Location::caller();
-    let what = what.to_owned();
+    let description = description.to_owned();
     async move {
         let deadline = Instant::now() + TEST_TIMEOUT;
         while !condition() {
             assert!(
                 Instant::now() < deadline,
-                "{caller}: timed out after {TEST_TIMEOUT:?} waiting until {what}"
+                "{caller}: timed out after {TEST_TIMEOUT:?} waiting until {description}"
             );
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
@@ -278,16 +278,16 @@ pub(crate) fn wait_until(what: &str, mut condition: impl FnMut() -> bool) -> imp
 /// Asserts that a condition stays true for the given time.
 #[track_caller]
 pub(crate) fn assert_stays_true(
-    what: &str,
+    description: &str,
     time: Duration,
     mut condition: impl FnMut() -> bool,
 ) -> impl Future<Output = ()> {
     let caller = std::panic::Location::caller();
-    let what = what.to_owned();
+    let description = description.to_owned();
     async move {
         let deadline = Instant::now() + time;
         while Instant::now() < deadline {
-            assert!(condition(), "{caller}: condition became false: {what}");
+            assert!(condition(), "{caller}: condition became false: {description}");
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     }

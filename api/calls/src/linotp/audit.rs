@@ -4,9 +4,9 @@
 //! memory use.
 
 pub(crate) mod auditlog;
+pub(crate) mod export;
 pub(crate) mod key;
 pub(crate) mod search;
-pub(crate) mod trail;
 
 use bytes::Bytes;
 use http::HeaderValue;

@@ -12,7 +12,7 @@ use super::admin::{
     owner, resync, set, set_validity, show, testresolver, unpair, userlist, why,
 };
 use super::api_v2::{realms, resolvers, tokens};
-use super::audit::{auditlog, key, search, trail};
+use super::audit::{auditlog, export, key, search};
 use super::gettoken::{getmultiotp, getotp};
 use super::manage::{self, context, users};
 use super::reporting::{self, list};
@@ -195,7 +195,7 @@ fn manage(table: RouteTable) -> RouteTable {
 fn monitoring(table: RouteTable) -> RouteTable {
     routes! { table;
         Any "/audit/search", needs(&access::VIEW) => search::{search, SEARCH};
-        Get "/audit/trail", needs(&access::VIEW) => trail::{trail, TRAIL};
+        Get "/audit/trail", needs(&access::VIEW) => export::{export, EXPORT};
         Get "/audit/key", needs(&access::VIEW) => key::{key, KEY};
         Get "/api/v2/auditlog/", needs(&access::VIEW) => auditlog::{auditlog, AUDITLOG};
         Any "/monitoring/tokens", IN_HANDLER => monitoring::{tokens, TOKENS};

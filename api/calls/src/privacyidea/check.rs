@@ -10,7 +10,9 @@ use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, ReplyOutcome};
 use tessera_core::decide::login::authorize::LoginDetail;
 use tessera_core::decide::login::passkey::CheckPasskey;
-use tessera_core::decide::login::privacyidea::{Credential, PluginCheck, PluginVerdict, PollTransaction};
+use tessera_core::decide::login::privacyidea::{
+    Credential, PollTransaction, PrivacyideaCheck, PrivacyideaVerdict,
+};
 use tessera_core::decide::login::validate::Check;
 use tessera_core::secret::SecretText;
 
@@ -37,10 +39,12 @@ pub(crate) const CHECK: Doc = Doc::new("Checks a login and replies in privacyIDE
 
 pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
     let mut call = normalize(call, "validate/check");
-    let request =
-        PluginCheck { credential: read(&mut call), supports_offline: is_one_of(&call, &OFFLINE_PLUGINS) };
+    let request = PrivacyideaCheck {
+        credential: read(&mut call),
+        supports_offline: is_one_of(&call, &OFFLINE_PLUGINS),
+    };
     let is_passkey = matches!(request.credential, Credential::Passkey(_));
-    let PluginVerdict { verdict, accepted, offline: supply } = run(&call, request).await?;
+    let PrivacyideaVerdict { verdict, accepted, offline } = run(&call, request).await?;
     if !verdict.accepted {
         let (authentication, detail) = match (challenge::entries(&verdict).as_slice(), &verdict.detail) {
             ([], Some(failure @ LoginDetail::Failure(sentence))) => match failure.failure_reason() {
@@ -65,9 +69,9 @@ pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
     }
     if let Some((login, realm, serial)) = accepted {
         merge(&mut detail, json!({ "username": login, "user-realm": realm, "serial": serial }));
-        if let Some(supply) = supply {
+        if let Some(offline) = offline {
             let owner = json!({ "user": login, "username": login, "serial": serial });
-            merge(&mut members, offline::items(supply, owner, is_passkey).await?);
+            merge(&mut members, offline::items(offline, owner, is_passkey).await?);
         }
     }
     merge(&mut members, json!({ "detail": detail }));
@@ -81,25 +85,25 @@ pub(crate) const RADIUSCHECK: Doc =
 pub(crate) async fn radiuscheck(call: Call) -> Result<Reply, Failure> {
     // The caller is the `rest` module, which also identifies as FreeRADIUS but encodes only once.
     let mut call = call.audited_as("validate/check");
-    let request = PluginCheck { credential: read(&mut call), supports_offline: false };
+    let request = PrivacyideaCheck { credential: read(&mut call), supports_offline: false };
     Ok(match run(&call, request).await?.verdict.accepted {
         true => Reply::empty(StatusCode::NO_CONTENT, ReplyOutcome::Ok),
         false => Reply::empty(StatusCode::BAD_REQUEST, ReplyOutcome::Rejected),
     })
 }
 
-async fn run(call: &Call, request: PluginCheck) -> Result<PluginVerdict, Failure> {
-    let decide = async |request: PluginCheck| match call.run(request).await {
-        Err(Failure::Refused { .. }) => Ok(PluginVerdict::default()),
+async fn run(call: &Call, request: PrivacyideaCheck) -> Result<PrivacyideaVerdict, Failure> {
+    let decide = async |request: PrivacyideaCheck| match call.run(request).await {
+        Err(Failure::Refused { .. }) => Ok(PrivacyideaVerdict::default()),
         decided => decided,
     };
     let first = decide(request).await?;
     match wait::for_phone(call, &first.verdict).await? {
         PhoneConfirmation::NotRequired => Ok(first),
         PhoneConfirmation::Confirmed(check) => {
-            decide(PluginCheck { credential: Credential::Named(*check), supports_offline: false }).await
+            decide(PrivacyideaCheck { credential: Credential::Named(*check), supports_offline: false }).await
         }
-        PhoneConfirmation::Unconfirmed => Ok(PluginVerdict::default()),
+        PhoneConfirmation::Unconfirmed => Ok(PrivacyideaVerdict::default()),
     }
 }
 

@@ -52,11 +52,11 @@ pub(crate) async fn refill(call: Call) -> Result<Reply, Failure> {
 
 /// Builds the `auth_items` field. `item` identifies the owner.
 pub(super) async fn items(
-    supply: OfflineCredentials,
+    offline: OfflineCredentials,
     mut item: Value,
     is_passkey: bool,
 ) -> Result<Value, RunError> {
-    let OfflineCredentials { refill_token, codes, key } = supply;
+    let OfflineCredentials { refill_token, codes, key } = offline;
     let response = match key {
         Some(key) => {
             let field = |name| key.get(name).and_then(Value::as_str).unwrap_or_default();

@@ -44,7 +44,7 @@ pub(crate) async fn auth(call: Call) -> Result<Reply, Failure> {
         };
     let node = &call.shared.node;
     let Ok(token) =
-        ScopedToken::PLUGIN.issue(&*node.store().view(), &node.keyring(), &admitted, node.store().now())
+        ScopedToken::PRIVACYIDEA.issue(&*node.store().view(), &node.keyring(), &admitted, node.store().now())
     else {
         return Ok(Reply::unavailable());
     };
@@ -120,7 +120,7 @@ pub(crate) async fn init(call: Call) -> Result<Reply, Failure> {
     let request = Init {
         token_type: requested_type(&call),
         user: call.user(),
-        seed: SeedSource { generate: given.is_none(), given },
+        seed: SeedSource { generate: given.is_none(), provided: given },
         description: call.params.owned("description"),
         pin: call.params.take_secret("pin"),
         ..Init::default()

@@ -159,8 +159,8 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
     let audit =
         call.shared.node.verify_audit(from, BATCH_ROWS).await.map_err(|error| read_failure(&error))?;
     let check = audit.chain;
-    let broken = check.fault.map(|fault| Fault { row: fault.row(), text: fault.to_string() });
-    let forged = audit.fault.map(|fault| Fault { row: fault.row(), text: fault.to_string() });
+    let broken = check.error.map(|cause| Fault { row: cause.row(), text: cause.to_string() });
+    let forged = audit.error.map(|cause| Fault { row: cause.row(), text: cause.to_string() });
     let complete = check.is_complete() || forged.is_some();
     Ok(reply::value(History {
         node,

@@ -98,8 +98,8 @@ impl CookieOptions {
 
 /// Clears all cookies of a session.
 pub fn clear(reply: Reply, names: &CookieNames) -> Reply {
-    let former = LEGACY_NAMES.iter().filter(|_| names.common).map(|name| (*name).to_owned());
-    names.pairs().into_iter().flatten().chain(former).fold(reply, |reply, name| {
+    let legacy_names = LEGACY_NAMES.iter().filter(|_| names.common).map(|name| (*name).to_owned());
+    names.pairs().into_iter().flatten().chain(legacy_names).fold(reply, |reply, name| {
         let ended = "Expires=Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=0; Path=/; SameSite=Lax";
         with_cookie(reply, &format!("{name}=; {ended}"))
     })

@@ -45,7 +45,7 @@ pub struct Claims {
     pub(crate) began_at: Option<u64>,
     /// Identifies the session for logout. Renewals keep it, so a logout ends every copy of the session.
     pub jti: String,
-    /// [`ACCESS`], [`PASSWORD`] or [`PLUGIN`].
+    /// [`ACCESS`], [`PASSWORD`] or [`PRIVACYIDEA`].
     #[serde(rename = "type")]
     pub kind: String,
     pub(crate) sub: Subject,
@@ -112,7 +112,7 @@ pub(crate) const ACCESS: &str = "access";
 /// Token type that proves a correct password while the second factor is pending.
 pub(crate) const PASSWORD: &str = "password";
 /// Token type for a plugin's service account.
-pub(crate) const PLUGIN: &str = "plugin";
+pub(crate) const PRIVACYIDEA: &str = "plugin";
 
 /// Verifies a session token's signature, type and validity period.
 pub(crate) fn verify(token: &str, key: &[u8], now: u64) -> Result<Claims, InvalidToken> {

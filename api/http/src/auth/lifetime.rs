@@ -33,13 +33,13 @@ impl Lifetime {
 
 impl Claims {
     /// Returns the session's start time. For tokens issued by earlier versions, this is their last renewal.
-    pub(crate) fn began_at(&self) -> UnixMillis {
+    pub(crate) fn started_at(&self) -> UnixMillis {
         self.began_at.map_or_else(|| UnixMillis::from_seconds(self.iat), UnixMillis)
     }
 
     /// Returns true if the session has reached its absolute lifetime. The token's own expiry may be later, or absent.
     pub(crate) fn is_too_old(&self, now: UnixMillis, lifetime: Lifetime) -> bool {
-        lifetime.limit(self.began_at()) <= now.seconds()
+        lifetime.limit(self.started_at()) <= now.seconds()
     }
 
     /// Returns the latest time at which any copy of the session can expire. A copy may have just been renewed, possibly
@@ -57,7 +57,7 @@ impl Claims {
 
     /// Returns true if the session is close enough to expiry to be renewed.
     pub fn needs_renewal(&self, now: UnixMillis, lifetime: Lifetime) -> bool {
-        let can_be_extended = |end: &u64| *end < lifetime.limit(self.began_at());
+        let can_be_extended = |end: &u64| *end < lifetime.limit(self.started_at());
         self.exp
             .filter(can_be_extended)
             .is_some_and(|end| end.saturating_sub(now.seconds()) < lifetime.refresh)

@@ -69,9 +69,9 @@ pub(crate) fn resume(
     if session.claims.is_too_old(now, lifetime) || session.claims.is_signed_out(state) {
         return Err(InvalidToken);
     }
-    let standing =
+    let fingerprint =
         session_fingerprint(state, keyring, &key, &session.claims.administrator()).ok_or(InvalidToken)?;
-    if constant_time_eq(standing.as_bytes(), session.claims.standing.as_bytes()) {
+    if constant_time_eq(fingerprint.as_bytes(), session.claims.standing.as_bytes()) {
         Ok(session)
     } else {
         Err(InvalidToken)
@@ -87,8 +87,8 @@ pub fn begin(
     lifetime: Lifetime,
 ) -> Result<(IssuedSession, CookieNames), InvalidToken> {
     let key = key(state, keyring).ok_or(InvalidToken)?;
-    let basis = new_identity(state, keyring, &key, admitted)?;
-    Ok((issue(&admitted.administrator, basis, &key, now, lifetime)?, CookieNames::new(&key)))
+    let identity = new_identity(state, keyring, &key, admitted)?;
+    Ok((issue(&admitted.administrator, identity, &key, now, lifetime)?, CookieNames::new(&key)))
 }
 
 fn new_identity(
@@ -97,14 +97,15 @@ fn new_identity(
     key: &[u8],
     admitted: &AuthenticatedAdmin,
 ) -> Result<SessionIdentity, InvalidToken> {
-    let standing = session_fingerprint(state, keyring, key, &admitted.administrator).ok_or(InvalidToken)?;
+    let fingerprint =
+        session_fingerprint(state, keyring, key, &admitted.administrator).ok_or(InvalidToken)?;
     let credential = admitted.credential.as_ref().map(|text| credential_fingerprint(key, text));
     Ok(SessionIdentity {
         jti: Uuid::new_v4().to_string(),
-        standing,
+        fingerprint,
         credential: credential.unwrap_or_default(),
         user_id: claimed_id(admitted),
-        began_at: admitted.at,
+        started_at: admitted.at,
     })
 }
 
@@ -128,7 +129,7 @@ impl ScopedToken {
     /// Proves to the second sign-in step that the password was correct.
     pub const FIRST_STEP: Self = Self { kind: jwt::PASSWORD, seconds: 300 };
     /// Authenticates privacyIDEA plugins.
-    pub const PLUGIN: Self = Self { kind: jwt::PLUGIN, seconds: 3600 };
+    pub const PRIVACYIDEA: Self = Self { kind: jwt::PRIVACYIDEA, seconds: 3600 };
 
     pub fn issue(
         self,
@@ -138,10 +139,10 @@ impl ScopedToken {
         now: UnixMillis,
     ) -> Result<String, InvalidToken> {
         let key = key(state, keyring).ok_or(InvalidToken)?;
-        let basis = new_identity(state, keyring, &key, admitted)?;
+        let identity = new_identity(state, keyring, &key, admitted)?;
         let lifetime = Lifetime { expires: self.seconds, refresh: 0, max: self.seconds };
         let claims =
-            Claims { kind: self.kind.to_owned(), ..claims(&admitted.administrator, basis, now, lifetime) };
+            Claims { kind: self.kind.to_owned(), ..claims(&admitted.administrator, identity, now, lifetime) };
         jwt::sign(&claims, &key)
     }
 
@@ -158,9 +159,9 @@ impl ScopedToken {
         if claims.is_signed_out(state) {
             return Err(InvalidToken);
         }
-        let standing =
+        let fingerprint =
             session_fingerprint(state, keyring, &key, &claims.administrator()).ok_or(InvalidToken)?;
-        if constant_time_eq(standing.as_bytes(), claims.standing.as_bytes()) {
+        if constant_time_eq(fingerprint.as_bytes(), claims.standing.as_bytes()) {
             Ok(claims)
         } else {
             Err(InvalidToken)
@@ -182,10 +183,15 @@ pub fn renew(
     lifetime: Lifetime,
 ) -> Result<IssuedSession, InvalidToken> {
     let key = key(state, keyring).ok_or(InvalidToken)?;
-    let Claims { jti, standing, credential, sub, .. } = claims.clone();
-    let basis =
-        SessionIdentity { jti, standing, credential, user_id: sub.user_id, began_at: claims.began_at() };
-    issue(&claims.administrator(), basis, &key, now, lifetime)
+    let Claims { jti, standing: fingerprint, credential, sub, .. } = claims.clone();
+    let identity = SessionIdentity {
+        jti,
+        fingerprint,
+        credential,
+        user_id: sub.user_id,
+        started_at: claims.started_at(),
+    };
+    issue(&claims.administrator(), identity, &key, now, lifetime)
 }
 
 /// Reissues the token with updated claims, keeping its expiry and CSRF token.
@@ -217,10 +223,10 @@ pub(crate) fn revalidate(
 /// The claims that stay the same across renewals, apart from the administrator.
 struct SessionIdentity {
     jti: String,
-    standing: String,
+    fingerprint: String,
     credential: String,
     user_id: String,
-    began_at: UnixMillis,
+    started_at: UnixMillis,
 }
 
 fn issue(
@@ -238,7 +244,7 @@ fn claims(admin: &Administrator, identity: SessionIdentity, now: UnixMillis, lif
     Claims {
         fresh: false,
         iat: now.seconds(),
-        began_at: Some(identity.began_at.0),
+        began_at: Some(identity.started_at.0),
         jti: identity.jti,
         kind: jwt::ACCESS.to_owned(),
         sub: Subject {
@@ -250,9 +256,9 @@ fn claims(admin: &Administrator, identity: SessionIdentity, now: UnixMillis, lif
         },
         nbf: now.seconds(),
         csrf: Uuid::new_v4().to_string(),
-        standing: identity.standing,
+        standing: identity.fingerprint,
         credential: identity.credential,
-        exp: lifetime.expiry(identity.began_at, now),
+        exp: lifetime.expiry(identity.started_at, now),
     }
 }
 
@@ -352,7 +358,7 @@ impl Claims {
         let resolver = ResolverSpec::from(self.sub.resolver.as_str());
         let user_id = if is_local_admins(&resolver) { &self.sub.username } else { &self.sub.user_id };
         let owner = Owner { resolver, user_id: user_id.as_str().into() };
-        AdminSession { id: self.jti.clone(), owner, started_at: self.began_at() }
+        AdminSession { id: self.jti.clone(), owner, started_at: self.started_at() }
     }
 
     fn is_signed_out(&self, state: &dyn StateRead) -> bool {

@@ -26,10 +26,10 @@ impl Call {
     pub async fn run_in_session<E: SelfServiceAction + 'static>(
         &self,
         name: &str,
-        errand: E,
+        action: E,
     ) -> Result<E::Reply, Failure> {
         let presented = self.user_session().ok_or(Refusal::NoSession)?;
-        self.run_as(&format!("userservice/{name}"), InSession(presented, errand)).await
+        self.run_as(&format!("userservice/{name}"), InSession(presented, action)).await
     }
 
     /// Attaches a newly created session to this call.
@@ -46,10 +46,10 @@ impl Call {
         name: &str,
         request: SignIn,
     ) -> Result<Option<(IssuedSession, tessera_core::record::SessionStage)>, Failure> {
-        let (door, earliest) = (request.kind, tokio::time::Instant::now() + MIN_REJECTION_TIME);
+        let (session_kind, earliest) = (request.kind, tokio::time::Instant::now() + MIN_REJECTION_TIME);
         match self.run_as(&format!("userservice/{name}"), request).await {
             Ok(Some((issued, stage))) => {
-                self.attach_session(door, &issued);
+                self.attach_session(session_kind, &issued);
                 Ok(Some((issued, stage)))
             }
             Ok(None) | Err(Failure::Refused { .. }) => {

@@ -29,7 +29,7 @@ pub async fn run<R: Request>(
     request: R,
     caller: &Caller,
 ) -> Result<Result<R::Reply, Refusal>, RunError> {
-    let guarded = Guarded { request, shared, limit_state, last: Mutex::default() };
+    let guarded = GuardedRequest { request, shared, limit_state, last: Mutex::default() };
     let (reply, _) = shared.node.run_login(&guarded, caller).await?;
     let mut last = guarded.last.into_inner().unwrap_or_else(PoisonError::into_inner);
     let mut observed = limit_state.observed();
@@ -43,7 +43,7 @@ pub async fn run<R: Request>(
 /// Wraps a request and aborts it if its user turns out to be over a limit.
 ///
 /// The caller then cannot learn whether a guess was correct, and no OTP is consumed.
-struct Guarded<'a, R> {
+struct GuardedRequest<'a, R> {
     request: R,
     shared: &'a SharedState,
     limit_state: &'a LimitState,
@@ -73,7 +73,7 @@ enum AttemptOutcome {
 
 // Every defaulted trait item must be forwarded to the inner request. A test checks the constants.
 #[deny(clippy::missing_trait_methods)]
-impl<R: Request> Request for Guarded<'_, R> {
+impl<R: Request> Request for GuardedRequest<'_, R> {
     type Reply = R::Reply;
 
     const AUDITED: bool = R::AUDITED;

@@ -252,8 +252,8 @@ fn latin1(bytes: &[u8]) -> String {
     // Each byte expands to at most three. Reallocation would leave copies in memory.
     let mut text = String::with_capacity(bytes.len().saturating_mul(3));
     text.extend(bytes.iter().map(|byte| {
-        let place = byte.checked_sub(0x80).and_then(|place| WINDOWS_1252.get(usize::from(place)));
-        place.copied().unwrap_or(char::from(*byte))
+        let index = byte.checked_sub(0x80).and_then(|index| WINDOWS_1252.get(usize::from(index)));
+        index.copied().unwrap_or(char::from(*byte))
     }));
     text
 }
@@ -357,10 +357,10 @@ mod tests {
         let params = form("httperror=400&httperror=404&user=%ff", "pass=1");
         assert!(params.has_invalid_utf8());
         assert_eq!(params.control().httperror.as_deref(), Some("404"));
-        let whole = form("httperror=400&httperror=404&user=%c3%bc", "pass=1");
-        assert!(!whole.has_invalid_utf8());
-        assert_eq!(whole.text("user"), Some("ü"));
-        assert_eq!(whole.control().httperror.as_deref(), Some("400"));
+        let complete = form("httperror=400&httperror=404&user=%c3%bc", "pass=1");
+        assert!(!complete.has_invalid_utf8());
+        assert_eq!(complete.text("user"), Some("ü"));
+        assert_eq!(complete.control().httperror.as_deref(), Some("400"));
     }
 
     /// `ü` is 0xfc in ISO 8859-1 and `€` 0x80 in Windows-1252.

@@ -7,7 +7,7 @@ use http::header::{CONTENT_TYPE, EXPECT, HeaderMap};
 use http::request::Parts;
 use http_body_util::BodyExt as _;
 
-use crate::access_control;
+use crate::admin_auth;
 use crate::describe::RequestClass;
 use crate::endpoint::Endpoint;
 use crate::error;
@@ -32,7 +32,7 @@ pub(super) async fn read(
     let path = path_params(endpoint, parts).await?;
     // Clients without a session get the small body limit.
     let class =
-        if endpoint.doc.class == RequestClass::File && access_control::has_admin_credentials(shared, parts) {
+        if endpoint.doc.class == RequestClass::File && admin_auth::has_admin_credentials(shared, parts) {
             RequestClass::File
         } else {
             RequestClass::Form

@@ -140,8 +140,8 @@ fn own_logins_do_not_refund_guesses_at_others() {
     for victim in [owner(1), name_key("user", &["alice"])] {
         assert_eq!(allowed_of_1000(&new_limiter(0, 6), &[victim], &[owner(1)], |_| owner(2)), 6);
     }
-    let namesakes = [owner(1), owner(2)];
-    assert_eq!(allowed_of_1000(&new_limiter(0, 6), &namesakes, &namesakes, |_| owner(2)), 6);
+    let same_name_users = [owner(1), owner(2)];
+    assert_eq!(allowed_of_1000(&new_limiter(0, 6), &same_name_users, &same_name_users, |_| owner(2)), 6);
 }
 
 #[test]
@@ -173,7 +173,7 @@ fn ipv6_networks_share_keys_and_trusted_clients_have_none() {
     let refusals = new_limiter(6, 6);
     let site = |client: &str| keys_for(&refusals, client, "");
     assert_eq!(site("2001:db8:1:2::3"), site("2001:db8:1:2:ffff::4"));
-    let shared = |one: &str, other: &str| site(one).iter().filter(|who| site(other).contains(who)).count();
+    let shared = |one: &str, other: &str| site(one).iter().filter(|user| site(other).contains(user)).count();
     assert_eq!(shared("2001:db8:1:2::3", "2001:db8:1:3::3"), 2);
     assert_eq!(shared("2001:db8:1:2::3", "2001:db8:1:200::3"), 1);
     assert_eq!(shared("2001:db8:1:2::3", "2001:db8:2:2::3"), 0);

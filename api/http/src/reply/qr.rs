@@ -14,7 +14,7 @@ use super::{Reply, escape};
 /// Pixels per module.
 const MODULE: usize = 10;
 /// Quiet zone around the symbol, in modules.
-const BORDER: usize = 4;
+const QUIET_ZONE: usize = 4;
 
 /// The text is too long for a QR symbol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -49,7 +49,7 @@ fn scan_line(modules: Option<&[Color]>, pixels: usize) -> Vec<u8> {
         if *color != Color::Dark {
             continue;
         }
-        for pixel in (BORDER + column) * MODULE..(BORDER + column + 1) * MODULE {
+        for pixel in (QUIET_ZONE + column) * MODULE..(QUIET_ZONE + column + 1) * MODULE {
             if let Some(byte) = line.get_mut(pixel / 8) {
                 *byte &= !(0x80 >> (pixel % 8));
             }
@@ -62,9 +62,9 @@ fn scan_line(modules: Option<&[Color]>, pixels: usize) -> Vec<u8> {
 pub(crate) fn png(text: &str) -> Result<Vec<u8>, TooLong> {
     let code = QrCode::with_error_correction_level(text, EcLevel::M).map_err(|_| TooLong)?;
     let width = code.width();
-    let pixels = (width + 2 * BORDER) * MODULE;
+    let pixels = (width + 2 * QUIET_ZONE) * MODULE;
     let colors = code.into_colors();
-    let blank = scan_line(None, pixels).repeat(BORDER * MODULE);
+    let blank = scan_line(None, pixels).repeat(QUIET_ZONE * MODULE);
     let mut data = blank.clone();
     for row in colors.chunks(width) {
         data.extend(scan_line(Some(row), pixels).repeat(MODULE));
@@ -88,15 +88,15 @@ pub(crate) fn png(text: &str) -> Result<Vec<u8>, TooLong> {
 fn svg(text: &str) -> Result<String, TooLong> {
     let code = QrCode::with_error_correction_level(text, EcLevel::M).map_err(|_| TooLong)?;
     let width = code.width();
-    let side = width + 2 * BORDER;
+    let side = width + 2 * QUIET_ZONE;
     let mut path = String::new();
     for (row, colors) in code.into_colors().chunks(width).enumerate() {
-        let mut column = BORDER;
+        let mut column = QUIET_ZONE;
         for run in colors.chunk_by(PartialEq::eq) {
             let length = run.len();
             if run.first() == Some(&Color::Dark) {
                 // Writing to a String cannot fail.
-                let _ = write!(path, "M{column} {}h{length}v1h-{length}z", BORDER + row);
+                let _ = write!(path, "M{column} {}h{length}v1h-{length}z", QUIET_ZONE + row);
             }
             column += length;
         }
@@ -166,7 +166,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn image_has_the_size_of_symbol_and_border() {
+    fn image_size_includes_the_quiet_zone() {
         // Version 1 has 21 modules: (21 + 2 * 4) * 10 pixels. The size is in the IHDR chunk (PNG 11.2.2).
         let file = png("A").unwrap();
         assert_eq!(&file[..8], b"\x89PNG\r\n\x1a\n");
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn finder_pattern_is_dark_and_border_is_white() {
+    fn finder_pattern_is_dark_and_quiet_zone_is_white() {
         let file = png("A").unwrap();
         let mut reader = png::Decoder::new(std::io::Cursor::new(file)).read_info().unwrap();
         let mut data = vec![0; reader.output_buffer_size().unwrap()];
@@ -200,14 +200,14 @@ mod tests {
     fn svg_matches_the_symbol() {
         let symbol = QrCode::with_error_correction_level("A", EcLevel::M).unwrap().into_colors();
         let svg = svg("A").unwrap();
-        let mut drawn = vec![Color::Light; 21 * 21];
+        let mut modules = vec![Color::Light; 21 * 21];
         // The first path is the background.
         for run in svg.split('M').skip(2) {
             let numbers: Vec<usize> =
                 run.split([' ', 'h', 'v']).take(3).map(|n| n.parse().unwrap()).collect();
-            drawn[(numbers[1] - 4) * 21 + numbers[0] - 4..][..numbers[2]].fill(Color::Dark);
+            modules[(numbers[1] - 4) * 21 + numbers[0] - 4..][..numbers[2]].fill(Color::Dark);
         }
-        assert_eq!(drawn, symbol);
+        assert_eq!(modules, symbol);
         assert!(svg.contains("viewBox=\"0 0 29 29\"") && svg.contains("\"M4 4h7v1h-7z"), "{svg}");
         assert!(!svg.contains("M3 ") && !svg.contains("M25 "), "the border is white");
         assert_eq!(svg_uri(&"x".repeat(3000)), "");

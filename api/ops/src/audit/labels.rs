@@ -177,7 +177,7 @@ const QUERY_CHARS_MIN: usize = 3;
 pub fn action_label(language: Language, action: &str) -> Option<&'static str> {
     let action = action.to_ascii_lowercase();
     let matches = |known: &str| match known.strip_suffix('*') {
-        Some(beginning) => action.starts_with(beginning),
+        Some(prefix) => action.starts_with(prefix),
         None => action == known,
     };
     let (_, english, german) = ACTIONS.iter().find(|(known, ..)| matches(known))?;

@@ -30,6 +30,6 @@ pub async fn find(call: &Call, login: &str, realm: &RealmName) -> Result<Option<
     let audit_log = call.shared.node.audit_log().await?;
     let found = audit_log.search(query).await.map_err(search_failure)?;
     // Patterns ignore case, but some resolvers are case-sensitive.
-    let is_theirs = |found: &AuditLogRow| composed(&found.row.user) == composed(login);
-    Ok(audit_log.rows(found.numbers).await.map_err(search_failure)?.pop().filter(is_theirs))
+    let belongs_to_user = |found: &AuditLogRow| composed(&found.row.user) == composed(login);
+    Ok(audit_log.rows(found.numbers).await.map_err(search_failure)?.pop().filter(belongs_to_user))
 }

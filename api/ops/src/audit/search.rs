@@ -98,14 +98,14 @@ pub struct Search {
 impl Search {
     /// Builds the query string for this search with a different event filter.
     pub fn query(&self, show: EventFilter) -> String {
-        let looked = if self.include_reads { "true" } else { "" };
+        let include_reads = if self.include_reads { "true" } else { "" };
         let all = [
             ("q", self.text.as_str()),
             ("show", show.code()),
             ("time", self.time.code()),
             ("from", &self.from),
             ("to", &self.to),
-            ("looked", looked),
+            ("looked", include_reads),
         ];
         let sent = all.into_iter().filter(|(_, value)| !value.is_empty());
         sent.map(|(name, value)| format!("{name}={}&", url_encode(value))).collect()

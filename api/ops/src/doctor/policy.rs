@@ -11,7 +11,7 @@ use super::{Description, Object, shell_quote};
 pub(super) struct RiskyPolicy<'a> {
     pub name: &'a PolicyName,
     pub actions: &'a [Box<str>],
-    pub(crate) is_whole_policy: bool,
+    pub(crate) has_no_other_actions: bool,
 }
 
 impl RiskyPolicy<'_> {
@@ -56,7 +56,7 @@ impl RiskyPolicy<'_> {
             true => language.say(" once its users have tokens", ", sobald ihre Benutzer Token haben"),
             false => "",
         };
-        if self.is_whole_policy {
+        if self.has_no_other_actions {
             let command = format!("tessera policy delete {}", shell_quote(self.name.as_str()));
             return (
                 say!(language, "Delete the policy{when}.", "Löschen Sie die Richtlinie{when}."),

@@ -200,9 +200,9 @@ mod tests {
     #[test]
     fn days_without_a_change_keep_the_last_number() {
         let period = Steps::new(day_of(10), day_of(14));
-        let course = trend_of(period, &[(3, 15), (5, 10), (11, 11), (11, 9), (14, 12)]);
-        assert_eq!(course.steps, [Some(10), Some(11), Some(9), Some(9)]);
-        assert_eq!((course.highest, course.all_time), (Some((11, Some(day_of(11)))), Some(15)));
+        let trend = trend_of(period, &[(3, 15), (5, 10), (11, 11), (11, 9), (14, 12)]);
+        assert_eq!(trend.steps, [Some(10), Some(11), Some(9), Some(9)]);
+        assert_eq!((trend.highest, trend.all_time), (Some((11, Some(day_of(11)))), Some(15)));
     }
 
     #[test]

@@ -12,9 +12,9 @@ pub fn first_rows(rows: &[Row]) -> Vec<Value> {
 }
 
 fn preview_row(Row { line_number, token, counter, .. }: &Row) -> Value {
-    let holder = token.holder.as_deref();
-    let user = holder.and_then(|holder| holder.user.as_deref());
-    let has_pin = holder.is_some_and(|holder| holder.pin.is_some());
+    let assignment = token.assignment.as_deref();
+    let user = assignment.and_then(|assignment| assignment.user.as_deref());
+    let has_pin = assignment.is_some_and(|assignment| assignment.pin.is_some());
     // As in reports, hide an invalid serial, because it may be a seed.
     let serial = serial::parse(&token.serial).map_or("", |_| &*token.serial);
     let all = [

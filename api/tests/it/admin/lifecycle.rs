@@ -59,8 +59,8 @@ pub(crate) async fn fail_counters_are_reset(server: &Server) {
     admin.enroll("H1", "user=alice").await;
     server.post("/validate/check", "user=alice&pass=000000").await;
     let fails = async || {
-        let shown = admin.get("/admin/show?serial=H1").await.value();
-        shown["data"][0]["LinOtp.FailCount"].clone()
+        let response = admin.get("/admin/show?serial=H1").await.value();
+        response["data"][0]["LinOtp.FailCount"].clone()
     };
     assert_eq!(fails().await, 1);
     assert_eq!(admin.post("/admin/reset", "serial=H1").await.value(), 1);

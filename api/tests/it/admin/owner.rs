@@ -26,8 +26,8 @@ pub(crate) async fn tokenrealm(server: &Server) {
     assert_eq!(admin.post("/system/setRealm", other).await.value(), true);
     admin.enroll("H1", "user=bob").await;
     let realms = async |admin: &Admin<'_>| {
-        let shown = admin.get("/admin/show?serial=H1").await.value();
-        shown["data"][0]["LinOtp.RealmNames"].clone()
+        let response = admin.get("/admin/show?serial=H1").await.value();
+        response["data"][0]["LinOtp.RealmNames"].clone()
     };
     assert_eq!(admin.post("/admin/tokenrealm", "serial=H1&realms=Other,nowhere").await.value(), 1);
     assert_eq!(realms(&admin).await, json!(["other"]));

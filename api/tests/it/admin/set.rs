@@ -9,9 +9,9 @@ pub(crate) async fn property_names_are_case_insensitive(server: &Server) {
     admin.enroll("H1", "").await;
     let answer = admin.post("/admin/set", "SERIAL=H1&otplen=8&PIN=secret&description=d").await;
     assert_eq!(answer.value(), json!({"set pin": 1, "set description": 1, "set OtpLen": 1}));
-    let shown = admin.get("/admin/show?serial=H1").await.value();
+    let response = admin.get("/admin/show?serial=H1").await.value();
     assert_eq!(
-        (&shown["data"][0]["LinOtp.OtpLen"], &shown["data"][0]["LinOtp.TokenDesc"]),
+        (&response["data"][0]["LinOtp.OtpLen"], &response["data"][0]["LinOtp.TokenDesc"]),
         (&json!(8), &json!("d"))
     );
     assert_eq!(admin.post("/admin/set", "serial=NOPE&otplen=8").await.value(), json!({"set OtpLen": 0}));
@@ -43,6 +43,6 @@ async fn smart_card_pins_are_stored_with_the_token() {
     assert_eq!(admin.post("/admin/setPin", "serial=H1&sopin=1").await.value(), json!({"set sopin": 1}));
     let both = admin.post("/admin/setPin", "serial=H1&userpin=1&sopin=2").await.value();
     assert_eq!(both, json!({"set userpin": 1, "set sopin": 1}));
-    let shown = admin.get("/admin/show?serial=H1").await.text();
-    assert!(!shown.contains("987654") && !shown.contains("userpin"), "{shown}");
+    let response = admin.get("/admin/show?serial=H1").await.text();
+    assert!(!response.contains("987654") && !response.contains("userpin"), "{response}");
 }

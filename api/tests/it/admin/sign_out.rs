@@ -37,15 +37,18 @@ fn to_legacy_claims(claims: &mut Value) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn endsessions_revokes_old_and_new_cookies_and_plugin_tokens() {
+async fn endsessions_revokes_old_and_new_cookies_and_privacyidea_tokens() {
     let server = with_eve(ApiSettings { serves_privacyidea: true, ..ApiSettings::default() }).await;
     let (admin, eve) = (server.admin().await, server.login("eve", "geheim").await);
     let old = eve.with(with_modified_claims(&server, &eve.token, to_legacy_claims), eve.csrf.clone());
-    let plugin = server.post("/privacyidea/auth", "username=eve&password=geheim").await.value();
+    let privacyidea_auth = server.post("/privacyidea/auth", "username=eve&password=geheim").await.value();
     let list = || {
         let request = Request::get("/privacyidea/token/?user=eve&realm=linotp_admins");
         server.send(
-            request.header("Authorization", plugin["token"].as_str().unwrap()).body(Body::empty()).unwrap(),
+            request
+                .header("Authorization", privacyidea_auth["token"].as_str().unwrap())
+                .body(Body::empty())
+                .unwrap(),
         )
     };
     assert!(is_open(&eve).await && is_open(&old).await);

@@ -14,8 +14,8 @@ pub(crate) async fn set_validity(server: &Server) {
     let form = format!("tokens[]=H1&tokens[]=NOPE&countAuthSuccessMax=1&validityperiodend={past}");
     assert_eq!(admin.post("/admin/setValidity", &form).await.value(), json!(["H1", "NOPE"]));
     let info = async || {
-        let shown = admin.get("/admin/show?serial=H1&tokeninfo_format=json").await.value();
-        shown["data"][0]["LinOtp.TokenInfo"].clone()
+        let response = admin.get("/admin/show?serial=H1&tokeninfo_format=json").await.value();
+        response["data"][0]["LinOtp.TokenInfo"].clone()
     };
     assert_eq!(info().await["validity_period_end"], "2020-12-31T23:59:00");
     assert_eq!(info().await["count_auth_success_max"], 1);

@@ -30,8 +30,8 @@ pub(crate) async fn users(server: &Server) {
     assert!(found.get("versionNumber").is_none());
     let first = admin.get("/api/v2/realms/myrealm/users?rp=1").await.json();
     assert_eq!(first["result"]["value"].as_array().unwrap().len(), 1);
-    let nobody = admin.get("/api/v2/realms/nowhere/users").await.json();
-    assert_eq!(nobody["result"]["value"], json!([]));
+    let not_found = admin.get("/api/v2/realms/nowhere/users").await.json();
+    assert_eq!(not_found["result"]["value"], json!([]));
     restrict(&admin, "admin", "userlist", "other").await;
     assert_eq!(admin.get("/api/v2/realms/myrealm/users").await.status, 403);
 }

@@ -48,8 +48,8 @@ pub(crate) async fn user(server: &Server) {
     let admin = tokens(server).await;
     let bob = admin.get("/api/v2/resolvers/pwres/users/1002").await.value();
     assert_eq!((&bob["username"], &bob["email"]), (&json!("bob"), &json!("bob@example.com")));
-    let nobody = admin.get("/api/v2/resolvers/pwres/users/4711").await;
-    assert_eq!((nobody.status.as_u16(), &nobody.json()["result"]["status"]), (404, &json!(false)));
+    let not_found = admin.get("/api/v2/resolvers/pwres/users/4711").await;
+    assert_eq!((not_found.status.as_u16(), &not_found.json()["result"]["status"]), (404, &json!(false)));
     assert_eq!(admin.get("/api/v2/resolvers/nope/users/1").await.status, 404);
     restrict(&admin, "admin", "userlist", "other").await;
     assert_eq!(admin.get("/api/v2/resolvers/pwres/users/1002").await.status, 403);

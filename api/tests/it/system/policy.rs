@@ -27,16 +27,16 @@ pub(crate) async fn policies_are_set_shown_checked_and_deleted(server: &Server) 
         "active": true});
     let set = admin.post("/system/setPolicy", SET).await.value();
     assert_eq!(set, json!({"setPolicy otppin_vpn": fields}));
-    let shown = json!({"name": "otppin_vpn", "action": "otppin=2", "scope": "authentication", "realm": "myrealm",
+    let expected = json!({"name": "otppin_vpn", "action": "otppin=2", "scope": "authentication", "realm": "myrealm",
         "user": "*", "client": "*", "time": "* * * * * *;", "active": "True"});
     for path in ["/system/getPolicy", "/system/getPolicy/policy.cfg", "/system/getPolicy?NAME=otppin_vpn&x=1"]
     {
-        assert_eq!(admin.get(path).await.value(), json!({"otppin_vpn": shown}), "{path}");
+        assert_eq!(admin.get(path).await.value(), json!({"otppin_vpn": expected}), "{path}");
     }
     assert_eq!(admin.get("/system/getPolicy?scope=admin").await.value(), json!({}));
     let check =
         admin.get("/system/checkPolicy?user=&realm=myrealm&scope=authentication&action=otppin&client=").await;
-    assert_eq!(check.value(), json!({"allowed": true, "policy": {"otppin_vpn": shown}}));
+    assert_eq!(check.value(), json!({"allowed": true, "policy": {"otppin_vpn": expected}}));
     let check =
         admin.get("/system/checkPolicy?user=&realm=other&scope=authentication&action=otppin&client=").await;
     assert_eq!(check.value(), json!({"allowed": false, "policy": {}}));

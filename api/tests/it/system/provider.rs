@@ -31,12 +31,12 @@ async fn providers_are_set_shown_and_deleted() {
     let config = format!("%7B%22URL%22%3A%22http%3A%2F%2F{broken}%2F%22%2C%22PASSWORD%22%3A%22geheim%22%7D");
     assert_eq!(admin.post("/system/setProvider", &set(&format!("one&config={config}"))).await.value(), true);
     assert_eq!(admin.post("/system/setProvider", &set("two&managed=pw")).await.value(), true);
-    let shown = admin.get("/system/getProvider?type=sms").await.value();
+    let listing = admin.get("/system/getProvider?type=sms").await.value();
     let expected = json!({"Class": "smsprovider.HttpSMSProvider", "Timeout": "3,30", "Default": true,
         "Config": format!("{{\"PASSWORD\":\"********\",\"URL\":\"http://{broken}/\"}}")});
-    assert_eq!(shown["one"], expected);
+    assert_eq!(listing["one"], expected);
     assert_eq!(
-        shown["two"],
+        listing["two"],
         json!({"Class": "smsprovider.HttpSMSProvider", "Timeout": "3,30", "Managed": true})
     );
     assert_eq!(admin.get("/system/getProvider?type=sms&name=x").await.value(), json!({}));
@@ -53,9 +53,9 @@ async fn providers_are_set_shown_and_deleted() {
         assert_eq!(admin.post("/system/setProvider", form).await.error().0, code, "{form}");
     }
     assert_eq!(admin.post("/system/delProvider", "type=sms&name=two").await.error().0, -311);
-    let kept = admin.post("/system/delProvider", "type=sms&name=one").await;
-    assert_eq!(kept.value(), false);
-    assert!(kept.json()["detail"]["message"].as_str().unwrap().contains("default"));
+    let response = admin.post("/system/delProvider", "type=sms&name=one").await;
+    assert_eq!(response.value(), false);
+    assert!(response.json()["detail"]["message"].as_str().unwrap().contains("default"));
     assert_eq!(admin.post("/system/setDefaultProvider", "type=sms&name=x").await.value(), false);
     assert_eq!(admin.post("/system/setDefaultProvider", "type=sms&name=two").await.value(), true);
     for (form, problem) in
@@ -137,10 +137,10 @@ async fn legacy_provider_settings_still_work() {
         let set = json!({ (format!("setConfig {key}")): true });
         assert_eq!(admin.post("/system/setConfig", form).await.value(), set);
     }
-    let shown = admin.get("/system/getProvider?type=sms&name=imported_default").await.value();
+    let response = admin.get("/system/getProvider?type=sms&name=imported_default").await.value();
     let expected = json!({"Class": "FileSMSProvider", "Timeout": "10", "Default": true,
         "Config": format!("{{\"file\":\"{}\"}}", file.display())});
-    assert_eq!(shown, json!({ "imported_default": expected }));
+    assert_eq!(response, json!({ "imported_default": expected }));
     admin.post("/admin/init", "type=sms&serial=S1&pin=mypin&user=alice&phone=555").await.value();
     assert_eq!(server.post("/validate/smspin", "user=alice&pass=mypin").await.value(), true);
     assert!(std::fs::read_to_string(&file).unwrap().starts_with("555:"));

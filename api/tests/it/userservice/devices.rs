@@ -18,10 +18,10 @@ async fn progress(browser: &Browser<'_>) -> Value {
 
 /// Simulates a phone that scans a challenge and responds online. Returns the displayed text.
 async fn scan(browser: &Browser<'_>, transaction: &Value, code: &Value) -> String {
-    let (shown, signature, _) = PHONE.read(code.as_str().unwrap(), 8);
+    let (display_text, signature, _) = PHONE.read(code.as_str().unwrap(), 8);
     let form = format!("transactionid={}&pass={signature}", transaction.as_str().unwrap());
     assert_eq!(browser.node().post("/validate/check_t", &form).await.value()["value"], true);
-    shown
+    display_text
 }
 
 pub(super) async fn paired_phone_signs_in_by_polling(browser: &Browser<'_>) {
@@ -70,8 +70,8 @@ pub(super) async fn paired_phone_signs_in_by_polling(browser: &Browser<'_>) {
         );
         let poll = format!("transactionid={}", challenge["transactionId"].as_str().unwrap());
         assert_eq!(browser.get(call, &poll).await.value(), false);
-        let shown = scan(browser, &challenge["transactionId"], &challenge["transactionData"]).await;
-        assert!(shown.lines().count() == lines && shown.ends_with("alice"), "{shown}");
+        let display_text = scan(browser, &challenge["transactionId"], &challenge["transactionData"]).await;
+        assert!(display_text.lines().count() == lines && display_text.ends_with("alice"), "{display_text}");
         let (value, state) = browser.get(call, &poll).await.value_and_detail();
         assert_eq!(json!([value, state["status"], state["valid_tan"]]), json!([true, "closed", true]));
         assert_eq!(browser.get("context", "").await.value(), true);

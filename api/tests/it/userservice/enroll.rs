@@ -70,8 +70,8 @@ pub(super) async fn pin_and_limit_errors_have_linotp_codes(browser: &Browser<'_>
     assert_eq!(browser.post("enroll", json!({ "type": "hmac" })).await.error().0, 410);
     assert!(enroll("123").await.error().1.starts_with("Error: "));
     browser.policy("enrollment", "maxtoken=1, otp_pin_random=8").await;
-    let at_once = futures::future::join_all([(); 3].map(|()| enroll("1234"))).await;
-    assert_eq!(at_once.iter().filter(|answer| answer.json()["result"]["status"] == true).count(), 1);
+    let concurrent = futures::future::join_all([(); 3].map(|()| enroll("1234"))).await;
+    assert_eq!(concurrent.iter().filter(|answer| answer.json()["result"]["status"] == true).count(), 1);
     assert!(browser.logs_in(&format!("1234{}", OTPS[0])).await);
     for (limit, code) in [("maxtoken=1", 411), ("maxtokenHMAC=1", 412), ("tokencount=1", 413)] {
         browser.policy("enrollment", limit).await;

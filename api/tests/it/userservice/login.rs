@@ -98,8 +98,8 @@ pub(super) async fn the_second_factor_takes_three_steps_or_one(browser: &Browser
     let second = browser.session();
     assert!(browser.post("login", json!({ "otp": OTPS[0] })).await.is_accepted());
     assert_eq!(browser.get("context", "").await.value(), true);
-    for former in [first, second] {
-        browser.cookie.replace(("user_selfservice", former));
+    for previous in [first, second] {
+        browser.cookie.replace(("user_selfservice", previous));
         browser.get("usertokenlist", "").await.assert_signed_out();
     }
     browser.sign_in().await;

@@ -63,8 +63,11 @@ async fn challenge_is_issued_answered_and_polled() {
     let again = server.post("/validate/check_t", &format!("transactionid={transaction}&pass=243178")).await;
     assert_eq!(again.value()["value"], false);
     let closed = server.post("/validate/check_status", &status("pass=pin")).await;
-    let shown = &closed.json()["detail"]["transactions"][&transaction];
-    assert_eq!((&shown["status"], &shown["valid_tan"]), (&json!("closed"), &json!(true)));
+    let challenge_status = &closed.json()["detail"]["transactions"][&transaction];
+    assert_eq!(
+        (&challenge_status["status"], &challenge_status["valid_tan"]),
+        (&json!("closed"), &json!(true))
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -90,8 +93,8 @@ async fn challenge_by_serial_without_pin() {
     let transaction = issued.json()["detail"]["transactionid"].as_str().unwrap().to_owned();
     let answer = server.post("/validate/check", &format!("user=alice&pass=653583&state={transaction}")).await;
     assert_eq!(answer.value(), true);
-    let picture = server.post("/validate/check_s", "serial=O1&data=22222222&qr=png").await;
-    assert!(picture.body.starts_with(b"\x89PNG"));
+    let image_reply = server.post("/validate/check_s", "serial=O1&data=22222222&qr=png").await;
+    assert!(image_reply.body.starts_with(b"\x89PNG"));
     let smiley = server.post("/validate/simplecheck", "user=alice&pass=pin&data=33333333").await;
     assert!(smiley.text().starts_with(":-( "), "{}", smiley.text());
     let none = server.post("/validate/check_s", "serial=O1").await.json();
@@ -116,8 +119,8 @@ async fn rollout_returns_secret_then_nonce() {
     assert_eq!((text("nonce").len(), text("transactionid").len(), text("signature").len()), (128, 17, 64));
     assert!(text("challenge").starts_with("Test0000"));
     assert!(text("app_import").starts_with("lseqr://nonce?se=R1&no="));
-    let shown = admin.get("/admin/show?serial=R1").await.text();
-    assert!(!shown.contains(secret), "the shared secret is sealed");
+    let response = admin.get("/admin/show?serial=R1").await.text();
+    assert!(!response.contains(secret), "the shared secret is sealed");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -75,16 +75,21 @@ async fn both_attempts_get_the_sms_outcome() {
     let provider = format!("type=sms&name=gateway&class=HttpSMSProvider&timeout=60&config={config}");
     assert_eq!(admin.post("/system/setProvider", &provider).await.value(), true);
     admin.post("/admin/init", "type=sms&serial=S1&pin=mypin&user=alice&phone=555").await;
-    for (said, is_issued) in [("NO", false), ("OK", true)] {
-        let attempt = || send(&server, "/validate/check", said, "user=alice&pass=mypin");
+    for (reply_body, is_issued) in [("NO", false), ("OK", true)] {
+        let attempt = || send(&server, "/validate/check", reply_body, "user=alice&pass=mypin");
         let (first, again) = tokio::join!(attempt(), async {
             let mut stream = message(&gateway).await;
-            let answer = format!("HTTP/1.1 200 OK\r\ncontent-length: 2\r\nconnection: close\r\n\r\n{said}");
+            let answer =
+                format!("HTTP/1.1 200 OK\r\ncontent-length: 2\r\nconnection: close\r\n\r\n{reply_body}");
             let (again, sent) = tokio::join!(attempt(), stream.write_all(answer.as_bytes()));
             sent.unwrap();
             again
         });
         let transaction = first.json()["detail"]["transactionid"].clone();
-        assert_eq!((transaction.is_string(), first.body), (is_issued, again.body), "the gateway says {said}");
+        assert_eq!(
+            (transaction.is_string(), first.body),
+            (is_issued, again.body),
+            "the gateway says {reply_body}"
+        );
     }
 }

@@ -20,13 +20,13 @@ async fn guess(cluster: &TestCluster) {
 
 /// Returns each node's lock expiry and fail counter.
 async fn lock_states(cluster: &TestCluster, admin: &Admin<'_>) -> Vec<(Value, Value)> {
-    let mut shown = Vec::new();
+    let mut responses = Vec::new();
     for server in &cluster.servers {
         let rows = admin.at(server).get("/admin/show?serial=H1").await.value();
         let row = &rows["data"][0];
-        shown.push((row["LinOtp.LockedUntil"].clone(), row["LinOtp.FailCount"].clone()));
+        responses.push((row["LinOtp.LockedUntil"].clone(), row["LinOtp.FailCount"].clone()));
     }
-    shown
+    responses
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -34,9 +34,9 @@ async fn set_dead_database(admin: &Admin<'_>, port: u16, realm: &str, others: &s
 }
 
 /// Waits until the node connects.
-async fn accept(store: &TcpListener) -> TcpStream {
-    let store = store.try_clone().unwrap();
-    tokio::task::spawn_blocking(move || store.accept()).await.unwrap().unwrap().0
+async fn accept(listener: &TcpListener) -> TcpStream {
+    let listener = listener.try_clone().unwrap();
+    tokio::task::spawn_blocking(move || listener.accept()).await.unwrap().unwrap().0
 }
 
 /// Two hundred logins wait on an LDAP server and a database that accept connections but never respond. Users from a
@@ -45,8 +45,8 @@ async fn accept(store: &TcpListener) -> TcpStream {
 async fn dead_resolver_does_not_block_other_logins() {
     let server = Arc::new(Server::start().await);
     let admin = server.admin_with_realm().await;
-    let silent = TcpListener::bind("127.0.0.1:0").unwrap();
-    let port = silent.local_addr().unwrap().port();
+    let unresponsive = TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = unresponsive.local_addr().unwrap().port();
     assert_eq!(admin.post("/system/setResolver", &ldap(port)).await.value(), true);
     let dead = "useridresolver.LDAPIdResolver.IdResolver.dead";
     let files = "useridresolver.PasswdIdResolver.IdResolver.pwres";
@@ -74,7 +74,7 @@ async fn dead_resolver_does_not_block_other_logins() {
         })
         .collect();
     // Wait until both have been contacted.
-    let _connections = (accept(&silent).await, accept(&database).await);
+    let _connections = (accept(&unresponsive).await, accept(&database).await);
     let check = |realm: &str, otp: &str| format!("user=alice&realm={realm}&pass=1234{otp}");
     assert_eq!(server.post("/validate/check", &check("myrealm", OTPS[0])).await.value(), true);
     assert_eq!(answered.load(Ordering::SeqCst), 0, "the login waited for others");
@@ -99,8 +99,9 @@ async fn dead_resolver_does_not_block_other_logins() {
 async fn login_succeeds_when_several_resolvers_fail() {
     let server = Server::start().await;
     let admin = server.admin_with_realm().await;
-    let silent = [(); 3].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
-    let [first, second, database] = silent.each_ref().map(|listener| listener.local_addr().unwrap().port());
+    let unresponsive = [(); 3].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
+    let [first, second, database] =
+        unresponsive.each_ref().map(|listener| listener.local_addr().unwrap().port());
     for form in [ldap(first), ldap(second).replace("name=dead", "name=gone")] {
         assert_eq!(admin.post("/system/setResolver", &form).await.value(), true);
     }
@@ -114,7 +115,7 @@ async fn login_succeeds_when_several_resolvers_fail() {
     let login = format!("user=alice&realm=all&pass=1234{}", OTPS[0]);
     let (clock, began) = (StoppedClock::new(), tokio::time::Instant::now());
     let (answer, _connections) = tokio::join!(server.post("/validate/check", &login), async {
-        let connections = futures::future::join_all(silent.iter().map(accept)).await;
+        let connections = futures::future::join_all(unresponsive.iter().map(accept)).await;
         assert_eq!(tokio::time::Instant::now(), began, "resolvers were queried sequentially");
         drop(clock);
         connections

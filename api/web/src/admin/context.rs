@@ -53,7 +53,7 @@ impl AdminContext {
                 .caller
                 .administrator
                 .as_ref()
-                .map(|who| who.login.clone())
+                .map(|user| user.login.clone())
                 .unwrap_or_default(),
             health,
             serious_findings,

@@ -20,12 +20,12 @@ pub(crate) struct Flash<'a> {
 impl Flash<'_> {
     /// Redirects to `page` with this message in the query string.
     pub(crate) fn redirect_to(&self, page: &str) -> Reply {
-        let (page, former) = page.split_once('?').unwrap_or((page, ""));
-        let kept = former.split('&').filter(|pair| {
+        let (page, old_query) = page.split_once('?').unwrap_or((page, ""));
+        let retained_params = old_query.split('&').filter(|pair| {
             !pair.is_empty()
                 && !["did=", "about=", "count=", "ask="].iter().any(|name| pair.starts_with(name))
         });
-        let mut pairs: Vec<String> = kept.map(str::to_owned).collect();
+        let mut pairs: Vec<String> = retained_params.map(str::to_owned).collect();
         pairs.push(format!("did={}", url_encode(self.action)));
         if !self.subject.is_empty() {
             pairs.push(format!("about={}", url_encode(self.subject)));

@@ -28,8 +28,8 @@ impl HealthCache {
         match known {
             Some(health) => {
                 if is_due {
-                    let (pulse, node) = (self.clone(), node.clone());
-                    tokio::spawn(async move { pulse.refresh(&node).await });
+                    let (cache, node) = (self.clone(), node.clone());
+                    tokio::spawn(async move { cache.refresh(&node).await });
                 }
                 health
             }
@@ -39,7 +39,7 @@ impl HealthCache {
 
     fn check_cache(&self) -> (Option<Health>, bool) {
         let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_due = last.requested_at.is_none_or(|asked| asked.elapsed() > MAX_AGE);
+        let is_due = last.requested_at.is_none_or(|requested_at| requested_at.elapsed() > MAX_AGE);
         if is_due {
             last.requested_at = Some(Instant::now());
         }

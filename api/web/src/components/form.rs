@@ -66,8 +66,8 @@ pub(crate) fn dropdown(name: &str, options: &[(&str, &str)], chosen: &str) -> Ma
     }
 }
 
-pub(crate) fn checkbox(name: &str, value: &str, is_ticked: bool, text: &str) -> Markup {
+pub(crate) fn checkbox(name: &str, value: &str, is_checked: bool, text: &str) -> Markup {
     html! {
-        label.tick { input type="checkbox" name=(name) value=(value) checked[is_ticked]; span { (text) } }
+        label.tick { input type="checkbox" name=(name) value=(value) checked[is_checked]; span { (text) } }
     }
 }

@@ -35,7 +35,7 @@ pub(crate) enum Icon {
 }
 
 impl Icon {
-    const fn drawing(self) -> &'static str {
+    const fn svg_content(self) -> &'static str {
         match self {
             Self::Token => {
                 r#"<rect x="2.5" y="6" width="15" height="8" rx="2"/><path d="M5.5 9v2h5V9zM14 10h.01"/>"#
@@ -90,6 +90,6 @@ impl Icon {
 
 impl Render for Icon {
     fn render(&self) -> Markup {
-        html! { svg.icon viewBox="0 0 20 20" aria-hidden="true" { (PreEscaped(self.drawing())) } }
+        html! { svg.icon viewBox="0 0 20 20" aria-hidden="true" { (PreEscaped(self.svg_content())) } }
     }
 }

@@ -30,14 +30,14 @@ pub(crate) async fn confirm(mut call: Call) -> Result<Reply, Failure> {
     {
         Step::Accepted(issued) => issued,
         Step::Prompt(open, error) => {
-            let ending = if call.page_request.is_post { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };
+            let outcome = if call.page_request.is_post { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };
             // Reload the account, because this attempt may have locked the token.
             let portal = if error.is_some() {
                 &PortalContext::open_at_stage(&call, SessionStage::Password).await?
             } else {
                 &portal
             };
-            return Ok(page(&call, portal, open, error).outcome(ending));
+            return Ok(page(&call, portal, open, error).outcome(outcome));
         }
     };
     match (issued, call.params.owned("then")) {
@@ -50,10 +50,10 @@ pub(crate) async fn confirm(mut call: Call) -> Result<Reply, Failure> {
 }
 
 fn page(call: &Call, portal: &PortalContext, open: Option<OpenChallenge>, error: Option<FormError>) -> Reply {
-    let kept = ["next", "then", "replaces"]
+    let retained_params = ["next", "then", "replaces"]
         .into_iter()
         .filter_map(|name| Some(format!("{name}={}", url_encode(call.params.non_empty(name)?))));
-    let address = format!("/selfservice/confirm?{}", kept.collect::<Vec<_>>().join("&"));
+    let address = format!("/selfservice/confirm?{}", retained_params.collect::<Vec<_>>().join("&"));
     let mut tokens = usable_methods(portal);
     let is_chosen = |token: &&OwnToken| Some(token.row.serial.as_str()) == call.params.non_empty("serial");
     let chosen =
@@ -80,7 +80,7 @@ fn page(call: &Call, portal: &PortalContext, open: Option<OpenChallenge>, error:
         [only] => Some(portal.factor_form(call, only, open, None)),
         several => Some(any(FactorInput::Code(second_factor::handler::common_digits(several)))),
     };
-    tokens.retain(|token| !typed.iter().chain(&first).any(|shown| shown.row.serial == token.row.serial));
+    tokens.retain(|token| !typed.iter().chain(&first).any(|listed| listed.row.serial == token.row.serial));
     let page = SecondStep {
         name: portal.name(),
         is_step_up: portal.account.stage == SessionStage::Complete,

@@ -75,13 +75,13 @@ pub(super) fn find_token<'t>(tokens: &'t [OwnToken], serial: &str) -> Result<&'t
     found.ok_or_else(|| refused(Refusal::UnknownSerial(serial.to_owned())))
 }
 
-fn portal_layout<'a>(call: &'a Call, entrance: &'a LoginPageInfo) -> PortalLayout<'a> {
+fn portal_layout<'a>(call: &'a Call, login_page: &'a LoginPageInfo) -> PortalLayout<'a> {
     PortalLayout {
-        site: entrance.site.as_deref().unwrap_or("Tessera"),
+        site: login_page.site.as_deref().unwrap_or("Tessera"),
         flash: call.params.text("did").unwrap_or_default(),
-        footer: entrance.footer.as_deref(),
-        legal_notice: entrance.imprint.as_deref(),
-        privacy: entrance.privacy.as_deref(),
+        footer: login_page.footer.as_deref(),
+        legal_notice: login_page.imprint.as_deref(),
+        privacy: login_page.privacy.as_deref(),
         ..PortalLayout::default()
     }
 }
@@ -91,9 +91,9 @@ pub(super) async fn public_page(
     call: &Call,
     content: &(dyn Fn(Viewer<'_>, &LoginPageInfo) -> PortalPage + Sync),
 ) -> Result<Reply, Failure> {
-    let (entrance, viewer) =
+    let (login_page, viewer) =
         (call.run(GetLoginPageInfo).await?, Viewer { language: call.page_request.language, csrf: "" });
-    Ok(web_page(portal_layout(call, &entrance).page(viewer, &content(viewer, &entrance))))
+    Ok(web_page(portal_layout(call, &login_page).page(viewer, &content(viewer, &login_page))))
 }
 
 /// Returns the submitted action, or an empty string unless the request is a POST.
@@ -102,8 +102,8 @@ pub(super) fn form_action(call: &Call) -> String {
 }
 
 /// Redirects to the home page with a flash message.
-pub(super) fn redirect_home(what: &str) -> Reply {
-    see_other(&format!("{HOME}?did={what}"))
+pub(super) fn redirect_home(action_name: &str) -> Reply {
+    see_other(&format!("{HOME}?did={action_name}"))
 }
 
 /// Wraps a refusal without writing an audit log entry.

@@ -20,8 +20,9 @@ impl Viewer<'_> {
         self.language.say(english, german)
     }
 
-    pub(crate) fn form(self, address: &str, does: &str, class: &str, content: &Markup) -> Markup {
-        Form { action: address, csrf: self.csrf }.wrap(class, &html! { (hidden("do", does)) (content) })
+    pub(crate) fn form(self, address: &str, action_name: &str, class: &str, content: &Markup) -> Markup {
+        Form { action: address, csrf: self.csrf }
+            .wrap(class, &html! { (hidden("do", action_name)) (content) })
     }
 
     pub(crate) fn button(self, address: &str, action: &str, class: &str, text: &str) -> Markup {
@@ -53,7 +54,7 @@ impl Viewer<'_> {
 // Not `Debug`: it may hold a seed.
 pub(crate) struct PortalPage {
     pub(crate) title: String,
-    pub(crate) lead: String,
+    pub(crate) intro: String,
     pub(crate) body: Markup,
     pub(crate) layout: Layout,
 }
@@ -68,7 +69,7 @@ pub(crate) enum Layout {
 
 impl PortalPage {
     pub(crate) fn new(layout: Layout, title: &str, lead: &str, body: Markup) -> Self {
-        Self { title: title.to_owned(), lead: lead.to_owned(), body, layout }
+        Self { title: title.to_owned(), intro: lead.to_owned(), body, layout }
     }
 }
 
@@ -100,7 +101,7 @@ impl PortalLayout<'_> {
                         p.back { a href=(HOME) { (Icon::Left) (viewer.say("Your sign-in methods", "Übersicht")) } }
                     }
                     h1 { (content.title) }
-                    @if !content.lead.is_empty() { p.lead { (content.lead) } }
+                    @if !content.intro.is_empty() { p.lead { (content.intro) } }
                     (content.body)
                 }
             }
@@ -127,8 +128,8 @@ impl PortalLayout<'_> {
     }
 }
 
-fn flash_message(viewer: Viewer<'_>, did: &str) -> Option<&'static str> {
-    Some(match did {
+fn flash_message(viewer: Viewer<'_>, completed_action: &str) -> Option<&'static str> {
+    Some(match completed_action {
         "add" => viewer.say(
             "Setup complete. You can now sign in with this method.",
             "Eingerichtet. Sie können sich jetzt damit anmelden.",

@@ -20,18 +20,18 @@ pub(crate) async fn link(mut call: Call) -> Result<Reply, Failure> {
         kind: SessionKind::Link,
         secret: call.params.take_secret("key").unwrap_or_default(),
     };
-    let shown = if call.page_request.is_post {
+    let page = if call.page_request.is_post {
         redeem(&mut call, presented).await
     } else {
         landing_page(&call, presented).await
     };
-    if let Err(Failure::Refused { refusal: Refusal::NoSession, .. }) = shown {
-        return public_page(&call, &|viewer, entrance| {
-            login::view::invalid_link(viewer, entrance.helpdesk.as_deref())
+    if let Err(Failure::Refused { refusal: Refusal::NoSession, .. }) = page {
+        return public_page(&call, &|viewer, login_page| {
+            login::view::invalid_link(viewer, login_page.helpdesk.as_deref())
         })
         .await;
     }
-    shown
+    page
 }
 
 async fn landing_page(call: &Call, presented: SessionCredential) -> Result<Reply, Failure> {

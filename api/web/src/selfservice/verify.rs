@@ -21,11 +21,12 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let lacks_passkey = token.token_type == TokenType::Fido2 && !token.is_finished();
     let problem = match action.as_str() {
         "register" => {
-            let (made, pin) = (call.params.owned("attestationResponse"), call.params.take_secret("pin"));
+            let (attestation, pin) =
+                (call.params.owned("attestationResponse"), call.params.take_secret("pin"));
             match call
                 .run_in_session(
                     "fido2_activate_finish",
-                    EnrollmentStep::Register { serial: serial.clone(), attestation: made, pin },
+                    EnrollmentStep::Register { serial: serial.clone(), attestation, pin },
                 )
                 .await
             {
@@ -53,7 +54,7 @@ pub(crate) async fn continue_setup(
         _ => second_factor::handler::step(call, VerifyPurpose::Test, requested, Some(token)).await?,
     };
     let Step::Prompt(open, problem) = step else { return Ok(finished(call, portal, token)) };
-    let ending = if call.page_request.is_post { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };
+    let outcome = if call.page_request.is_post { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };
     // The step may have set the PIN.
     let portal = if token.is_pending {
         &PortalContext::open_at_stage(call, SessionStage::Invited).await?
@@ -68,7 +69,7 @@ pub(crate) async fn continue_setup(
         &portal.factor_form(call, token, open, problem),
         may_renew,
     );
-    Ok(portal.page(call, &content).outcome(ending))
+    Ok(portal.page(call, &content).outcome(outcome))
 }
 
 fn finished(call: &Call, portal: &PortalContext, token: &OwnToken) -> Reply {

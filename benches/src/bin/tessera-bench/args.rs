@@ -32,7 +32,7 @@ impl Mode {
 
 /// How clients choose a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Spread {
+pub(crate) enum NodeSelection {
     /// Switch to the next node after each request.
     Request,
     /// Stay with one node as long as it responds.
@@ -84,8 +84,8 @@ pub(crate) struct Args {
     #[arg(long, default_value_t = 256)]
     pub(crate) users: usize,
     /// How clients choose a node.
-    #[arg(long, value_enum, default_value_t = Spread::Request)]
-    pub(crate) spread: Spread,
+    #[arg(long, value_enum, default_value_t = NodeSelection::Request)]
+    pub(crate) spread: NodeSelection,
     /// Run open-loop at this many requests per second across all clients.
     #[arg(long, value_name = "R")]
     pub(crate) rate: Option<u32>,

@@ -55,7 +55,7 @@ impl BenchToken {
 pub(crate) enum RequestKind {
     Fresh,
     /// A resend of an OTP whose first outcome is unknown.
-    Settle,
+    Resend,
     Wrong,
     Replay,
 }
@@ -120,9 +120,9 @@ impl Plan {
         let (random, look_ahead) = (self.random(), self.look_ahead);
         let token = self.tokens.get_mut(index)?;
         let (kind, number) = match next_kind {
-            _ if token.unsettled => (RequestKind::Settle, token.hotp.number(token.next_counter)),
+            _ if token.unsettled => (RequestKind::Resend, token.hotp.number(token.next_counter)),
             RequestKind::Wrong => (RequestKind::Wrong, token.wrong_otp(random, look_ahead)),
-            RequestKind::Fresh | RequestKind::Replay | RequestKind::Settle => {
+            RequestKind::Fresh | RequestKind::Replay | RequestKind::Resend => {
                 (RequestKind::Fresh, token.hotp.number(token.next_counter))
             }
         };
@@ -166,10 +166,10 @@ impl Plan {
                 self.accepted = None;
                 Count::Unexpected
             }
-            (RequestKind::Settle, Verdict::Accepted | Verdict::Refused) => {
+            (RequestKind::Resend, Verdict::Accepted | Verdict::Refused) => {
                 self.mark_consumed(step, Count::Settled)
             }
-            (RequestKind::Settle, Verdict::Unreadable) => Count::Unexpected,
+            (RequestKind::Resend, Verdict::Unreadable) => Count::Unexpected,
             (RequestKind::Wrong, Verdict::Refused) => Count::Good,
             (RequestKind::Wrong, Verdict::Accepted | Verdict::Unreadable) => Count::Unexpected,
             (RequestKind::Replay, Verdict::Refused) => self.replayed(Count::Good),
@@ -260,9 +260,9 @@ mod tests {
         for verdict in [ACCEPTED, REFUSED] {
             let mut plan = plan(Mode::Fresh);
             check(&mut plan, RequestKind::Fresh, "755224", Outcome::Unknown, Count::Error);
-            check(&mut plan, RequestKind::Settle, "755224", Outcome::Unknown, Count::Error);
-            check(&mut plan, RequestKind::Settle, "755224", Outcome::Unsent, Count::Error);
-            check(&mut plan, RequestKind::Settle, "755224", verdict, Count::Settled);
+            check(&mut plan, RequestKind::Resend, "755224", Outcome::Unknown, Count::Error);
+            check(&mut plan, RequestKind::Resend, "755224", Outcome::Unsent, Count::Error);
+            check(&mut plan, RequestKind::Resend, "755224", verdict, Count::Settled);
             check(&mut plan, RequestKind::Fresh, "287082", ACCEPTED, Count::Good);
         }
     }
@@ -275,7 +275,7 @@ mod tests {
         check(&mut plan, RequestKind::Fresh, "287082", ACCEPTED, Count::Good);
         check(&mut plan, RequestKind::Replay, "287082", ACCEPTED, Count::Unexpected);
         check(&mut plan, RequestKind::Fresh, "359152", Outcome::Unknown, Count::Error);
-        check(&mut plan, RequestKind::Settle, "359152", REFUSED, Count::Settled);
+        check(&mut plan, RequestKind::Resend, "359152", REFUSED, Count::Settled);
         check(&mut plan, RequestKind::Replay, "359152", Outcome::Unknown, Count::Error);
         check(&mut plan, RequestKind::Replay, "359152", REFUSED, Count::Good);
         check(&mut plan, RequestKind::Fresh, "969429", REFUSED, Count::Unexpected);

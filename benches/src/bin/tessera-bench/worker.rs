@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep, sleep_until};
 
-use crate::args::{Args, Spread};
+use crate::args::{Args, NodeSelection};
 use crate::etcd_client::Member;
 use crate::http_client::{Connection, Target};
 use crate::plan::{Count, Outcome, Plan, RequestKind, Step};
@@ -34,7 +34,7 @@ pub(crate) struct Worker {
     pub(crate) members: Vec<Member>,
     /// Index of the node that receives the next request.
     node: usize,
-    spread: Spread,
+    spread: NodeSelection,
     plan: Plan,
     gap: Arc<GapMeter>,
     timeout: Duration,
@@ -96,7 +96,7 @@ impl Worker {
     fn node_of(&self, step: &Step) -> usize {
         let count = self.targets.len().max(1);
         // A replay must go to a different node, even if the client is pinned.
-        let use_other_node = step.kind == RequestKind::Replay && self.spread == Spread::Client;
+        let use_other_node = step.kind == RequestKind::Replay && self.spread == NodeSelection::Client;
         self.node.saturating_add(usize::from(use_other_node)) % count
     }
 
@@ -120,8 +120,8 @@ impl Worker {
 
     fn choose_next(&mut self, outcome: Outcome) {
         let switch_node = match self.spread {
-            Spread::Request => true,
-            Spread::Client => !matches!(outcome, Outcome::Verdict(_)),
+            NodeSelection::Request => true,
+            NodeSelection::Client => !matches!(outcome, Outcome::Verdict(_)),
         };
         if switch_node {
             self.node = self.node.saturating_add(1) % self.targets.len().max(1);

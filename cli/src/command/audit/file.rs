@@ -72,7 +72,7 @@ pub(super) fn verify(path: &Path, key: &Path, format: Format) -> anyhow::Result<
     let head: ExportHeader = serde_json::from_str(first.trim_start_matches('\u{feff}'))
         .with_context(|| format!("{} was not written by `tessera audit export`", path.display()))?;
     let mut check = ExportVerifier::new(head.before.read()?, key);
-    let (mut fault, mut last_event) = (None, 0);
+    let (mut error, mut last_event) = (None, 0);
     for (number, line) in (2_u64..).zip(lines) {
         let line = line?;
         if line.trim().is_empty() {
@@ -82,7 +82,7 @@ pub(super) fn verify(path: &Path, key: &Path, format: Format) -> anyhow::Result<
             serde_json::from_str(&line).with_context(|| format!("cannot parse line {number}"))?;
         let position = line.position.read()?;
         if let Err(found) = check.add(position.number, &line.row, &position.hash) {
-            fault = Some(found.to_string());
+            error = Some(found.to_string());
             break;
         }
         if !matches!(line.row, HistoryRow::Seal(_)) {
@@ -91,8 +91,8 @@ pub(super) fn verify(path: &Path, key: &Path, format: Format) -> anyhow::Result<
     }
     let (signatures, signed) = check.signed();
     // A signature for the row before the export covers none of the rows in it.
-    let fault = fault.or_else(|| (signed <= head.before.number).then(|| UNSIGNED.to_owned()));
-    let outcome = Verification { ok: fault.is_none(), last: check.last(), signatures, signed, fault };
+    let error = error.or_else(|| (signed <= head.before.number).then(|| UNSIGNED.to_owned()));
+    let outcome = Verification { ok: error.is_none(), last: check.last(), signatures, signed, fault: error };
     print(&outcome, last_event, format)?;
     match outcome.ok {
         true => Ok(()),
@@ -105,12 +105,12 @@ fn print(outcome: &Verification, last_event: u64, format: Format) -> anyhow::Res
     if format == Format::Json {
         return output::json(outcome);
     }
-    let Verification { last, signatures, signed, fault, .. } = outcome;
-    if let Some(fault) = fault {
-        output::line(fault);
+    let Verification { last, signatures, signed, fault: error, .. } = outcome;
+    if let Some(error) = error {
+        output::line(error);
     }
     output::line(&format!("good up to row {last}, signed up to row {signed} by {signatures} signatures"));
-    if *signed < last_event && fault.is_none() {
+    if *signed < last_event && error.is_none() {
         output::line(&format!(
             "rows after row {signed} are unsigned and may have been modified; export the log again"
         ));

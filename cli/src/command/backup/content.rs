@@ -34,7 +34,7 @@ fn as_json(path: &Path, content: &BackupContents, checked: bool) -> Value {
         .map(|key| {
             json!({
                 "id": key.id.0, "check": key.check, "sealed": key.sealed, "pins": key.pins,
-                "opened": checked && key.held && key.unreadable == 0,
+                "opened": checked && key.is_available && key.unreadable == 0,
             })
         })
         .collect();
@@ -86,7 +86,7 @@ fn required_key_lines(keys: &[KeyReport], checked: bool) -> Vec<String> {
         newest.pins += keys.iter().filter(|key| key.sealed == 0).map(|key| key.pins).sum::<u64>();
     }
     let line = |key: KeyReport| {
-        let state = match (checked, key.held, key.unreadable) {
+        let state = match (checked, key.is_available, key.unreadable) {
             (false, ..) => "not checked",
             (true, false, _) => "key not provided",
             (true, true, 0) => "all opened",
@@ -114,13 +114,13 @@ mod tests {
             sealed,
             pins,
             check: format!("c{id}"),
-            held: true,
+            is_available: true,
             unreadable: 0,
         };
         let current = "needs     cluster key 2 (check value c2): 512 secrets (all opened), 505 PINs";
         assert_eq!(required_key_lines(&[key(1, 0, 500), key(2, 512, 5)], true), [current]);
-        let former = "needs     cluster key 1 (check value c1): 3 secrets (all opened), 500 PINs";
+        let previous = "needs     cluster key 1 (check value c1): 3 secrets (all opened), 500 PINs";
         let both = required_key_lines(&[key(1, 3, 500), key(2, 512, 505)], true);
-        assert_eq!(both, [former, current]);
+        assert_eq!(both, [previous, current]);
     }
 }

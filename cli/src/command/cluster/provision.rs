@@ -105,15 +105,15 @@ impl Provision {
         {
             machine.restore(file, key, self.advance_counters)?;
         }
-        let (id, what) = match &membership {
+        let (id, description) = match &membership {
             Membership::Existing(id) => (*id, "keeps its place; its certificate is renewed"),
             Membership::Bootstrap => (1, "makes a new cluster"),
             Membership::Join(invitation) => (invitation.token.node, "joins the cluster"),
         };
         output::result(
             connection.format(),
-            &format!("node {id} {what}"),
-            &json!({ "node": id, "what": what }),
+            &format!("node {id} {description}"),
+            &json!({ "node": id, "what": description }),
         )
     }
 
@@ -164,7 +164,7 @@ impl Provision {
                 }
                 match may_bootstrap {
                     Ok(()) => return Ok(Membership::Bootstrap),
-                    Err(objection) => reason = format!("{objection}; {reason}"),
+                    Err(cause) => reason = format!("{cause}; {reason}"),
                 }
             } else if marker::is_from_marker(&config.cluster.join) {
                 reason = format!("{}; {reason}", marker::explain(mark.as_deref().map(Marker::name)));
@@ -239,10 +239,10 @@ impl Machine {
     }
 
     /// Returns a path next to the data directory, on the same disk.
-    fn sibling_path(&self, what: &str) -> PathBuf {
+    fn sibling_path(&self, suffix: &str) -> PathBuf {
         let mut name = self.config.node.data_dir.file_name().unwrap_or_default().to_owned();
         name.push(".");
-        name.push(what);
+        name.push(suffix);
         self.config.node.data_dir.with_file_name(name)
     }
 
@@ -297,9 +297,9 @@ fn remove_directory(path: &Path) -> anyhow::Result<()> {
 async fn request_invitation(connection: &Connection, advertise: &str) -> anyhow::Result<Invitation> {
     let connected = connection.connect().await?;
     let status = connected.client.cluster_status().await?;
-    let former = status.nodes.iter().find(|node| node.raft_addr == advertise);
-    let former = former.and_then(|node| node.id.parse().ok());
-    let token = connected.client.cluster_token(former, Some(TOKEN_SECONDS)).await?;
+    let previous = status.nodes.iter().find(|node| node.raft_addr == advertise);
+    let previous = previous.and_then(|node| node.id.parse().ok());
+    let token = connected.client.cluster_token(previous, Some(TOKEN_SECONDS)).await?;
     let peers = status.nodes.iter().filter(|node| node.reachable && node.raft_addr != advertise);
     Ok(Invitation { token, peers: peers.map(|node| node.raft_addr.clone()).collect() })
 }

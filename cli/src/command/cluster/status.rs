@@ -205,10 +205,10 @@ mod tests {
 
     #[test]
     fn pending_membership_changes_are_listed() {
-        let node = |id: &str, condition: &str, hindrance: &str| NodeStatus {
+        let node = |id: &str, condition: &str, blocker: &str| NodeStatus {
             id: id.to_owned(),
             condition: condition.to_owned(),
-            hindrance: hindrance.to_owned(),
+            hindrance: blocker.to_owned(),
             ..NodeStatus::default()
         };
         let nodes = vec![

@@ -105,9 +105,9 @@ impl Selection {
     /// Whether the tokens have to be listed before they are changed.
     fn needs_listing(&self, change: Change) -> bool {
         // A removal cannot be undone, so an interactive user sees the owner's tokens first.
-        let asks =
+        let needs_confirmation =
             change == Change::Remove && self.owner.owner.is_some() && !self.yes && prompt::is_interactive();
-        asks || self.dry_run || self.is_filter(change)
+        needs_confirmation || self.dry_run || self.is_filter(change)
     }
 
     /// Returns true if the selection is a filter that the server's change endpoints cannot evaluate.
@@ -130,24 +130,24 @@ impl Selection {
     }
 
     async fn run_directly(self, client: &Client, format: Format, change: Change) -> anyhow::Result<()> {
-        let also = if self.blocked_user(change).is_some() {
+        let suffix = if self.blocked_user(change).is_some() {
             "; the user's sessions and links, if any, were revoked"
         } else {
             ""
         };
         let selection = TokenSelector { serial: self.serial, user: self.owner.user() };
         let changed = change.request(client, &selection).await?;
-        anyhow::ensure!(changed > 0, "no token {}{also}", change.past_participle());
+        anyhow::ensure!(changed > 0, "no token {}{suffix}", change.past_participle());
         print_changed(format, change.past_participle(), changed)
     }
 
     /// Returns the user who loses all tokens through this command. Their sessions must end even if they have
     /// no active token.
     fn blocked_user(&self, change: Change) -> Option<UserRef> {
-        let takes_away = matches!(change, Change::Disable | Change::Remove | Change::Unassign);
+        let removes_access = matches!(change, Change::Disable | Change::Remove | Change::Unassign);
         // `is_filter` is always true for `Unassign` here, so classify the selection as for `Remove`.
         self.owner.user().filter(|_| {
-            takes_away && !self.dry_run && self.serial.is_none() && !self.is_filter(Change::Remove)
+            removes_access && !self.dry_run && self.serial.is_none() && !self.is_filter(Change::Remove)
         })
     }
 

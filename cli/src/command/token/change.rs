@@ -173,14 +173,14 @@ impl SetRealms {
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct FromTo {
+pub(crate) struct CopyArgs {
     /// Serial number of the source token
     from: String,
     /// Serial number of the target token
     to: String,
 }
 
-impl FromTo {
+impl CopyArgs {
     pub(super) async fn copy_pin(self, client: &Client, format: Format) -> anyhow::Result<()> {
         client.copy_token_pin(&self.from, &self.to).await?;
         self.print_copied(format, "PIN")
@@ -191,8 +191,8 @@ impl FromTo {
         self.print_copied(format, "owner")
     }
 
-    fn print_copied(&self, format: Format, what: &str) -> anyhow::Result<()> {
-        let text = format!("{} now has the {what} of {}", self.to, self.from);
+    fn print_copied(&self, format: Format, description: &str) -> anyhow::Result<()> {
+        let text = format!("{} now has the {description} of {}", self.to, self.from);
         output::result(format, &text, &json!({ "from": self.from, "to": self.to }))
     }
 }

@@ -181,16 +181,16 @@ impl Init {
             extra,
         };
         let token = client.init_token(&request).await?;
-        let shown = |secret: &Option<Secret>| secret.as_ref().map(|secret| secret.expose().to_owned());
-        let (seed, url) = (shown(&token.otpkey), shown(&token.enrollment_url));
+        let display = |secret: &Option<Secret>| secret.as_ref().map(|secret| secret.expose().to_owned());
+        let (seed, url) = (display(&token.otpkey), display(&token.enrollment_url));
         let extra_fields = extra_fields(&token.detail);
         match format {
             Format::Json => {
-                let mut shown = json!({ "serial": token.serial, "otpkey": seed, "enrollment_url": url });
-                if let Some(members) = shown.as_object_mut() {
+                let mut display = json!({ "serial": token.serial, "otpkey": seed, "enrollment_url": url });
+                if let Some(members) = display.as_object_mut() {
                     members.extend(extra_fields);
                 }
-                output::json(&shown)
+                output::json(&display)
             }
             Format::Text => {
                 output::line(&token.serial);
@@ -200,7 +200,7 @@ impl Init {
                 for (name, value) in &extra_fields {
                     output::line(&format!("{name}: {}", text(value)));
                 }
-                let url = url.or_else(|| shown(&token.pairing_url));
+                let url = url.or_else(|| display(&token.pairing_url));
                 let code = url
                     .as_deref()
                     .zip(output::terminal_width())

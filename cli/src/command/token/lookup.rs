@@ -33,7 +33,7 @@ impl Find {
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct When {
+pub(crate) struct OtpTimeArgs {
     /// Serial number of a time-based token
     serial: String,
     /// OTP to look up
@@ -43,7 +43,7 @@ pub(crate) struct When {
     window: Option<String>,
 }
 
-impl When {
+impl OtpTimeArgs {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let timestamp = client.otp_moment(&self.serial, &self.otp, self.window.as_deref()).await?;
         let Some(timestamp) = timestamp else {

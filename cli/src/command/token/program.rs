@@ -40,8 +40,8 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 /// Waits until the operator has inserted the next device. Returns `false` if the operator quits.
-fn next_device(what: &str) -> anyhow::Result<bool> {
-    output::note(&format!("Insert the next {what} and press Enter, or type x and Enter to quit."));
+fn next_device(description: &str) -> anyhow::Result<bool> {
+    output::note(&format!("Insert the next {description} and press Enter, or type x and Enter to quit."));
     let mut line = String::new();
     let length = std::io::stdin().read_line(&mut line).context("cannot read standard input")?;
     Ok(length > 0 && !line.trim().eq_ignore_ascii_case("x"))

@@ -3,7 +3,7 @@
 use qrcode::{Color, EcLevel, QrCode};
 
 /// Light modules around the symbol, as required by ISO/IEC 18004.
-const BORDER: usize = 4;
+const QUIET_ZONE: usize = 4;
 /// Black on white whatever the terminal's colours: many cameras cannot read a light symbol on a dark background.
 const BEGIN: &str = "\u{1b}[30;107m";
 const END: &str = "\u{1b}[0m";
@@ -12,10 +12,10 @@ const END: &str = "\u{1b}[0m";
 pub(super) fn lines(text: &str, width: usize) -> Option<Vec<String>> {
     // The lowest error correction level gives the smallest symbol, and is enough on a screen.
     let code = QrCode::with_error_correction_level(text, EcLevel::L).ok()?;
-    let (size, side) = (code.width(), code.width() + 2 * BORDER);
+    let (size, side) = (code.width(), code.width() + 2 * QUIET_ZONE);
     let modules = code.to_colors();
     let is_dark = |x: usize, y: usize| {
-        let inside = |at: usize| at.checked_sub(BORDER).filter(|at| *at < size);
+        let inside = |at: usize| at.checked_sub(QUIET_ZONE).filter(|at| *at < size);
         let index = inside(x).zip(inside(y)).map(|(x, y)| y * size + x);
         index.and_then(|index| modules.get(index)) == Some(&Color::Dark)
     };

@@ -20,8 +20,8 @@ impl EndSessions {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let user = UserRef { login: self.owner, realm: self.realm, resolver: None };
         let EndedSessions { sessions, links, administrator, .. } = client.end_sessions(&user).await?;
-        let also = if administrator { ", also as an administrator" } else { "" };
-        let text = format!("{} is signed out{also}; self-service sessions ended: {sessions}", user.login);
+        let suffix = if administrator { ", also as an administrator" } else { "" };
+        let text = format!("{} is signed out{suffix}; self-service sessions ended: {sessions}", user.login);
         output::result(
             format,
             &text,

@@ -346,8 +346,8 @@ async fn reply(stream: &mut TcpStream, (command, _, number): PduHeader) -> bool 
 
 /// Returns the sequence number and status if the PDU is a response.
 fn as_response((command, status, number): PduHeader) -> Option<(u32, u32)> {
-    let is_odd = command == GENERIC_NACK && status == 0;
-    (command & RESPONSE != 0).then_some((number, if is_odd { u32::MAX } else { status }))
+    let is_unexpected = command == GENERIC_NACK && status == 0;
+    (command & RESPONSE != 0).then_some((number, if is_unexpected { u32::MAX } else { status }))
 }
 
 async fn write(stream: &mut TcpStream, bytes: &[u8]) -> bool {

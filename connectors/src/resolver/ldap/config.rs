@@ -71,7 +71,7 @@ impl LdapConfig {
         let login_attribute = definition.required("LOGINNAMEATTRIBUTE")?.to_owned();
         let (connect_timeout, response_timeout) = timeouts(definition.text("TIMEOUT"))?;
         let fields = attributes(definition.required("USERINFO")?)?;
-        let (looked_at, groups) = policy_attributes(definition.attributes(), &fields);
+        let (policy_fields, groups) = policy_attributes(definition.attributes(), &fields);
         let config = Self {
             name: definition.name().to_owned(),
             uris: uris(definition.required("LDAPURI")?)?,
@@ -80,7 +80,7 @@ impl LdapConfig {
             bind_password: definition.secret("BINDPW")?,
             filters: filters(definition, &login_attribute)?,
             attributes: fields,
-            policy_attributes: looked_at,
+            policy_attributes: policy_fields,
             groups,
             login_attribute,
             uid: match definition.text("UIDTYPE") {

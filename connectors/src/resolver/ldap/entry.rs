@@ -31,9 +31,9 @@ const ALIASES: [[&str; 2]; 17] = [
 ];
 
 fn is_same(one: &str, other: &str) -> bool {
-    let is_among = |names: &[&str; 2], name: &str| names.iter().any(|known| known.eq_ignore_ascii_case(name));
+    let contains = |names: &[&str; 2], name: &str| names.iter().any(|known| known.eq_ignore_ascii_case(name));
     one.eq_ignore_ascii_case(other)
-        || ALIASES.iter().any(|names| is_among(names, one) && is_among(names, other))
+        || ALIASES.iter().any(|names| contains(names, one) && contains(names, other))
 }
 
 /// Marks an attribute of which Active Directory sends only some values, such as `member;range=0-1499`.
@@ -62,9 +62,9 @@ impl Entry {
     ///
     /// In Active Directory `street` and `streetAddress` are two attributes.
     fn values(&self, attribute: &str) -> &[Vec<u8>] {
-        let called = |is_it: fn(&str, &str) -> bool| {
+        let called = |predicate: fn(&str, &str) -> bool| {
             self.attributes.iter().find(move |(name, _)| {
-                is_it(name.split_once(RANGE).map_or(name.as_str(), |(name, _)| name), attribute)
+                predicate(name.split_once(RANGE).map_or(name.as_str(), |(name, _)| name), attribute)
             })
         };
         let found = called(str::eq_ignore_ascii_case).or_else(|| called(is_same));

@@ -6,7 +6,7 @@ use tokio::time::timeout;
 
 use super::error::DirectoryError;
 use super::search::{self, FoundEntries, Query};
-use super::server::{Blame, Connection};
+use super::server::{Connection, TimeoutSource};
 use super::{LdapResolver, PAGE_MAX};
 use crate::resolver::hedge::hedged;
 
@@ -58,12 +58,12 @@ impl LdapResolver {
                     search::first(&mut connection.ldap, &query).await
                 };
                 if let Err(lost @ DirectoryError::ConnectionLost { timed_out: silent, .. }) = answer {
-                    let is_fair =
+                    let is_plausible =
                         silent && !all && time >= BLAME_THRESHOLD.min(self.config().response_timeout);
-                    let blame = match (is_fair, reconnect) {
-                        (false, _) => Blame::Neither,
-                        (true, false) => Blame::Connection,
-                        (true, true) => Blame::Server,
+                    let blame = match (is_plausible, reconnect) {
+                        (false, _) => TimeoutSource::Neither,
+                        (true, false) => TimeoutSource::Connection,
+                        (true, true) => TimeoutSource::Server,
                     };
                     self.servers.discard(&connection, blame, started).await;
                     // Retrying a search for all entries would time out again.
@@ -85,7 +85,7 @@ impl LdapResolver {
         sent_at: Instant,
         deadline: Instant,
     ) -> Result<Connection, DirectoryError> {
-        self.servers.discard(saved, Blame::Connection, sent_at).await;
+        self.servers.discard(saved, TimeoutSource::Connection, sent_at).await;
         self.servers.service_connection(deadline).await
     }
 }

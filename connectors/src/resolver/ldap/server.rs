@@ -35,7 +35,7 @@ const AUTH_RETRY_DELAY: Duration = Duration::from_secs(10);
 
 /// The component that a timeout is attributed to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Blame {
+pub(super) enum TimeoutSource {
     /// The connection broke, or too little time was left.
     Neither,
     /// The connection, or its address: the next connection uses another address, if there is one.
@@ -228,14 +228,14 @@ impl Servers {
                 }
                 Ok(BoundConnection { result, .. }) => {
                     self.backoff.record_success(uri);
-                    let (cause, who) = if dn.is_empty() {
+                    let (cause, account) = if dn.is_empty() {
                         (FailureCause::AnonymousBindRefused, "the anonymous bind")
                     } else {
                         (FailureCause::CredentialsRefused, "the service account bind")
                     };
                     problems.push(ResolverFailure::new(
                         cause,
-                        format!("{uri} rejected {who}: {}", bind_failure_reason(&result)),
+                        format!("{uri} rejected {account}: {}", bind_failure_reason(&result)),
                     ));
                     refused = true;
                 }
@@ -330,19 +330,19 @@ impl Servers {
     ///
     /// Concurrent searches on one connection count as one timeout. After several, a server that accepts connections
     /// but does not respond to searches on any address is blocked.
-    pub(super) async fn discard(&self, connection: &Connection, blame: Blame, sent_at: Instant) {
+    pub(super) async fn discard(&self, connection: &Connection, blame: TimeoutSource, sent_at: Instant) {
         let mut slot = self.service.lock().await;
         if !matches!(&*slot, ServiceConnection::Open(current) if current.id == connection.id) {
             return;
         }
         *slot = ServiceConnection::None;
         drop(slot);
-        if blame == Blame::Neither
+        if blame == TimeoutSource::Neither
             || self.connector.record_timeout(&connection.uri, &connection.endpoint, sent_at)
         {
             return;
         }
-        if blame == Blame::Server
+        if blame == TimeoutSource::Server
             && self.consecutive_timeouts.fetch_add(1, Ordering::Relaxed) + 1 >= SEARCH_TIMEOUTS_MAX
         {
             self.consecutive_timeouts.store(0, Ordering::Relaxed);

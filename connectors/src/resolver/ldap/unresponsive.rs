@@ -42,8 +42,8 @@ impl<'a> PendingAttempts<'a> {
 
     /// Records how a server's attempt ended.
     pub(super) fn end(&self, server: &str, failed: bool) {
-        let begun = self.started.lock().unwrap_or_else(PoisonError::into_inner).remove(server);
-        match begun {
+        let started = self.started.lock().unwrap_or_else(PoisonError::into_inner).remove(server);
+        match started {
             Some((sent_at, _)) if failed => self.unresponsive.record_timeout(server, sent_at, Instant::now()),
             Some(_) | None => self.unresponsive.record_response(server),
         }

@@ -333,8 +333,8 @@ async fn describe(
     connection: &mut Connection,
     config: &SqlConfig,
 ) -> Result<Vec<(String, String)>, sqlx::Error> {
-    let [whole, needed] = schema_queries(config);
-    match connection.columns(&whole).await {
+    let [all_columns, needed] = schema_queries(config);
+    match connection.columns(&all_columns).await {
         Err(sqlx::Error::Database(_)) => connection.columns(&needed).await,
         answered => answered,
     }
@@ -370,10 +370,10 @@ async fn reap_idle(database: Weak<Database>) {
             .partition(|session| session.last_used.elapsed() >= IDLE_MAX);
         idle.sessions = young;
         idle.has_reaper = !idle.sessions.is_empty();
-        let is_over = !idle.has_reaper;
+        let has_ended = !idle.has_reaper;
         drop(idle);
         Vec::into_iter(old).for_each(close_in_background);
-        if is_over {
+        if has_ended {
             return;
         }
     }

@@ -69,8 +69,8 @@ impl Table {
         let dialect = config.server.dialect;
         let find = |requested: &str| {
             let same = columns.iter().find(|(name, _)| name == requested);
-            let alike = || columns.iter().find(|(name, _)| name.eq_ignore_ascii_case(requested));
-            same.or_else(alike).map(|(name, kind)| dialect.column(name, kind))
+            let find_ignoring_case = || columns.iter().find(|(name, _)| name.eq_ignore_ascii_case(requested));
+            same.or_else(find_ignoring_case).map(|(name, kind)| dialect.column(name, kind))
         };
         let (mut fields, mut missing) = (Vec::new(), Vec::new());
         let (mut user_id, mut username, mut password) = (None, None, None);

@@ -39,7 +39,7 @@ pub(super) fn encode(
     secret: &[u8],
     request: &Request<'_>,
 ) -> Result<Vec<u8>, RadiusError> {
-    let long = |what| move |_| RadiusError::TooLong(what);
+    let long = |field| move |_| RadiusError::TooLong(field);
     let mut packet = PacketBuilder::new(ACCESS_REQUEST, identifier, *authenticator, secret);
     packet.add(USER_NAME, request.user.as_bytes()).map_err(long("login"))?;
     packet.add_password(request.password.expose().as_bytes()).map_err(long("password"))?;
@@ -55,9 +55,9 @@ pub(super) fn encode(
 pub(super) fn decode(packet: &[u8], pending: &PendingRequest<'_>) -> Option<(RemoteReply, bool)> {
     let packet = Packet::read(packet)?;
     let signature = packet.signature(pending.authenticator, pending.secret);
-    let is_its_reply =
+    let is_matching_reply =
         packet.identifier == pending.identifier && packet.is_reply_to(pending.authenticator, pending.secret);
-    if !is_its_reply || signature == Signature::Invalid {
+    if !is_matching_reply || signature == Signature::Invalid {
         return None;
     }
     let reply = match packet.code {

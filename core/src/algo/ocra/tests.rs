@@ -99,7 +99,7 @@ fn inputs_not_covered_by_rfc_vectors() {
     let hex = |question| Input { question, ..Input::default() };
     check("OCRA-1:HOTP-SHA1-6:QH08", hex("deadBEEF"), HEX_EVEN);
     check("OCRA-1:HOTP-SHA1-6:QH08", hex("abc"), HEX_ODD);
-    check("OCRA-1:HOTP-SHA1-0:QN08", hex("12345678"), WHOLE);
+    check("OCRA-1:HOTP-SHA1-0:QN08", hex("12345678"), UNTRUNCATED);
     let long = "9".repeat(64);
     check("OCRA-1:HOTP-SHA1-6:QN64", hex(&long), LONG_NUMBER);
     let pins = Input { question: "1234", pin: b"1234", ..Input::default() };
@@ -125,9 +125,11 @@ fn rejects_invalid_inputs() {
         code(&suite("OCRA-1:HOTP-SHA1-6:QN08-S064"), b"key", &input).err(),
         Some(InputError::SessionLength)
     );
-    let fits = |text: &str, question: &str| suite(text).accepts_challenge(question);
-    assert!(fits("OCRA-1:HOTP-SHA1-6:QN08", "12345678") && !fits("OCRA-1:HOTP-SHA1-6:QN08", "123456789"));
-    assert!(!fits("OCRA-1:HOTP-SHA1-6:QN08", "") && !fits("OCRA-1:HOTP-SHA1-6:QN08", "1234567a"));
+    let accepts = |text: &str, question: &str| suite(text).accepts_challenge(question);
+    assert!(
+        accepts("OCRA-1:HOTP-SHA1-6:QN08", "12345678") && !accepts("OCRA-1:HOTP-SHA1-6:QN08", "123456789")
+    );
+    assert!(!accepts("OCRA-1:HOTP-SHA1-6:QN08", "") && !accepts("OCRA-1:HOTP-SHA1-6:QN08", "1234567a"));
 }
 
 #[test]
@@ -185,7 +187,7 @@ const SESSION_064: &str = "69632050";
 const SESSION_512: &str = "74071172";
 const HEX_EVEN: &str = "354484";
 const HEX_ODD: &str = "997312";
-const WHOLE: &str = "1539949808";
+const UNTRUNCATED: &str = "1539949808";
 const LONG_NUMBER: &str = "178418";
 const PIN_256: &str = "686119";
 const PIN_512: &str = "969979";

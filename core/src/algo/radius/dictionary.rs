@@ -103,18 +103,18 @@ impl ReplyAttribute {
 
     /// Returns the attribute number and encoded value. The error describes the expected input.
     pub fn encode(self, text: &str) -> Result<(u8, Vec<u8>), &'static str> {
-        const SHORTER: &str = "a shorter string";
+        const EXPECTED_SHORTER: &str = "a shorter string";
         let value = match self.value_type {
             ValueType::RepeatedText | ValueType::Text if text.is_empty() => return Err("a non-empty string"),
             ValueType::RepeatedText | ValueType::Text => text.as_bytes().to_vec(),
             ValueType::Number => text.parse::<u32>().map_err(|_| "a number")?.to_be_bytes().into(),
             ValueType::Address => text.parse::<Ipv4Addr>().map_err(|_| "an IPv4 address")?.octets().into(),
         };
-        let length = u8::try_from(value.len() + 2).map_err(|_| SHORTER)?;
+        let length = u8::try_from(value.len() + 2).map_err(|_| EXPECTED_SHORTER)?;
         if self.vendor == 0 {
             return Ok((self.kind, value));
         }
         let wrapped = [&self.vendor.to_be_bytes()[..], &[self.kind, length], &value].concat();
-        if wrapped.len() <= VALUE_MAX { Ok((VENDOR_SPECIFIC, wrapped)) } else { Err(SHORTER) }
+        if wrapped.len() <= VALUE_MAX { Ok((VENDOR_SPECIFIC, wrapped)) } else { Err(EXPECTED_SHORTER) }
     }
 }

@@ -88,8 +88,8 @@ proptest! {
         message[index % length] ^= bits;
         // The certificate is not validated, so only its key and the signed data matter.
         if let Ok(registered) = register(&message, "http://example.com", client) {
-            let whole = hex(REGISTER);
-            prop_assert_eq!(register(&whole, "http://example.com", client), Ok(registered));
+            let complete = hex(REGISTER);
+            prop_assert_eq!(register(&complete, "http://example.com", client), Ok(registered));
         }
         prop_assert!(register(&noise, "http://example.com", client).is_err());
         let (key, mut answer) = (hex(LOGIN_KEY), hex(LOGIN));

@@ -189,8 +189,8 @@ proptest! {
         let length = object.len();
         object[index % length] ^= bits;
         let _ = requirements(&challenge).verify_registration(ceremony.create.as_bytes(), &object);
-        let whole = requirements(&challenge).verify_registration(ceremony.create.as_bytes(), &bytes(ceremony.object)[..cut % length]).is_err();
-        prop_assert!(whole);
+        let complete = requirements(&challenge).verify_registration(ceremony.create.as_bytes(), &bytes(ceremony.object)[..cut % length]).is_err();
+        prop_assert!(complete);
         let (mut data, signature) = (bytes(ceremony.data), bytes(ceremony.signature));
         let length = data.len();
         data[index % length] ^= bits;

@@ -80,7 +80,7 @@ impl Pattern {
         let finder = Finder::new(&part);
         let find = |from| Some(from + finder.find(texts.as_bytes().get(from..)?)?);
         // `%part%`: there is nothing else to check.
-        let wild_cards_around = self.tokens.len() == part.len() + 2
+        let has_surrounding_wildcards = self.tokens.len() == part.len() + 2
             && matches!(self.tokens.as_slice(), [Token::Many, .., Token::Many]);
         let mut begin = 0;
         let mut next = find(0);
@@ -91,7 +91,7 @@ impl Pattern {
             }
             if next.is_some_and(|at| at + part.len() <= end) {
                 *selected |=
-                    wild_cards_around || texts.get(begin..end).is_some_and(|text| self.matches(text));
+                    has_surrounding_wildcards || texts.get(begin..end).is_some_and(|text| self.matches(text));
             }
             begin = end;
         }

@@ -173,7 +173,7 @@ pub(crate) fn put_admin(cx: &mut Context<'_>, login: &str, password: &SecretText
 mod tests {
     use super::super::session::AdminLogin as Login;
     use super::*;
-    use crate::decide::sample::{add_policy_for, root, with_admins};
+    use crate::decide::fixtures::{add_policy_for, root, with_admins};
     use crate::test_state::TestState;
 
     fn add(login: &str, password: &str) -> AddAdmin {

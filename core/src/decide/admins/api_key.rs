@@ -199,7 +199,7 @@ fn hash(secret: &str) -> [u8; 32] {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::as_root;
+    use crate::decide::fixtures::as_root;
 
     fn create(name: &str, scope: &str, lifetime: Option<u64>) -> CreateApiKey {
         CreateApiKey { name: Some(name.to_owned()), scopes: vec![scope.to_owned()], lifetime }

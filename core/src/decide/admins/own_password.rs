@@ -42,7 +42,7 @@ impl Request for ChangeOwnPassword {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{root, with_admins};
+    use crate::decide::fixtures::{root, with_admins};
 
     #[test]
     fn requires_the_old_password() {

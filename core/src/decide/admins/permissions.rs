@@ -77,8 +77,8 @@ impl Request for OwnRights {
         view.in_realm = configuration.realms.keys().map(|realm| (realm.clone(), BTreeSet::new())).collect();
         for scope in REALM_SCOPES.into_iter().chain(GLOBAL_SCOPES) {
             for action in definitions(scope) {
-                if let Some(reach) = allowed_realms(cx, scope, action.name)? {
-                    view.allow(scope, action.name, &reach);
+                if let Some(realms) = allowed_realms(cx, scope, action.name)? {
+                    view.allow(scope, action.name, &realms);
                 }
             }
         }
@@ -158,7 +158,7 @@ fn allowed_realms(cx: &mut Context<'_>, scope: Scope, action: &str) -> Result<Op
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_policy, as_root};
+    use crate::decide::fixtures::{add_policy, as_root};
 
     #[test]
     fn reports_permissions_per_realm() {

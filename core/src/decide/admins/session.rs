@@ -132,8 +132,8 @@ impl AdminLogin {
         let UserLookup::Entry(entry) = user_by_login(cx, spec, &self.login)? else { return Ok(None) };
         let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
         cx.subjects.insert(LoginSubject::User(owner.clone()));
-        if let Some(barred) = BlockReason::of_entry(cx, &entry) {
-            barred.record(cx);
+        if let Some(block_reason) = BlockReason::of_entry(cx, &entry) {
+            block_reason.record(cx);
             return Ok(None);
         }
         let at = next_time(cx, &owner);
@@ -175,8 +175,8 @@ impl AdminLogin {
 
 /// Builds an administrator from a resolver entry. A resolver may accept several spellings of a login, so permissions
 /// are based on the stored one.
-fn administrator_from_entry(entry: &UserEntry, typed: &str, resolver: &ResolverSpec) -> Administrator {
-    let login = if entry.login.is_empty() { typed } else { &entry.login }.to_owned();
+fn administrator_from_entry(entry: &UserEntry, input: &str, resolver: &ResolverSpec) -> Administrator {
+    let login = if entry.login.is_empty() { input } else { &entry.login }.to_owned();
     Administrator {
         lowercase_login: entry.ignores_case.then(|| login.to_lowercase()),
         login,
@@ -301,7 +301,7 @@ pub fn cluster_secret(
 mod tests {
     use super::*;
     use crate::decide::cluster::bootstrap::Bootstrap;
-    use crate::decide::sample::{root, with_admins};
+    use crate::decide::fixtures::{root, with_admins};
     use crate::facts::Answer;
     use crate::record::RealmV1;
     use crate::test_state::TestState;
@@ -365,7 +365,7 @@ mod tests {
         let resolvers = vec![TestState::spec("staff"), root().resolver, TestState::spec("guests")];
         state.put(realm, Record::Realm(Arc::new(RealmV1 { resolvers })));
         state.run(&login("alice", "alice-password")).unwrap().unwrap();
-        assert_eq!(state.max_concurrent_questions, 2, "{:?}", state.asked);
+        assert_eq!(state.max_concurrent_questions, 2, "{:?}", state.questions);
     }
 
     #[test]
@@ -383,7 +383,7 @@ mod tests {
         state.run(&login("nobody", "x")).unwrap();
         let hash = SecretText::from(DUMMY_HASH);
         let question = Question::VerifyPasswordHash { hash, password: SecretText::from("x") };
-        assert_eq!(state.asked.first(), Some(&question));
+        assert_eq!(state.questions.first(), Some(&question));
         // The login fails even if the dummy hash matches.
         state.answers.push((question, Answer::Verdict(true)));
         assert_eq!(state.run(&login("nobody", "x")), Ok(None));

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{ChallengeReply, ChallengedToken, StoredChallenge, is_expired, of_serial, of_token, origin};
 use crate::context::Context;
-use crate::decide::authentication::AuthContext;
+use crate::decide::auth_context::AuthContext;
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Refusal, Stop};

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use super::{ChallengeReply, StoredChallenge, of_token};
 use crate::context::{Context, GUARDS_LEVEL, format_level};
-use crate::decide::authentication::AuthContext;
+use crate::decide::auth_context::AuthContext;
 use crate::record::{
     ChallengeOriginV1, EntryPoint, IndexKey, Key, Record, TokenType, TokenV1, transaction_root,
 };

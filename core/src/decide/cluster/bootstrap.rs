@@ -129,7 +129,7 @@ pub fn check_key(state: &dyn StateRead, keyring: &Keyring) -> Result<(), SealErr
 mod tests {
     use super::*;
     use crate::decide::admins::session::{AdminLogin as Login, signing_key};
-    use crate::decide::sample::root;
+    use crate::decide::fixtures::root;
     use crate::decide::system::settings::{ConfigView, GetConfig};
     use crate::decision::Refusal;
     use crate::test_state::TestState;

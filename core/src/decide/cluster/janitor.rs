@@ -31,7 +31,7 @@ impl Request for RemoveExpired {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_challenge, add_token, exists, token_exists};
+    use crate::decide::fixtures::{add_challenge, add_token, exists, token_exists};
     use crate::test_state::TestState;
     use crate::user::{Serial, TransactionId};
 

@@ -49,7 +49,7 @@ impl Request for Restore {
         let mut dropped = Vec::new();
         let (mut tokens, mut api_keys) = (Vec::new(), Vec::new());
         state.scan(&Key::Token("".into()), &mut |key, slot| {
-            if !survives(key) {
+            if !survives_restore(key) {
                 dropped.push(key.clone());
             }
             if let (Key::Token(serial), Record::Token(token)) = (key, &slot.record) {
@@ -89,7 +89,7 @@ impl Request for Restore {
 }
 
 /// Returns true if a record is kept in the new cluster.
-const fn survives(key: &Key) -> bool {
+const fn survives_restore(key: &Key) -> bool {
     match key {
         Key::Token(_)
         | Key::Usage(_)
@@ -102,7 +102,7 @@ const fn survives(key: &Key) -> bool {
         | Key::Policy(_)
         | Key::Provider(..)
         | Key::ApiKey(_)
-        | Key::Gateway(_)
+        | Key::RadiusClient(_)
         | Key::Upgrades => true,
         // The new cluster has its own nodes and audit log.
         Key::Challenge(_)
@@ -128,10 +128,10 @@ fn advance(
     restored: &mut RestoreSummary,
 ) {
     let configuration = cx.view.configuration();
-    let spent = RestoreWindow { counters, now: cx.facts.now, settings: &configuration.settings };
+    let window = RestoreWindow { counters, now: cx.facts.now, settings: &configuration.settings };
     // Nothing runs concurrently with a restore, so the many reads need not be recorded as preconditions.
     let mut usage = UsageV1::clone(&cx.view.unrecorded().usage(serial));
-    match token.token_type.rules().invalidate_after_restore(token, &mut usage, spent) {
+    match token.token_type.rules().invalidate_after_restore(token, &mut usage, window) {
         Ok(()) => {
             restored.advanced += 1;
             cx.view.put_usage(serial, usage);
@@ -146,8 +146,8 @@ mod tests {
     use super::*;
     use crate::decide::admins::api_key::{CreateApiKey, ListApiKeys, VerifiedApiKey};
     use crate::decide::admins::session::signing_key;
+    use crate::decide::fixtures::{add_challenge, root};
     use crate::decide::login::validate::{Check, CheckSerial};
-    use crate::decide::sample::{add_challenge, root};
     use crate::record::{AutoResync, RevocationV1};
     use crate::secret::SecretText;
     use crate::state::StateRead as _;
@@ -168,7 +168,7 @@ mod tests {
                 token_type: Some(token_type.to_owned()),
                 ..Init::default()
             };
-            init.seed.given = Some(SEED.into());
+            init.seed.provided = Some(SEED.into());
             state.run(&init).unwrap();
         }
         state
@@ -206,8 +206,8 @@ mod tests {
         });
         let expected = RestoreSummary { advanced: 3, ..RestoreSummary::default() };
         assert_eq!(state.run(&restore(Some(3))), Ok(expected));
-        for spent in ["287082", "359152", "969429"] {
-            assert!(!check(&mut state, "H1", spent), "{spent}");
+        for used_otp in ["287082", "359152", "969429"] {
+            assert!(!check(&mut state, "H1", used_otp), "{used_otp}");
         }
         assert!(check(&mut state, "H1", "338314"), "counter 4");
         assert!(!check(&mut state, "H2", "359152"), "counter 2 of a token never used before the backup");
@@ -240,7 +240,7 @@ mod tests {
             device_pin: Some("6666".into()),
             ..Init::default()
         };
-        init.seed.given = Some("0123456789abcdef".into());
+        init.seed.provided = Some("0123456789abcdef".into());
         state.run(&init).unwrap();
         state.now = UnixMillis::from_seconds(1_296_121_200);
         state.run(&restore(Some(0))).unwrap();
@@ -261,7 +261,7 @@ mod tests {
             otplen: Some(32),
             ..Init::default()
         };
-        init.seed.given = Some("9163508031b20d2fbb1868954e041729".into());
+        init.seed.provided = Some("9163508031b20d2fbb1868954e041729".into());
         state.run(&init).unwrap();
         assert!(check(&mut state, "Y1", "fcniufvgvjturjgvinhebbbertjnihit"));
         state.run(&restore(Some(1))).unwrap();

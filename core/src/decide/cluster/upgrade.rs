@@ -146,7 +146,7 @@ impl Request for ReportLostRights {
 mod tests {
     use super::*;
     use crate::context::UPGRADES_LEVEL;
-    use crate::decide::sample::{add_policy, add_token};
+    use crate::decide::fixtures::{add_policy, add_token};
     use crate::record::InfoValue;
     use crate::test_state::TestState;
 

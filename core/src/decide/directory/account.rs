@@ -39,8 +39,8 @@ impl BlockReason {
         // The entries in an administrator's request may come from the user cache.
         if cx.may_use_cache() {
             for owner in user.owners() {
-                if let Some(barred) = Self::of_owner(cx, owner)? {
-                    return Ok(Some(barred));
+                if let Some(block_reason) = Self::of_owner(cx, owner)? {
+                    return Ok(Some(block_reason));
                 }
             }
             return Ok(None);
@@ -49,9 +49,9 @@ impl BlockReason {
             // This lookup already ran when the user was identified, so it needs no new query.
             if reports_account_status(cx, &owner.resolver)
                 && let UserLookup::Entry(entry) = user_by_login(cx, &owner.resolver, &user.submitted_login)?
-                && let Some(barred) = Self::of_entry(cx, &entry)
+                && let Some(block_reason) = Self::of_entry(cx, &entry)
             {
-                return Ok(Some(barred));
+                return Ok(Some(block_reason));
             }
         }
         Ok(Self::of_entry(cx, &user.entry))
@@ -67,12 +67,12 @@ impl BlockReason {
         let answer = cx.ask(Question::UserById { resolver, user_id: owner.user_id.clone() })?;
         Ok(match lookup_from_answer(answer)?.unwrap_or_else(|| record_unavailable(cx, &owner.resolver)) {
             UserLookup::Entry(entry) => {
-                let barred = Self::of_entry(cx, &entry);
+                let block_reason = Self::of_entry(cx, &entry);
                 // `tessera why` finds the last login by the user's name.
-                if barred.is_some() && cx.audit.user.is_empty() {
+                if block_reason.is_some() && cx.audit.user.is_empty() {
                     cx.audit.user = entry.login.as_str().into();
                 }
-                barred
+                block_reason
             }
             UserLookup::Absent => Some(Self::Deleted),
             UserLookup::Unavailable => Some(Self::Unverified),
@@ -99,15 +99,15 @@ fn reports_account_status(cx: &mut Context<'_>, spec: &ResolverSpec) -> bool {
 
 /// Returns true if the directory allows a user to log in. If not, the audit row says why.
 pub(crate) fn allows(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    Ok(BlockReason::of_user(cx, user)?.inspect(|barred| barred.record(cx)).is_none())
+    Ok(BlockReason::of_user(cx, user)?.inspect(|block_reason| block_reason.record(cx)).is_none())
 }
 
 /// Like [`allows`], for the owner of a token. A token without an owner is allowed.
 pub(crate) fn allows_token(cx: &mut Context<'_>, serial: &Serial) -> Result<bool, Stop> {
     let Some(token) = cx.view.token(serial) else { return Ok(true) };
     let Some(owner) = &token.owner else { return Ok(true) };
-    let Some(barred) = BlockReason::of_owner(cx, owner)? else { return Ok(true) };
-    barred.record(cx);
+    let Some(block_reason) = BlockReason::of_owner(cx, owner)? else { return Ok(true) };
+    block_reason.record(cx);
     if cx.audit.serial.is_empty() {
         cx.audit.serial = serial.as_str().into();
         cx.audit.token_type = token.token_type.stored_name().into();

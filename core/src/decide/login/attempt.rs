@@ -37,7 +37,7 @@ use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
 use crate::context::Context;
-use crate::decide::authentication::AuthContext;
+use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::{StoredChallenge, TokenToChallenge};
 use crate::decide::directory::account;
@@ -166,7 +166,7 @@ impl<'a> TokenChecker<'a> {
                 }
                 return Ok(());
             }
-            Err(fault) => Err(fault),
+            Err(error) => Err(error),
         };
         let mut subject = CandidateToken { serial, token: &token, usage, target: None, is_cloned: false };
         let outcome = match (limits, forward::find(cx, &token)) {
@@ -176,11 +176,11 @@ impl<'a> TokenChecker<'a> {
                     Ok(result) => Ok((limits, result)),
                     Err(Interruption::Deferred) => Ok((limits, CheckResult::Deferred)),
                     Err(Interruption::Stop(stop)) => return Err(stop),
-                    Err(Interruption::Token(fault) | Interruption::Unavailable(fault)) => Err(fault),
+                    Err(Interruption::Token(error) | Interruption::Unavailable(error)) => Err(error),
                 }
             }
-            (Err(fault), _) => Err(fault.into()),
-            (_, Err(fault)) => Err(fault),
+            (Err(error), _) => Err(error.into()),
+            (_, Err(error)) => Err(error),
         };
         let CandidateToken { usage, target, is_cloned: is_copied, .. } = subject;
         match outcome {
@@ -197,7 +197,7 @@ impl<'a> TokenChecker<'a> {
                 });
             }
             // One unusable token does not keep the user from logging in with another one.
-            Err(fault) => cx.note(&format!("token {serial}: {fault}")),
+            Err(error) => cx.note(&format!("token {serial}: {error}")),
         }
         Ok(())
     }
@@ -207,10 +207,10 @@ impl<'a> TokenChecker<'a> {
         cx: &mut Context<'_>,
         (serial, token): (&Serial, &TokenV1),
         mut usage: Arc<UsageV1>,
-        obstacle: UnusableReason,
+        reason: UnusableReason,
     ) -> Result<(), Stop> {
-        self.skip_reason = obstacle.reason().or(self.skip_reason);
-        if obstacle.counts_as_failure() {
+        self.skip_reason = reason.reason().or(self.skip_reason);
+        if reason.counts_as_failure() {
             lock::record_failure(cx, self.login.auth.user, (serial, token), &mut usage)?;
             cx.view.put(Key::Usage(serial.clone()), Record::Usage(usage));
         }
@@ -286,7 +286,7 @@ impl<'a> TokenChecker<'a> {
                 Ok(self.login.transaction.is_some() || self.login.stateless_challenge.is_some())
             }
             ResponseMode::OnPhone => Ok(self.login.by_phone()),
-            ResponseMode::WheneverOpen => {
+            ResponseMode::WhileOpen => {
                 if self.login.submitted.expose().is_empty() || self.is_pin(cx, subject)? {
                     return Ok(false);
                 }
@@ -392,7 +392,7 @@ impl<'a> TokenChecker<'a> {
         let challenges = self.open_challenges(cx, subject);
         let split = self.split(subject);
         let has_pin = match subject.rules().profile().response_mode {
-            ResponseMode::WheneverOpen => self.accepts_pin(cx, subject, &split)?,
+            ResponseMode::WhileOpen => self.accepts_pin(cx, subject, &split)?,
             ResponseMode::OptionalPin if !split.pin.is_empty() => {
                 if !self.accepts_pin(cx, subject, &split)? {
                     return Ok(CheckResult::WrongAnswer);

@@ -6,11 +6,11 @@ use std::sync::Arc;
 use data_encoding::HEXLOWER;
 
 use super::attempt::append_audit_detail;
-use super::factor::{effective_token, is_usable_by};
 use super::idempotency::fingerprint;
 use super::validate::{Check, UsedToken, Verdict};
+use super::without_pin::{effective_token, is_usable_by};
 use crate::context::{Context, RADIUS_CLIENTS_LEVEL, format_level};
-use crate::decide::authentication::{AuthContext, LoginSource};
+use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
 use crate::decide::pin::{PinCheck, otp_pin_mode};
 use crate::decide::policies::{PolicyTarget, value};

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::validate::{UsedToken, Verdict};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
-use crate::decide::authentication::{AuthContext, LoginSource};
+use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge::{self, origin};
 use crate::decide::directory::account;
 use crate::decide::directory::user::{
@@ -108,14 +108,14 @@ impl LoginUser {
             UserResolution::Known(user) => user.submitted_login.clone(),
             UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => user.login.clone(),
         };
-        let who = login_user.policy_subject();
-        if who.realm.is_some_and(|realm| realm.as_str() == ADMIN_REALM) {
+        let target = login_user.policy_subject();
+        if target.realm.is_some_and(|realm| realm.as_str() == ADMIN_REALM) {
             return Ok(login_user);
         }
-        let Some(realm) = value(cx, &SETREALM, who)?.filter(|realm| !realm.trim().is_empty()) else {
+        let Some(realm) = value(cx, &SETREALM, target)?.filter(|realm| !realm.trim().is_empty()) else {
             return Ok(login_user);
         };
-        if who.realm == Some(&RealmName::normalized(&realm)) {
+        if target.realm == Some(&RealmName::normalized(&realm)) {
             return Ok(login_user);
         }
         let moved = UserParams { user: login, realm: Some(realm.into()), res_conf: params.res_conf.clone() };
@@ -252,9 +252,9 @@ pub(super) fn policy_violation(
 ) -> Result<Option<FailureReason>, Stop> {
     if let Some(types) = login_user.value(cx, &TOKENTYPE)? {
         let mut allowed = words(&types).peekable();
-        let fits =
+        let is_match =
             |allowed: &str| allowed == "*" || allowed.eq_ignore_ascii_case(used.token_type.stored_name());
-        if allowed.peek().is_some() && !allowed.any(fits) {
+        if allowed.peek().is_some() && !allowed.any(is_match) {
             return Ok(Some(FailureReason::TokenTypeNotAuthorized));
         }
     }
@@ -283,11 +283,11 @@ pub(crate) fn add_detail(
         },
         _ => None,
     };
-    let who = owner.as_ref().map_or_else(|| login_user.policy_subject(), PolicyTarget::user);
-    if verdict.accepted && is_set(cx, &DETAIL_ON_SUCCESS, who)? {
+    let target = owner.as_ref().map_or_else(|| login_user.policy_subject(), PolicyTarget::user);
+    if verdict.accepted && is_set(cx, &DETAIL_ON_SUCCESS, target)? {
         let user = owner.as_ref().or_else(|| login_user.known());
         verdict.detail = Some(LoginDetail::Success(success_detail(user, used)));
-    } else if !verdict.accepted && is_set(cx, &DETAIL_ON_FAIL, who)? {
+    } else if !verdict.accepted && is_set(cx, &DETAIL_ON_FAIL, target)? {
         verdict.detail = Some(LoginDetail::Failure(cx.audit.action_detail.to_string()));
     }
     Ok(verdict)

@@ -9,8 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::attempt::append_audit_detail;
-use super::enrollment::Enrollment;
 use super::fallback::verify_password;
+use super::token_ownership::Enrollment;
 use super::validate::{Check, Verdict};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams};
@@ -49,15 +49,15 @@ struct TokenMatch {
 
 /// Applies `autoassignment_without_password`: succeeds if the OTP matches exactly one unassigned token.
 pub(crate) fn by_otp(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<Verdict>, Stop> {
-    let who = PolicyTarget::user(user);
+    let target = PolicyTarget::user(user);
     let names_token = check.serial.as_deref().is_some_and(|serial| !serial.is_empty());
-    if names_token || !is_on(cx, &AUTOASSIGNMENT_WITHOUT_PASSWORD, who)? {
+    if names_token || !is_on(cx, &AUTOASSIGNMENT_WITHOUT_PASSWORD, target)? {
         return Ok(None);
     }
     if !Enrollment::of(cx, user)?.any.is_tokenless(user) {
         return Ok(None);
     }
-    let from = value(cx, &AUTOASSIGNMENT_FROM_REALM, who)?;
+    let from = value(cx, &AUTOASSIGNMENT_FROM_REALM, target)?;
     let from = from.as_deref().map(str::trim).filter(|realm| !realm.is_empty());
     let realm = from.map_or_else(|| user.realm.clone(), RealmName::normalized);
     let Some(hit) = unique_match(cx, &realm, check, OtpPinMode::OnlyOtp) else { return Ok(None) };
@@ -71,8 +71,8 @@ pub(crate) fn by_password(
     user: &KnownUser,
     check: &Check,
 ) -> Result<Option<Verdict>, Stop> {
-    let who = PolicyTarget::user(user);
-    if !is_on(cx, &AUTOASSIGNMENT, who)? {
+    let target = PolicyTarget::user(user);
+    if !is_on(cx, &AUTOASSIGNMENT, target)? {
         return Ok(None);
     }
     let hit = match unique_match(cx, &user.realm, check, OtpPinMode::TokenPin) {
@@ -84,7 +84,7 @@ pub(crate) fn by_password(
         None => remote_match(cx, user, check)?,
     };
     let Some(hit) = hit else { return Ok(None) };
-    let pin = match is_on(cx, &IGNORE_AUTOASSIGNMENT_PIN, who)? {
+    let pin = match is_on(cx, &IGNORE_AUTOASSIGNMENT_PIN, target)? {
         true => None,
         false => Some(store_pin(cx, &hit.serial, hit.pin.expose(), false)?),
     };
@@ -116,9 +116,9 @@ fn unassigned(
         let Some(Record::Token(token)) = cx.view.unrecorded().record(&key).map(|slot| slot.record) else {
             continue;
         };
-        let fits = requested.is_none_or(|requested| requested == Some(token.token_type));
+        let is_match = requested.is_none_or(|requested| requested == Some(token.token_type));
         let Key::Token(serial) = key else { continue };
-        if token.owner.is_some() || !fits || !is_eligible(token.token_type) {
+        if token.owner.is_some() || !is_match || !is_eligible(token.token_type) {
             continue;
         }
         if found.len() == TOKENS_MAX {
@@ -268,7 +268,7 @@ fn assign(
     let mut usage = Arc::unwrap_or_clone(usage);
     rules.advance(&mut usage, proof);
     lock::clear(&mut usage);
-    let limits = UsageLimits::of(&token.info).map_err(|fault| Refusal::Other(fault.to_string()))?;
+    let limits = UsageLimits::of(&token.info).map_err(|error| Refusal::Other(error.to_string()))?;
     limits.count_success(&mut usage);
     if let Some(stamp) = last_access::timestamp(&cx.view.configuration().settings, cx.facts.now) {
         usage.last_match_at = Some(stamp);

@@ -5,12 +5,12 @@ mod device;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::attempt::append_audit_detail;
-use super::enrollment::{Enrollment, TokenOwnership};
 use super::fallback::verify_password;
+use super::token_ownership::{Enrollment, TokenOwnership};
 use super::validate::{Check, UsedToken, Verdict};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
-use crate::decide::authentication::AuthContext;
+use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::TokenToChallenge;
 use crate::decide::directory::account;
@@ -146,7 +146,7 @@ fn init(user: &KnownUser, token_type: TokenType) -> Option<Init> {
         let text = user.entry.attributes.get(name)?.trim();
         (!text.is_empty()).then(|| text.to_owned())
     };
-    let seed = SeedSource { given: None, generate: token_type == TokenType::Totp };
+    let seed = SeedSource { provided: None, generate: token_type == TokenType::Totp };
     let (phone, email_address) = if is_device(token_type) {
         (None, None)
     } else if token_type == TokenType::Email {

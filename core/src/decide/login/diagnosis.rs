@@ -3,9 +3,9 @@
 //! Follows the login path as far as possible without a PIN or OTP, and changes nothing.
 
 use super::authorize::{LoginUser, may_log_in, policy_violation};
-use super::enrollment::Enrollment;
 use super::fallback::rules_without_token;
 use super::forward::is_forwarded;
+use super::token_ownership::Enrollment;
 use super::validate::UsedToken;
 use crate::context::{Context, Request};
 use crate::decide::directory::account::BlockReason;
@@ -108,8 +108,8 @@ reason_names! {
 }
 
 impl From<UnusableReason> for DiagnosisReason {
-    fn from(obstacle: UnusableReason) -> Self {
-        match obstacle {
+    fn from(reason: UnusableReason) -> Self {
+        match reason {
             UnusableReason::Inactive => Self::Disabled,
             UnusableReason::Locked => Self::Locked,
             UnusableReason::RealmMismatch | UnusableReason::OutOfScope => Self::OutOfScope,
@@ -121,8 +121,8 @@ impl From<UnusableReason> for DiagnosisReason {
 }
 
 impl From<BlockReason> for DiagnosisReason {
-    fn from(barred: BlockReason) -> Self {
-        match barred {
+    fn from(block_reason: BlockReason) -> Self {
+        match block_reason {
             BlockReason::Disabled => Self::AccountDisabled,
             BlockReason::Expired => Self::AccountExpired,
             BlockReason::Deleted => Self::UnknownUser,
@@ -164,7 +164,7 @@ impl Request for Diagnose {
         parse_client(address)?;
         // Any permission on a realm's tokens implies permission to list them.
         let granted = granted_realms(cx, &[])?;
-        let sees_trail = can_view_audit_log(cx)?;
+        let can_view_audit = can_view_audit_log(cx)?;
         cx.simulated_client = Some(address.to_owned());
         let login_user = LoginUser::find(cx, &self.user)?;
         if login_user.resolution == UserResolution::NoUser {
@@ -173,7 +173,7 @@ impl Request for Diagnose {
         if !granted.has_user(cx, &self.user, &login_user.resolution) {
             return Err(denied_user(&admin::SHOW, &self.user));
         }
-        let diagnosis = Diagnosis { can_view_audit_log: sees_trail, ..diagnose(cx, &login_user)? };
+        let diagnosis = Diagnosis { can_view_audit_log: can_view_audit, ..diagnose(cx, &login_user)? };
         cx.audit.action_detail = diagnosis.reason.name().into();
         cx.audit.success = true;
         Ok(diagnosis)
@@ -206,8 +206,8 @@ fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<Diagnosis, S
         UserResolution::Known(user) => {
             tokens = diagnose_tokens(cx, login_user, user)?;
             let nearest = tokens.iter().map(|token| token.reason).min();
-            if let Some(barred) = BlockReason::of_user(cx, user)? {
-                barred.into()
+            if let Some(block_reason) = BlockReason::of_user(cx, user)? {
+                block_reason.into()
             } else if !may_log_in(cx, login_user)? {
                 DiagnosisReason::UserForbidden
             } else if is_forwarded(cx, user)? {
@@ -277,7 +277,7 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::decide::sample::{add_admins, add_policy, add_policy_for, add_token, root};
+    use crate::decide::fixtures::{add_admins, add_policy, add_policy_for, add_token, root};
     use crate::record::{InfoValue, Key, PolicyV1, Record, TokenV1};
     use crate::test_state::TestState;
     use crate::user::PolicyName;
@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[track_caller]
-    fn why(state: &mut TestState, login: &str, client: &str) -> Diagnosis {
+    fn run_diagnosis(state: &mut TestState, login: &str, client: &str) -> Diagnosis {
         let request = Diagnose { user: UserParams::login(login), client: Some(client.to_owned()) };
         let found = state.run(&request).unwrap();
         assert_eq!(&*state.last_audit().action_detail, found.reason.name());
@@ -300,7 +300,7 @@ mod tests {
     fn diagnose_after(change: impl FnOnce(&mut TokenV1)) -> (DiagnosisReason, Vec<DiagnosisReason>) {
         let mut state = state();
         state.change_token("A1", change);
-        let found = why(&mut state, "alice", "");
+        let found = run_diagnosis(&mut state, "alice", "");
         (found.reason, found.tokens.iter().map(|token| token.reason).collect())
     }
 
@@ -328,7 +328,7 @@ mod tests {
             token.info.insert("count_auth_max".into(), InfoValue::Integer(3));
         });
         state.change_usage("A1", |usage| usage.count_auth = Some(3));
-        assert_eq!(why(&mut state, "alice", "").reason, DiagnosisReason::UsedUp);
+        assert_eq!(run_diagnosis(&mut state, "alice", "").reason, DiagnosisReason::UsedUp);
     }
 
     #[test]
@@ -336,9 +336,9 @@ mod tests {
         let mut state = state();
         state.change_token("A1", |token| token.active = false);
         add_token(&mut state, "A2", Some(("staff", "u1")), &["corp"]);
-        assert_eq!(why(&mut state, "alice", "").reason, DiagnosisReason::Ready);
+        assert_eq!(run_diagnosis(&mut state, "alice", "").reason, DiagnosisReason::Ready);
         state.change_usage("A2", |usage| usage.fail_count = 10);
-        let found = why(&mut state, "alice", "");
+        let found = run_diagnosis(&mut state, "alice", "");
         assert_eq!((found.reason, &*found.login), (DiagnosisReason::Locked, "alice"));
         assert_eq!(found.realm, Some(RealmName::from("corp")));
     }
@@ -346,23 +346,23 @@ mod tests {
     #[test]
     fn reports_fallback_rules_for_users_without_a_token() {
         let mut state = state();
-        let found = why(&mut state, "bob", "");
+        let found = run_diagnosis(&mut state, "bob", "");
         assert_eq!((found.reason, found.rules), (DiagnosisReason::NoToken, vec![]));
         add_policy(&mut state, "p", "authentication", "passthru", "corp");
-        assert_eq!(why(&mut state, "bob", "").rules, ["passthru"]);
+        assert_eq!(run_diagnosis(&mut state, "bob", "").rules, ["passthru"]);
         state.set("PassOnUserNoToken", "True");
         assert_eq!(
-            why(&mut state, "bob", "").rules,
+            run_diagnosis(&mut state, "bob", "").rules,
             ["PassOnUserNoToken"],
             "the setting takes precedence over passthru"
         );
 
-        let found = why(&mut state, "eve", "");
+        let found = run_diagnosis(&mut state, "eve", "");
         assert_eq!((found.reason, found.rules), (DiagnosisReason::UnknownUser, vec![]));
         state.set("PassOnUserNotFound", "True");
-        assert_eq!(why(&mut state, "eve", "").rules, ["PassOnUserNotFound"]);
+        assert_eq!(run_diagnosis(&mut state, "eve", "").rules, ["PassOnUserNotFound"]);
         state.unavailable.insert(TestState::spec("staff"));
-        assert_eq!(why(&mut state, "eve", "").reason, DiagnosisReason::ResolverUnavailable);
+        assert_eq!(run_diagnosis(&mut state, "eve", "").reason, DiagnosisReason::ResolverUnavailable);
     }
 
     #[test]
@@ -378,13 +378,13 @@ mod tests {
             }))
         };
         state.put(Key::Policy(PolicyName::from("vpn")), policy("authorize"));
-        assert_eq!(why(&mut state, "alice", "10.1.2.3").reason, DiagnosisReason::Ready);
-        assert_eq!(why(&mut state, "alice", "192.0.2.1").reason, DiagnosisReason::UserForbidden);
-        assert_eq!(why(&mut state, "alice", "").reason, DiagnosisReason::Ready);
+        assert_eq!(run_diagnosis(&mut state, "alice", "10.1.2.3").reason, DiagnosisReason::Ready);
+        assert_eq!(run_diagnosis(&mut state, "alice", "192.0.2.1").reason, DiagnosisReason::UserForbidden);
+        assert_eq!(run_diagnosis(&mut state, "alice", "").reason, DiagnosisReason::Ready);
         state.put(Key::Policy(PolicyName::from("vpn")), policy("tokentype=totp"));
-        assert_eq!(why(&mut state, "alice", "10.1.2.3").reason, DiagnosisReason::TokenForbidden);
-        assert_eq!(why(&mut state, "alice", "").reason, DiagnosisReason::TokenForbidden);
-        assert_eq!(why(&mut state, "alice", "192.0.2.1").reason, DiagnosisReason::Ready);
+        assert_eq!(run_diagnosis(&mut state, "alice", "10.1.2.3").reason, DiagnosisReason::TokenForbidden);
+        assert_eq!(run_diagnosis(&mut state, "alice", "").reason, DiagnosisReason::TokenForbidden);
+        assert_eq!(run_diagnosis(&mut state, "alice", "192.0.2.1").reason, DiagnosisReason::Ready);
         let request = Diagnose { user: UserParams::login("alice"), client: Some("vpn".to_owned()) };
         assert!(matches!(state.run(&request), Err(Refusal::Other(text)) if text.contains("'vpn'")));
         assert_eq!(state.run(&Diagnose::default()), Err(Refusal::MissingParameter("user")));
@@ -395,15 +395,15 @@ mod tests {
         let mut state = state();
         add_admins(&mut state);
         state.caller.administrator = Some(root());
-        assert!(why(&mut state, "alice", "").can_view_audit_log);
+        assert!(run_diagnosis(&mut state, "alice", "").can_view_audit_log);
         add_policy_for(&mut state, "a", "audit", "view", "eve");
-        assert!(!why(&mut state, "alice", "").can_view_audit_log);
+        assert!(!run_diagnosis(&mut state, "alice", "").can_view_audit_log);
         add_policy(&mut state, "p", "admin", "enable", "lab");
         let request = |login| Diagnose { user: UserParams::login(login), client: None };
         assert!(matches!(state.run(&request("alice")), Err(Refusal::NotAllowed(_))));
         assert!(matches!(state.run(&request("nobody")), Err(Refusal::NotAllowed(_))));
         add_policy(&mut state, "p", "admin", "enable", "corp");
-        assert_eq!(why(&mut state, "alice", "").reason, DiagnosisReason::Ready);
+        assert_eq!(run_diagnosis(&mut state, "alice", "").reason, DiagnosisReason::Ready);
         // Now alice logs in to a realm where the caller has no rights.
         add_policy(&mut state, "s", "authorization", "setrealm=lab", "*");
         assert!(matches!(state.run(&request("alice")), Err(Refusal::NotAllowed(_))));

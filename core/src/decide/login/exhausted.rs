@@ -20,9 +20,9 @@ pub(crate) fn retire(
     user: Option<&KnownUser>,
     serial: &Serial,
     token: &TokenV1,
-    obstacle: UnusableReason,
+    reason: UnusableReason,
 ) -> Result<bool, Stop> {
-    match obstacle {
+    match reason {
         UnusableReason::CountExceeded | UnusableReason::SuccessCountExceeded | UnusableReason::Expired => {}
         UnusableReason::RealmMismatch
         | UnusableReason::Inactive

@@ -1,7 +1,7 @@
 //! Handles logins by users who have no token.
 
-use super::enrollment::TokenOwnership;
 use super::forward::try_forward_without_token;
+use super::token_ownership::TokenOwnership;
 use super::validate::{Check, Verdict, accept_with_detail};
 use super::{autoassign, autoenroll};
 use crate::audit::reason::FailureReason;
@@ -87,14 +87,14 @@ fn find_bypass(
     user: &KnownUser,
     ownership: TokenOwnership,
 ) -> Result<Option<OtpBypass>, Stop> {
-    let who = PolicyTarget::user(user);
+    let target = PolicyTarget::user(user);
     if ownership.is_tokenless(user) && cx.view.configuration().settings.passes_users_without_token() {
         return Ok(Some(OtpBypass::Setting));
     }
-    if is_set(cx, &PASSTHRU, who)? && ownership.permits(cx, user, &PASSTHRU)? {
+    if is_set(cx, &PASSTHRU, target)? && ownership.permits(cx, user, &PASSTHRU)? {
         return Ok(Some(OtpBypass::Passthru));
     }
-    let is_open = is_on(cx, &PASS_ON_NO_TOKEN, who)? && ownership.permits(cx, user, &PASS_ON_NO_TOKEN)?;
+    let is_open = is_on(cx, &PASS_ON_NO_TOKEN, target)? && ownership.permits(cx, user, &PASS_ON_NO_TOKEN)?;
     Ok(is_open.then_some(OtpBypass::PassOnNoToken))
 }
 
@@ -105,12 +105,12 @@ pub(super) fn rules_without_token(
     user: &KnownUser,
     ownership: TokenOwnership,
 ) -> Result<Vec<&'static str>, Stop> {
-    let who = PolicyTarget::user(user);
+    let target = PolicyTarget::user(user);
     let mut rules = Vec::new();
-    if ownership.is_tokenless(user) && is_on(cx, &AUTOASSIGNMENT_WITHOUT_PASSWORD, who)? {
+    if ownership.is_tokenless(user) && is_on(cx, &AUTOASSIGNMENT_WITHOUT_PASSWORD, target)? {
         rules.push(AUTOASSIGNMENT_WITHOUT_PASSWORD.name);
     }
-    if is_on(cx, &AUTOASSIGNMENT, who)? && ownership.permits(cx, user, &AUTOASSIGNMENT)? {
+    if is_on(cx, &AUTOASSIGNMENT, target)? && ownership.permits(cx, user, &AUTOASSIGNMENT)? {
         rules.push(AUTOASSIGNMENT.name);
     }
     if autoenroll::is_enabled(cx, user, ownership)? {
@@ -121,7 +121,7 @@ pub(super) fn rules_without_token(
         rules.push(bypass.name());
         return Ok(rules);
     }
-    if value(cx, &FORWARD_SERVER, who)?.is_some() && ownership.permits(cx, user, &FORWARD_SERVER)? {
+    if value(cx, &FORWARD_SERVER, target)?.is_some() && ownership.permits(cx, user, &FORWARD_SERVER)? {
         rules.push(FORWARD_SERVER.name);
     }
     Ok(rules)

@@ -30,8 +30,8 @@ pub(crate) fn try_forward(
 }
 
 pub(crate) fn is_forwarded(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    let who = PolicyTarget::user(user);
-    Ok(!is_on(cx, &FORWARD_ON_NO_TOKEN, who)? && value(cx, &FORWARD_SERVER, who)?.is_some())
+    let target = PolicyTarget::user(user);
+    Ok(!is_on(cx, &FORWARD_ON_NO_TOKEN, target)? && value(cx, &FORWARD_SERVER, target)?.is_some())
 }
 
 /// Forwards the login of a user without tokens, if the policy applies.

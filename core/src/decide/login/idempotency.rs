@@ -14,7 +14,7 @@ use super::authorize::LoginDetail;
 use super::offline::OfflineData;
 use super::validate::{Check, Verdict};
 use crate::context::{Context, GUARDS_LEVEL, format_level};
-use crate::decide::authentication::Station;
+use crate::decide::auth_context::CallingStation;
 use crate::decide::challenge::{ChallengeReply, ChallengedToken};
 use crate::decide::directory::user::UserParams;
 use crate::decision::{Effect, Refusal, Stop};
@@ -115,7 +115,7 @@ fn drop_undelivered(cx: &mut Context<'_>, mut verdict: Verdict) -> Verdict {
 }
 
 /// Returns the storage key for a reply. It is per client, so clients cannot read or block each other's replies.
-fn reply_key(client: &str, key: &str, station: Option<&Station>) -> Key {
+fn reply_key(client: &str, key: &str, station: Option<&CallingStation>) -> Key {
     let mut hash = Sha256::new();
     hash.update(client.as_bytes());
     hash.update([0]);
@@ -310,8 +310,8 @@ mod tests {
             let detail = Some(LoginDetail::Failure("wrong otp value".to_owned()));
             let verdict = Verdict { auth_info: auth_info.clone(), challenge, detail, ..Verdict::default() };
             let hash = crate::secret::PinHash { key: crate::secret::KeyId(1), salt: [0; 16], mac: [0; 32] };
-            let kept = to_record(&verdict, hash, crate::time::UnixMillis(1)).unwrap();
-            assert_eq!(from_record(&kept), verdict);
+            let record = to_record(&verdict, hash, crate::time::UnixMillis(1)).unwrap();
+            assert_eq!(from_record(&record), verdict);
         }
     }
 }

@@ -33,8 +33,8 @@ pub(crate) fn data(
         None => resolve_owner(cx, &token)?,
     };
     let realm = token.realms.first();
-    let who = owner.as_ref().map_or(PolicyTarget { user: None, realm }, PolicyTarget::user);
-    if !is_allowed(cx, who, &token)? {
+    let policy_target = owner.as_ref().map_or(PolicyTarget { user: None, realm }, PolicyTarget::user);
+    if !is_allowed(cx, policy_target, &token)? {
         return Ok(None);
     }
     let token_type = token.token_type.stored_name();
@@ -59,7 +59,11 @@ pub(crate) fn data(
     Ok(info.map(|info| OfflineData { serial: serial.clone(), token_type, info }))
 }
 
-pub(super) fn is_allowed(cx: &mut Context<'_>, who: PolicyTarget<'_>, token: &TokenV1) -> Result<bool, Stop> {
-    let WordList(allowed) = value(cx, &SUPPORT_OFFLINE, who)?.unwrap_or_default();
+pub(super) fn is_allowed(
+    cx: &mut Context<'_>,
+    target: PolicyTarget<'_>,
+    token: &TokenV1,
+) -> Result<bool, Stop> {
+    let WordList(allowed) = value(cx, &SUPPORT_OFFLINE, target)?.unwrap_or_default();
     Ok(allowed.iter().any(|name| **name == *token.token_type.name()))
 }

@@ -11,7 +11,7 @@ use super::validate::Verdict;
 use crate::audit::reason::FailureReason;
 use crate::base64url;
 use crate::context::{Context, Request};
-use crate::decide::authentication::AuthContext;
+use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, tokens_of};
 use crate::decide::policies::{PolicyTarget, resolve_owner, value};
 use crate::decision::{Refusal, Stop};
@@ -22,7 +22,7 @@ use crate::record::{ChallengeV1, EntryPoint, IndexKey, Key, Record, TokenType};
 use crate::secret::{Keyring, SealError, SecretText, constant_time_eq};
 use crate::time::UnixMillis;
 use crate::token::AnsweredChallenge;
-use crate::token::challenge::capitalised;
+use crate::token::challenge::capitalize;
 use crate::token::fido2::{Assertion, FIRST_FACTOR, Fido2Challenge, domain_of};
 use crate::user::{RealmName, Serial, TransactionId};
 use std::sync::Arc;
@@ -51,8 +51,8 @@ impl Request for BeginPasskey {
         let named = self.realm.as_deref().map(str::trim).filter(|realm| !realm.is_empty());
         let default_realm = cx.view.configuration().settings.default_realm();
         let realm = named.map(RealmName::normalized).or(default_realm);
-        let who = PolicyTarget { user: None, realm: realm.as_ref() };
-        let rp_id = value(cx, &FIDO2_RP_ID, who)?.map(|written| domain_of(&written)).unwrap_or_default();
+        let target = PolicyTarget { user: None, realm: realm.as_ref() };
+        let rp_id = value(cx, &FIDO2_RP_ID, target)?.map(|written| domain_of(&written)).unwrap_or_default();
         if rp_id.is_empty() {
             return Err(Refusal::NoRelyingParty.into());
         }
@@ -84,8 +84,8 @@ impl Ticket {
     fn read(text: &str, keyring: &Keyring) -> Result<Option<Self>, SealError> {
         let bytes = base64url::decode(text).unwrap_or_default();
         let parts = bytes.split_first_chunk::<16>().and_then(|(random, rest)| {
-            let (made_at, seal) = rest.split_first_chunk::<8>()?;
-            Some((Self { random: *random, issued_at: UnixMillis(u64::from_be_bytes(*made_at)) }, seal))
+            let (created_at, seal) = rest.split_first_chunk::<8>()?;
+            Some((Self { random: *random, issued_at: UnixMillis(u64::from_be_bytes(*created_at)) }, seal))
         });
         Ok(match parts {
             Some((ticket, seal)) if constant_time_eq(&ticket.seal(keyring)?, seal) => Some(ticket),
@@ -269,7 +269,7 @@ impl CheckPasskey {
 
 /// Returns the last instant at which the challenge can be answered.
 fn expiry(cx: &mut Context<'_>, ticket: &Ticket) -> UnixMillis {
-    let name = capitalised(TokenType::Fido2.stored_name());
+    let name = capitalize(TokenType::Fido2.stored_name());
     let seconds = cx.view.configuration().settings.challenge_validity_seconds(&name);
     ticket.issued_at.plus_seconds(seconds.into())
 }

@@ -6,7 +6,7 @@ use super::attempt::{LoginInput, append_audit_detail, check_tokens};
 use crate::algo::phone::{PairingResponse, PhoneError, partition_of};
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
-use crate::decide::authentication::AuthContext;
+use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge::origin::Responder;
 use crate::decide::challenge::{self, StoredChallenge};
 use crate::decide::rights::selection::audit_tokens;

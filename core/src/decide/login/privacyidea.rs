@@ -8,13 +8,13 @@ use std::collections::BTreeMap;
 use self::offline_refill::OfflineCredentials;
 use super::attempt::append_audit_detail;
 use super::authorize::{LoginUser, add_detail, may_log_in};
-use super::factor::{effective_token, is_usable_by};
 use super::passkey::CheckPasskey;
 use super::validate::{Check, Verdict};
+use super::without_pin::{effective_token, is_usable_by};
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
-use crate::decide::authentication::{AuthContext, LoginSource};
+use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge::{self, TokenToChallenge, origin};
 use crate::decide::directory::user::{KnownUser, non_empty};
 use crate::decide::policies::resolve_owner;
@@ -36,25 +36,25 @@ pub enum Credential {
 }
 
 #[derive(Clone, Debug)]
-pub struct PluginCheck {
+pub struct PrivacyideaCheck {
     pub credential: Credential,
     pub supports_offline: bool,
 }
 
-/// The reply to [`PluginCheck`].
+/// The reply to [`PrivacyideaCheck`].
 #[derive(Clone, Debug, Default)]
-pub struct PluginVerdict {
+pub struct PrivacyideaVerdict {
     pub verdict: Verdict,
     /// The login name, realm and serial, if a token was accepted.
     pub accepted: Option<(String, RealmName, Serial)>,
     pub offline: Option<OfflineCredentials>,
 }
 
-impl Request for PluginCheck {
-    type Reply = PluginVerdict;
+impl Request for PrivacyideaCheck {
+    type Reply = PrivacyideaVerdict;
 
-    fn on_delivery_failure(reply: PluginVerdict, challenge: &TransactionId) -> PluginVerdict {
-        PluginVerdict { verdict: reply.verdict.without_challenge(challenge), ..reply }
+    fn on_delivery_failure(reply: PrivacyideaVerdict, challenge: &TransactionId) -> PrivacyideaVerdict {
+        PrivacyideaVerdict { verdict: reply.verdict.without_challenge(challenge), ..reply }
     }
 
     fn queue_key(&self) -> Option<String> {
@@ -64,7 +64,7 @@ impl Request for PluginCheck {
         }
     }
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<PluginVerdict, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<PrivacyideaVerdict, Stop> {
         let (verdict, serial, user, submitted) = match &self.credential {
             Credential::Named(check) => {
                 // `PassOnUserNoToken` would accept a request with neither user nor serial.
@@ -72,8 +72,8 @@ impl Request for PluginCheck {
                     return Err(Refusal::NoSelection.into());
                 }
                 check.audit_source(cx);
-                let at_plugin = Check { source: plugin_source(&check.source), ..check.clone() };
-                let (verdict, login_user) = at_plugin.restrict_to_push(cx).check_and_authorize(cx)?;
+                let privacyidea_check = Check { source: privacyidea_source(&check.source), ..check.clone() };
+                let (verdict, login_user) = privacyidea_check.restrict_to_push(cx).check_and_authorize(cx)?;
                 let serial = verdict.token.as_ref().map(|used| used.serial.clone());
                 let verdict = add_detail(cx, &login_user, verdict)?;
                 (check.with_push_wait(cx, verdict)?, serial, login_user.known().cloned(), check.pass.as_ref())
@@ -90,7 +90,7 @@ impl Request for PluginCheck {
                 (found.verdict, found.user.map(|user| user.serial), None, None)
             }
         };
-        let mut reply = PluginVerdict { verdict, ..PluginVerdict::default() };
+        let mut reply = PrivacyideaVerdict { verdict, ..PrivacyideaVerdict::default() };
         let Some(serial) = serial.filter(|_| reply.verdict.accepted) else { return Ok(reply) };
         let Some(token) = cx.view.token(&serial) else { return Ok(reply) };
         let Some(user) = user.map_or_else(|| resolve_owner(cx, &token), |user| Ok(Some(user)))? else {
@@ -104,7 +104,7 @@ impl Request for PluginCheck {
                 submitted.map_or("", SecretText::expose),
             )?;
         }
-        Ok(PluginVerdict { accepted: Some((user.login, user.realm, serial)), ..reply })
+        Ok(PrivacyideaVerdict { accepted: Some((user.login, user.realm, serial)), ..reply })
     }
 }
 
@@ -142,7 +142,7 @@ impl Request for TriggerChallenge {
             cx.note_failure(FailureReason::NoMatchingToken);
             return Ok(Verdict::default());
         }
-        let source = plugin_source(&self.0.source);
+        let source = privacyidea_source(&self.0.source);
         let auth = AuthContext::new(cx, &source, Some(user));
         let issued = challenge::create(cx, &tokens, auth, &BTreeMap::new())?;
         audit_serials(cx, &tokens.into_iter().map(|token| token.serial).collect::<Vec<_>>());
@@ -151,7 +151,7 @@ impl Request for TriggerChallenge {
     }
 }
 
-fn plugin_source(source: &LoginSource) -> LoginSource {
+fn privacyidea_source(source: &LoginSource) -> LoginSource {
     LoginSource { entry: EntryPoint::Plugin, ..source.clone() }
 }
 

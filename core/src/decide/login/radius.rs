@@ -8,7 +8,7 @@ use crate::algo::radius::dictionary::ReplyAttribute;
 use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
-use crate::decide::authentication::{LoginSource, Station};
+use crate::decide::auth_context::{CallingStation, LoginSource};
 use crate::decide::challenge::ChallengedToken;
 use crate::decide::directory::user::{UserParams, queue_key};
 use crate::decide::policies::all_values;
@@ -46,7 +46,7 @@ pub(crate) fn find_radius_client<'c>(
     configuration: &'c Configuration,
     name: &str,
 ) -> Result<&'c RadiusClientEntry, Refusal> {
-    let found = configuration.radius_clients.iter().find(|gateway| gateway.name.as_str() == name);
+    let found = configuration.radius_clients.iter().find(|client| client.name.as_str() == name);
     found.ok_or_else(|| Refusal::Other(format!("there is no RADIUS client {name}")))
 }
 
@@ -75,7 +75,7 @@ impl Request for RadiusLogin {
             source: LoginSource {
                 entry: EntryPoint::Radius,
                 radius_client: Some(self.radius_client.clone()),
-                station: self.station.as_deref().and_then(Station::new),
+                station: self.station.as_deref().and_then(CallingStation::new),
                 is_text_only: true,
             },
             ..Check::default()

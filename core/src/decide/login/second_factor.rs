@@ -5,12 +5,12 @@
 
 use super::attempt::LoginInput;
 use super::authorize::{LoginUser, may_log_in, restrict_token};
-use super::enrollment::{Enrollment, TokenOwnership};
+use super::token_ownership::{Enrollment, TokenOwnership};
 use super::validate::{Verdict, check_unless_garbled};
 use crate::audit::SECOND_FACTOR_NEEDED;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
-use crate::decide::authentication::AuthContext;
+use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserLookup, UserParams, queue_key, user_by_login};
 use crate::decide::policies::{PolicyTarget, is_on};
 use crate::decision::Stop;
@@ -125,7 +125,7 @@ fn not_needed(cx: &mut Context<'_>) -> SecondFactorResult {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_policy, root, with_admins};
+    use crate::decide::fixtures::{add_policy, root, with_admins};
     use crate::decide::tokens::verify_enrollment::VerifyEnrollment;
     use crate::test_state::TestState;
     use crate::token::init::{Init, SeedSource};
@@ -137,7 +137,7 @@ mod tests {
     fn enroll(state: &mut TestState, verify: Option<bool>) {
         let request = Init {
             serial: Some("A1".to_owned()),
-            seed: SeedSource { given: Some(SEED.into()), generate: false },
+            seed: SeedSource { provided: Some(SEED.into()), generate: false },
             otplen: Some(6),
             user: UserParams { user: "root".into(), realm: Some(root().realm), res_conf: None },
             verify,

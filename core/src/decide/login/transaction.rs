@@ -15,7 +15,7 @@ use super::offline;
 use super::validate::{Verdict, check_unless_garbled, filter_by_type};
 use crate::algo::yubikey::{OTP_CHARS, decode_modhex};
 use crate::context::{Context, Request};
-use crate::decide::authentication::{AuthContext, LoginSource};
+use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge;
 use crate::decide::challenge::StoredChallenge;
 use crate::decide::challenge::origin::{self, Responder};
@@ -222,7 +222,7 @@ impl CheckStatus {
         // Without a user, the token's own PIN is checked regardless of the `otppin` policy.
         let mode = if user.is_some() { otp_pin_mode(cx, auth, &serials)? } else { OtpPinMode::default() };
         let mut pins = PinCheck::new(mode, user);
-        let mut shown = Vec::new();
+        let mut responses = Vec::new();
         for found in challenges {
             let serial = found.record.serial.clone();
             let Some(token) = cx.view.token(&serial) else { continue };
@@ -238,10 +238,10 @@ impl CheckStatus {
                 if self.offline && !found.record.open && found.record.valid {
                     status.offline = offline::data(cx, user, &serial)?.map(|offline| offline.info);
                 }
-                shown.push(status);
+                responses.push(status);
             }
         }
-        Ok(shown)
+        Ok(responses)
     }
 }
 

@@ -17,13 +17,13 @@ use self::by_serial::by_serial;
 use super::attempt::{LoginInput, append_audit_detail, check_tokens, trigger};
 use super::auth_cache::CacheSlot;
 use super::authorize::{LoginDetail, LoginUser, add_detail, may_log_in, restrict_token};
-use super::enrollment::{Enrollment, TokenOwnership};
 use super::forward::try_forward;
 use super::idempotency::with_idempotency;
 use super::offline::OfflineData;
+use super::token_ownership::{Enrollment, TokenOwnership};
 use super::{autoassign, fallback};
 use crate::context::{Context, Request};
-use crate::decide::authentication::{AuthContext, LoginSource, Station};
+use crate::decide::auth_context::{AuthContext, CallingStation, LoginSource};
 use crate::decide::pin::is_unreadable;
 use crate::decide::policies::{PolicyTarget, resolve_owner, value};
 use crate::decide::rights::selection::audit_realms;
@@ -217,7 +217,7 @@ impl Check {
 
     /// Adds the RADIUS client and the station to the audit row.
     pub(super) fn audit_source(&self, cx: &mut Context<'_>) {
-        match (&self.source.radius_client, self.source.station.as_ref().map(Station::as_str)) {
+        match (&self.source.radius_client, self.source.station.as_ref().map(CallingStation::as_str)) {
             (Some(gateway), Some(station)) => cx.note(&format!("gateway {gateway}, called from {station}")),
             (Some(gateway), None) => cx.note(&format!("gateway {gateway}")),
             (None, Some(station)) => cx.note(&format!("called from {station}")),
@@ -244,8 +244,12 @@ impl Check {
     pub(super) fn restrict_to_push(&self, cx: &mut Context<'_>) -> Cow<'_, Self> {
         let is_empty =
             self.pass.as_ref().is_some_and(|pass| pass.expose().is_empty()) && self.token_type.is_none();
-        let asked = self.transaction_id.as_ref().filter(|_| is_empty).map(|id| of_transaction(cx, id));
-        let mut tokens = asked.iter().flatten().filter_map(|asked| cx.view.token(&asked.record.serial));
+        let transaction_id =
+            self.transaction_id.as_ref().filter(|_| is_empty).map(|id| of_transaction(cx, id));
+        let mut tokens = transaction_id
+            .iter()
+            .flatten()
+            .filter_map(|transaction_id| cx.view.token(&transaction_id.record.serial));
         match tokens.any(|token| token.token_type == TokenType::Push) {
             true => Cow::Owned(Self { token_type: Some(TokenType::Push.name().to_owned()), ..self.clone() }),
             false => Cow::Borrowed(self),
@@ -261,12 +265,13 @@ impl Check {
     }
 
     fn push_wait_seconds(cx: &mut Context<'_>, verdict: &Verdict) -> Result<Option<u64>, Stop> {
-        let Some(token) = verdict.tap_challenge().and_then(|asked| cx.view.token(&asked.serial)) else {
+        let Some(token) = verdict.tap_challenge().and_then(|challenge| cx.view.token(&challenge.serial))
+        else {
             return Ok(None);
         };
         let owner = resolve_owner(cx, &token)?;
-        let who = owner.as_ref().map_or_else(PolicyTarget::default, PolicyTarget::user);
-        let seconds = value(cx, &PUSH_WAIT, who)?.unwrap_or(0);
+        let target = owner.as_ref().map_or_else(PolicyTarget::default, PolicyTarget::user);
+        let seconds = value(cx, &PUSH_WAIT, target)?.unwrap_or(0);
         Ok(u64::try_from(seconds).ok().filter(|seconds| *seconds > 0))
     }
 
@@ -401,10 +406,10 @@ impl CheckSerial {
         // A client that names a user assumes that a success applies to that user.
         // A user who cannot be resolved owns no token.
         if *identified != UserResolution::NoUser {
-            let is_theirs =
+            let belongs_to_user =
                 |owner: &Owner| matches!(identified, UserResolution::Known(user) if user.is(owner));
             serials.retain(|serial| {
-                cx.view.token(serial).is_some_and(|token| token.owner.as_ref().is_none_or(is_theirs))
+                cx.view.token(serial).is_some_and(|token| token.owner.as_ref().is_none_or(belongs_to_user))
             });
         }
         filter_by_type(cx, &mut serials, self.0.token_type.as_deref());

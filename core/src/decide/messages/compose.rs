@@ -10,6 +10,7 @@ use crate::decide::directory::user::KnownUser;
 use crate::decide::policies::{PolicyTarget, is_on, is_set, resolve_owner, value};
 use crate::decision::{Refusal, Stop};
 use crate::message::text::{CallText, MailText, OTP, SmsText};
+use crate::policy::action_syntax::RawValue;
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::access::AUTOENROLLMENT as NOTIFY_AUTOENROLLMENT;
 use crate::policy::catalogue::authentication::{
@@ -17,7 +18,6 @@ use crate::policy::catalogue::authentication::{
     SMS_DYNAMIC_MOBILE_NUMBER, SMS_PROVIDER, SMSTEXT, TRIGGER_SMS, VOICE_DYNAMIC_MOBILE_NUMBER,
     VOICE_LANGUAGE, VOICE_MESSAGE, VOICE_PROVIDER,
 };
-use crate::policy::items::RawValue;
 use crate::policy::value::words;
 use crate::policy::{Policy, PolicySet, Scope};
 use crate::record::{Channel, TokenV1};
@@ -241,8 +241,8 @@ pub fn providers_in_policy(policy: &Policy, channel: Channel) -> Vec<&str> {
 #[must_use]
 pub fn policies_using_provider(policies: &PolicySet, channel: Channel, provider: &str) -> Vec<PolicyName> {
     let active = policies.iter().filter(|policy| policy.fields.active);
-    let naming = active.filter(|policy| providers_in_policy(policy, channel).contains(&provider));
-    naming.map(|policy| policy.name.clone()).collect()
+    let referencing = active.filter(|policy| providers_in_policy(policy, channel).contains(&provider));
+    referencing.map(|policy| policy.name.clone()).collect()
 }
 
 /// The failure reason when no provider accepted an OTP message.

@@ -52,7 +52,7 @@ pub(crate) fn notify_owner(
     };
     let id = fresh_id(cx, 0)?;
     match build_email(cx, user, (serial, &id), text, SecretText::default())? {
-        Some(parcel) if Quota::of_owner(&user.owner).spend(cx, QuotaKind::Notice).is_ok() => {
+        Some(parcel) if Quota::of_owner(&user.owner).consume(cx, QuotaKind::Notice).is_ok() => {
             enqueue(cx, parcel, DeliveryMode::Background)
         }
         Some(_) | None => Ok(()),
@@ -63,7 +63,7 @@ pub(crate) fn notify_owner(
 pub(crate) fn link_email(
     cx: &mut Context<'_>,
     user: &KnownUser,
-    about: (&Serial, &TransactionId),
+    challenge_ref: (&Serial, &TransactionId),
     link: &SecretText,
     hours: u64,
 ) -> Result<Option<PreparedMessage>, Stop> {
@@ -81,7 +81,7 @@ pub(crate) fn link_email(
         );
         ("Set up your login", text)
     };
-    build_email(cx, user, about, content, link.clone())
+    build_email(cx, user, challenge_ref, content, link.clone())
 }
 
 fn is_german(cx: &mut Context<'_>) -> bool {

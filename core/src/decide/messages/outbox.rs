@@ -12,7 +12,7 @@ use std::sync::Arc;
 use super::compose::{NOT_SENT, Recipient, address, providers};
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
-use crate::decide::authentication::AuthContext;
+use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::rights::selection::audit_realms;
 use crate::decide::stored::quota::{Quota, QuotaKind};
@@ -74,7 +74,7 @@ pub(crate) fn send(
     };
     // Background messages need no quota: each one follows a successful login.
     if when == DeliveryMode::BeforeReply && channel != Channel::Push {
-        Quota::of_token(serial, token).spend(cx, QuotaKind::Message)?;
+        Quota::of_token(serial, token).consume(cx, QuotaKind::Message)?;
     }
     let exists = cx.view.unrecorded().record(&Key::Token(serial.clone())).is_some();
     let enrolled = (when == DeliveryMode::BeforeReply && !exists).then(|| serial.clone());

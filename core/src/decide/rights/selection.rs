@@ -90,9 +90,9 @@ impl Request for SplitSelection {
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Selection>, Stop> {
-        let whole = &self.selection;
-        let pattern = whole.serial_pattern().filter(|_| whole.has_wildcard());
-        let Some(pattern) = pattern else { return Ok(vec![whole.clone()]) };
+        let full_selection = &self.selection;
+        let pattern = full_selection.serial_pattern().filter(|_| full_selection.has_wildcard());
+        let Some(pattern) = pattern else { return Ok(vec![full_selection.clone()]) };
         let mut rights = Vec::new();
         for action in &self.actions {
             rights.push(granted_realms(cx, &[action.name])?);
@@ -116,14 +116,14 @@ impl Request for SplitSelection {
             }
         });
         if parts.len() == 1 {
-            return Ok(vec![whole.clone()]);
+            return Ok(vec![full_selection.clone()]);
         }
         let parts = forbidden.map_or(parts, |forbidden| vec![forbidden]);
         let selection = |(index, part)| Selection {
             range: Some(part),
             // Only the first batch includes the user's tokens.
-            user: if index == 0 { whole.user.clone() } else { UserParams::default() },
-            ..whole.clone()
+            user: if index == 0 { full_selection.user.clone() } else { UserParams::default() },
+            ..full_selection.clone()
         };
         Ok(parts.into_iter().enumerate().map(selection).collect())
     }
@@ -150,7 +150,7 @@ impl Selection {
 
     /// Returns a shared queue key for wildcard changes, which would conflict if they ran concurrently.
     #[must_use]
-    pub fn lane(&self) -> Option<String> {
+    pub fn queue_key(&self) -> Option<String> {
         self.has_wildcard().then(|| "many tokens".to_owned())
     }
 
@@ -286,7 +286,7 @@ const AUDITED_TOKENS_MAX: usize = 32;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_token, four_tokens, selection};
+    use crate::decide::fixtures::{add_token, four_tokens, selection};
     use crate::decision::Refusal;
     use crate::pattern::matches_ignore_case;
     use crate::policy::catalogue::admin;

@@ -23,9 +23,9 @@ fn lost_cluster_access(policies: &PolicySet) -> Vec<String> {
     if !policies.limits_administrators() {
         return Vec::new();
     }
-    let mut cluster_admins = Grantees::of(granting(policies, Scope::Cluster, None));
-    let readers = Grantees::of(granting(policies, Scope::System, Some(access::READ.name)));
-    let writers = Grantees::of(granting(policies, Scope::System, Some(access::WRITE.name)));
+    let mut cluster_admins = Grantees::of(policies_granting(policies, Scope::Cluster, None));
+    let readers = Grantees::of(policies_granting(policies, Scope::System, Some(access::READ.name)));
+    let writers = Grantees::of(policies_granting(policies, Scope::System, Some(access::WRITE.name)));
     cluster_admins.0.extend(readers.0.iter().filter(|name| writers.has(name)));
     cluster_admins.0.extend(writers.0.iter().filter(|name| readers.has(name)));
     let mut messages = Vec::new();
@@ -59,7 +59,7 @@ fn lost_token_access(policies: &PolicySet) -> Vec<String> {
     let mut messages = Vec::new();
     for policy in admin_policies(policies).filter(|policy| policy.scope == Some(Scope::Admin)) {
         let realms = names(&policy.fields.realm);
-        let setting = || granting(policies, Scope::Admin, Some(admin::SET.name));
+        let setting = || policies_granting(policies, Scope::Admin, Some(admin::SET.name));
         let covering = setting().filter(|other| {
             let theirs = names(&other.fields.realm);
             theirs.contains("*") || theirs.is_superset(&realms)
@@ -87,11 +87,11 @@ fn lost_token_access(policies: &PolicySet) -> Vec<String> {
 
 fn admin_policies(policies: &PolicySet) -> impl Iterator<Item = &Policy> {
     let scopes = Scope::ALL.into_iter().filter(|scope| scope.applies_to_administrators());
-    scopes.flat_map(|scope| granting(policies, scope, None))
+    scopes.flat_map(|scope| policies_granting(policies, scope, None))
 }
 
 /// Returns the active policies in a scope that grant `action`, or any action if it is `None`.
-fn granting<'a>(
+fn policies_granting<'a>(
     policies: &'a PolicySet,
     scope: Scope,
     action: Option<&'a str>,

@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::rights;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::login::factor::effective_token;
+use crate::decide::login::without_pin::effective_token;
 use crate::decide::policies::{named_value, value};
 use crate::decide::selfservice::login_page::LoginPageInfo;
 use crate::decide::selfservice::pin_rule::{PinRule, can_choose_pin};
@@ -118,9 +118,9 @@ impl Account {
         let has_room = |count: usize, limit: Option<i64>| {
             limit.is_none_or(|limit| i64::try_from(count).is_ok_and(|count| count < limit))
         };
-        let fits = has_room(counted().count(), self.tokens_max)
+        let within_limit = has_room(counted().count(), self.tokens_max)
             && has_room(same_type, self.types_max.get(&token_type).copied());
-        self.types.contains(&token_type) && (fits || (token_type == TokenType::Tan && same_type > 0))
+        self.types.contains(&token_type) && (within_limit || (token_type == TokenType::Tan && same_type > 0))
     }
 
     /// Returns true if the user may replace this token with a new one of the same type.
@@ -146,17 +146,17 @@ impl SelfServiceAction for ShowAccount {
     }
 
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Box<Account>, Stop> {
-        let who = session.policy_subject();
+        let target = session.policy_subject();
         let (mut actions, mut values) = (BTreeSet::new(), BTreeMap::new());
         for definition in definitions(Scope::Selfservice) {
             let (scope, name) = (definition.scope, definition.name);
             match definition.kind {
                 ValueType::Bool => actions.extend(session.may(cx, name)?.then_some(name)),
                 ValueType::Int => values
-                    .extend(named_value::<i64>(cx, scope, name, who)?.map(|number| (name, number.into()))),
+                    .extend(named_value::<i64>(cx, scope, name, target)?.map(|number| (name, number.into()))),
                 ValueType::Text | ValueType::Set | ValueType::IntOrDuration => {
                     values.extend(
-                        named_value::<Box<str>>(cx, scope, name, who)?.map(|text| (name, (*text).into())),
+                        named_value::<Box<str>>(cx, scope, name, target)?.map(|text| (name, (*text).into())),
                     );
                 }
             }
@@ -164,16 +164,16 @@ impl SelfServiceAction for ShowAccount {
         let mut types_max = BTreeMap::new();
         for token_type in TokenType::ALL {
             let limit =
-                named_value::<i64>(cx, Scope::Enrollment, &max_token_of_type(token_type.name()), who)?;
+                named_value::<i64>(cx, Scope::Enrollment, &max_token_of_type(token_type.name()), target)?;
             types_max.extend(limit.filter(|limit| *limit >= 0).map(|limit| (*token_type, limit)));
         }
-        let has_domain = value(cx, &FIDO2_RP_ID, who)?.is_some();
+        let has_domain = value(cx, &FIDO2_RP_ID, target)?.is_some();
         let is_offered = |token_type: &TokenType| {
             actions.contains(rights::enroll_action(*token_type).as_str())
                 && rights::activate_action(*token_type).is_none_or(|right| actions.contains(right))
                 && (has_domain || *token_type != TokenType::Fido2)
         };
-        let closest = rights::most_specific_actions(cx, who)?;
+        let closest = rights::most_specific_actions(cx, target)?;
         Ok(Box::new(Account {
             login_page: LoginPageInfo::of(cx)?,
             user: session.user.clone(),
@@ -184,9 +184,9 @@ impl SelfServiceAction for ShowAccount {
             advertised_actions: actions.iter().copied().filter(|name| closest.contains(*name)).collect(),
             actions,
             values,
-            tokens_max: value(cx, &MAXTOKEN, who)?.filter(|limit| *limit >= 0),
+            tokens_max: value(cx, &MAXTOKEN, target)?.filter(|limit| *limit >= 0),
             types_max,
-            pin_rule: if can_choose_pin(cx, session)? { Some(PinRule::of(cx, who)?) } else { None },
+            pin_rule: if can_choose_pin(cx, session)? { Some(PinRule::of(cx, target)?) } else { None },
             needs_step_up: session.needs_step_up(cx)?,
             is_verified_upstream: is_verified_upstream(cx, &session.user)?,
             tracks_last_login: cx.view.configuration().settings.last_access() != LastAccess::Off,

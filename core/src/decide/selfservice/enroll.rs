@@ -200,8 +200,8 @@ fn begin(
     }
     let enrolled = init.enroll_for_user(cx, &session.user)?;
     let serial = &enrolled.serial;
-    if let Some((former, token)) = &old {
-        cx.view.put(Key::Token(former.clone()), Record::Token(token.clone()));
+    if let Some((previous, token)) = &old {
+        cx.view.put(Key::Token(previous.clone()), Record::Token(token.clone()));
         change_token(cx, serial, |new| new.realms.clone_from(&token.realms));
     }
     others.sort_by_key(|(_, token)| !token.active);
@@ -212,7 +212,7 @@ fn begin(
         None if can_choose_pin(cx, session)? => change_token(cx, serial, |token| token.pin = Pin::Unset),
         None => {}
     }
-    pending::mark_pending(cx, serial, EnrollmentOrigin::Portal, old.as_ref().map(|(former, _)| former));
+    pending::mark_pending(cx, serial, EnrollmentOrigin::Portal, old.as_ref().map(|(previous, _)| previous));
     if is_recovery_codes {
         pending::finish(cx, &session.user, serial)?;
     } else {
@@ -273,13 +273,13 @@ fn sanitize_params(cx: &mut Context<'_>, session: &Session, params: &Init) -> Re
 /// TOTP.
 fn apply_otp_policies(
     cx: &mut Context<'_>,
-    who: PolicyTarget<'_>,
+    target: PolicyTarget<'_>,
     token_type: TokenType,
     init: &mut Init,
 ) -> Result<(), Stop> {
     let mut number = |action: &Action<i64>, fallback: u32| {
         Ok::<_, Stop>(
-            value(cx, action, who)?.and_then(|number| u32::try_from(number).ok()).unwrap_or(fallback),
+            value(cx, action, target)?.and_then(|number| u32::try_from(number).ok()).unwrap_or(fallback),
         )
     };
     let hash = |number: u32| match number {
@@ -295,7 +295,7 @@ fn apply_otp_policies(
         init.hashlib = Some(hash(number(&TOTP_HASHLIB, 1)?));
         init.time_step.get_or_insert(number(&TOTP_TIMESTEP, 30)?.into());
     }
-    init.seed.generate |= init.seed.given.is_none()
+    init.seed.generate |= init.seed.provided.is_none()
         && matches!(token_type, TokenType::Hmac | TokenType::Totp | TokenType::Motp);
     Ok(())
 }

@@ -38,12 +38,12 @@ pub struct PinRule {
 }
 
 impl PinRule {
-    pub(super) fn of(cx: &mut Context<'_>, who: PolicyTarget<'_>) -> Result<Self, Stop> {
+    pub(super) fn of(cx: &mut Context<'_>, target: PolicyTarget<'_>) -> Result<Self, Stop> {
         let length = |number: Option<i64>| number.and_then(|number| usize::try_from(number).ok());
-        let contents = value(cx, &OTP_PIN_CONTENTS, who)?.unwrap_or_default();
+        let contents = value(cx, &OTP_PIN_CONTENTS, target)?.unwrap_or_default();
         Ok(Self {
-            min_length: length(value(cx, &OTP_PIN_MIN_LENGTH, who)?).unwrap_or(0),
-            max_length: length(value(cx, &OTP_PIN_MAX_LENGTH, who)?),
+            min_length: length(value(cx, &OTP_PIN_MIN_LENGTH, target)?).unwrap_or(0),
+            max_length: length(value(cx, &OTP_PIN_MAX_LENGTH, target)?),
             groups: "cnso".chars().filter(|group| contents.contains(*group)).collect(),
             requires_all: !contents.starts_with('+'),
             forbids_others: contents.starts_with(['+', '-']),
@@ -60,8 +60,8 @@ impl PinRule {
                 self.min_length
             ));
         }
-        if let Some(most) = self.max_length.filter(|most| length > *most) {
-            return invalid(format!("the PIN is too long: it may have at most {most} characters"));
+        if let Some(max) = self.max_length.filter(|max| length > *max) {
+            return invalid(format!("the PIN is too long: it may have at most {max} characters"));
         }
         if self.groups.is_empty() {
             return Ok(());

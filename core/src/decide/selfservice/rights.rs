@@ -11,10 +11,10 @@ use crate::policy::query::{Lookup, Precedence};
 use crate::record::TokenType;
 
 /// Returns true if a matching policy enables the action.
-pub(super) fn allows(cx: &mut Context<'_>, who: PolicyTarget<'_>, action: &str) -> Result<bool, Stop> {
+pub(super) fn allows(cx: &mut Context<'_>, target: PolicyTarget<'_>, action: &str) -> Result<bool, Stop> {
     let lookup =
         Lookup { set_only: true, selection: Precedence::Lazy, ..Lookup::strict(Scope::Selfservice, action) };
-    let (configuration, subject) = (cx.view.configuration(), subject(cx, who)?);
+    let (configuration, subject) = (cx.view.configuration(), subject(cx, target)?);
     let found = configuration.policies.select(&lookup, &subject, cx)?;
     Ok(found.iter().any(|found| found.policy.items().is_ok_and(|items| items.get(action).is_some())))
 }
@@ -23,10 +23,10 @@ pub(super) fn allows(cx: &mut Context<'_>, who: PolicyTarget<'_>, action: &str) 
 /// more general policies are also allowed.
 pub(super) fn most_specific_actions(
     cx: &mut Context<'_>,
-    who: PolicyTarget<'_>,
+    target: PolicyTarget<'_>,
 ) -> Result<BTreeSet<String>, Stop> {
     let lookup = Lookup { action: None, ..Lookup::strict(Scope::Selfservice, "") };
-    let (configuration, subject) = (cx.view.configuration(), subject(cx, who)?);
+    let (configuration, subject) = (cx.view.configuration(), subject(cx, target)?);
     let found = configuration.policies.select(&lookup, &subject, cx)?;
     let items = found.iter().filter_map(|found| found.policy.items().ok());
     Ok(items.flat_map(|items| items.iter().map(|(name, _)| name.to_owned())).collect())

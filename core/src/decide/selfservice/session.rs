@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use crate::context::{Context, Request};
-use crate::decide::authentication::AuthContext;
+use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::account;
 use crate::decide::directory::user::{KnownUser, UserParams, identify, tokens_of};
 use crate::decide::login::autoenroll::may_finish;
-use crate::decide::login::enrollment::{Enrollment, TokenOwnership};
 use crate::decide::login::forward::is_forwarded;
+use crate::decide::login::token_ownership::{Enrollment, TokenOwnership};
 use crate::decide::policies::{PolicyTarget, value};
 use crate::decide::selfservice::rights::allows;
 use crate::decide::stored::sessions;

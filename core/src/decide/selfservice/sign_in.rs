@@ -3,15 +3,15 @@
 pub use crate::audit::SECOND_FACTOR_NEEDED;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
-use crate::decide::authentication::AuthContext;
+use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::account;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify, split_login};
 use crate::decide::login::attempt::append_audit_detail;
-use crate::decide::login::enrollment::{Enrollment, TokenOwnership};
-use crate::decide::login::factor;
 use crate::decide::login::fallback::verify_password;
 use crate::decide::login::passkey::CheckPasskey;
+use crate::decide::login::token_ownership::{Enrollment, TokenOwnership};
 use crate::decide::login::validate::Check;
+use crate::decide::login::without_pin;
 use crate::decide::policies::PolicyTarget;
 use crate::decide::selfservice::rights::allows;
 use crate::decide::selfservice::session::{is_verified_upstream, second_factors};
@@ -126,7 +126,7 @@ impl SignInFields {
             if !tokens.is_empty() && !is_upstream && (!single_step || owned == TokenOwnership::OtherRealms) {
                 let serials: Vec<Serial> = tokens.into_iter().map(|(serial, _)| serial).collect();
                 let auth = AuthContext::direct(cx, entry, Some(&user));
-                factor::check(cx, auth, &serials, &self.otp, None)?
+                without_pin::check(cx, auth, &serials, &self.otp, None)?
             } else {
                 // Without a token, include the password: it may trigger auto-assignment or auto-enrollment.
                 let has_own_pin = if is_upstream { single_step } else { owned == TokenOwnership::ThisRealm };

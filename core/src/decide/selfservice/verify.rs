@@ -10,10 +10,10 @@ use crate::context::Context;
 use crate::decide::challenge;
 use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::challenge::{ChallengeReply, StoredChallenge, TokenToChallenge};
-use crate::decide::login::factor;
 use crate::decide::login::forward::try_forward_without_token;
 use crate::decide::login::transaction::{ChallengeStatus, status};
 use crate::decide::login::validate::{Check, UsedToken, Verdict, accept_with_detail};
+use crate::decide::login::without_pin;
 use crate::decide::selfservice::account::unusable_reason;
 use crate::decide::selfservice::pin_rule::set_first_pin;
 use crate::decide::selfservice::session::{SelfServiceAction, Session, is_verified_upstream, select_token};
@@ -104,11 +104,11 @@ impl SelfServiceAction for VerifyFactor {
     }
 
     fn undelivered(mut reply: VerifyOutcome, id: &TransactionId) -> VerifyOutcome {
-        reply.prompt = reply.prompt.and_then(|asked| {
-            let left = Verdict { challenge: asked.challenge, ..Verdict::default() }
+        reply.prompt = reply.prompt.and_then(|prompt| {
+            let left = Verdict { challenge: prompt.challenge, ..Verdict::default() }
                 .without_challenge(id)
                 .challenge?;
-            Some(FactorPrompt { challenge: Some(left), ..asked })
+            Some(FactorPrompt { challenge: Some(left), ..prompt })
         });
         reply
     }
@@ -130,13 +130,13 @@ impl SelfServiceAction for VerifyFactor {
         let transaction = transaction.as_deref();
         let tokens = self.tokens(cx, session, transaction)?;
         let types: Vec<TokenType> =
-            tokens.iter().map(|(_, token)| factor::effective_token(cx, token).token_type).collect();
+            tokens.iter().map(|(_, token)| without_pin::effective_token(cx, token).token_type).collect();
         let needs_challenge = is_userservice_login
             || types.iter().any(|known| known.rules().profile().modes == LoginModes::Challenge);
         let verdict = match &self.step {
             VerifyStep::Challenge if !needs_challenge => {
-                let asked = Some(FactorPrompt { challenge: None, prompt: PROMPT, types });
-                return Ok(VerifyOutcome { prompt: asked, ..VerifyOutcome::default() });
+                let factor_prompt = Some(FactorPrompt { challenge: None, prompt: PROMPT, types });
+                return Ok(VerifyOutcome { prompt: factor_prompt, ..VerifyOutcome::default() });
             }
             VerifyStep::Challenge => self.issue_challenge(cx, session, &tokens)?,
             VerifyStep::Answer(submitted) => {
@@ -194,9 +194,9 @@ impl VerifyFactor {
         if self.purpose == VerifyPurpose::SignIn {
             tokens.retain(|(_, token)| {
                 token.active
-                    && self
-                        .effective_type
-                        .is_none_or(|wanted| factor::effective_token(cx, token).token_type == wanted)
+                    && self.effective_type.is_none_or(|requested| {
+                        without_pin::effective_token(cx, token).token_type == requested
+                    })
             });
             return Ok(tokens);
         }
@@ -247,13 +247,13 @@ impl VerifyFactor {
         for (serial, token) in tokens {
             let as_active =
                 TokenV1 { active: token.active || is_unverified(&token.info), ..TokenV1::clone(token) };
-            if let Some(obstacle) = unusable_reason(cx, serial, &as_active) {
-                cx.note_failure(obstacle.reason().unwrap_or(FailureReason::NoMatchingToken));
+            if let Some(reason) = unusable_reason(cx, serial, &as_active) {
+                cx.note_failure(reason.reason().unwrap_or(FailureReason::NoMatchingToken));
                 continue;
             }
             // Only devices with a display get a message. For SMS it would override the policy's text.
             if matches!(
-                factor::effective_token(cx, token).token_type,
+                without_pin::effective_token(cx, token).token_type,
                 TokenType::Push | TokenType::Qr | TokenType::Ocra2
             ) {
                 // An OCRA challenge derived from this text would always be the same, and so would its response.
@@ -302,15 +302,16 @@ impl VerifyFactor {
         let is_foreign = transaction.is_some()
             && transaction != session.record.pending_challenge.as_ref().map(TransactionId::as_str);
         // An approved push authenticates anyone who supplies its transaction id, regardless of the input.
-        let is_push =
-            tokens.iter().any(|(_, token)| factor::effective_token(cx, token).token_type == TokenType::Push);
+        let is_push = tokens
+            .iter()
+            .any(|(_, token)| without_pin::effective_token(cx, token).token_type == TokenType::Push);
         if submitted.expose().trim().is_empty() || (is_foreign && is_push) {
             cx.note_failure(FailureReason::UnreadableInput);
             return Ok(Verdict::default());
         }
         let serials: Vec<Serial> = tokens.iter().map(|(serial, _)| serial.clone()).collect();
         let auth = session.auth(cx);
-        factor::check(cx, auth, &serials, submitted, transaction)
+        without_pin::check(cx, auth, &serials, submitted, transaction)
     }
 }
 
@@ -333,17 +334,17 @@ fn collect(
     transaction: Option<&str>,
 ) -> Result<Verdict, Stop> {
     for (serial, token) in tokens.iter().filter(|_| transaction.is_some()) {
-        let answers_as = factor::effective_token(cx, token).token_type;
+        let effective_type = without_pin::effective_token(cx, token).token_type;
         let found = challenges(cx, session, (serial, token), transaction);
-        if !responds_out_of_band(answers_as)
+        if !responds_out_of_band(effective_type)
             || !found.iter().any(|found| found.record.valid && !found.record.open)
         {
             continue;
         }
-        if answers_as == TokenType::Push {
+        if effective_type == TokenType::Push {
             // This consumes the confirmation.
             let auth = session.auth(cx);
-            return factor::check(
+            return without_pin::check(
                 cx,
                 auth,
                 std::slice::from_ref(serial),
@@ -405,7 +406,7 @@ impl SelfServiceAction for PollChallenges {
                 let is_answered = status.valid && !status.open;
                 result.can_collect |= is_answered
                     && requested == own
-                    && responds_out_of_band(factor::effective_token(cx, &token).token_type);
+                    && responds_out_of_band(without_pin::effective_token(cx, &token).token_type);
                 if self.offline && is_answered {
                     let data = crate::decide::login::offline::data(cx, Some(&session.user), &serial)?;
                     status.offline = data.map(|data| data.info);

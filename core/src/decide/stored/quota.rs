@@ -41,7 +41,7 @@ impl Quota {
     }
 
     /// Counts one item, or fails if the limit has been reached.
-    pub(crate) fn spend(self, cx: &mut Context<'_>, kind: QuotaKind) -> Result<(), Refusal> {
+    pub(crate) fn consume(self, cx: &mut Context<'_>, kind: QuotaKind) -> Result<(), Refusal> {
         if format_level(cx) < GUARDS_LEVEL {
             return Ok(());
         }

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::settings::flat_config;
-use super::support::{installed, licence_problem};
+use super::subscription::{installed, license_problem};
 use crate::context::{Context, Request};
 use crate::decide::directory::search_users;
 use crate::decide::reports::count::{Counts, Tally, TokenStatus, each_token, each_token_of, is_in_realm};
 use crate::decide::rights::{require, visible_realms};
 use crate::decision::{Refusal, Stop};
-use crate::licence::{Volume, used};
+use crate::license::{Volume, used};
 use crate::policy::catalogue::access::{ACTIVE_USERS, CONFIG, LICENSE, STORAGE_ENCRYPTION, TOKENS, USERINFO};
 use crate::record::{OwnerHead, ResolverKind};
 use crate::resolver_name::name_of;
@@ -138,9 +138,10 @@ impl Request for CheckEncryption {
             .map(|nonce| keyring.seal(Purpose::Setting, "testkey", TEXT, nonce));
         let (first, second) = (first?, second?);
         let opened = keyring.open(Purpose::Setting, "testkey", &first)?;
-        let works = first.ciphertext != second.ciphertext && *first.ciphertext != *TEXT && *opened == *TEXT;
-        cx.audit.success = works;
-        Ok(works)
+        let is_working =
+            first.ciphertext != second.ciphertext && *first.ciphertext != *TEXT && *opened == *TEXT;
+        cx.audit.success = is_working;
+        Ok(is_working)
     }
 }
 
@@ -165,12 +166,12 @@ impl Request for CheckLicense {
         require(cx, &LICENSE)?;
         cx.audit.success = true;
         let configuration = cx.view.configuration();
-        let Some(licence) = installed(&configuration.settings) else { return Ok(LicenseUsage::None) };
-        if let Some(problem) = licence_problem(cx, &licence)? {
+        let Some(license) = installed(&configuration.settings) else { return Ok(LicenseUsage::None) };
+        if let Some(problem) = license_problem(cx, &license)? {
             return Ok(LicenseUsage::Invalid(problem));
         }
         let state = cx.view.unrecorded();
-        Ok(LicenseUsage::Valid(licence.volume().map(|volume| (volume, used(state, volume)))))
+        Ok(LicenseUsage::Valid(license.volume().map(|volume| (volume, used(state, volume)))))
     }
 }
 
@@ -244,7 +245,7 @@ impl Request for CountActiveUsers {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::add_token;
+    use crate::decide::fixtures::add_token;
     use crate::test_state::TestState;
 
     fn state() -> TestState {

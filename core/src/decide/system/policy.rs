@@ -137,8 +137,8 @@ impl Writer {
             self.check_lockout(&name, &policy, true)?;
         }
         let invalid = |problem: String| Refusal::Other(format!("policy {name}: {problem}"));
-        if let Some(fault) = policy.first_error() {
-            return Err(invalid(fault.to_string()).into());
+        if let Some(cause) = policy.first_error() {
+            return Err(invalid(cause.to_string()).into());
         }
         let strict = self.configuration.settings.validates_policy_actions();
         if let Ok(items) = policy.items() {
@@ -349,7 +349,7 @@ fn rename_legacy_actions(record: PolicyV1) -> PolicyV1 {
     if &*record.scope != Scope::Selfservice.name() {
         return record;
     }
-    match crate::policy::items::replace_legacy_names(&record.action) {
+    match crate::policy::action_syntax::replace_legacy_names(&record.action) {
         Some(action) => PolicyV1 { action: action.into(), ..record },
         None => record,
     }

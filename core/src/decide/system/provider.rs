@@ -224,8 +224,8 @@ impl Request for GetProvider {
         let configuration = cx.view.configuration();
         let default = configuration.providers_of(channel).default_provider().cloned();
         let mut views = BTreeMap::new();
-        for ((of, name), provider) in &configuration.providers {
-            if *of != channel || requested.is_some_and(|requested| requested != name.as_str()) {
+        for ((provider_channel, name), provider) in &configuration.providers {
+            if *provider_channel != channel || requested.is_some_and(|requested| requested != name.as_str()) {
                 continue;
             }
             let view = view(cx, channel, name, provider)?;

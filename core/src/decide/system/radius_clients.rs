@@ -87,7 +87,7 @@ impl Request for SetRadiusClient {
         cx.audit.success = true;
         let exception = if allows_unsigned { ", without Message-Authenticator" } else { "" };
         cx.note(&format!("{} at {}{exception}", new.name, new.addresses().join(" ")));
-        cx.view.put(Key::Gateway(new.name), Record::Gateway(new.record));
+        cx.view.put(Key::RadiusClient(new.name), Record::RadiusClient(new.record));
         Ok(generated)
     }
 }
@@ -151,7 +151,7 @@ impl SetRadiusClient {
             let (min, max) = SECRET_BYTES.into_inner();
             return Err(Refusal::invalid("secret", format!("must be {min} to {max} characters long")).into());
         }
-        let sealed = cx.facts.keyring.seal(Purpose::Gateway, name.as_str(), bytes, cx.random.bytes())?;
+        let sealed = cx.facts.keyring.seal(Purpose::RadiusClient, name.as_str(), bytes, cx.random.bytes())?;
         Ok((RadiusCredential::Secret(sealed), self.secret.is_none().then_some(secret)))
     }
 }
@@ -199,7 +199,7 @@ impl Request for RemoveRadiusClient {
         let name = find_radius_client(&cx.view.configuration(), &self.0)?.name.clone();
         cx.audit.success = true;
         cx.note(name.as_str());
-        cx.view.delete(Key::Gateway(name));
+        cx.view.delete(Key::RadiusClient(name));
         Ok(())
     }
 }

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub use self::form::{ChangeSettings, ListSettings, SettingChange, StoredSetting};
-pub(crate) use self::listing::{cipher_text, flat_config};
+pub(crate) use self::listing::{ciphertext, flat_config};
 use self::listing::{display_value, value};
 use super::provider::LegacyProviderKey;
 use crate::context::{Context, Request};
@@ -132,10 +132,10 @@ impl Entry<'_> {
     /// Returns true if a secret is set to an empty string or to its displayed form. Forms resubmit these values, so
     /// they leave the secret unchanged.
     fn is_unchanged_secret(&self) -> bool {
-        let shown = |value: &SettingValue| {
+        let display = |value: &SettingValue| {
             matches!(value, SettingValue::Secret(_)) && self.value == display_value(value)
         };
-        self.is_secret() && (self.value.is_empty() || self.stored.is_some_and(shown))
+        self.is_secret() && (self.value.is_empty() || self.stored.is_some_and(display))
     }
 
     fn store(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
@@ -394,8 +394,8 @@ mod tests {
         state.run(&single("radius.secret", "", "password")).unwrap();
         assert_eq!(get(&mut state, "radius.secret"), None, "an empty secret is not stored");
         state.run(&single("radius.secret", "hidden", "")).unwrap();
-        let shown = get(&mut state, "radius.secret").unwrap();
-        for sent in [shown.as_str(), ""] {
+        let returned = get(&mut state, "radius.secret").unwrap();
+        for sent in [returned.as_str(), ""] {
             state.run(&single("radius.secret", sent, "")).unwrap();
             assert_eq!(opened(&state), "hidden");
         }
@@ -459,16 +459,16 @@ mod tests {
     }
 
     #[test]
-    fn secrets_are_sealed_and_shown_as_cipher_text() {
+    fn secrets_are_sealed_and_returned_as_ciphertext() {
         let mut state = TestState::new();
         for (key, kind) in [("a", "password"), ("linotp.b", "encrypted_data")] {
             state.run(&single(key, "hunter2", kind)).unwrap();
-            let shown = get(&mut state, key).unwrap();
-            let (nonce, ciphertext) = shown.split_once(':').unwrap();
+            let returned = get(&mut state, key).unwrap();
+            let (nonce, ciphertext) = returned.split_once(':').unwrap();
             assert_eq!(HEXLOWER.decode(nonce.as_bytes()).unwrap().len(), 12);
             // GCM ciphertext is as long as the plaintext, and the tag has 16 bytes.
             assert_eq!(HEXLOWER.decode(ciphertext.as_bytes()).unwrap().len(), 7 + 16);
-            assert_eq!(get(&mut state, &format!("enclinotp.{}", stored_key(key))), Some(shown));
+            assert_eq!(get(&mut state, &format!("enclinotp.{}", stored_key(key))), Some(returned));
             let configuration = Configuration::load(&state);
             let SettingValue::Secret(sealed) = &configuration.settings.entry(key).unwrap().value else {
                 panic!("{key} is not sealed");

@@ -126,7 +126,7 @@ fn group_by_token(cx: &mut Context<'_>, found: Vec<StoredChallenge>) -> Result<V
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_challenge, add_policy, add_token, root};
+    use crate::decide::fixtures::{add_challenge, add_policy, add_token, root};
     use crate::record::{Key, Record};
     use crate::state::StateRead;
     use crate::test_state::TestState;

@@ -75,7 +75,7 @@ impl Request for CopyUser {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_policy, add_token, root};
+    use crate::decide::fixtures::{add_policy, add_token, root};
     use crate::decision::Refusal;
     use crate::secret::SecretText;
     use crate::test_state::TestState;

@@ -180,7 +180,7 @@ impl Init {
             return Err(Refusal::TokenTypeMismatch {
                 serial: serial.to_string(),
                 stored: stored.token_type.stored_name().to_owned(),
-                wanted: token_type.stored_name().to_owned(),
+                requested: token_type.stored_name().to_owned(),
             });
         }
         let usage = Arc::unwrap_or_clone(cx.view.usage(serial));

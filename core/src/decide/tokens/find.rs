@@ -180,7 +180,7 @@ impl Request for TotpLookup {
                 }))
             }
             Err(TokenError::Seal(error)) => Err(error.into()),
-            Err(fault) => Err(Refusal::Other(format!("token {serial}: {fault}")).into()),
+            Err(cause) => Err(Refusal::Other(format!("token {serial}: {cause}")).into()),
         }
     }
 }

@@ -156,6 +156,6 @@ fn future_otps(
     match token.token_type.rules().upcoming_otps(&attempt, count.min(VALUES_MAX)) {
         Ok(values) => Ok(values),
         Err(TokenError::Seal(error)) => Err(error.into()),
-        Err(fault) => Err(Refusal::Other(format!("token {serial}: {fault}")).into()),
+        Err(cause) => Err(Refusal::Other(format!("token {serial}: {cause}")).into()),
     }
 }

@@ -14,7 +14,7 @@ use super::enrollment_policies::{EnrollmentScope, PinStorage, random_pin, stored
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::UserParams;
-use crate::decide::reports::reporting::{format_token_count, token_count};
+use crate::decide::reports::count_history::{format_token_count, token_count};
 use crate::decide::rights::{GrantedRealms, denied, granted_realms};
 use crate::decision::{Refusal, Stop};
 use crate::import::{ImportProblem, Row};

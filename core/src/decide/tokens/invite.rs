@@ -55,7 +55,7 @@ impl Request for Invite {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Invitation, Stop> {
         let mut token = Init { serial: None, ..self.token.clone() };
         token.token_type.get_or_insert_with(|| TokenType::Totp.name().to_owned());
-        token.seed = SeedSource { given: None, generate: true };
+        token.seed = SeedSource { provided: None, generate: true };
         let token_type = token.requested_type()?;
         let identified = identify(cx, &token.user)?;
         require_init(cx, token_type, &token.user, &identified, None)?;

@@ -153,7 +153,7 @@ impl Request for SetActive {
     const NEEDS_READ_BARRIER: bool = true;
 
     fn queue_key(&self) -> Option<String> {
-        self.selection.lane()
+        self.selection.queue_key()
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ChangeCount, Stop> {
@@ -310,7 +310,7 @@ impl Request for Reset {
     const NEEDS_READ_BARRIER: bool = true;
 
     fn queue_key(&self) -> Option<String> {
-        self.selection.lane()
+        self.selection.queue_key()
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ChangeCount, Stop> {

@@ -138,7 +138,7 @@ impl LostToken {
         {
             return (TokenType::Sms, Init { phone: Some(number), ..init }, "Please check your phone".into());
         }
-        let seed = SeedSource { given: Some(password.clone()), generate: false };
+        let seed = SeedSource { provided: Some(password.clone()), generate: false };
         (TokenType::Pw, Init { seed, ..init }, password)
     }
 }

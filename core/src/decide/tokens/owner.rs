@@ -49,7 +49,7 @@ impl Request for TokenOwner {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_policy, add_token, root};
+    use crate::decide::fixtures::{add_policy, add_token, root};
     use crate::test_state::TestState;
 
     fn owner_name(state: &mut TestState, serial: &str) -> Result<Option<String>, Refusal> {

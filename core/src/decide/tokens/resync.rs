@@ -56,8 +56,8 @@ impl Resync {
         match self.resync(cx, &configuration, serial) {
             Ok(updated) => Ok(updated),
             Err(TokenError::Seal(error @ SealError::UnknownKey(_))) => Err(error.into()),
-            Err(fault) => {
-                cx.note(&format!("token {serial}: {fault}"));
+            Err(cause) => {
+                cx.note(&format!("token {serial}: {cause}"));
                 Ok(false)
             }
         }

@@ -182,7 +182,7 @@ impl Request for SetProperties {
     const NEEDS_READ_BARRIER: bool = true;
 
     fn queue_key(&self) -> Option<String> {
-        self.selection.lane()
+        self.selection.queue_key()
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<(&'static str, u32)>, Stop> {
@@ -345,7 +345,7 @@ fn change_usage(cx: &mut Context<'_>, serial: &Serial, change: impl FnOnce(&mut 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_policy, add_token, root};
+    use crate::decide::fixtures::{add_policy, add_token, root};
     use crate::record::{Pin, TokenType};
     use crate::test_state::TestState;
 

@@ -111,7 +111,7 @@ impl Request for SetValidity {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_policy, add_token, root};
+    use crate::decide::fixtures::{add_policy, add_token, root};
     use crate::test_state::TestState;
 
     fn params(parameters: &[(&str, &str)]) -> BTreeMap<String, String> {

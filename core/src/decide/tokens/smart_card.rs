@@ -18,12 +18,12 @@ const SEPARATOR: char = '\n';
 impl CardPins {
     #[must_use]
     pub const fn of_user(pin: SecretText) -> Self {
-        Self { user: Some(pin), officer: None }
+        Self { user: Some(pin), security_officer: None }
     }
 
     #[must_use]
     pub const fn is_empty(&self) -> bool {
-        self.user.is_none() && self.officer.is_none()
+        self.user.is_none() && self.security_officer.is_none()
     }
 
     /// Joins both PINs into one string for encryption.
@@ -31,13 +31,13 @@ impl CardPins {
         let text = |pin: &Option<SecretText>| {
             pin.as_ref().map_or_else(String::new, |pin| pin.expose().replace(SEPARATOR, ""))
         };
-        SecretText::new(format!("{}{SEPARATOR}{}", text(&self.user), text(&self.officer)))
+        SecretText::new(format!("{}{SEPARATOR}{}", text(&self.user), text(&self.security_officer)))
     }
 
     fn split(text: &str) -> Self {
         let (user, officer) = text.split_once(SEPARATOR).unwrap_or((text, ""));
         let pin = |text: &str| (!text.is_empty()).then(|| SecretText::from(text));
-        Self { user: pin(user), officer: pin(officer) }
+        Self { user: pin(user), security_officer: pin(officer) }
     }
 
     /// Replaces the given PINs and keeps the others.
@@ -48,7 +48,10 @@ impl CardPins {
         token: &TokenV1,
     ) -> Result<Sealed, Stop> {
         let stored = Self::of(cx, serial, token)?;
-        let all = Self { user: self.user.or(stored.user), officer: self.officer.or(stored.officer) };
+        let all = Self {
+            user: self.user.or(stored.user),
+            security_officer: self.security_officer.or(stored.security_officer),
+        };
         Ok(store_device_pin(cx, serial, &all.joined())?)
     }
 
@@ -68,10 +71,10 @@ mod tests {
     fn pins_round_trip() {
         for (user, officer) in [("1234", "987654"), ("1234", ""), ("", "987654"), ("", "")] {
             let pin = |text: &str| (!text.is_empty()).then(|| SecretText::from(text));
-            let pins = CardPins { user: pin(user), officer: pin(officer) };
+            let pins = CardPins { user: pin(user), security_officer: pin(officer) };
             assert_eq!(CardPins::split(pins.joined().expose()), pins);
         }
-        let odd = CardPins { user: Some(SecretText::from("12\n34")), officer: None };
+        let odd = CardPins { user: Some(SecretText::from("12\n34")), security_officer: None };
         assert_eq!(CardPins::split(odd.joined().expose()).user, Some(SecretText::from("1234")));
     }
 }

@@ -86,7 +86,7 @@ impl TestOtp {
             Ok(Verification::Accepted(proof)) => Ok(Some(proof.counter)),
             Ok(_) => Ok(None),
             Err(TokenError::Seal(error)) => Err(error.into()),
-            Err(fault) => Err(Refusal::Other(format!("token {}: {fault}", self.serial)).into()),
+            Err(cause) => Err(Refusal::Other(format!("token {}: {cause}", self.serial)).into()),
         }
     }
 }
@@ -94,7 +94,7 @@ impl TestOtp {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::add_policy;
+    use crate::decide::fixtures::add_policy;
     use crate::test_state::TestState;
     use crate::time::UnixMillis;
     use crate::token::init::{Init, SeedSource};
@@ -107,7 +107,7 @@ mod tests {
         let request = Init {
             serial: Some("A1".to_owned()),
             token_type: Some(token_type.to_owned()),
-            seed: SeedSource { given: Some(SEED.into()), generate: false },
+            seed: SeedSource { provided: Some(SEED.into()), generate: false },
             otplen: Some(digits),
             ..Init::default()
         };

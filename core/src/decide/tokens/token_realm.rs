@@ -49,8 +49,8 @@ impl Request for SetTokenRealms {
         if token.active {
             let entered: Vec<RealmName> =
                 realms.iter().filter(|realm| !token.realms.contains(realm)).cloned().collect();
-            let place = EnrollmentScope::of_token(cx, &token)?;
-            check_realm_limits(cx, &place, &BTreeSet::from([serial.clone()]), &entered)?;
+            let scope = EnrollmentScope::of_token(cx, &token)?;
+            check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &entered)?;
         }
         change_token(cx, &serial, |token| token.realms = realms);
         cx.audit.success = true;
@@ -61,7 +61,7 @@ impl Request for SetTokenRealms {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_policy, add_token, root};
+    use crate::decide::fixtures::{add_policy, add_token, root};
     use crate::test_state::TestState;
 
     fn realms(serial: &str, realms: &str) -> SetTokenRealms {

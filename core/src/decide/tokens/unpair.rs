@@ -42,7 +42,7 @@ impl Request for Unpair {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::add_token;
+    use crate::decide::fixtures::add_token;
     use crate::test_state::TestState;
 
     #[test]

@@ -96,9 +96,9 @@ impl Request for VerifyEnrollment {
 mod tests {
     use super::*;
     use crate::decide::directory::user::UserParams;
+    use crate::decide::fixtures::add_policy;
     use crate::decide::login::validate::Check;
     use crate::decide::rights::selection::Selection;
-    use crate::decide::sample::add_policy;
     use crate::decide::tokens::lifecycle::SetActive;
     use crate::test_state::TestState;
     use crate::token::init::{Init, SeedSource};
@@ -110,7 +110,7 @@ mod tests {
     fn enroll(state: &mut TestState, verify: Option<bool>) -> bool {
         let request = Init {
             serial: Some("A1".to_owned()),
-            seed: SeedSource { given: Some(SEED.into()), generate: false },
+            seed: SeedSource { provided: Some(SEED.into()), generate: false },
             otplen: Some(6),
             user: UserParams::login("alice"),
             verify,

@@ -147,13 +147,13 @@ pub fn count(counter: &mut Option<u32>) {
 }
 
 fn date(info: &TokenInfo, key: &'static str) -> Result<Option<UnixMillis>, InvalidTokenInfo> {
-    let fault = InvalidTokenInfo { key, expected: "a date in the form DD/MM/YY HH:MM" };
+    let error = InvalidTokenInfo { key, expected: "a date in the form DD/MM/YY HH:MM" };
     match info.get(key) {
         None => Ok(None),
         Some(InfoValue::Text(text)) if text.trim().is_empty() => Ok(None),
-        Some(InfoValue::Text(text)) => parse_validity(text).map(Some).ok_or(fault),
+        Some(InfoValue::Text(text)) => parse_validity(text).map(Some).ok_or(error),
         Some(InfoValue::Json(text)) if &**text == "null" => Ok(None),
-        Some(InfoValue::Integer(_) | InfoValue::Json(_)) => Err(fault),
+        Some(InfoValue::Integer(_) | InfoValue::Json(_)) => Err(error),
     }
 }
 

@@ -40,7 +40,7 @@ impl Request for GetResolverOverview {
         let resolvers = ListResolvers.decide(cx)?;
         let realms = GetRealms::default().decide(cx)?;
         let configuration = cx.view.configuration();
-        let should_probe = |name: &str| self.probe_only.as_deref().is_none_or(|asked| asked == name);
+        let should_probe = |name: &str| self.probe_only.as_deref().is_none_or(|requested| requested == name);
         let questions: Vec<(ResolverSpec, Question)> = resolvers
             .iter()
             .filter(|(view, _)| should_probe(&view.name) && !is_local_admins(&view.spec))
@@ -64,7 +64,7 @@ impl Request for GetResolverOverview {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::with_admins;
+    use crate::decide::fixtures::with_admins;
     use crate::test_state::TestState;
 
     #[test]

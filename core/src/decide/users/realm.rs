@@ -231,7 +231,7 @@ impl Request for SetDefaultRealm {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_token, as_root, root, with_admins};
+    use crate::decide::fixtures::{add_token, as_root, root, with_admins};
     use crate::facts::Administrator;
     use crate::test_state::TestState;
 

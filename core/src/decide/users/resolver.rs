@@ -70,7 +70,7 @@ impl ResolverView {
         let kind = type_name(resolver.kind);
         let admin = name.as_str() == LOCAL_ADMIN_RESOLVER;
         let first = resolver.parameters.keys().next().map_or("readonly", |key| key);
-        let shown = resolver
+        let parameters = resolver
             .parameters
             .iter()
             .map(|(key, parameter)| (key.to_string(), display_parameter(parameter)));
@@ -79,7 +79,7 @@ impl ResolverView {
             kind,
             spec: spec(resolver.kind, name.as_str()),
             entry: format!("linotp.{kind}.{first}.{name}"),
-            data: shown.collect(),
+            data: parameters.collect(),
             admin,
             immutable: admin,
             readonly: resolver.readonly,

@@ -100,7 +100,7 @@ impl Request for ListResolvers {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_policy, root};
+    use crate::decide::fixtures::{add_policy, root};
     use crate::test_state::TestState;
 
     fn users(state: &mut TestState, resolver: &str) -> Result<Vec<String>, Refusal> {

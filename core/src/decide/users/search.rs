@@ -89,13 +89,13 @@ impl Request for FindUsers {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_policy, as_root};
+    use crate::decide::fixtures::{add_policy, as_root};
     use crate::test_state::TestState;
 
     fn search(state: &mut TestState, text: &str, realm: Option<&str>) -> (Vec<String>, Vec<String>) {
         let request = FindUsers { text: text.to_owned(), realm: realm.map(str::to_owned) };
         let result = state.run(&request).unwrap();
-        let name = |person: &UserSearchHit| format!("{}@{}", person.entry.login, person.realm);
+        let name = |hit: &UserSearchHit| format!("{}@{}", hit.entry.login, hit.realm);
         (result.users.iter().map(name).collect(), result.unavailable)
     }
 

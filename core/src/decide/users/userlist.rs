@@ -89,7 +89,7 @@ impl UserList {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::with_admins;
+    use crate::decide::fixtures::with_admins;
     use crate::facts::Question;
     use crate::record::Key;
     use crate::test_state::TestState;
@@ -136,7 +136,7 @@ mod tests {
         let mut state = TestState::with_users();
         let terms = vec![SearchTerm { field: "username".into(), pattern: "a*".into() }];
         state.run(&UserList { terms: terms.clone(), ..UserList::default() }).unwrap();
-        let Some(Question::SearchUsers { terms: asked, .. }) = state.asked.first() else {
+        let Some(Question::SearchUsers { terms: asked, .. }) = state.questions.first() else {
             panic!("the resolver was not queried")
         };
         assert_eq!(*asked, terms);
@@ -150,15 +150,15 @@ mod tests {
             let mut state = TestState::with_users();
             let term = |pattern: &str| vec![SearchTerm { field: "username".into(), pattern: pattern.into() }];
             let listed = state.run(&UserList { terms: term(typed), ..UserList::default() }).unwrap();
-            let asked: Vec<&[SearchTerm]> = state
-                .asked
+            let queries: Vec<&[SearchTerm]> = state
+                .questions
                 .iter()
                 .filter_map(|question| {
                     let Question::SearchUsers { terms, .. } = question else { return None };
                     Some(terms.as_slice())
                 })
                 .collect();
-            assert_eq!(asked, [term(one), term(two)]);
+            assert_eq!(queries, [term(one), term(two)]);
             assert_eq!((state.max_concurrent_questions, listed.len()), (2, 2), "duplicates are removed");
         }
     }

@@ -57,7 +57,7 @@ impl Affixes {
         Self { prefixes: literals(ExtractKind::Prefix), suffixes: literals(ExtractKind::Suffix) }
     }
 
-    fn rule_out(&self, text: &str) -> bool {
+    fn rules_out(&self, text: &str) -> bool {
         let text = text.as_bytes();
         let differ = |ends: &[Box<[u8]>], is_end: fn(&[u8], &[u8]) -> bool| {
             !ends.is_empty() && !ends.iter().any(|end| is_end(text, end))
@@ -96,7 +96,7 @@ impl Pattern {
             && match &self.matcher {
                 Matcher::Literal => true,
                 Matcher::Glob(pieces) => pieces.first().is_some_and(|first| !text.starts_with(&**first)),
-                Matcher::Expression { ends, .. } => ends.rule_out(text),
+                Matcher::Expression { ends, .. } => ends.rules_out(text),
             }
     }
 
@@ -109,7 +109,7 @@ impl Pattern {
         match &self.matcher {
             Matcher::Literal => false,
             Matcher::Glob(pieces) => contains_in_order(pieces, text),
-            Matcher::Expression { expression, ends } => !ends.rule_out(text) && expression.is_match(text),
+            Matcher::Expression { expression, ends } => !ends.rules_out(text) && expression.is_match(text),
         }
     }
 }

@@ -158,11 +158,11 @@ mod tests {
 
     #[test]
     fn windows_match_only_their_times() {
-        let nights_off = "*   *    * * * *; -* 18-23 * * * *; !*  0-6  * * * *";
+        let daytime_only = "*   *    * * * *; -* 18-23 * * * *; !*  0-6  * * * *";
         for (text, time, expected) in [
-            (nights_off, at(15, 30, WEDNESDAY), true),
-            (nights_off, at(18, 0, WEDNESDAY), false),
-            (nights_off, at(6, 0, WEDNESDAY), false),
+            (daytime_only, at(15, 30, WEDNESDAY), true),
+            (daytime_only, at(18, 0, WEDNESDAY), false),
+            (daytime_only, at(6, 0, WEDNESDAY), false),
             ("*  7-17  * * * *; ", at(15, 30, WEDNESDAY), true),
             ("*  7-17  * * * *; ", at(18, 0, WEDNESDAY), false),
             ("*  7-17  * * * *; ", at(6, 0, WEDNESDAY), false),

@@ -63,7 +63,7 @@ enum Selector {
         login: LoginPart,
         realm: Pattern,
         /// The full string, because a login such as `eve@example.com` looks like `login@realm`.
-        whole: LiteralName,
+        full_name: LiteralName,
     },
     Resolver {
         login: LoginPart,
@@ -160,7 +160,9 @@ impl Selector {
     fn rules_out(&self, identity: &Identity<'_>) -> bool {
         match self {
             Self::Login(login) | Self::Resolver { login, .. } => login.rules_out(identity),
-            Self::Domain { login, whole, .. } => login.rules_out(identity) && !identity.is_named_by(whole),
+            Self::Domain { login, full_name: whole, .. } => {
+                login.rules_out(identity) && !identity.is_named_by(whole)
+            }
         }
     }
 
@@ -171,7 +173,7 @@ impl Selector {
             return Ok(Self::Domain {
                 login: LoginPart::parse(login)?,
                 realm,
-                whole: LiteralName::new(text),
+                full_name: LiteralName::new(text),
             });
         }
         if text.contains(':') {
@@ -190,7 +192,7 @@ impl Selector {
     fn matches(&self, identity: &Identity<'_>, directory: &mut dyn Directory) -> Result<bool, Stop> {
         Ok(match self {
             Self::Login(login) => login.matches(identity),
-            Self::Domain { login, realm, whole } => {
+            Self::Domain { login, realm, full_name: whole } => {
                 identity.realm.is_some_and(|name| realm.matches(name)) && login.matches(identity)
                     || identity.is_named_by(whole)
             }
@@ -306,14 +308,14 @@ impl UserCondition {
             Matcher::Selector(Selector::Login(LoginPart::Like { written, .. })) => written.is_literal(),
             Matcher::Selector(_) | Matcher::Attribute { .. } => false,
         };
-        let is_everybody =
+        let matches_all_users =
             |entry: &Entry| matches!(entry.form, Matcher::Selector(Selector::Login(LoginPart::Any)));
         let included: Vec<&Entry> = self.entries.iter().filter(|entry| !entry.negated).collect();
         if included.iter().all(is_login) {
             return UserCoverage::Logins(included.len());
         }
         let excludes = included.len() < self.entries.len();
-        if !excludes && included.into_iter().any(is_everybody) {
+        if !excludes && included.into_iter().any(matches_all_users) {
             UserCoverage::AllUsers
         } else {
             UserCoverage::Unknown

@@ -34,9 +34,9 @@ fn names(
     set: &PolicySet,
     lookup: &Lookup<'_>,
     subject: &Subject<'_>,
-    people: &mut FakeDirectory,
+    directory: &mut FakeDirectory,
 ) -> Vec<String> {
-    let matches = set.select(lookup, subject, people).unwrap();
+    let matches = set.select(lookup, subject, directory).unwrap();
     matches.iter().map(|found| found.policy.name.to_string()).collect()
 }
 
@@ -100,9 +100,9 @@ fn selfservice_selection_matches_reference() {
     ];
     let rows: Vec<Row<'_>> = fields.iter().map(|(name, user)| (*name, *user, "*", "*", "reset")).collect();
     let set = policy_set("selfservice", &rows);
-    let mut people = FakeDirectory::empty();
+    let mut directory = FakeDirectory::empty();
     for login in ["user1", "user2", "user3"] {
-        people.add("resolver", login, &[]);
+        directory.add("resolver", login, &[]);
     }
     let lookup = Lookup { scope: Scope::Selfservice, action: Some("reset"), ..STRICT };
     for (login, realm, resolver, expected) in [
@@ -112,7 +112,7 @@ fn selfservice_selection_matches_reference() {
         ("user3", "realmx", "resolver", vec!["self6", "self7"]),
     ] {
         let account = subject(identity(login, realm, resolver), "10.1.1.1");
-        assert_eq!(names(&set, &lookup, &account, &mut people), expected, "{login}@{realm}");
+        assert_eq!(names(&set, &lookup, &account, &mut directory), expected, "{login}@{realm}");
     }
     let elsewhere = subject(identity("user3", "realmx", "resolverZ"), "10.1.1.1");
     let selected = names(&set, &lookup, &elsewhere, &mut FakeDirectory::empty());
@@ -150,8 +150,8 @@ fn values_come_from_the_first_policy_that_has_the_key() {
     assert!(!set.is_set(Scope::Authentication, "autosms", &hans, &mut FakeDirectory::empty()).unwrap());
     assert!(set.mentions(Scope::Authentication, "autosms"));
     assert!(!set.mentions(Scope::Authentication, "passthru"));
-    let whole = subject(Identity { realm: None, ..identity("hans", "", "res1") }, "");
-    assert!(set.is_set(Scope::Authentication, "autosms", &whole, &mut FakeDirectory::empty()).unwrap());
+    let full_login = subject(Identity { realm: None, ..identity("hans", "", "res1") }, "");
+    assert!(set.is_set(Scope::Authentication, "autosms", &full_login, &mut FakeDirectory::empty()).unwrap());
 }
 
 /// A policy that cannot be parsed fails every request that reaches it, and no other.

@@ -214,7 +214,7 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
         requires_user_verification: pending.needs_verification(),
     };
     let registered = expected.verify_registration(&answer.client_data, &answer.object);
-    let registered = registered.map_err(|fault| refuse(fault.to_string()))?;
+    let registered = registered.map_err(|cause| refuse(cause.to_string()))?;
     if registered.id != answer.id {
         return Err(refuse("the credential ID does not match the attestation".to_owned()));
     }

@@ -19,8 +19,8 @@ pub(super) fn generate(
         "raw" | "random" | "hash" if input.is_empty() => String::new(),
         "random" => String::new(),
         "raw" => {
-            let fitting = input.chars().filter(|c| is_displayable(suite.format, *c));
-            fitting.chain(std::iter::repeat_n('0', ZEROS)).take(length).collect()
+            let displayable = input.chars().filter(|c| is_displayable(suite.format, *c));
+            displayable.chain(std::iter::repeat_n('0', ZEROS)).take(length).collect()
         }
         "hash" => return Ok(hashed(suite, input)),
         _ => return Err(Refusal::invalid("challenge_type", "expected raw, random or hash")),

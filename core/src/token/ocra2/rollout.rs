@@ -105,7 +105,7 @@ pub(super) fn begin(
     draft: &mut TokenDraft,
     suite: &Suite,
 ) -> Result<(), Stop> {
-    let secret = match &request.seed.given {
+    let secret = match &request.seed.provided {
         Some(_) if request.seed.generate => return Err(Refusal::SeedGivenAndGenerated.into()),
         Some(input) => parse_seed(input)?,
         None if request.seed.generate => seed::generate(&mut cx.random, SEED_BYTES),

@@ -70,10 +70,10 @@ impl PushPrompt {
     }
 
     pub(super) fn check_code(&self, keyring: &Keyring, submitted: &str) -> Result<PhoneStatus, TokenError> {
-        let typed = submitted.trim();
-        Ok(if typed.is_empty() || !self.is_accepted {
+        let input = submitted.trim();
+        Ok(if input.is_empty() || !self.is_accepted {
             PhoneStatus::Pending
-        } else if constant_time_eq(self.code(keyring)?.as_bytes(), typed.as_bytes()) {
+        } else if constant_time_eq(self.code(keyring)?.as_bytes(), input.as_bytes()) {
             PhoneStatus::Code
         } else {
             PhoneStatus::WrongCode

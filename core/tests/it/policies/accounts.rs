@@ -6,7 +6,7 @@ use tessera_core::decide::admins::session::{AdminLogin, AdminStatus, RevalidateA
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosisReason};
 use tessera_core::decide::login::privacyidea::offline_refill::Refill;
-use tessera_core::decide::login::privacyidea::{Credential, PluginCheck, TriggerChallenge};
+use tessera_core::decide::login::privacyidea::{Credential, PrivacyideaCheck, TriggerChallenge};
 use tessera_core::decide::login::transaction::TransactionVerdict;
 use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFields};
 use tessera_core::decide::stored::sessions::SessionKind;
@@ -127,40 +127,40 @@ fn open_challenge_cannot_be_answered_or_polled() {
     site.policy(p("challenge_response=HMAC"));
     let id = site.challenge(&request("carl", "1234"));
     let watch = status_request(&id, "1234");
-    for (account, works) in [(DISABLED, false), (AccountStatus::ENABLED, true)] {
+    for (account, succeeds) in [(DISABLED, false), (AccountStatus::ENABLED, true)] {
         site.set_accounts(account);
-        assert_eq!(!site.state.run(&watch).unwrap().challenges.is_empty(), works);
+        assert_eq!(!site.state.run(&watch).unwrap().challenges.is_empty(), succeeds);
         let TransactionVerdict::Checked { verdict, .. } =
             site.state.run(&transaction_request(&id, O[0])).unwrap()
         else {
             panic!("unknown")
         };
-        assert_eq!(verdict.accepted, works);
+        assert_eq!(verdict.accepted, succeeds);
     }
 }
 
 #[test]
-fn plugins_get_no_offline_codes_or_challenges() {
+fn privacyidea_clients_get_no_offline_codes_or_challenges() {
     let mut site = Site::with_directory();
     site.policy(p("support_offline=hmac"));
-    let login = PluginCheck {
+    let login = PrivacyideaCheck {
         credential: Credential::Named(request("carl", &pin_and_otp(0))),
         supports_offline: true,
     };
-    let supply = site.state.run(&login).unwrap().offline.unwrap();
+    let offline = site.state.run(&login).unwrap().offline.unwrap();
     let refill = Refill {
         serial: "C1".into(),
-        refill_token: supply.refill_token,
+        refill_token: offline.refill_token,
         pass: pin_and_otp(1).as_str().into(),
     };
     site.set_accounts(DISABLED);
     assert!(site.state.run(&refill).unwrap().is_none());
     assert_eq!(site.reason(), DISABLED_MESSAGE);
 
-    site.as_admin("superadmin").state.asked.clear();
+    site.as_admin("superadmin").state.questions.clear();
     assert_eq!(site.state.run(&TriggerChallenge(request("carl", ""))).unwrap().challenge, None);
-    let is_fresh = |asked: &Question| matches!(asked, Question::UserById { resolver, .. } if resolver.max_age.is_none_or(|age| age == 0));
-    assert!(site.state.asked.iter().any(is_fresh));
+    let is_fresh = |question: &Question| matches!(question, Question::UserById { resolver, .. } if resolver.max_age.is_none_or(|age| age == 0));
+    assert!(site.state.questions.iter().any(is_fresh));
     site.set_accounts(AccountStatus::ENABLED);
     assert!(site.state.run(&refill).unwrap().is_some());
 }
@@ -207,9 +207,9 @@ fn a_login_by_serial_needs_the_directory_only_for_its_own_users() {
     let mut site = Site::with_directory();
     site.set_accounts(AccountStatus::ENABLED);
     site.state.unavailable.insert(directory());
-    site.state.asked.clear();
+    site.state.questions.clear();
     assert_eq!(site.check_s("H1", &pin_and_otp(0)), Ok(true));
-    assert_eq!(site.state.asked, []);
+    assert_eq!(site.state.questions, []);
     assert_eq!(site.check_s("C1", &pin_and_otp(0)), Ok(false));
     site.state.unavailable.clear();
     assert_eq!(site.check_s("C1", &pin_and_otp(0)), Ok(true));

@@ -140,7 +140,7 @@ cases! {
 
     check_yubikey_returns_the_owners_details(site) {
         let key = "9163508031b20d2fbb1868954e041729";
-        let seed = SeedSource { given: Some(SecretText::from(key)), generate: false };
+        let seed = SeedSource { provided: Some(SecretText::from(key)), generate: false };
         let init = init_request("UBAM01382015", "1234", "hans", "");
         site.init(&Init { token_type: Some("yubikey".to_owned()), seed, ..init }).unwrap();
         site.policy(a("detail_on_success").user("hans")).policy(a("detail_on_fail").named("F"));

@@ -13,7 +13,7 @@ use crate::tokens::{OTPS, SEED};
 /// Adds an unassigned token with seed `SEED` to a realm.
 fn add_unassigned(site: &mut Site, serial: &str, realm: &str) {
     let mut request = init_request(serial, "", "", realm);
-    request.seed.given = Some(SEED.into());
+    request.seed.provided = Some(SEED.into());
     site.init(&request).unwrap();
 }
 
@@ -66,14 +66,14 @@ cases! {
         site.state.answers.push((question("one", "pw-eva123456"), yes()));
         site.state.answers.push((question("one", "wrong123456"), yes()));
         site.check("eva", "pw-eva123456", false);
-        assert!(!site.state.asked.contains(&question("one", "pw-eva123456")), "there is no policy");
+        assert!(!site.state.questions.contains(&question("one", "pw-eva123456")), "there is no policy");
         site.policy(e("autoassignment, autoassignment_forward"));
         site.check("eva", "pw-eva654321", false).check("eva", "wrong123456", false);
-        assert!(!site.state.asked.contains(&question("one", "wrong123456")), "a wrong password is not forwarded");
+        assert!(!site.state.questions.contains(&question("one", "wrong123456")), "a wrong password is not forwarded");
         assert_eq!(site.state.max_concurrent_questions, 2, "servers are queried concurrently");
         site.check("eva", "pw-eva123456", true);
         assert_eq!((owner(&site, "R1").as_deref(), owner(&site, "R2")), (Some("id-eva"), None));
-        assert_eq!(site.state.asked.iter().filter(|asked| **asked == question("one", "pw-eva123456")).count(), 1);
+        assert_eq!(site.state.questions.iter().filter(|asked| **asked == question("one", "pw-eva123456")).count(), 1);
 
         // If two servers accept the login, it is unclear which token it belongs to.
         site.state.change_token("R1", |token| token.owner = None);

@@ -90,7 +90,7 @@ cases! {
     enrollment_has_its_own_url(site) {
         site.policy(p("qrtanurl_init=https://init/<serial>, qrtanurl=https://one/"));
         let ocra = OcraParams { shared_secret: true, ..OcraParams::default() };
-        let seed = SeedSource { given: None, generate: true };
+        let seed = SeedSource { provided: None, generate: true };
         let request = Init { token_type: Some("ocra2".to_owned()), seed, ocra, ..init_request("O1", "1234", "hans", "") };
         let detail = site.state.run(&request).unwrap().detail;
         assert_eq!(detail_field(&detail, "url"), "https://init/O1");

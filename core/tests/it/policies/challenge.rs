@@ -11,7 +11,7 @@ use crate::tokens::{serial_request, status_request, transaction_request};
 
 /// Enrolls a token of another type.
 fn enroll(site: &mut Site, token_type: &str, serial: &str, seed: &str) {
-    let seed = SeedSource { given: Some(seed.into()), generate: false };
+    let seed = SeedSource { provided: Some(seed.into()), generate: false };
     site.init(&Init { seed, ..typed_request(token_type, serial, "1234", "hans") }).unwrap();
 }
 

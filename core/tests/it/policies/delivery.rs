@@ -20,7 +20,7 @@ impl Site {
         self.remove("H1");
         let mut init = init_request("S1", "1234", "hans", "");
         if token_type == "voice" {
-            init.seed.given = None;
+            init.seed.provided = None;
         }
         let phone = Some("12345".to_owned());
         let email_address = Some("old@example.org".to_owned());

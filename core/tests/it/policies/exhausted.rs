@@ -38,7 +38,7 @@ cases! {
 
     a_one_time_password_is_deleted_at_its_second_use(site) {
         site.policy(DELETE);
-        let seed = SeedSource { given: Some("once".into()), generate: false };
+        let seed = SeedSource { provided: Some("once".into()), generate: false };
         site.init(&Init { seed, once: true, ..typed_request("pw", "W1", "1234", "eva") }).unwrap();
         site.check("eva", "1234once", true);
         assert!(site.has("W1"));

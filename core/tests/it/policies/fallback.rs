@@ -12,7 +12,7 @@ use crate::tokens::some;
 
 const DISABLED: &str = "disabled";
 const EXPIRED: &str = "expired";
-const ELSEWHERE: &str = "in another realm";
+const IN_OTHER_REALM: &str = "in another realm";
 const LOCKED: &str = "locked";
 
 /// Makes H1 unusable by putting it into this state.
@@ -28,7 +28,7 @@ fn make_unusable(site: &mut Site, state: &str) {
                 let end = InfoValue::Text("20/11/26 10:00".into());
                 token.info.insert("validity_period_end".into(), end);
             }
-            ELSEWHERE => token.realms = vec![RealmName::from("r2")],
+            IN_OTHER_REALM => token.realms = vec![RealmName::from("r2")],
             _ => {}
         }
     });
@@ -52,7 +52,7 @@ cases! {
 
     an_unusable_token_still_rules_out_passthru(site) {
         site.policy(p("passthru"));
-        for state in [DISABLED, EXPIRED, ELSEWHERE] {
+        for state in [DISABLED, EXPIRED, IN_OTHER_REALM] {
             make_unusable(&mut site, state);
             site.check("hans", "pw-hans", false);
         }

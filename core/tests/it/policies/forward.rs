@@ -124,9 +124,9 @@ cases! {
         {
             site.state.set("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", setting);
             site.policy(p(&format!("forward_server=radius://h/?secret=x{parameter}")));
-            site.state.asked.clear();
+            site.state.questions.clear();
             site.check("hans", "x", false);
-            let signs = site.state.asked.iter().find_map(|question| {
+            let signs = site.state.questions.iter().find_map(|question| {
                 let Question::ForwardLogin { servers, .. } = question else { return None };
                 let [RemoteServer::Radius { require_message_authenticator: signs, .. }] = &servers[..] else { return None };
                 Some(*signs)
@@ -150,7 +150,7 @@ cases! {
         let question = http("https://remote.example/validate/check", login("hans", "1234755224"));
         answer(&mut site, &question, http_reply(ACCEPTED));
         site.check("hans", "1234755224", true);
-        assert_eq!(site.state.asked.iter().filter(|asked| **asked == question).count(), 1);
+        assert_eq!(site.state.questions.iter().filter(|asked| **asked == question).count(), 1);
         assert_eq!((site.failures("H1"), site.state.usage("H1").next_counter), (0, 0));
         answer(&mut site, &question, http_reply(r#"{"result":{"status":true,"value":false}}"#));
         site.check("hans", "1234755224", false);
@@ -258,7 +258,7 @@ cases! {
             let server = RemoteServer::Http { url: "https://one/".to_owned(), verify_tls: verifies };
             let question = Question::ForwardLogin { servers: vec![server], login: login("hans", "x") };
             site.check("hans", "x", false);
-            assert_eq!(site.state.asked.last(), Some(&question), "the query itself is not sent");
+            assert_eq!(site.state.questions.last(), Some(&question), "the query itself is not sent");
         }
     }
 
@@ -273,7 +273,7 @@ cases! {
         site.policy(p("forward_server=https://one/"));
         let check = Check { pass: None, ..request("hans", "") };
         assert!(!site.state.run(&check).unwrap().accepted);
-        assert!(!site.state.asked.iter().any(|asked| matches!(asked, Question::ForwardLogin { .. })));
+        assert!(!site.state.questions.iter().any(|asked| matches!(asked, Question::ForwardLogin { .. })));
     }
 
     servers_with_an_undecryptable_secret_are_skipped(site) {
@@ -281,7 +281,7 @@ cases! {
         let foreign = format!("1%3A{}%3A{}", "00".repeat(12), "00".repeat(20));
         let action = format!("forward_server=radius://one/?encsecret={foreign} radius://two https://three/");
         site.policy(p(&action)).check("hans", "x", false);
-        assert_eq!(site.state.asked.last(), Some(&http("https://three/", login("hans", "x"))));
+        assert_eq!(site.state.questions.last(), Some(&http("https://three/", login("hans", "x"))));
         let info = &site.state.last_audit().info;
         assert!(info.contains("decrypt the secret of RADIUS server one") && info.contains("server two has no secret"), "{info}");
     }

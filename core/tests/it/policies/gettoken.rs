@@ -110,7 +110,7 @@ cases! {
         site.state.set("linotpGetotp.active", "True");
         site.policy(g("max_count_dpw=3"));
         let mut request = typed_request("dpw", "W1", "", "eva");
-        request.seed.given = Some("12341234123412341234123412341234".into());
+        request.seed.provided = Some("12341234123412341234123412341234".into());
         site.init(&request).unwrap();
         let noon = DateTime { year: 2012, month: 5, day: 19, hour: 12, minute: 0, second: 0 };
         site.state.now = noon.instant().unwrap();
@@ -126,7 +126,7 @@ cases! {
             let mut request = init_request("X1", "", "eva", "");
             request.serial = Some(format!("X-{token_type}"));
             request.token_type = Some(token_type.to_owned());
-            request.seed.given = Some(seed.into());
+            request.seed.provided = Some(seed.into());
             let serial = site.init(&request).unwrap();
             assert!(matches!(get_otp(&mut site, &serial), Err(Refusal::NotAllowed(_))), "{token_type}");
             assert!(matches!(get_otps(&mut site, &serial, 1), Err(Refusal::NotAllowed(_))), "{token_type}");

@@ -9,11 +9,11 @@ mod pairing;
 mod replay;
 mod waivers;
 
-use tessera_core::decide::authentication::{LoginSource, Station};
+use tessera_core::decide::auth_context::{CallingStation, LoginSource};
 use tessera_core::decide::challenge::ChallengedToken;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::phone::{EnrollPhone, PrivacyideaPushResponse};
-use tessera_core::decide::login::privacyidea::{Credential, PluginCheck};
+use tessera_core::decide::login::privacyidea::{Credential, PrivacyideaCheck};
 use tessera_core::decide::login::radius::RadiusLogin;
 use tessera_core::decide::login::second_factor::{SecondFactor, SecondFactorResult};
 use tessera_core::decide::login::validate::{Check, Verdict};
@@ -49,12 +49,12 @@ fn site() -> Site {
         site.state.set(switch, "True");
     }
     for (name, address) in [("vpn", "192.0.2.1"), ("wlan", "192.0.2.2")] {
-        let gateway = SetRadiusClient {
+        let client = SetRadiusClient {
             name: name.to_owned(),
             addresses: Some(address.to_owned()),
             ..SetRadiusClient::default()
         };
-        site.state.run(&gateway).unwrap();
+        site.state.run(&client).unwrap();
     }
     site.provider("sms", "A");
     site.provider("email", "A");
@@ -64,7 +64,7 @@ fn site() -> Site {
 
 /// Sets the calling station of a check.
 fn at_station(check: Check, station: &str) -> Check {
-    Check { source: LoginSource { station: Station::new(station), ..LoginSource::default() }, ..check }
+    Check { source: LoginSource { station: CallingStation::new(station), ..LoginSource::default() }, ..check }
 }
 
 /// Returns the id of the transaction that a check opened.
@@ -90,7 +90,8 @@ impl Site {
         let verdict = match entry {
             EntryPoint::Validate => self.state.run(&check),
             EntryPoint::Plugin => {
-                let request = PluginCheck { credential: Credential::Named(check), supports_offline: false };
+                let request =
+                    PrivacyideaCheck { credential: Credential::Named(check), supports_offline: false };
                 self.state.run(&request).map(|reply| reply.verdict)
             }
             EntryPoint::Radius => self.state.run(&RadiusLogin {
@@ -145,8 +146,8 @@ impl Site {
     /// Requests a challenge for one token in a session and returns its transaction id.
     #[track_caller]
     fn request_challenge(&mut self, session: &mut SessionCredential, serial: &str) -> String {
-        let asked = self.step(session, VerifyStep::Challenge, Some(serial), None).prompt.unwrap();
-        asked.challenge.unwrap().transaction_id().to_string()
+        let challenge = self.step(session, VerifyStep::Challenge, Some(serial), None).prompt.unwrap();
+        challenge.challenge.unwrap().transaction_id().to_string()
     }
 
     /// Runs the second step of an admin sign-in, after `resolver` has accepted the password.
@@ -191,9 +192,9 @@ impl Site {
 
     /// Returns the nonce and text of the open push prompt among these challenges.
     fn prompt(&self, challenges: &[ChallengedToken]) -> Option<(String, String)> {
-        let asked = challenges.iter().find(|asked| asked.token_type == "push")?;
+        let challenge = challenges.iter().find(|challenge| challenge.token_type == "push")?;
         let Record::Challenge(stored) =
-            self.state.record(&Key::Challenge(asked.transaction_id.clone()))?.record
+            self.state.record(&Key::Challenge(challenge.transaction_id.clone()))?.record
         else {
             return None;
         };

@@ -34,9 +34,9 @@ fn table() -> String {
         writeln!(text, "\n### {scope}\n\n| action | values | meaning | waits for |\n|---|---|---|---|")
             .unwrap();
         for row in rows {
-            let meaning = row.description().replace('|', "\\|").replace('<', "&lt;").replace('*', "\\*");
+            let description = row.description().replace('|', "\\|").replace('<', "&lt;").replace('*', "\\*");
             let waits = row.missing_feature().map_or("", |feature| feature.name());
-            writeln!(text, "| `{}` | {} | {meaning} | {waits} |", row.name, values(row)).unwrap();
+            writeln!(text, "| `{}` | {} | {description} | {waits} |", row.name, values(row)).unwrap();
         }
     }
     text.push('\n');

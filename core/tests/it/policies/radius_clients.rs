@@ -60,7 +60,7 @@ cases! {
         let stored = Configuration::load(&site.state).radius_clients.remove(0);
         assert_eq!(stored.addresses(), ["192.0.2.0/24"]);
         assert_eq!(*stored.secret(&site.state.keyring).unwrap(), secret.expose().as_bytes());
-        assert!(Record::Gateway(stored.record).has_sealed(&Key::Gateway(stored.name)));
+        assert!(Record::RadiusClient(stored.record).has_sealed(&Key::RadiusClient(stored.name)));
         assert_eq!(site.radius(&login("hans@r1", &pin_and_otp(0))), RadiusAnswer::Reject, "the client is bound to realm r2");
     }
 

@@ -219,7 +219,7 @@ cases! {
         for (serial, token_type) in [("M2", "motp"), ("O2", "ocra2")] {
             let mut request = typed_request(token_type, serial, "1234", "hans");
             request.device_pin = Some("12".into());
-            request.seed.given = Some(if token_type == "motp" { "0123456789abcdef" } else { crate::tokens::SEED }.into());
+            request.seed.provided = Some(if token_type == "motp" { "0123456789abcdef" } else { crate::tokens::SEED }.into());
             site.init(&request).unwrap();
         }
         site.as_admin("admin");

@@ -56,9 +56,9 @@ impl Site {
     pub(super) fn run_action<E: SelfServiceAction>(
         &mut self,
         session: &SessionCredential,
-        errand: E,
+        action: E,
     ) -> Result<E::Reply, Refusal> {
-        self.as_user(|state| state.run(&InSession(session.clone(), errand)))
+        self.as_user(|state| state.run(&InSession(session.clone(), action)))
     }
 
     fn change(&mut self, session: &SessionCredential, change: Change) -> Result<bool, Refusal> {

@@ -232,7 +232,7 @@ impl Site {
     /// Returns the number of password checks sent to resolvers.
     pub(super) fn password_checks(&self) -> usize {
         let is_password = |question: &&Question| matches!(question, Question::CheckPassword { .. });
-        self.state.asked.iter().filter(is_password).count()
+        self.state.questions.iter().filter(is_password).count()
     }
 }
 

@@ -49,7 +49,7 @@ fn wrong_values_lock() {
 
 #[test]
 fn seed_is_required_and_lengths_are_bounded() {
-    let without = |generate| Init { seed: SeedSource { given: None, generate }, ..of_type("dpw", "") };
+    let without = |generate| Init { seed: SeedSource { provided: None, generate }, ..of_type("dpw", "") };
     assert_eq!(refused(&without(false)), Refusal::MissingParameter("otpkey"));
     assert_eq!(refused(&without(true)), Refusal::MissingParameter("otpkey"), "genkey is not enough");
     for digits in [0, 33] {

@@ -72,7 +72,7 @@ fn device_pin_is_sealed_and_can_be_changed() {
 #[test]
 fn generated_seed_is_upper_case_and_wins() {
     let mut state = TestState::with_users();
-    let both = SeedSource { given: Some(SecretText::from(SEED)), generate: true };
+    let both = SeedSource { provided: Some(SecretText::from(SEED)), generate: true };
     let enrolled = enroll(&mut state, &Init { seed: both, ..motp() });
     let seed = enrolled.seed_text.unwrap();
     let upper = |c: char| c.is_ascii_digit() || ('A'..='F').contains(&c);
@@ -85,7 +85,7 @@ fn generated_seed_is_upper_case_and_wins() {
 #[test]
 fn uri_encodes_the_seed_as_text() {
     let mut state = TestState::with_users();
-    let seed = SeedSource { given: Some(SecretText::from("DEADBEEFDEADBEEF")), generate: false };
+    let seed = SeedSource { provided: Some(SecretText::from("DEADBEEFDEADBEEF")), generate: false };
     let enrolled = enroll(&mut state, &Init { seed, ..motp() });
     assert_eq!(
         enrolled.otpauth_url.unwrap().expose(),
@@ -100,7 +100,7 @@ fn seed_and_device_pin_are_required() {
     for pin in [None, Some(SecretText::from(""))] {
         assert_eq!(refused(&Init { device_pin: pin, ..motp() }), Refusal::MissingParameter("otppin"));
     }
-    let text = SeedSource { given: Some(SecretText::from("xyz")), generate: false };
+    let text = SeedSource { provided: Some(SecretText::from("xyz")), generate: false };
     let sentence = "The provided token seed contains non-hexadecimal characters";
     assert_eq!(refused(&Init { seed: text, ..motp() }).to_string(), sentence);
     assert!(matches!(refused(&Init { otplen: Some(7), ..motp() }), Refusal::InvalidParameter { .. }));

@@ -309,7 +309,7 @@ fn automatic_resync_needs_two_answers_in_a_row() {
 
 fn rollout(state: &mut TestState) -> BTreeMap<&'static str, String> {
     let ocra = OcraParams { shared_secret: true, ..OcraParams::default() };
-    let seed = SeedSource { given: None, generate: true };
+    let seed = SeedSource { provided: None, generate: true };
     enroll_detail(state, &Init { ocra, seed, ..of_type("ocra2", "") })
 }
 
@@ -319,17 +319,17 @@ fn activation(code: &str) -> Init {
         message: Some("TestTA".to_owned()),
         ..OcraParams::default()
     };
-    Init { serial: None, ocra, seed: SeedSource { given: None, generate: true }, ..of_type("ocra2", "") }
+    Init { serial: None, ocra, seed: SeedSource { provided: None, generate: true }, ..of_type("ocra2", "") }
 }
 
 fn enroll_detail(state: &mut TestState, request: &Init) -> BTreeMap<&'static str, String> {
     let enrolled = enroll(state, request);
     assert_eq!(enrolled.seed_text, None);
-    let text = |shown: EnrollmentDetail| match shown {
+    let text = |detail: EnrollmentDetail| match detail {
         EnrollmentDetail::Text(text) | EnrollmentDetail::Code(text) => text.expose().to_owned(),
         EnrollmentDetail::Json(text) | EnrollmentDetail::Pairing(_, _, text) => text,
     };
-    enrolled.detail.into_iter().map(|(name, shown)| (name, text(shown))).collect()
+    enrolled.detail.into_iter().map(|(name, detail)| (name, text(detail))).collect()
 }
 
 /// Derives the key as the app does: PBKDF2 over the shared secret, the activation code's content and the nonce.
@@ -383,7 +383,7 @@ fn the_shared_secret_may_be_given() {
         let ocra = OcraParams { shared_secret: true, ..OcraParams::default() };
         Init {
             ocra,
-            seed: SeedSource { given: given.map(SecretText::from), generate },
+            seed: SeedSource { provided: given.map(SecretText::from), generate },
             ..of_type("ocra2", "")
         }
     };
@@ -436,7 +436,7 @@ fn suites_seeds_and_digits_are_checked() {
         assert!(matches!(refused(&ocra2(suite)), Refusal::InvalidParameter { .. }), "{suite}");
     }
     let with = |given: Option<&str>, generate| Init {
-        seed: SeedSource { given: given.map(SecretText::from), generate },
+        seed: SeedSource { provided: given.map(SecretText::from), generate },
         ..ocra2(QN08)
     };
     assert_eq!(refused(&with(None, false)), Refusal::MissingParameter("otpkey"));

@@ -109,8 +109,8 @@ fn qr_token_activates_on_its_first_response() {
     assert_eq!(why(&mut state), "ready");
     assert!(pair(&mut state, phone.pair(&url)).unwrap_err().contains("is already paired"));
     let (transaction, message) = trigger(&mut state, &[]);
-    let (shown, signature, code) = phone.read(&message, 8);
-    assert_eq!(shown, "P1", "the first challenge shows the serial number");
+    let (display_text, signature, code) = phone.read(&message, 8);
+    assert_eq!(display_text, "P1", "the first challenge shows the serial number");
     assert!(!answer(&mut state, &transaction, "00000000").accepted);
     assert!(answer(&mut state, &transaction, &signature).accepted);
     assert!(!answer(&mut state, &transaction, &code).accepted, "already answered");
@@ -122,8 +122,8 @@ fn qr_response_is_bound_to_its_challenge() {
     let (mut state, phone) = with_qr_phone();
     let (first, one) = trigger(&mut state, &[("data", "Transfer 10 EUR")]);
     let (second, other) = trigger(&mut state, &[]);
-    let (shown, _, code) = phone.read(&one, 8);
-    assert_eq!(shown, "Transfer 10 EUR");
+    let (display_text, _, code) = phone.read(&one, 8);
+    assert_eq!(display_text, "Transfer 10 EUR");
     assert_eq!(phone.read(&other, 8).0, "Login request\nalice");
     assert!(!answer(&mut state, &second, &code).accepted, "the code belongs to another transaction");
     let grouped = format!("{} {}", &code[..4], &code[4..]);
@@ -403,12 +403,12 @@ fn the_right_button_confirms_a_login() {
 #[test]
 fn a_wrong_button_or_a_bare_tap_ends_the_login() {
     let mut state = with_privacyidea_phone("presence");
-    for presses in [true, false] {
+    for presses_button in [true, false] {
         let (transaction, message) = trigger(&mut state, &[]);
         let right = message.rsplit(' ').next().unwrap();
         let [request] = poll_requests(&mut state).try_into().unwrap();
         let wrong =
-            request["require_presence"].split(',').find(|button| *button != right).filter(|_| presses);
+            request["require_presence"].split(',').find(|button| *button != right).filter(|_| presses_button);
         assert!(!approve(&mut state, &request["nonce"], wrong).is_accepted);
         let row = state.last_audit();
         assert_eq!(

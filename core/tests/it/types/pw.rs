@@ -62,13 +62,13 @@ fn single_use_password_works_once() {
 
 #[test]
 fn password_is_required_and_bounded() {
-    let without = |generate| Init { seed: SeedSource { given: None, generate }, ..of_type("pw", "") };
+    let without = |generate| Init { seed: SeedSource { provided: None, generate }, ..of_type("pw", "") };
     assert_eq!(refused(&without(false)), Refusal::MissingParameter("otpkey"));
     assert!(matches!(refused(&without(true)), Refusal::InvalidParameter { .. }));
     assert_eq!(refused(&of_type("pw", "")), Refusal::MissingParameter("otpkey"));
     let of_length = |length| {
         let given = Some(SecretText::new("ü".repeat(length)));
-        Init { seed: SeedSource { given, generate: false }, ..of_type("pw", "") }
+        Init { seed: SeedSource { provided: given, generate: false }, ..of_type("pw", "") }
     };
     assert!(matches!(refused(&of_length(256)), Refusal::InvalidParameter { .. }));
     enroll(&mut TestState::with_users(), &of_length(255));

@@ -15,7 +15,7 @@ use crate::u2f_key::U2fKey;
 const APP_ID: &str = "https://portal.example.org";
 
 fn step(phase: &str, answer: Option<&str>) -> Init {
-    let seed = SeedSource { given: answer.map(Into::into), ..SeedSource::default() };
+    let seed = SeedSource { provided: answer.map(Into::into), ..SeedSource::default() };
     Init { phase: some(phase), seed, ..seedless("u2f", "U1", "pin", "alice") }
 }
 

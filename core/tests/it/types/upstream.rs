@@ -68,7 +68,7 @@ fn mock_reply(state: &mut TestState, question: Question, body: &str) {
 }
 
 fn query_count(state: &TestState) -> usize {
-    state.asked.iter().filter(|question| matches!(question, Question::ForwardLogin { .. })).count()
+    state.questions.iter().filter(|question| matches!(question, Question::ForwardLogin { .. })).count()
 }
 
 #[test]
@@ -135,7 +135,7 @@ fn upstream_user_is_the_configured_or_submitted_name() {
     assert!(state.run(&check_request("ALICE", "pin123456")).unwrap().accepted);
     state.set("remote.verify_ssl_certificate", "False");
     login(&mut state, "pin123456", false);
-    let last = state.asked.last().unwrap();
+    let last = state.questions.last().unwrap();
     assert!(format!("{last:?}").contains("verify_tls: false"), "{last:?}");
 }
 
@@ -257,7 +257,7 @@ fn upstream_parameters_are_required() {
 
 /// The password in a URL is encrypted, and decrypted only for the upstream request.
 #[test]
-fn the_password_of_a_server_is_never_shown() {
+fn server_password_is_never_exposed() {
     let mut state = TestState::with_users();
     state.put(Key::FormatLevel, Record::FormatLevel(UPGRADES_LEVEL));
     let server = |url: &str| {
@@ -273,9 +273,9 @@ fn the_password_of_a_server_is_never_shown() {
     };
     mock_reply(&mut state, question, ACCEPTED);
     login(&mut state, "pin123456", true);
-    let shown = state.run(&ShowTokens::default()).unwrap().rows[0].info.text();
-    assert!(shown.contains("https://me:********@one.example/, https://two.example"), "{shown}");
-    let stored = format!("{:?} {shown} {:?}", state.token("A"), state.audit);
+    let listing = state.run(&ShowTokens::default()).unwrap().rows[0].info.text();
+    assert!(listing.contains("https://me:********@one.example/, https://two.example"), "{listing}");
+    let stored = format!("{:?} {listing} {:?}", state.token("A"), state.audit);
     assert!(!stored.contains("geheim"), "{stored}");
 
     let Err(refusal) = state.run(&server("https://me:********@one.example/")) else {
@@ -353,7 +353,7 @@ fn guesses_still_count_during_an_outage() {
 }
 
 /// Returns the result of alice's login while one query is outstanding, or `None` if the login has to wait for it.
-fn decided_without(state: &TestState, pass: &str, late: &Question) -> Option<bool> {
+fn result_while_pending(state: &TestState, pass: &str, late: &Question) -> Option<bool> {
     let configuration = Arc::new(Configuration::load(state));
     let alice = state.directory.iter().find(|user| user.entry.login == "alice").unwrap();
     let mut answers: Vec<(Question, Answer)> = Vec::new();
@@ -382,11 +382,11 @@ fn one_accepting_server_is_enough() {
     enroll(&mut state, &Init { serial: some("R"), ..radius(Some(true)) });
     mock_reply(&mut state, of_serial("123456"), ACCEPTED);
     mock_reply(&mut state, of_serial("654321"), REFUSED);
-    assert_eq!(decided_without(&state, "pin123456", &packet("123456", None)), Some(true));
-    assert_eq!(decided_without(&state, "pin654321", &packet("654321", None)), None);
+    assert_eq!(result_while_pending(&state, "pin123456", &packet("123456", None)), Some(true));
+    assert_eq!(result_while_pending(&state, "pin654321", &packet("654321", None)), None);
     // The order does not matter.
     state.answers.push((packet("123456", None), Answer::Remote(RemoteReply::Accepted)));
-    assert_eq!(decided_without(&state, "pin123456", &of_serial("123456")), Some(true));
+    assert_eq!(result_while_pending(&state, "pin123456", &of_serial("123456")), Some(true));
     login(&mut state, "pin123456", true);
 }
 
@@ -405,8 +405,8 @@ fn a_password_that_is_not_sealed_yet_works_and_can_be_sealed() {
     *servers = vec![RemoteServer::Http { url: format!("{url}/validate/check_s"), verify_tls: true }];
     mock_reply(&mut state, question, ACCEPTED);
     login(&mut state, "pin123456", true);
-    let shown = state.run(&ShowTokens::default()).unwrap().rows[0].info.text();
-    assert!(shown.contains("me:********@one") && !shown.contains("geheim"), "{shown}");
+    let listing = state.run(&ShowTokens::default()).unwrap().rows[0].info.text();
+    assert!(listing.contains("me:********@one") && !listing.contains("geheim"), "{listing}");
 
     let (serial, before) = (Serial::from("A"), state.token("A"));
     let sealed = with_sealed_server(&state.keyring, &serial, &before, [5; 12]).unwrap().unwrap();

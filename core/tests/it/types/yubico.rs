@@ -48,7 +48,7 @@ fn state(status: &str, signature: &str) -> TestState {
 fn signed_ok_is_accepted() {
     let mut state = state("OK", OK);
     login(&mut state, &format!("pin{OTP}"), true);
-    assert_eq!(state.asked.iter().filter(|asked| **asked == question(OTP)).count(), 1);
+    assert_eq!(state.questions.iter().filter(|recorded| **recorded == question(OTP)).count(), 1);
 }
 
 /// Server errors must not lock users out.
@@ -86,7 +86,7 @@ fn server_is_queried_only_if_pin_and_public_id_match() {
     let failures = state.usage("A").fail_count;
     login(&mut state, &format!("pin{}", OTP.replace("trer", "trea")), false);
     assert_eq!(state.usage("A").fail_count, failures + 1);
-    assert!(!state.asked.iter().any(|asked| matches!(asked, Question::ValidateYubico { .. })));
+    assert!(!state.questions.iter().any(|question| matches!(question, Question::ValidateYubico { .. })));
 }
 
 /// Signed by Python's `hmac.new(b"", …)`: anyone impersonating the server can sign with an empty key.

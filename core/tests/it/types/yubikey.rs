@@ -131,7 +131,7 @@ fn resync_needs_consecutive_otps_not_below_the_counter() {
 
 #[test]
 fn key_and_identity_are_checked() {
-    let seed = |given: Option<&str>, generate| SeedSource { given: given.map(SecretText::from), generate };
+    let seed = |given: Option<&str>, generate| SeedSource { provided: given.map(SecretText::from), generate };
     let with = |seed| Init { seed, ..of_type("yubikey", KEY) };
     assert_eq!(refused(&with(seed(None, false))), Refusal::MissingParameter("otpkey"));
     assert_eq!(refused(&with(seed(Some(KEY), true))), Refusal::SeedGivenAndGenerated);

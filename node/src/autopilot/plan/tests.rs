@@ -139,13 +139,13 @@ fn retired_member_is_removed_if_quorum_remains() {
 
 #[test]
 fn retired_leader_transfers_leadership_to_remaining_voter() {
-    case(&[1, 2, 3], &[]).retired(1).check(Some(Step::HandOver(2)));
+    case(&[1, 2, 3], &[]).retired(1).check(Some(Step::TransferLeadership(2)));
     let tail = Health { healthy_for: None, unreachable_for: None, lag: Some(7) };
-    case(&[1, 2, 3], &[]).retired(1).health(2, tail).check(Some(Step::HandOver(3)));
-    case(&[1, 2, 3, 4], &[]).retired(1).retired(2).dead(3, 1).check(Some(Step::HandOver(4)));
+    case(&[1, 2, 3], &[]).retired(1).health(2, tail).check(Some(Step::TransferLeadership(3)));
+    case(&[1, 2, 3, 4], &[]).retired(1).retired(2).dead(3, 1).check(Some(Step::TransferLeadership(4)));
     // Without node 2 there is no quorum, and leadership is never transferred to a node that is being removed.
     case(&[1, 2, 3], &[]).retired(1).retired(2).dead(3, 1).check(None);
-    case(&[1, 2, 3, 4], &[]).retired(1).retired(2).check(Some(Step::HandOver(3)));
+    case(&[1, 2, 3, 4], &[]).retired(1).retired(2).check(Some(Step::TransferLeadership(3)));
     case(&[1], &[]).retired(1).check(None);
 }
 
@@ -153,7 +153,7 @@ fn retired_leader_transfers_leadership_to_remaining_voter() {
 fn replacement_swaps_voters_in_one_step() {
     case(&[1, 2, 3], &[4]).replaces(4, 3).dead(3, 5).check(Some(Step::Replace { old: 3, new: 4 }));
     case(&[1, 2, 3], &[4]).replaces(4, 3).check(Some(Step::Replace { old: 3, new: 4 }));
-    case(&[1, 2, 3], &[4]).replaces(4, 1).check(Some(Step::HandOver(2)));
+    case(&[1, 2, 3], &[4]).replaces(4, 1).check(Some(Step::TransferLeadership(2)));
     // Not until the replacement has caught up.
     case(&[1, 2, 3], &[4]).replaces(4, 3).health(4, Health::default()).check(None);
     // The old node has been removed by hand in the meantime.
@@ -176,8 +176,8 @@ fn wiped_machine_rejoins_after_old_id_is_removed() {
     let mut gone = emptied().retired(3);
     gone.view.voters.remove(&3);
     gone.view.members.remove(&3);
-    let there = Member { raft_addr: address(3).raft_addr, api_url: address(4).api_url };
-    gone.check(Some(Step::AddLearner(4, there)));
+    let moved = Member { raft_addr: address(3).raft_addr, api_url: address(4).api_url };
+    gone.check(Some(Step::AddLearner(4, moved)));
 }
 
 #[test]
@@ -246,8 +246,8 @@ fn leadership_moves_only_to_a_stable_voter_in_the_preferred_zone() {
     };
     let three = || case(&[1, 2, 3], &[]);
     let restarted = Health { healthy_for: Some(SECOND), unreachable_for: None, lag: Some(0) };
-    assert_eq!(step(three(), &[3]), Some(Step::HandOver(3)));
-    assert_eq!(step(three().dead(2, 1), &[2, 3]), Some(Step::HandOver(3)));
+    assert_eq!(step(three(), &[3]), Some(Step::TransferLeadership(3)));
+    assert_eq!(step(three().dead(2, 1), &[2, 3]), Some(Step::TransferLeadership(3)));
     assert_eq!(step(three(), &[]), None);
     assert_eq!(step(three(), &[1, 3]), None);
     assert_eq!(step(three().dead(3, 1), &[3]), None);

@@ -28,7 +28,7 @@ fn key(byte: u8) -> BackupSecret {
 
 /// Decrypts a whole file, converting errors to strings.
 fn read(bytes: &[u8], secret: &BackupSecret) -> Result<Vec<u8>, String> {
-    let mut opener = Opener::begin(bytes, secret).map_err(|error| error.to_string())?;
+    let mut opener = Decryptor::begin(bytes, secret).map_err(|error| error.to_string())?;
     let mut content = Vec::new();
     opener.read_to_end(&mut content).map_err(|error| error.to_string())?;
     Ok(content)

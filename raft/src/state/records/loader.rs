@@ -8,9 +8,9 @@ use tessera_core::record::{IndexKey, Key, Record};
 use tessera_core::txn::Revision;
 
 use super::{Records, encode_index_key, encode_key};
+use crate::btree::MapBuilder;
 use crate::codec::reader::Reader;
 use crate::codec::{self, CodecError};
-use crate::pages::MapBuilder;
 
 /// Takes all records of a snapshot, and then the revisions of all indexes.
 #[derive(Default)]

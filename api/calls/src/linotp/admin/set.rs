@@ -71,9 +71,11 @@ const CARD_PINS: &[Param] = &[
 
 pub(crate) async fn set_pin(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
-    let pins =
-        CardPins { user: call.params.take_secret("userpin"), officer: call.params.take_secret("sopin") };
-    let given = [("set userpin", pins.user.is_some()), ("set sopin", pins.officer.is_some())];
+    let pins = CardPins {
+        user: call.params.take_secret("userpin"),
+        security_officer: call.params.take_secret("sopin"),
+    };
+    let given = [("set userpin", pins.user.is_some()), ("set sopin", pins.security_officer.is_some())];
     let request = SetPin { serial: call.params.owned("serial"), pins };
     call.run(request).await.map_err(Failure::with_id_0)?;
     let set = given.into_iter().filter(|(_, is_given)| *is_given).map(|(name, _)| (name.to_owned(), 1));

@@ -29,8 +29,8 @@ struct PolicyClock {
 }
 
 impl From<WallTime> for PolicyClock {
-    fn from(moment: WallTime) -> Self {
-        let WallTime { year, month, day, hour, minute, .. } = moment;
+    fn from(wall_time: WallTime) -> Self {
+        let WallTime { year, month, day, hour, minute, .. } = wall_time;
         Self { policy_clock: format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}") }
     }
 }

@@ -7,7 +7,7 @@ use tessera_api_http::describe::{Content, Doc, OneOf, Text, optional, required, 
 use tessera_api_http::error::{self, Failure};
 use tessera_api_http::reply::{self, Members, Reply, xml_failure, xml_success};
 use tessera_api_ops::subscription::read_license;
-use tessera_core::decide::system::support::{GetSupportInfo, IsSupportValid, SetSupport};
+use tessera_core::decide::system::subscription::{GetSupportInfo, IsSupportValid, SetSupport};
 
 pub(crate) const GET_SUPPORT_INFO: Doc =
     Doc::new("Returns the contents of the subscription file.", &[value::<Members<String>>()]);
@@ -40,9 +40,9 @@ pub(crate) const SET_SUPPORT: Doc =
 
 /// Forms that show the reply in a frame send `format=xml`.
 pub(crate) async fn set_support(call: Call) -> Result<Reply, Failure> {
-    let licence = read_license(&call.params)?;
+    let license = read_license(&call.params)?;
     let as_xml = call.params.text("format").is_some_and(|format| format.eq_ignore_ascii_case("xml"));
-    match call.run(SetSupport { licence }).await {
+    match call.run(SetSupport { license }).await {
         Ok(()) if as_xml => Ok(xml_success("True", &[])),
         Ok(()) => Ok(reply::value(true)),
         Err(Failure::Refused { refusal, .. }) if as_xml => {

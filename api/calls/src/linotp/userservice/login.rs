@@ -107,7 +107,7 @@ async fn next_step(call: &Call, otp: Option<SecretText>) -> Result<Reply, Failur
         (None, None) => (prove(VerifyStep::Challenge).await?, None),
     };
     let detail =
-        detail.or_else(|| proven.prompt.as_ref().map(|asked| response::challenge_detail(asked).into()));
+        detail.or_else(|| proven.prompt.as_ref().map(|prompt| response::challenge_detail(prompt).into()));
     let reply = response::verdict(proven.accepted, 0, detail);
     Ok(match &proven.new_session {
         Some(issued) => call.with_linotp_cookie(reply, LOGIN_COOKIE, Some(issued)),

@@ -33,17 +33,18 @@ pub(super) fn token(own: &OwnToken) -> Map<String, Value> {
     listed.chain(overrides.map(|(name, value)| (name.to_owned(), value))).collect()
 }
 
-pub(super) fn challenge_detail(asked: &FactorPrompt) -> Map<String, Value> {
-    let offline = asked.types.iter().any(|known| *known != TokenType::Push).then_some("offline");
-    let online = asked.types.iter().copied().any(responds_out_of_band).then_some("online");
-    let mut detail = asked.challenge.as_ref().map(response::challenge_members).unwrap_or_default();
+pub(super) fn challenge_detail(prompt: &FactorPrompt) -> Map<String, Value> {
+    let offline = prompt.types.iter().any(|known| *known != TokenType::Push).then_some("offline");
+    let online = prompt.types.iter().copied().any(responds_out_of_band).then_some("online");
+    let mut detail = prompt.challenge.as_ref().map(response::challenge_members).unwrap_or_default();
     detail.remove("transaction_id");
     if let Some(id) = detail.remove("transactionid") {
         detail.insert("transactionId".to_owned(), id);
     }
     detail.insert("replyMode".to_owned(), offline.into_iter().chain(online).collect());
-    detail.entry("message").or_insert_with(|| asked.prompt.into());
-    if let (Some(ChallengeReply::One(token)), [TokenType::Qr]) = (&asked.challenge, asked.types.as_slice()) {
+    detail.entry("message").or_insert_with(|| prompt.prompt.into());
+    if let (Some(ChallengeReply::One(token)), [TokenType::Qr]) = (&prompt.challenge, prompt.types.as_slice())
+    {
         detail.insert("transactionData".to_owned(), token.message.as_str().into());
         detail.insert("img_src".to_owned(), png_uri(&token.message).into());
         detail.insert("message".to_owned(), "Please scan the provided qr code".into());

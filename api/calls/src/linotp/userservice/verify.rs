@@ -35,7 +35,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
         return Ok(response::verdict(proven.accepted, 1, None));
     }
     if transaction.is_none() {
-        let asked = call
+        let challenge = call
             .run_in_session("verify", VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Challenge, serial))
             .await?
             .prompt;
@@ -43,7 +43,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
         return Ok(response::verdict(
             false,
             1,
-            Some(response::challenge_detail(&asked.ok_or(Failure::Refused { refusal, id: 1 })?).into()),
+            Some(response::challenge_detail(&challenge.ok_or(Failure::Refused { refusal, id: 1 })?).into()),
         ));
     }
     let watched =
@@ -81,7 +81,7 @@ pub(crate) async fn activate(call: Call) -> Result<Reply, Failure> {
     refusal_as_false(call.run_in_session("activate_init", action).await.map(|proven| {
         let detail = proven
             .prompt
-            .and_then(|asked| asked.challenge)
+            .and_then(|prompt| prompt.challenge)
             .map(|issued| validate::response::challenge_members(&issued).into());
         response::verdict(detail.is_some(), 0, detail)
     }))

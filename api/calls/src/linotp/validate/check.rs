@@ -9,7 +9,7 @@ use tessera_api_http::describe::{
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Members, Reply};
-use tessera_core::decide::authentication::{LoginSource, Station};
+use tessera_core::decide::auth_context::{CallingStation, LoginSource};
 use tessera_core::decide::login::validate::Check;
 
 use super::idempotency::{self, CheckOutcome};
@@ -61,7 +61,7 @@ pub(crate) const CALLING_STATION_ID: Param = optional(
 /// Returns the end user's origin as reported by the client.
 pub(crate) fn source(call: &Call) -> LoginSource {
     LoginSource {
-        station: call.params.text("calling_station_id").and_then(Station::new),
+        station: call.params.text("calling_station_id").and_then(CallingStation::new),
         ..LoginSource::default()
     }
 }

@@ -73,8 +73,9 @@ pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
                 ("token_type", json!(token_type)),
                 ("serial", json!(serial.as_str())),
             ];
-            let further = verdict_fields(&verdict);
-            let detail = merged(fields(own).into_iter().chain(further).collect(), verdict.detail.as_ref());
+            let extra_fields = verdict_fields(&verdict);
+            let detail =
+                merged(fields(own).into_iter().chain(extra_fields).collect(), verdict.detail.as_ref());
             let reply = reply::success(Value { value, failcount }, 1, Some(detail));
             Ok(reply.outcome(if value { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }))
         }

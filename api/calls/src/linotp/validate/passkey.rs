@@ -50,8 +50,8 @@ pub(crate) async fn initialize(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) async fn begin(call: &Call) -> Result<PasskeyChallenge, Failure> {
-    if let Some(wanted) = call.params.non_empty("type").filter(|wanted| *wanted != "passkey") {
-        return Err(Refusal::invalid("type", format!("unknown type '{wanted}', expected passkey")).into());
+    if let Some(requested) = call.params.non_empty("type").filter(|requested| *requested != "passkey") {
+        return Err(Refusal::invalid("type", format!("unknown type '{requested}', expected passkey")).into());
     }
     call.run(BeginPasskey { realm: call.params.owned("realm") }).await
 }

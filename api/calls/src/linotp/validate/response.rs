@@ -301,8 +301,8 @@ mod tests {
             let verdict =
                 Verdict { challenge: Some(challenge), detail: detail.clone(), ..Verdict::default() };
             assert_eq!(json_of(&verdict)["detail"]["error"], "challenge created");
-            let silent = Verdict { detail: None, ..verdict };
-            assert_eq!(json_of(&silent)["detail"].get("error"), None);
+            let without_detail = Verdict { detail: None, ..verdict };
+            assert_eq!(json_of(&without_detail)["detail"].get("error"), None);
         }
     }
 

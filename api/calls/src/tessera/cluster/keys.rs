@@ -79,7 +79,7 @@ fn render(status: &KeyStatus) -> Status {
         pin_key_stored: found.pin_keys.contains(id),
         needed: needed.contains(id),
     };
-    let holder = |(id, keys): (&u64, &Option<Vec<(KeyId, String)>>)| Holder {
+    let node_keys = |(id, keys): (&u64, &Option<Vec<(KeyId, String)>>)| Holder {
         id: *id,
         reachable: keys.is_some(),
         keys: keys.iter().flatten().map(|(id, _)| id.0).collect(),
@@ -88,6 +88,6 @@ fn render(status: &KeyStatus) -> Status {
         current: status.current.map(|id| id.0),
         stale: status.stale(),
         keys: ids.iter().map(key).collect(),
-        nodes: status.nodes.iter().map(holder).collect(),
+        nodes: status.nodes.iter().map(node_keys).collect(),
     }
 }

@@ -23,8 +23,8 @@ pub(crate) const REMOVE: Doc =
 /// Fails if the remaining reachable nodes would lose quorum. A leader transfers leadership first.
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
     let node = node_param(&call)?;
-    let begun = remove_node(&call, node).await?;
-    Ok(reply::value(Leaving { node, begun }))
+    let started = remove_node(&call, node).await?;
+    Ok(reply::value(Leaving { node, begun: started }))
 }
 
 pub(crate) const LEAVE: Doc = Doc::new("Removes this node from the cluster.", &[value::<Leaving>()]);

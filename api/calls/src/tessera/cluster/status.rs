@@ -76,17 +76,17 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
         .chain(members.zone_warnings.iter().map(ToString::to_string))
         .collect();
     let nodes = members.nodes.into_iter().map(|(node, condition)| {
-        let (condition, hindrance) = match condition {
+        let (condition, blocker) = match condition {
             MembershipState::Settled => ("settled", None),
             MembershipState::Joining => ("joining", None),
-            MembershipState::Leaving(hindrance) => ("leaving", hindrance),
+            MembershipState::Leaving(blocker) => ("leaving", blocker),
         };
         Member {
             id: node.id,
             role: node.role.map(|role| format!("{role:?}").to_lowercase()),
             voter: node.voter,
             condition,
-            hindrance,
+            hindrance: blocker,
             term: node.term,
             last: node.last_log_index,
             applied: node.applied_index,

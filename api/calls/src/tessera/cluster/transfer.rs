@@ -22,7 +22,7 @@ pub(crate) const TRANSFER: Doc =
 
 pub(crate) async fn transfer(call: Call) -> Result<Reply, Failure> {
     let node = node_param(&call)?;
-    let took = transfer_leadership(&call, node).await?;
-    let milliseconds = u64::try_from(took.as_millis()).unwrap_or(u64::MAX);
+    let elapsed = transfer_leadership(&call, node).await?;
+    let milliseconds = u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX);
     Ok(reply::value(Leader { leader: node, milliseconds }))
 }

@@ -50,10 +50,10 @@ fn admin() -> Administrator {
 fn identity() -> SessionIdentity {
     SessionIdentity {
         jti: "a session".to_owned(),
-        standing: String::new(),
+        fingerprint: String::new(),
         credential: String::new(),
         user_id: String::new(),
-        began_at: NOW,
+        started_at: NOW,
     }
 }
 

@@ -58,15 +58,15 @@ fn own_login(call: &Call) -> Option<&str> {
     own.map(|own| own.login.as_str())
 }
 
-async fn run_action(call: &mut Call, action: &str, about: &str) -> Result<Reply, Failure> {
-    let login = Some(about.to_owned()).filter(|login| !login.is_empty());
+async fn run_action(call: &mut Call, action: &str, description: &str) -> Result<Reply, Failure> {
+    let login = Some(description.to_owned()).filter(|login| !login.is_empty());
     let password = call.params.take_secret("password");
     let what = match action {
         "add" => {
             call.run_as("admins/add", AddAdmin { login, password }).await?;
             "create"
         }
-        "password" if own_login(call) == Some(about) => {
+        "password" if own_login(call) == Some(description) => {
             return Err(Refusal::Other(
                 "changing your own password requires the current password".to_owned(),
             )
@@ -90,7 +90,7 @@ async fn run_action(call: &mut Call, action: &str, about: &str) -> Result<Reply,
         }
         _ => return Err(Refusal::Other(format!("unknown action '{action}'")).into()),
     };
-    Ok(Flash { action: what, subject: about, count: 1 }.redirect_to(PAGE))
+    Ok(Flash { action: what, subject: description, count: 1 }.redirect_to(PAGE))
 }
 
 /// Starts a new session, because changing the password ended the current one.
@@ -109,7 +109,7 @@ async fn sign_in_again(call: &Call, request: AdminLogin, next: Reply) -> Result<
 async fn render_page(
     call: &Call,
     ask: Dialog,
-    about: &str,
+    description: &str,
     problem: Option<String>,
 ) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
@@ -123,7 +123,7 @@ async fn render_page(
         locals: &locals,
         resolvers: &resolvers,
         dialog: ask,
-        username: about,
+        username: description,
         problem: problem.as_deref(),
         may_write: ctx.may("system/write"),
         csrf: &ctx.csrf,
@@ -164,14 +164,14 @@ fn summarize_rights(rights: &AdminView) -> AdminRights {
         let mut all = definitions(scope).map(|action| format!("{}/{}", scope.name(), action.name));
         all.all(|name| rights.any_realm.contains(&name) || has(&name))
     };
-    let about_tokens = |all: &BTreeSet<String>| -> Vec<String> {
+    let token_actions = |all: &BTreeSet<String>| -> Vec<String> {
         all.iter().filter(|right| right.starts_with("admin/")).cloned().collect()
     };
-    let everywhere = about_tokens(&rights.any_realm);
+    let everywhere = token_actions(&rights.any_realm);
     let somewhere: Vec<(&RealmName, Vec<String>)> = rights
         .in_realm
         .iter()
-        .map(|(realm, all)| (realm, about_tokens(all)))
+        .map(|(realm, all)| (realm, token_actions(all)))
         .filter(|(realm, all)| realm.as_str() != ADMIN_REALM && !all.is_empty())
         .collect();
     let mut all = everywhere.iter().chain(somewhere.iter().flat_map(|(_, all)| all));
@@ -181,7 +181,7 @@ fn summarize_rights(rights: &AdminView) -> AdminRights {
         tokens: match (everywhere.is_empty(), somewhere.is_empty()) {
             (false, _) => TokenAccess::Everywhere,
             (true, false) => TokenAccess::In(somewhere.iter().map(|(realm, _)| realm.to_string()).collect()),
-            (true, true) => TokenAccess::Nowhere,
+            (true, true) => TokenAccess::NoRealms,
         },
         can_edit_settings: has("system/write"),
         can_view_settings: has("system/read"),
@@ -247,6 +247,6 @@ mod tests {
         assert_eq!(some.tokens, TokenAccess::In(vec!["lab".to_owned()]));
         assert!(some.can_view_audit_log && !some.read_only && !some.full_access && !some.can_edit_settings);
         assert!(summarize_rights(&rights(&["admin/show"], &[])).read_only);
-        assert_eq!(summarize_rights(&rights(&[], &[])).tokens, TokenAccess::Nowhere);
+        assert_eq!(summarize_rights(&rights(&[], &[])).tokens, TokenAccess::NoRealms);
     }
 }

@@ -40,7 +40,7 @@ impl Dialog {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) enum TokenAccess {
     #[default]
-    Nowhere,
+    NoRealms,
     In(Vec<String>),
     Everywhere,
 }
@@ -62,16 +62,16 @@ impl AdminRights {
         if self.full_access {
             return language.say("Has full access.", "Hat Vollzugriff.").to_owned();
         }
-        let whose = match &self.tokens {
-            TokenAccess::Nowhere => None,
+        let token_scope = match &self.tokens {
+            TokenAccess::NoRealms => None,
             TokenAccess::In(realms) => {
                 Some(say!(language, "tokens in {0}", "Token in {0}", join_list(language, realms)))
             }
             TokenAccess::Everywhere => Some(language.say("all tokens", "alle Token").to_owned()),
         };
-        let tokens = whose.map(|whose| match self.read_only {
-            true => say!(language, "view {whose}", "{whose} sehen"),
-            false => say!(language, "manage {whose}", "{whose} verwalten"),
+        let tokens = token_scope.map(|token_scope| match self.read_only {
+            true => say!(language, "view {token_scope}", "{token_scope} sehen"),
+            false => say!(language, "manage {token_scope}", "{token_scope} verwalten"),
         });
         let settings = match (self.can_edit_settings, self.can_view_settings) {
             (true, _) => {
@@ -222,7 +222,7 @@ impl AdministratorsPage<'_> {
     }
 
     fn render_dialog(&self, language: Language) -> Markup {
-        let about = self.username;
+        let username = self.username;
         let (title, text, fields, class, action, verb) = match self.dialog {
             Dialog::Closed => return html! {},
             Dialog::Add => (
@@ -231,15 +231,15 @@ impl AdministratorsPage<'_> {
                     "Without policies, every administrator has full access.",
                     "Ohne Richtlinien hat jeder Administrator Vollzugriff.",
                 ),
-                html! { (login(language, about)) (new_password(language, false)) },
+                html! { (login(language, username)) (new_password(language, false)) },
                 "main",
                 "add",
                 language.say("Add", "Hinzufügen"),
             ),
             Dialog::Password => (
-                say!(language, "New password for {about}", "Neues Passwort für {about}"),
+                say!(language, "New password for {username}", "Neues Passwort für {username}"),
                 language.say("Existing sessions end immediately.", "Bestehende Sitzungen enden sofort."),
-                html! { (hidden("username", about)) (new_password(language, true)) },
+                html! { (hidden("username", username)) (new_password(language, true)) },
                 "main",
                 "password",
                 language.say("Save", "Speichern"),
@@ -256,9 +256,9 @@ impl AdministratorsPage<'_> {
                 language.say("Save", "Speichern"),
             ),
             Dialog::Remove => (
-                say!(language, "Remove {about}?", "{about} entfernen?"),
+                say!(language, "Remove {username}?", "{username} entfernen?"),
                 self.removal_warning(language),
-                hidden("username", about),
+                hidden("username", username),
                 "stop",
                 "remove",
                 language.say("Remove", "Entfernen"),

@@ -111,17 +111,17 @@ fn expiry(now: UnixMillis, expires_at: Option<UnixMillis>) -> Expiry {
     match expires_at {
         Some(end) if end <= now => Expiry::Expired,
         Some(end) if end <= now.plus_seconds(EXPIRY_WARNING_DAYS * DAY) => Expiry::Soon,
-        Some(_) | None => Expiry::Distant,
+        Some(_) | None => Expiry::NotSoon,
     }
 }
 
 /// Looks up a key's last use in the audit log.
 async fn last_use(call: &Call, now: UnixMillis, name: &str) -> Result<Option<UnixMillis>, Failure> {
-    let holder = format!("{name}@{REALM} ({REALM})");
+    let owner = format!("{name}@{REALM} ({REALM})");
     let column = Column::Administrator;
     let since = UnixMillis::from_seconds(now.seconds().saturating_sub(LOOKBACK_DAYS * DAY));
     let query = Query {
-        conditions: vec![Condition { column, any_of: patterns(column, &holder, Pattern::exactly) }],
+        conditions: vec![Condition { column, any_of: patterns(column, &owner, Pattern::exactly) }],
         time_range: since..UnixMillis(u64::MAX),
         descending: true,
         take: 1,
@@ -141,10 +141,10 @@ mod tests {
     fn highlights_keys_that_expire_soon() {
         let now = UnixMillis::from_seconds(1_795_293_000);
         for (seconds, expected) in
-            [(0, Expiry::Expired), (13 * DAY, Expiry::Soon), (15 * DAY, Expiry::Distant)]
+            [(0, Expiry::Expired), (13 * DAY, Expiry::Soon), (15 * DAY, Expiry::NotSoon)]
         {
             assert_eq!(expiry(now, Some(now.plus_seconds(seconds))), expected);
         }
-        assert_eq!(expiry(now, None), Expiry::Distant);
+        assert_eq!(expiry(now, None), Expiry::NotSoon);
     }
 }

@@ -66,7 +66,7 @@ pub(crate) struct Key {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Expiry {
-    Distant,
+    NotSoon,
     /// Within two weeks.
     Soon,
     Expired,
@@ -213,7 +213,7 @@ impl Key {
             return html! { span.soft { (language.say("Never expires", "Unbefristet")) } };
         };
         let (style, before) = match self.expiry {
-            Expiry::Distant => {
+            Expiry::NotSoon => {
                 return html! { span.soft { (language.say("Until ", "Bis ")) (ends.short(language)) } };
             }
             Expiry::Soon => (StatusStyle::Warn, language.say("Expires ", "Gültig bis ")),

@@ -34,7 +34,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     // Viewing the log appends an entry, so later pages are pinned to the time of the first page.
     let until = call.params.number::<u64>("until")?.filter(|_| page > 1);
     query.time_range.end = query.time_range.end.min(UnixMillis(until.unwrap_or(u64::MAX)));
-    let (audit_log, found, _turns) = find(&call, query).await?;
+    let (audit_log, found, _permits) = find(&call, query).await?;
     let rows = audit_log.rows(found.numbers).await.map_err(search_failure)?;
     let newest = rows.first().map_or(0, |row| row.row.at.0.saturating_add(1));
     let rows: Vec<Row> = rows.into_iter().map(|row| to_row(&call, row)).collect();
@@ -50,14 +50,14 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 
 fn to_row(call: &Call, AuditLogRow { number, row, proven }: AuditLogRow) -> Row {
     let event = events::event(call, AuditLogRow { number, row: row.clone(), proven });
-    let (who, about) = actor_and_target(&row, &event.kind);
+    let (actor, target) = actor_and_target(&row, &event.kind);
     Row {
         number,
         at: row.at.seconds(),
         timestamp: event.timestamp,
         kind: event.kind,
-        actor: who,
-        target: about,
+        actor,
+        target,
         client: event.client,
         is_verified: proven,
         stored: row,
@@ -65,23 +65,23 @@ fn to_row(call: &Call, AuditLogRow { number, row, proven }: AuditLogRow) -> Row 
 }
 
 /// Returns the actor and the target of an entry.
-fn actor_and_target(row: &AuditRowV1, what: &EventKind) -> (String, String) {
+fn actor_and_target(row: &AuditRowV1, kind: &EventKind) -> (String, String) {
     let user = match &*row.realm {
         "" => row.user.to_string(),
         realm if row.user.is_empty() => realm.to_owned(),
         realm => format!("{}@{realm}", row.user),
     };
-    let is_call = matches!(what, EventKind::Call { .. });
+    let is_call = matches!(kind, EventKind::Call { .. });
     if !is_call || row.administrator.is_empty() {
         return (if row.user.is_empty() { String::new() } else { user }, row.serial.to_string());
     }
     let by = events::login_of(&row.administrator).to_owned();
     // For a failure, show the reason. The target is still visible in the details.
-    let about = match (row.success, &*row.serial) {
+    let target = match (row.success, &*row.serial) {
         (true, "") if row.info.is_empty() => user,
         (true, "") | (false, _) => row.info.to_string(),
         (true, serial) if row.user.is_empty() => serial.to_owned(),
         (true, serial) => format!("{serial}, {user}"),
     };
-    (by, about)
+    (by, target)
 }

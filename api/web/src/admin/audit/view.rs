@@ -39,8 +39,8 @@ impl Row {
     fn repeats(&self, earlier: &Self) -> bool {
         let english = Language::English;
         // A bulk action on many tokens is shown as one line.
-        let same_about = self.target == earlier.target || self.is_successful_call();
-        same_about
+        let same_target = self.target == earlier.target || self.is_successful_call();
+        same_target
             && self.at.saturating_sub(earlier.at) <= MAX_GAP_SECONDS
             && (&self.actor, &self.client, self.is_verified)
                 == (&earlier.actor, &earlier.client, earlier.is_verified)
@@ -340,12 +340,12 @@ mod tests {
     #[test]
     fn collapses_bulk_actions() {
         let disabled = |at, serial: &str, success| {
-            let what = EventKind::Call {
+            let kind = EventKind::Call {
                 path: "admin/disable".to_owned(),
                 administrator: "admin".to_owned(),
                 success,
             };
-            row(at, what, serial)
+            row(at, kind, serial)
         };
         let (one, other) = ("T1", "T2");
         let both = page(&[disabled(2, one, true), disabled(2, other, true)], Language::English);

@@ -72,13 +72,13 @@ pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
 async fn report_result(
     call: &Call,
     done: Result<(), Failure>,
-    what: &str,
+    description: &str,
     node: u64,
 ) -> Result<Reply, Failure> {
     match done {
         Ok(()) => {
-            let about = say!(call.page_request.language, "Node {node}", "Knoten {node}");
-            Ok(Flash { action: what, subject: &about, count: 1 }.redirect_to(PAGE))
+            let target = say!(call.page_request.language, "Node {node}", "Knoten {node}");
+            Ok(Flash { action: description, subject: &target, count: 1 }.redirect_to(PAGE))
         }
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
             render_page(call, Some(&message(&refusal))).await

@@ -23,8 +23,8 @@ pub(crate) fn passphrase_form(ctx: &AdminContext, problem: Option<BackupProblem>
 /// `POST /manage/cluster/backup`.
 pub(crate) async fn download(call: Call) -> Result<Reply, Failure> {
     let mut call = call.audited_as("cluster/backup");
-    let mut typed = |name| call.params.take_secret(name).unwrap_or_else(|| SecretText::from(""));
-    let (passphrase, again) = (typed("passphrase"), typed("again"));
+    let mut submitted = |name| call.params.take_secret(name).unwrap_or_else(|| SecretText::from(""));
+    let (passphrase, again) = (submitted("passphrase"), submitted("again"));
     let problem = if passphrase.expose().chars().count() < PASSPHRASE_CHARACTERS_MIN {
         Some(BackupProblem::TooShort)
     } else if !constant_time_eq(passphrase.expose().as_bytes(), again.expose().as_bytes()) {

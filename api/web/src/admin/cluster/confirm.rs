@@ -69,14 +69,10 @@ pub(crate) enum BackupProblem {
 
 impl BackupForm<'_> {
     fn problem(&self, language: Language) -> Option<String> {
-        let least = self.min_length;
+        let min = self.min_length;
         Some(match self.problem? {
             BackupProblem::TooShort => {
-                say!(
-                    language,
-                    "Enter at least {least} characters.",
-                    "Geben Sie mindestens {least} Zeichen ein."
-                )
+                say!(language, "Enter at least {min} characters.", "Geben Sie mindestens {min} Zeichen ein.")
             }
             BackupProblem::Mismatch => language
                 .say("The passphrases do not match.", "Die Passphrasen stimmen nicht überein.")
@@ -94,11 +90,11 @@ impl BackupForm<'_> {
         let secret = |name: &str, first: bool| {
             html! { input.input type="password" name=(name) id=(name) required autofocus[first] autocomplete="new-password"; }
         };
-        let least = self.min_length;
+        let min = self.min_length;
         let help = say!(
             language,
-            "At least {least} characters. The backup cannot be restored without it.",
-            "Mindestens {least} Zeichen. Ohne sie lässt sich die Sicherung nicht wiederherstellen."
+            "At least {min} characters. The backup cannot be restored without it.",
+            "Mindestens {min} Zeichen. Ohne sie lässt sich die Sicherung nicht wiederherstellen."
         );
         let form = html! {
             (field("passphrase", language.say("Passphrase", "Passphrase"), &help, self.problem(language).as_deref(), &secret("passphrase", true)))

@@ -35,13 +35,14 @@ pub(super) async fn render_page(call: &Call, problem: Option<&str>) -> Result<Re
     let ctx = AdminContext::open(call, Section::Cluster).await?;
     let cluster_view = ClusterView::fetch(&call.shared.node).await;
     let can_decide = cluster_view.members.tolerates.is_some();
-    let may = |right: &str| can_decide && ctx.may(right);
+    let is_allowed = |right: &str| can_decide && ctx.may(right);
     // Polling skips this panel because it is the slowest.
     let safety = match call.page_request.is_fragment {
         true => None,
         false => Some(safety::handler::collect(call, &ctx, &cluster_view).await?),
     };
-    let rights = Rights { members: may("cluster/members"), maintenance: may("cluster/maintenance") };
+    let rights =
+        Rights { members: is_allowed("cluster/members"), maintenance: is_allowed("cluster/maintenance") };
     let content = ClusterPage {
         quorum: &cluster_view.quorum_status(),
         warnings: &cluster_view.warnings(rights),
@@ -51,9 +52,9 @@ pub(super) async fn render_page(call: &Call, problem: Option<&str>) -> Result<Re
         load: &load(call),
         permissions: ClusterPermissions {
             add: rights.members,
-            backup: may("cluster/backup"),
+            backup: is_allowed("cluster/backup"),
             compare: rights.maintenance,
-            keys: may("cluster/keys"),
+            keys: is_allowed("cluster/keys"),
         },
         csrf: &ctx.csrf,
     };

@@ -64,7 +64,7 @@ impl QuorumStatus {
                     "No quorum. Logins on this node fail.",
                     "Kein Quorum. Anmeldungen an diesem Knoten schlagen fehl.",
                 ),
-                format!("{answering} {}", self.remedy(language)),
+                format!("{answering} {}", self.recovery_advice(language)),
             ),
             Some(0) if all < 2 => (
                 if is_healthy { Tone::Info } else { Tone::Warn },
@@ -104,7 +104,7 @@ impl QuorumStatus {
     }
 
     /// Returns advice for restoring the quorum.
-    fn remedy(&self, language: Language) -> String {
+    fn recovery_advice(&self, language: Language) -> String {
         let unreachable = node_list(language, &self.unreachable);
         say!(
             language,

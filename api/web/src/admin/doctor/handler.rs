@@ -17,7 +17,7 @@ use crate::layout::Section;
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let findings = call.shared.extension::<DoctorCache>().check(&call).await?;
     let ctx = AdminContext::open(&call, Section::Settings).await?;
-    let shown = findings.iter().map(|finding| {
+    let views = findings.iter().map(|finding| {
         let description = describe(finding, ctx.language);
         view::Finding {
             code: finding.code(),
@@ -28,7 +28,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
             command: description.command,
         }
     });
-    let page = DoctorPage { findings: &shown.collect::<Vec<_>>() };
+    let page = DoctorPage { findings: &views.collect::<Vec<_>>() };
     Ok(ctx.page_with_flash(&call, Tab::Doctor.name(ctx.language), &page.render(ctx.language)))
 }
 

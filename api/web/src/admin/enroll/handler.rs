@@ -22,7 +22,7 @@ use tessera_core::serial::NextSerial;
 use tessera_core::token::init::{EnrollmentDetail, Init};
 
 use super::devices::{Pairing, Passkey, codes, link};
-use super::view::{EnrollForm, EnrollMethod, FirstCodeForm, ScanPage, shown_once};
+use super::view::{EnrollForm, EnrollMethod, FirstCodeForm, ScanPage, one_time_secrets_page};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::tokens::row::{full_name, user_url};
@@ -167,7 +167,7 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
     let method = EnrollMethod::parse(call.params.text("type").unwrap_or_default());
     let (login, realm) = owner(call);
     let mut request = Init { verify: method.has_code().then_some(true), ..enroll::read(call)? };
-    let is_known = request.seed.given.is_some();
+    let is_known = request.seed.provided.is_some();
     request.seed.generate |= method.has_code() && !is_known;
     let digits = request.otplen.unwrap_or(DEFAULT_DIGITS);
     let enrolled = call.run_as("admin/init", request).await?;
@@ -197,7 +197,7 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
     }
     let texts = one_time_details(&enrolled);
     if !texts.is_empty() {
-        let page = shown_once(language, serial, &texts, &back);
+        let page = one_time_secrets_page(language, serial, &texts, &back);
         return Ok(ctx.page(language.say("New token", "Neues Token"), &page, None));
     }
     Ok(Flash { action: "create", subject: serial, count: 1 }.redirect_to(&back))
@@ -207,10 +207,10 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
 async fn invite(call: &mut Call) -> Result<Reply, Failure> {
     let (login, realm) = owner(call);
     let request = Invite { token: enroll::read(call)?, send_email: true };
-    let made = call.run_as("admin/invite", request).await?;
+    let invitation = call.run_as("admin/invite", request).await?;
     let ctx = AdminContext::open(call, Section::Tokens).await?;
-    let (until, back) = (ctx.timestamp(call, made.expires_at), user_url(&realm, &login));
-    let page = link(ctx.language, made.link.expose(), made.sent_to.as_deref(), &until, &back);
+    let (until, back) = (ctx.timestamp(call, invitation.expires_at), user_url(&realm, &login));
+    let page = link(ctx.language, invitation.link.expose(), invitation.sent_to.as_deref(), &until, &back);
     Ok(ctx.page(ctx.language.say("New token", "Neues Token"), &page, None))
 }
 
@@ -285,21 +285,21 @@ fn one_time_details(enrolled: &EnrolledToken) -> Vec<(String, String)> {
 
 /// Assigns an unassigned token, identified by its serial or its current code.
 async fn assign(call: &Call) -> Result<Reply, Failure> {
-    let typed = call.params.text("serial").unwrap_or_default().trim().to_owned();
+    let submitted = call.params.text("serial").unwrap_or_default().trim().to_owned();
     let (login, realm) = owner(call);
     if login.is_empty() {
         return Err(Refusal::MissingParameter("user").into());
     }
-    let is_code = (6..=10).contains(&typed.len()) && typed.bytes().all(|byte| byte.is_ascii_digit());
+    let is_code = (6..=10).contains(&submitted.len()) && submitted.bytes().all(|byte| byte.is_ascii_digit());
     let by_code = match is_code {
         true => {
-            let otp = Some(SecretText::from(typed.as_str()));
+            let otp = Some(SecretText::from(submitted.as_str()));
             let request = SerialByOtp { otp, token_type: None, realm: None, assigned: Some(false) };
             call.run_as("admin/getSerialByOtp", request).await?.map(|found| found.serial.to_string())
         }
         false => None,
     };
-    let serial = by_code.unwrap_or(typed);
+    let serial = by_code.unwrap_or(submitted);
     let user = UserParams { user: login.clone(), realm: Some(realm.clone()), res_conf: None };
     call.run_as("admin/assign", Assign { serials: vec![serial.clone()], user, pin: None }).await?;
     Ok(Flash { action: "assign", subject: &serial, count: 1 }.redirect_to(&user_url(&realm, &login)))

@@ -322,7 +322,7 @@ fn secret(name: &str, label: &str, help: &str) -> Markup {
 
 /// Renders the options for an existing seed and the code format.
 fn advanced_options(language: Language, has_clock: bool) -> Markup {
-    let usual = language.say("Default", "Standard");
+    let default_label = language.say("Default", "Standard");
     html! {
         details {
             summary { (language.say("Advanced options", "Erweiterte Optionen")) }
@@ -330,12 +330,12 @@ fn advanced_options(language: Language, has_clock: bool) -> Markup {
                 language.say("Hexadecimal. Leave empty to generate one.", "Hexadezimal. Leer lassen, um einen zu erzeugen.")))
             div.pair {
                 (field("otplen", language.say("Code length", "Code-Länge"), "", None,
-                    &dropdown("otplen", &[("", usual), ("6", "6"), ("8", "8")], "")))
+                    &dropdown("otplen", &[("", default_label), ("6", "6"), ("8", "8")], "")))
                 (field("hashlib", "Hash", "", None,
-                    &dropdown("hashlib", &[("", usual), ("sha1", "SHA-1"), ("sha256", "SHA-256"), ("sha512", "SHA-512")], "")))
+                    &dropdown("hashlib", &[("", default_label), ("sha1", "SHA-1"), ("sha256", "SHA-256"), ("sha512", "SHA-512")], "")))
                 @if has_clock {
                     (field("timeStep", language.say("Time step (seconds)", "Zeitschritt (Sekunden)"), "", None,
-                        &dropdown("timeStep", &[("", usual), ("30", "30"), ("60", "60")], "")))
+                        &dropdown("timeStep", &[("", default_label), ("30", "30"), ("60", "60")], "")))
                 }
             }
         }
@@ -449,7 +449,12 @@ impl FirstCodeForm<'_> {
     }
 }
 
-pub(crate) fn shown_once(language: Language, serial: &str, texts: &[(String, String)], back: &str) -> Markup {
+pub(crate) fn one_time_secrets_page(
+    language: Language,
+    serial: &str,
+    texts: &[(String, String)],
+    back: &str,
+) -> Markup {
     html! {
         div.work.person {
             header.head { h1 { (say!(language, "{serial} enrolled", "{serial} ausgerollt")) } }

@@ -367,7 +367,7 @@ impl Sentence {
             let stored = same.iter().find(|value| **value == present).or(same.first());
             (stored.copied().unwrap_or_default().to_owned(), language.say(english, german))
         };
-        let (before, after) = (capitalised(before), after.to_owned());
+        let (before, after) = (capitalize(before), after.to_owned());
         Some(Self { before, after, values: values.iter().map(value).collect() })
     }
 }
@@ -384,7 +384,7 @@ pub(crate) fn action_sentence(language: Language, scope: &str, action: &str, val
     format!("{before}{blank}{after}")
 }
 
-pub(crate) fn capitalised(text: &str) -> String {
+pub(crate) fn capitalize(text: &str) -> String {
     let mut letters = text.chars();
     letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }

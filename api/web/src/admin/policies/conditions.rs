@@ -28,7 +28,7 @@ pub(crate) fn defaults_to_all_users(scope: &str) -> bool {
 
 pub(crate) fn condition_labels(language: Language, scope: &str) -> ConditionLabels {
     let say = |english, german| language.say(english, german);
-    let (anybody, nobody) = (say("any user", "ein Benutzer"), say("no user yet", "noch niemand"));
+    let (any_user, no_user) = (say("any user", "ein Benutzer"), say("no user yet", "noch niemand"));
     let (logs_in, end) = match scope {
         "authentication" | "authorization" => (say(" logs in from ", " von "), say(":", " anmeldet:")),
         "enrollment" => (say(" gets a token from ", " von "), say(":", " ein Token bekommt:")),
@@ -39,7 +39,7 @@ pub(crate) fn condition_labels(language: Language, scope: &str) -> ConditionLabe
         scope if is_admin_scope(scope) => (say(" works from ", " von "), say(":", " arbeitet:")),
         _ => (say(", from ", ", von "), ":"),
     };
-    let begins = match scope {
+    let prefix = match scope {
         "authentication" | "authorization" | "selfservice" => say("When ", "Wenn sich "),
         "enrollment" => say("When ", "Wenn "),
         scope if is_admin_scope(scope) => say("When ", "Wenn "),
@@ -48,15 +48,15 @@ pub(crate) fn condition_labels(language: Language, scope: &str) -> ConditionLabe
     let is_global = is_admin_scope(scope) && scope != "admin";
     let realm = if scope == "admin" { say(" works in ", " in ") } else { say(" in ", " aus ") };
     ConditionLabels {
-        user: begins,
+        user: prefix,
         realm: (!is_global).then_some(realm),
         client: (scope != "admin").then_some(logs_in),
         time: " ",
         end,
         user_placeholder: match scope {
             "admin" => say("any administrator", "irgendein Administrator"),
-            scope if defaults_to_all_users(scope) => anybody,
-            _ => nobody,
+            scope if defaults_to_all_users(scope) => any_user,
+            _ => no_user,
         },
         client_placeholder: if scope == "notification" {
             say("nowhere yet", "noch nirgends")
@@ -83,16 +83,16 @@ pub(crate) fn is_wildcard(text: &str) -> bool {
 
 pub(crate) fn summarize(language: Language, policy: &Policy) -> String {
     let Policy { scope, user, realm, client, time, .. } = policy;
-    let about_administrators = is_admin_scope(scope);
-    let mut text = match (is_wildcard(user), about_administrators) {
+    let is_for_admins = is_admin_scope(scope);
+    let mut text = match (is_wildcard(user), is_for_admins) {
         (true, false) => language.say("all users", "alle Benutzer").to_owned(),
         (true, true) => language.say("every administrator", "alle Administratoren").to_owned(),
         (false, _) if user.is_empty() => language.say("no users", "keine Benutzer").to_owned(),
         (false, _) => user.clone(),
     };
-    let names_realm = !is_wildcard(realm) && (!about_administrators || scope == "admin");
+    let names_realm = !is_wildcard(realm) && (!is_for_admins || scope == "admin");
     if names_realm {
-        text.push_str(&match about_administrators {
+        text.push_str(&match is_for_admins {
             true => say!(language, ", for {realm}", ", für {realm}"),
             false => say!(language, " in {realm}", " aus {realm}"),
         });

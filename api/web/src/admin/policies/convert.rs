@@ -66,8 +66,8 @@ pub(crate) fn actions(scope: Option<Scope>, text: &str) -> Vec<Action> {
 /// Returns the scope's actions that the policy does not use yet.
 pub(crate) fn available_actions(scope: Option<Scope>, text: &str) -> Vec<Action> {
     let Some(scope) = scope else { return Vec::new() };
-    let taken = actions_of(Some(scope), text);
-    let is_free = |name: &str| !taken.iter().any(|entry| entry.key == name);
+    let actions = actions_of(Some(scope), text);
+    let is_free = |name: &str| !actions.iter().any(|entry| entry.key == name);
     let example =
         |definition: &Definition| if definition.kind == ValueType::Bool { "true" } else { "" }.to_owned();
     let all = (scope.allows_wildcard_action() && is_free("*")).then(|| action(None, "*", "true".to_owned()));

@@ -57,13 +57,13 @@ impl Draft {
 
     /// Creates a draft with the given action. It applies to all users if that is the scope's default.
     pub(crate) fn from_template(scope: &str, action: &str, name: &str) -> Self {
-        let everybody = Scope::find(scope).is_some_and(Scope::empty_means_wildcard);
+        let empty_means_all = Scope::find(scope).is_some_and(Scope::empty_means_wildcard);
         let fields = PolicyFields {
             active: true,
             scope: scope.into(),
             action: action.into(),
             realm: "*".into(),
-            user: if everybody { "*".into() } else { "".into() },
+            user: if empty_means_all { "*".into() } else { "".into() },
             client: "*".into(),
             time: "* * * * * *;".into(),
         };
@@ -75,20 +75,21 @@ impl Draft {
         let sent = FormFields(params);
         let text = |name: &str| params.text(name).unwrap_or_default().to_owned();
         let mut errors = Vec::new();
-        let scope = sent.text("scope", |shown| shown);
+        let scope = sent.text("scope", |value| value);
         let known = Scope::find(&scope);
-        let everybody = known.is_some_and(Scope::empty_means_wildcard);
-        let or_star = |typed: Option<&str>, shown: String, completes: bool| match typed.map(str::trim) {
-            None => shown,
+        let empty_means_all = known.is_some_and(Scope::empty_means_wildcard);
+        let or_star = |submitted: Option<&str>, shown: String, completes: bool| match submitted.map(str::trim)
+        {
+            None => value,
             Some("") if completes => "*".to_owned(),
-            Some(typed) => typed.to_owned(),
+            Some(submitted) => submitted.to_owned(),
         };
-        let action = sent.text("action", |shown| match to_action_string(known, &shown, &sent.actions()) {
+        let action = sent.text("action", |value| match to_action_string(known, &value, &sent.actions()) {
             Ok(column) => column,
             Err(problem) => {
                 let position = Some(PolicyField::Action(problem.0.as_str().into()));
                 errors.push(FieldError { field: position, reason: problem.to_string() });
-                shown
+                value
             }
         });
         let client = text("try_client");
@@ -99,13 +100,13 @@ impl Draft {
         let policy = SetPolicy {
             name: Some(name.map_or_else(|| text("name").trim().to_owned(), str::to_owned)),
             action: Some(action),
-            user: Some(sent.text("user", |shown| or_star(params.text("who"), shown, everybody))),
-            realm: Some(sent.text("realm", |shown| sent.chosen("where", "wheres").unwrap_or(shown))),
+            user: Some(sent.text("user", |value| or_star(params.text("who"), value, empty_means_all))),
+            realm: Some(sent.text("realm", |value| sent.selected_value("where", "wheres").unwrap_or(value))),
             client: Some(
-                sent.text("client", |shown| or_star(params.text("from"), shown, scope != "notification")),
+                sent.text("client", |value| or_star(params.text("from"), value, scope != "notification")),
             ),
-            time: Some(sent.text("time", |shown| sent.chosen("when", "whens").unwrap_or(shown))),
-            active: Some(sent.text("active", |shown| shown)),
+            time: Some(sent.text("time", |value| sent.selected_value("when", "whens").unwrap_or(value))),
+            active: Some(sent.text("active", |value| value)),
             scope: Some(scope),
             enforce: false,
         };
@@ -156,7 +157,7 @@ impl FormFields<'_> {
     }
 
     /// Returns the selected option, or the free-text value if "other" was selected.
-    fn chosen(&self, menu: &str, field: &str) -> Option<String> {
+    fn selected_value(&self, menu: &str, field: &str) -> Option<String> {
         let chosen = self.0.text(menu)?;
         let text = if chosen == OTHER { self.0.text(field).unwrap_or_default() } else { chosen };
         Some(text.trim().to_owned())

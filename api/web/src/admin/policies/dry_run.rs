@@ -41,7 +41,7 @@ impl DryRun<'_> {
                 @for (index, effect) in self.result.effects.iter().enumerate() { (self.effect(language, policy, index, effect)) }
             }
             @if let Some(writers) = &self.result.writers { (writers_note(language, writers)) }
-            @if let Some(reach) = self.result.impact { (impact_note(language, reach, policy)) }
+            @if let Some(impact) = self.result.impact { (impact_note(language, impact, policy)) }
         }
     }
 
@@ -121,7 +121,7 @@ impl DryRun<'_> {
 
     fn explain(&self, language: Language, fields: &PolicyFields, verdict: &Applicability) -> String {
         let PolicyFields { user, realm, client, time, .. } = fields;
-        let (who, from) = (self.user, self.client);
+        let (user_name, from) = (self.user, self.client);
         match verdict {
             Applicability::Applies => String::new(),
             Applicability::Inactive => language.say("it is disabled", "sie ist deaktiviert").to_owned(),
@@ -130,7 +130,7 @@ impl DryRun<'_> {
                 language.say("it disables this action", "sie deaktiviert diese Aktion").to_owned()
             }
             Applicability::Mismatch(Column::User) => {
-                say!(language, "{who} does not match: {user}", "{who} gehört nicht zu: {user}")
+                say!(language, "{user_name} does not match: {user}", "{user_name} gehört nicht zu: {user}")
             }
             Applicability::Mismatch(Column::Realm) => {
                 say!(language, "it is for the realm {realm}", "sie ist für den Realm {realm}")
@@ -182,29 +182,37 @@ fn error_prefix(language: Language, index: Option<&PolicyField>) -> &'static str
     }
 }
 
-fn impact_note(language: Language, reach: PolicyImpact, policy: &Policy) -> Markup {
-    let users = match reach.owners {
+fn impact_note(language: Language, impact: PolicyImpact, policy: &Policy) -> Markup {
+    let users = match impact.owners {
         1 => language.say("1 user", "1 Benutzer").to_owned(),
         many => say!(language, "{0} users", "{0} Benutzer", language.number(many as u64)),
     };
-    let there = match is_wildcard(&policy.realm) {
+    let realm_phrase = match is_wildcard(&policy.realm) {
         true => String::new(),
         false => say!(language, " in {0}", " aus {0}", policy.realm),
     };
-    let title = match (reach.applies_to_all, reach.affects_tokenless_users) {
+    let title = match (impact.applies_to_all, impact.affects_tokenless_users) {
         (true, false) => {
-            say!(language, "Affects {users} with tokens{there}", "Betrifft {users} mit Token{there}")
+            say!(
+                language,
+                "Affects {users} with tokens{realm_phrase}",
+                "Betrifft {users} mit Token{realm_phrase}"
+            )
         }
         (true, true) => {
-            say!(language, "Affects at least {users}{there}", "Betrifft mindestens {users}{there}")
+            say!(
+                language,
+                "Affects at least {users}{realm_phrase}",
+                "Betrifft mindestens {users}{realm_phrase}"
+            )
         }
         (false, _) => say!(
             language,
-            "Affects up to {users} with tokens{there}",
-            "Betrifft höchstens {users} mit Token{there}"
+            "Affects up to {users} with tokens{realm_phrase}",
+            "Betrifft höchstens {users} mit Token{realm_phrase}"
         ),
     };
-    let (english, german) = match (reach.applies_to_all, reach.affects_tokenless_users) {
+    let (english, german) = match (impact.applies_to_all, impact.affects_tokenless_users) {
         (true, false) => ("", ""),
         (true, true) => {
             ("Users without a token are not counted.", "Benutzer ohne Token sind nicht mitgezählt.")

@@ -262,13 +262,13 @@ impl Editor<'_> {
 
     fn dry_run_panel(&self, language: Language) -> Markup {
         let DryRun { user, client, .. } = self.dry_run;
-        let who = if conditions::is_admin_scope(&self.policy.scope) { "eve" } else { "bob@office" };
+        let user_label = if conditions::is_admin_scope(&self.policy.scope) { "eve" } else { "bob@office" };
         html! {
             section.card.try-out aria-labelledby="try" {
                 h2 #try { (language.say("Test before saving", "Vor dem Speichern testen")) }
                 div.pair {
                     (field("try_user", language.say("User", "Benutzer"), "", None,
-                        &html! { input.input #try_user name="try_user" value=(user) placeholder=(who)
+                        &html! { input.input #try_user name="try_user" value=(user) placeholder=(user_label)
                             autocomplete="off" autocapitalize="none" spellcheck="false"; }))
                     (field("try_client", language.say("Client IP", "Client-IP"), "", None,
                         &html! { input.input #try_client name="try_client" value=(client) placeholder="10.4.2.17"
@@ -361,8 +361,8 @@ impl Editor<'_> {
                     table.versions {
                         thead { tr { th {} th { (language.say("Current", "Aktuell")) } th { (language.say("Yours", "Ihre")) } } }
                         tbody {
-                            @for (name, stored, mine) in &version.differences { tr { th.code { (name) } td.code { (stored) }
-                                td.code { (mine) } } }
+                            @for (name, stored, submitted) in &version.differences { tr { th.code { (name) } td.code { (stored) }
+                                td.code { (submitted) } } }
                         }
                     }
                 }

@@ -177,11 +177,11 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
         .await;
     }
     let name = draft.name();
-    let becomes = Some(draft.policy.clone());
+    let new_policy = Some(draft.policy.clone());
     match call
         .run_as(
             "system/setPolicy",
-            UpdatePolicy { name: name.clone(), expected: draft.original.clone(), replacement: becomes },
+            UpdatePolicy { name: name.clone(), expected: draft.original.clone(), replacement: new_policy },
         )
         .await
     {

@@ -85,16 +85,16 @@ impl Policy {
             .filter_map(|(name, _)| action_labels::right(language, &self.scope, name))
             .collect();
         if rights.len() == self.actions.len() {
-            let shown = rights.iter().take(2).cloned().collect::<Vec<_>>().join(", ");
+            let visible = rights.iter().take(2).cloned().collect::<Vec<_>>().join(", ");
             let more = rights.len().saturating_sub(2);
             return match more {
-                0 => action_labels::capitalised(&shown),
-                1 => action_labels::capitalised(&rights.join(", ")),
+                0 => action_labels::capitalize(&visible),
+                1 => action_labels::capitalize(&rights.join(", ")),
                 _ => say!(
                     language,
                     "{0} and {more} more",
                     "{0} und {more} weitere",
-                    action_labels::capitalised(&shown)
+                    action_labels::capitalize(&visible)
                 ),
             };
         }
@@ -171,10 +171,11 @@ impl Policies<'_> {
     }
 
     fn groups(&self, language: Language) -> Markup {
-        let shown = self.list.get(..MAX_LISTED).unwrap_or(self.list);
-        let about = |topic| shown.iter().filter(move |policy| Topic::of(policy) == topic).collect::<Vec<_>>();
-        let groups = Topic::ALL.map(|topic| (topic, about(topic)));
-        let hidden = self.list.len() - shown.len();
+        let visible = self.list.get(..MAX_LISTED).unwrap_or(self.list);
+        let policies_for =
+            |topic| visible.iter().filter(move |policy| Topic::of(policy) == topic).collect::<Vec<_>>();
+        let groups = Topic::ALL.map(|topic| (topic, policies_for(topic)));
+        let hidden = self.list.len() - visible.len();
         html! {
             @for (topic, group) in groups.iter().filter(|(_, group)| !group.is_empty()) {
                 h3 { (topic.name(language)) }
@@ -182,7 +183,7 @@ impl Policies<'_> {
             }
             @if hidden > 0 { p.soft { (say!(language, "{hidden} more. Use the search to find them.",
                 "{hidden} weitere: Suchen Sie oben danach.")) } }
-            @if shown.is_empty() {
+            @if visible.is_empty() {
                 p.soft {
                     @if self.query.is_empty() { (language.say("No policies yet.", "Noch keine Richtlinien.")) }
                     @else { (language.say("No matching policies.", "Keine Treffer.")) }
@@ -209,7 +210,7 @@ pub(crate) fn read_only_view(language: Language, policy: &Policy) -> Markup {
                 h1 { (policy.title(language)) " " span.code.soft { (policy.name) } }
                 (editor::state(language, policy.active))
             }
-            p { (action_labels::capitalised(&policy.conditions_summary(language))) ":" }
+            p { (action_labels::capitalize(&policy.conditions_summary(language))) ":" }
             ul.told { @for (action, value) in &policy.actions { li { (action_sentence(language, &policy.scope, action, value)) "." } } }
             dl.facts {
                 (fact("scope", &policy.scope))
@@ -225,7 +226,7 @@ pub(crate) fn read_only_view(language: Language, policy: &Policy) -> Markup {
 /// Renders the delete confirmation. `seen` is the displayed version, used to detect concurrent edits.
 pub(crate) fn confirm_removal(language: Language, policy: &Policy, seen: &str, csrf: &str) -> Markup {
     let address = url(&policy.name);
-    let whom = policy.conditions_summary(language);
+    let conditions = policy.conditions_summary(language);
     let buttons = html! {
         (Form { action: &address, csrf }.wrap("", &html! {
             (hidden("seen", seen))
@@ -238,8 +239,8 @@ pub(crate) fn confirm_removal(language: Language, policy: &Policy, seen: &str, c
         title: &say!(language, "Delete {0}?", "{0} löschen?", policy.name),
         text: &say!(
             language,
-            "“{0}” will no longer apply ({whom}). This cannot be undone. To keep the policy, disable it instead.",
-            "„{0}“ gilt dann nicht mehr ({whom}). Das lässt sich nicht rückgängig machen. Sie können die Richtlinie \
+            "“{0}” will no longer apply ({conditions}). This cannot be undone. To keep the policy, disable it instead.",
+            "„{0}“ gilt dann nicht mehr ({conditions}). Das lässt sich nicht rückgängig machen. Sie können die Richtlinie \
              stattdessen deaktivieren.",
             policy.title(language)
         ),

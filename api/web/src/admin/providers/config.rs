@@ -335,9 +335,10 @@ mod tests {
             let draft = submit(ProviderClass::HttpSms, &original, &fields);
             assert!(!format!("{:?}", draft.values).contains("geheim"), "{fields:?}: {:?}", draft.values);
         }
-        let typed = submit(ProviderClass::HttpSms, &original, &[("USERNAME", "me"), ("PASSWORD", "geheim")]);
-        assert_eq!(typed.values.values.get("PASSWORD"), Some(&form::Value::MustReenter));
-        assert!(typed.config.contains("geheim"));
+        let submitted =
+            submit(ProviderClass::HttpSms, &original, &[("USERNAME", "me"), ("PASSWORD", "geheim")]);
+        assert_eq!(submitted.values.values.get("PASSWORD"), Some(&form::Value::MustReenter));
+        assert!(submitted.config.contains("geheim"));
     }
 
     #[test]

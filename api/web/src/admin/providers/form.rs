@@ -281,7 +281,7 @@ impl Provider<'_> {
                 (button("", &self.url(), None, language.say("Cancel", "Abbrechen")))
             }
         };
-        let what_is_lost = match (self.is_only, self.channel) {
+        let consequence = match (self.is_only, self.channel) {
             (false, _) => language.say(
                 "Its settings and password will be deleted.",
                 "Seine Einstellungen und das Passwort werden gelöscht.",
@@ -306,7 +306,7 @@ impl Provider<'_> {
         Note {
             tone: Tone::Warn,
             title: &say!(language, "Delete {0}?", "{0} löschen?", self.name),
-            text: what_is_lost,
+            text: consequence,
             buttons: Some(form.wrap("question", &content)),
         }
         .inline()
@@ -351,25 +351,25 @@ fn text_area(name: &str, value: &str, is_code: bool) -> Markup {
 fn entry(language: Language, kind: ProviderClass, setting: &Field, value: Option<&Value>) -> Markup {
     let (label, help) = field_labels::provider(language, kind, setting);
     let name = setting.key;
-    let shown = match value {
+    let displayed = match value {
         Some(Value::Text(text)) => text.as_str(),
         Some(Value::Stored | Value::MustReenter) | None => "",
     };
     let default = Some(setting.default_value()).filter(|default| !default.is_empty());
     let input = match setting.value_type {
-        FieldType::Switch => return checkbox(name, "true", shown == "true", label),
+        FieldType::Switch => return checkbox(name, "true", displayed == "true", label),
         FieldType::Text => {
-            html! { input.input name=(name) id=(name) value=(shown) placeholder=[default] autocomplete="off" autocapitalize="none" spellcheck="false"; }
+            html! { input.input name=(name) id=(name) value=(displayed) placeholder=[default] autocomplete="off" autocapitalize="none" spellcheck="false"; }
         }
         FieldType::Number => {
-            html! { input.input name=(name) id=(name) value=(shown) placeholder=[default] inputmode="numeric" autocomplete="off"; }
+            html! { input.input name=(name) id=(name) value=(displayed) placeholder=[default] inputmode="numeric" autocomplete="off"; }
         }
         FieldType::Secret => secret(language, name, value),
-        FieldType::Mapping | FieldType::Json => text_area(name, shown, true),
-        FieldType::Multiline => text_area(name, shown, false),
+        FieldType::Mapping | FieldType::Json => text_area(name, displayed, true),
+        FieldType::Multiline => text_area(name, displayed, false),
         FieldType::Choice(all) => {
             let options: Vec<_> = all.iter().map(|value| (*value, option_label(language, value))).collect();
-            dropdown(name, &options, shown)
+            dropdown(name, &options, displayed)
         }
     };
     let help = match value {
@@ -446,11 +446,11 @@ mod tests {
     fn submitted_password_must_be_reentered() {
         let of =
             |value| FormValues { values: BTreeMap::from([("PASSWORD", value)]), ..FormValues::default() };
-        let (stored, typed) = (of(Value::Stored), of(Value::MustReenter));
+        let (stored, submitted) = (of(Value::Stored), of(Value::MustReenter));
         let page = |form: &FormValues| page(&provider(Some(form)));
         let mark = r#"autocomplete="new-password" required"#;
         assert!(page(&stored).contains("keep the stored password") && !page(&stored).contains(mark));
-        assert!(page(&typed).contains("enter the password again") && page(&typed).contains(mark));
+        assert!(page(&submitted).contains("enter the password again") && page(&submitted).contains(mark));
     }
 
     #[test]

@@ -58,12 +58,12 @@ pub(crate) struct RadiusClientsPage<'a> {
 
 impl RadiusClientsPage<'_> {
     pub(crate) fn render(&self, language: Language) -> Markup {
-        let (asks, node) = (!matches!(self.dialog, Dialog::Closed), self.node);
+        let (has_dialog, node) = (!matches!(self.dialog, Dialog::Closed), self.node);
         html! {
             div.work.person.settings {
                 div.head {
                     h1 { (Tab::Radius.name(language)) }
-                    @if self.may_write && !asks {
+                    @if self.may_write && !has_dialog {
                         (button("main", &format!("{PAGE}?ask=create"), Some(Icon::Plus), language.say("New RADIUS client", "Neuer RADIUS-Client")))
                     }
                 }
@@ -77,7 +77,7 @@ impl RadiusClientsPage<'_> {
                 }
                 @if !self.clients.is_empty() {
                     ul.card.items.lines { @for client in &self.clients { (self.row(language, client)) } }
-                } @else if !asks {
+                } @else if !has_dialog {
                     div.empty {
                         h2 { (language.say("No RADIUS clients yet", "Noch keine RADIUS-Clients")) }
                         p.soft { (language.say("Add the VPN gateways, firewalls and switches that use RADIUS. Requests from other devices are ignored.",
@@ -97,7 +97,7 @@ impl RadiusClientsPage<'_> {
     }
 
     fn row(&self, language: Language, client: &RadiusClientRow) -> Markup {
-        let asking = |ask: &str| format!("{PAGE}?ask={ask}&about={}", url_encode(&client.name));
+        let dialog_url = |ask: &str| format!("{PAGE}?ask={ask}&about={}", url_encode(&client.name));
         html! {
             li {
                 (Icon::Key)
@@ -112,9 +112,9 @@ impl RadiusClientsPage<'_> {
                 @if client.allows_unsigned { (StatusStyle::Warn.badge(&html! { (language.say("Unsigned", "Unsigniert")) })) }
                 @if self.may_write {
                     div.buttons {
-                        (button("", &asking("try"), None, language.say("Test…", "Testen…")))
-                        (button("", &asking("edit"), None, language.say("Edit…", "Bearbeiten…")))
-                        (button("stop", &asking("remove"), None, language.say("Remove…", "Entfernen…")))
+                        (button("", &dialog_url("try"), None, language.say("Test…", "Testen…")))
+                        (button("", &dialog_url("edit"), None, language.say("Edit…", "Bearbeiten…")))
+                        (button("stop", &dialog_url("remove"), None, language.say("Remove…", "Entfernen…")))
                     }
                 }
             }

@@ -8,7 +8,7 @@ use tessera_api_http::params::invalid;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::reporting::trend::{Steps, delete_old, trends};
 use tessera_core::decide::reports::count::{Counts, TokenStatus};
-use tessera_core::decide::reports::reporting::ReportedStatuses;
+use tessera_core::decide::reports::count_history::ReportedStatuses;
 use tessera_core::decide::system::monitoring::{CountTokens, CountUsers};
 use tessera_core::policy::NO_REALM;
 use tessera_core::time::{DateTime, UnixMillis};
@@ -139,7 +139,7 @@ impl TrendData {
             }
             false => true,
         };
-        let courses = found.into_iter().map(|(realm, course)| TrendChart {
+        let realm_trends = found.into_iter().map(|(realm, course)| TrendChart {
             realm: name(&realm),
             steps: course.steps,
             highest: course.highest.map(|(count, at)| (count, at.map(|at| date(ctx.now, at)))),
@@ -151,7 +151,7 @@ impl TrendData {
             status: status.name(),
             days: period.days,
             step_starts: period.start_times().map(|at| date(ctx.now, at)).collect(),
-            trends: courses.collect(),
+            trends: realm_trends.collect(),
             is_recorded,
         })
     }

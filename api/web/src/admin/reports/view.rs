@@ -181,7 +181,7 @@ impl TrendSection<'_> {
     fn table(&self, language: Language) -> Markup {
         let top =
             self.trends.iter().flat_map(|trend| &trend.steps).flatten().max().copied().unwrap_or_default();
-        let shown = self.trends.iter().filter(|trend| trend.all_time_peak.is_some());
+        let visible = self.trends.iter().filter(|trend| trend.all_time_peak.is_some());
         html! {
             div.scroll tabindex="0" role="region" aria-label=(language.say("Counts over time", "Zahlen im Verlauf")) {
                 table.table.numbers {
@@ -196,7 +196,7 @@ impl TrendSection<'_> {
                         }
                     }
                     tbody {
-                        @for trend in shown {
+                        @for trend in visible {
                             tr {
                                 th scope="row" { (realm(language, &trend.realm)) }
                                 td.end { (number(language, trend.steps.last().copied().flatten())) }
@@ -219,7 +219,7 @@ impl TrendSection<'_> {
     }
 
     fn steps(&self, language: Language) -> Markup {
-        let shown: Vec<&TrendChart> =
+        let visible: Vec<&TrendChart> =
             self.trends.iter().filter(|trend| trend.all_time_peak.is_some()).collect();
         let title = match self.days {
             1 => language.say("Daily peaks", "Höchststand pro Tag"),
@@ -235,14 +235,14 @@ impl TrendSection<'_> {
                         thead {
                             tr {
                                 th { (language.say("From", "Ab")) }
-                                @for trend in &shown { th.end { (realm(language, &trend.realm)) } }
+                                @for trend in &visible { th.end { (realm(language, &trend.realm)) } }
                             }
                         }
                         tbody {
                             @for (index, begin) in self.step_starts.iter().enumerate() {
                                 tr {
                                     th scope="row" { (begin.short(language)) }
-                                    @for trend in &shown { td.end { (number(language, trend.steps.get(index).copied().flatten())) } }
+                                    @for trend in &visible { td.end { (number(language, trend.steps.get(index).copied().flatten())) } }
                                 }
                             }
                         }

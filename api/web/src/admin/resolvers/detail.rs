@@ -82,8 +82,8 @@ impl ResolverPage<'_> {
     }
 
     fn render_dialog(&self, title: &str, text: &str, content: &Markup) -> Markup {
-        let whole = html! { h2 { (title) } p.soft { (text) } (content) };
-        Form { action: &resolver_url(self.name), csrf: self.csrf }.wrap("card question boxed", &whole)
+        let body = html! { h2 { (title) } p.soft { (text) } (content) };
+        Form { action: &resolver_url(self.name), csrf: self.csrf }.wrap("card question boxed", &body)
     }
 
     fn cancel(&self, language: Language) -> Markup {

@@ -117,11 +117,11 @@ pub(crate) fn preset(kind: ResolverType) -> Values {
 }
 
 pub(crate) fn stored(view: &ResolverView) -> Values {
-    let shown = |(name, text): (&String, &String)| {
+    let display_field = |(name, text): (&String, &String)| {
         let text = if is_mapping(name) { format_mapping(text) } else { text.clone() };
         (name.clone(), text)
     };
-    view.data.iter().filter(|(name, _)| !is_secret(name)).map(shown).collect()
+    view.data.iter().filter(|(name, _)| !is_secret(name)).map(display_field).collect()
 }
 
 /// Overlays the submitted values, except for secrets.

@@ -33,8 +33,8 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
             }
         };
     }
-    let asked = (call.params.text("ask") == Some("realm")).then(NewRealm::default);
-    render_page(&call, asked).await
+    let dialog = (call.params.text("ask") == Some("realm")).then(NewRealm::default);
+    render_page(&call, dialog).await
 }
 
 async fn render_page(call: &Call, new_realm: Option<NewRealm>) -> Result<Reply, Failure> {
@@ -97,8 +97,8 @@ async fn create_realm(call: &Call) -> Result<Reply, Failure> {
 
 /// Parses a realm name and checks that it is unused, because `SetRealm` would overwrite an existing realm.
 pub(super) async fn new_realm_name(call: &Call, parameter: &str) -> Result<RealmName, Failure> {
-    let typed = call.params.text(parameter).unwrap_or_default();
-    let name = RealmName::parse(typed).map_err(|problem| invalid(parameter, &problem.to_string()))?;
+    let submitted = call.params.text(parameter).unwrap_or_default();
+    let name = RealmName::parse(submitted).map_err(|problem| invalid(parameter, &problem.to_string()))?;
     let known = call.run_as("system/getRealms", GetRealms::default()).await?;
     if known.iter().any(|realm| realm.name == name) {
         return Err(invalid(parameter, "a realm with this name already exists").into());

@@ -22,8 +22,8 @@ pub(crate) async fn placement(
     has_realm: bool,
 ) -> Result<Placement, Failure> {
     let params = &call.params;
-    let typed = |name: &str| params.text(name).map(str::to_owned);
-    let name = match (typed("name"), stored) {
+    let submitted = |name: &str| params.text(name).map(str::to_owned);
+    let name = match (submitted("name"), stored) {
         (Some(name), _) => name,
         (None, Some(name)) => name.to_owned(),
         (None, None) => free_name(call, kind).await?,
@@ -43,8 +43,8 @@ pub(crate) async fn placement(
     Ok(Placement {
         name,
         realms: Some(realms.iter().map(|realm| realm.name.to_string()).collect()),
-        realm: typed("realm").unwrap_or(proposed),
-        new_realm: typed("new_realm").unwrap_or_else(|| new_realm.to_owned()),
+        realm: submitted("realm").unwrap_or(proposed),
+        new_realm: submitted("new_realm").unwrap_or_else(|| new_realm.to_owned()),
         problem: None,
     })
 }

@@ -62,13 +62,13 @@ pub(crate) const NEW_REALM: &str = ":new";
 
 impl Placement {
     pub(crate) fn fields(&self, language: Language) -> Markup {
-        let made = language.say("New realm", "Neuer Realm");
+        let new_realm_label = language.say("New realm", "Neuer Realm");
         let none = language.say("None yet", "Noch keiner");
         html! {
             @if let Some(problem) = &self.problem { p.problem role="alert" { (problem) } }
             @if let Some(realms) = &self.realms {
                 @let known = realms.iter().map(|name| (name.as_str(), name.as_str()));
-                @let all: Vec<(&str, &str)> = known.chain([(NEW_REALM, made), ("", none)]).collect();
+                @let all: Vec<(&str, &str)> = known.chain([(NEW_REALM, new_realm_label), ("", none)]).collect();
                 div.pair.placement {
                     (field("realm", language.say("Realm", "Realm"),
                         language.say("A realm groups users who share the same login rules.", "Ein Realm fasst Benutzer mit denselben Anmelderegeln zusammen."),

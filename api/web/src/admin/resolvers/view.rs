@@ -161,7 +161,8 @@ impl ResolversPage<'_> {
     pub(crate) fn render(&self, language: Language) -> Markup {
         let has_resolvers = self.user_resolvers().next().is_some();
         let has_user_realm = self.realms.iter().any(|realm| !realm.is_admin);
-        let makes_realm = self.may_change && (self.new_realm.is_some() || (has_resolvers && !has_user_realm));
+        let creates_realm =
+            self.may_change && (self.new_realm.is_some() || (has_resolvers && !has_user_realm));
         html! {
             div.work.person {
                 div.head {
@@ -171,9 +172,9 @@ impl ResolversPage<'_> {
                     }
                 }
                 @if !has_user_realm { (self.first_steps(language, has_resolvers)) }
-                @if makes_realm { (self.realm_form(language)) }
+                @if creates_realm { (self.realm_form(language)) }
                 @if !self.resolvers.is_empty() { (self.list(language)) }
-                @if !self.realms.is_empty() { (self.realms(language, makes_realm)) }
+                @if !self.realms.is_empty() { (self.realms(language, creates_realm)) }
             }
         }
     }
@@ -229,12 +230,12 @@ impl ResolversPage<'_> {
         }
     }
 
-    fn realms(&self, language: Language, makes_realm: bool) -> Markup {
+    fn realms(&self, language: Language, creates_realm: bool) -> Markup {
         html! {
             section {
                 div.head {
                     h2 { "Realms" }
-                    @if self.may_change && !makes_realm && self.user_resolvers().next().is_some() {
+                    @if self.may_change && !creates_realm && self.user_resolvers().next().is_some() {
                         (button("bare", "/manage/stores?ask=realm", Some(Icon::Plus), language.say("New realm…", "Neuer Realm…")))
                     }
                 }

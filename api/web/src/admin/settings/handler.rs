@@ -36,23 +36,23 @@ pub(crate) async fn settings(call: Call) -> Result<Reply, Failure> {
     if call.params.has("action") {
         AdminContext::open(&call, Section::Settings).await?.require("system/write")?;
     }
-    let typed = match call.params.text("action") {
+    let submitted = match call.params.text("action") {
         Some("save") => match save(&call).await? {
             Ok(reply) => return Ok(reply),
-            Err(typed) => typed,
+            Err(submitted) => submitted,
         },
         Some("undo") => match undo(&call).await? {
             Ok(reply) => return Ok(reply),
-            Err(typed) => typed,
+            Err(submitted) => submitted,
         },
         Some(_) | None => Submission::default(),
     };
-    render_page(&call, typed).await
+    render_page(&call, submitted).await
 }
 
 /// Saves the fields that changed. Returns the submitted values if validation fails.
 async fn save(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
-    let mut typed = Submission::default();
+    let mut submission = Submission::default();
     let mut changes = Vec::new();
     let fields: Vec<(String, String)> = call
         .params
@@ -77,18 +77,18 @@ async fn save(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
             spec.filter(|spec| !sent.is_empty() && value.is_some() && !value::is_valid(spec, &sent))
         {
             let expected = spec.expected(call.page_request.language).unwrap_or_default();
-            typed.problems.insert(key.clone(), expected);
+            submission.problems.insert(key.clone(), expected);
         }
         if spec.is_none_or(|spec| spec.kind != SettingType::Secret) {
-            typed.values.insert(key.clone(), sent);
+            submission.values.insert(key.clone(), sent);
         }
         changes.extend(value.map(|value| SettingChange { key, expected: seen, value }));
     }
-    add_new(call, &mut typed, &mut changes);
-    if !typed.problems.is_empty() || typed.new_problem.is_some() {
-        return Ok(Err(typed));
+    add_new(call, &mut submission, &mut changes);
+    if !submission.problems.is_empty() || submission.new_problem.is_some() {
+        return Ok(Err(submission));
     }
-    apply_changes(call, changes, typed).await
+    apply_changes(call, changes, submission).await
 }
 
 /// Returns the new value if the field changed. An empty field restores the default, except that an empty secret field
@@ -101,21 +101,21 @@ fn new_value(spec: &SettingSpec, seen: &str, sent: &str) -> Option<Option<String
     Some(if sent.is_empty() { initial_setting(spec.key).map(str::to_owned) } else { Some(sent.to_owned()) })
 }
 
-fn add_new(call: &Call, typed: &mut Submission, changes: &mut Vec<SettingChange>) {
+fn add_new(call: &Call, submission: &mut Submission, changes: &mut Vec<SettingChange>) {
     let text = |name: &str| call.params.text(name).unwrap_or_default().trim().to_owned();
-    typed.new = (text("new-key"), text("new-value"));
-    let (key, value) = typed.new.clone();
+    submission.new = (text("new-key"), text("new-value"));
+    let (key, value) = submission.new.clone();
     if key.is_empty() && value.is_empty() {
         return;
     }
     let language = call.page_request.language;
     if key.is_empty() {
-        typed.new_problem = Some(language.say("Enter a name.", "Geben Sie einen Namen ein.").to_owned());
+        submission.new_problem = Some(language.say("Enter a name.", "Geben Sie einen Namen ein.").to_owned());
     } else if call.shared.node.configuration().settings.entry(&key).is_some()
         || catalogue::find(&key).is_some()
     {
         let text = language.say("This setting already exists.", "Diese Einstellung gibt es bereits.");
-        typed.new_problem = Some(text.to_owned());
+        submission.new_problem = Some(text.to_owned());
     } else {
         changes.push(SettingChange { key, expected: String::new(), value: Some(value) });
     }
@@ -125,7 +125,7 @@ fn add_new(call: &Call, typed: &mut Submission, changes: &mut Vec<SettingChange>
 async fn apply_changes(
     call: &Call,
     changes: Vec<SettingChange>,
-    mut typed: Submission,
+    mut submission: Submission,
 ) -> Result<Result<Reply, Submission>, Failure> {
     if changes.is_empty() {
         return Ok(Ok(see_other(PAGE)));
@@ -138,14 +138,14 @@ async fn apply_changes(
             Ok(Ok(see_other(&format!("{PAGE}?saved={}", url_encode(&signed)))))
         }
         Err(Failure::Refused { refusal: Refusal::InvalidParameter { name, problem }, .. })
-            if name != typed.new.0 =>
+            if name != submission.new.0 =>
         {
-            typed.problems.insert(name, problem);
-            Ok(Err(typed))
+            submission.problems.insert(name, problem);
+            Ok(Err(submission))
         }
         Err(Failure::Refused { refusal, .. }) if !matches!(refusal, Refusal::NotAllowed(_)) => {
-            typed.new_problem = Some(message(&refusal));
-            Ok(Err(typed))
+            submission.new_problem = Some(message(&refusal));
+            Ok(Err(submission))
         }
         Err(other) => Err(other),
     }
@@ -184,19 +184,19 @@ fn normalize_newlines(text: &str) -> String {
     text.trim().replace("\r\n", "\n")
 }
 
-async fn render_page(call: &Call, typed: Submission) -> Result<Reply, Failure> {
+async fn render_page(call: &Call, submission: Submission) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
     let language = ctx.language;
     let listed = call.run_as("system/getConfig", ListSettings).await?;
     let groups: Vec<(&'static Group, Vec<Row>)> = table::GROUPS
         .iter()
-        .map(|group| (group, group.settings.iter().map(|spec| row(spec, &listed, &typed)).collect()))
+        .map(|group| (group, group.settings.iter().map(|spec| row(spec, &listed, &submission)).collect()))
         .collect();
-    let is_shown = |key: &str| groups.iter().flat_map(|(_, rows)| rows).any(|row| row.key == key);
+    let is_listed = |key: &str| groups.iter().flat_map(|(_, rows)| rows).any(|row| row.key == key);
     let others: Vec<CustomSetting> = listed
         .iter()
-        .filter(|entry| !is_shown(&entry.key))
-        .map(|entry| custom_setting(entry, &typed))
+        .filter(|entry| !is_listed(&entry.key))
+        .map(|entry| custom_setting(entry, &submission))
         .collect();
     let now = call.shared.node.configuration().zone.wall_time(ctx.now);
     let query = call.params.text("q").unwrap_or_default().trim();
@@ -204,7 +204,7 @@ async fn render_page(call: &Call, typed: Submission) -> Result<Reply, Failure> {
         query,
         groups: &groups,
         others: &others,
-        new: (&typed.new.0, &typed.new.1, typed.new_problem.as_deref()),
+        new: (&submission.new.0, &submission.new.1, submission.new_problem.as_deref()),
         clock: &format!("{:02}:{:02}", now.hour, now.minute),
         may_write: ctx.may("system/write"),
         csrf: &ctx.csrf,
@@ -212,13 +212,14 @@ async fn render_page(call: &Call, typed: Submission) -> Result<Reply, Failure> {
     if let ([only], false) = (page.hits().as_slice(), call.page_request.is_fragment) {
         return Ok(see_other(&format!("{PAGE}#{}", url_encode(only))));
     }
-    let saved = last_saved(call).filter(|_| typed.problems.is_empty() && typed.new_problem.is_none());
+    let saved =
+        last_saved(call).filter(|_| submission.problems.is_empty() && submission.new_problem.is_none());
     let line = saved.as_ref().map(|saved| (saved.sentence(language), saved.undo(&ctx, call)));
     let notice = line.as_ref().map(|(text, undo)| Notice { tone: Tone::Success, text, undo: undo.clone() });
     Ok(ctx.page(Tab::Settings.name(language), &page.render(language), notice))
 }
 
-fn row(spec: &'static SettingSpec, listed: &[StoredSetting], typed: &Submission) -> Row {
+fn row(spec: &'static SettingSpec, listed: &[StoredSetting], submission: &Submission) -> Row {
     // If a key is stored in several spellings, the server prefers lower case, then upper case.
     let rank = |entry: &&StoredSetting| {
         let begin = entry.key.split("Challenge").next().unwrap_or_default();
@@ -233,8 +234,8 @@ fn row(spec: &'static SettingSpec, listed: &[StoredSetting], typed: &Submission)
     Row {
         spec,
         is_changed: has_secret || before != default,
-        value: typed.values.get(&key).cloned().unwrap_or(before),
-        problem: typed.problems.get(&key).cloned(),
+        value: submission.values.get(&key).cloned().unwrap_or(before),
+        problem: submission.problems.get(&key).cloned(),
         key,
         original: seen,
         default,
@@ -242,13 +243,13 @@ fn row(spec: &'static SettingSpec, listed: &[StoredSetting], typed: &Submission)
     }
 }
 
-fn custom_setting(entry: &StoredSetting, typed: &Submission) -> CustomSetting {
+fn custom_setting(entry: &StoredSetting, submission: &Submission) -> CustomSetting {
     let seen = entry.value.clone().unwrap_or_default();
     CustomSetting {
         key: entry.key.clone(),
-        value: typed.values.get(&entry.key).filter(|_| entry.value.is_some()).unwrap_or(&seen).clone(),
+        value: submission.values.get(&entry.key).filter(|_| entry.value.is_some()).unwrap_or(&seen).clone(),
         is_secret: entry.value.is_none(),
-        problem: typed.problems.get(&entry.key).cloned(),
+        problem: submission.problems.get(&entry.key).cloned(),
         original: seen,
     }
 }

@@ -49,8 +49,8 @@ impl UndoRecord {
             };
             self.steps.iter().map(step).collect::<String>()
         };
-        let whole = Some(steps(true)).filter(|text| text.len() <= LENGTH_MAX);
-        let text = format!("{}{}", self.at, whole.unwrap_or_else(|| steps(false)));
+        let full_text = Some(steps(true)).filter(|text| text.len() <= LENGTH_MAX);
+        let text = format!("{}{}", self.at, full_text.unwrap_or_else(|| steps(false)));
         format!("{}!{text}", signature(secret, &text))
     }
 

@@ -51,12 +51,12 @@ fn duration(seconds: u64) -> String {
     if parts.is_empty() { "0".to_owned() } else { parts.join(" ") }
 }
 
-pub(crate) fn is_valid(spec: &SettingSpec, typed: &str) -> bool {
-    let is_right = match spec.kind {
+pub(crate) fn is_valid(spec: &SettingSpec, input: &str) -> bool {
+    let is_valid = match spec.kind {
         SettingType::Number(least, most) => {
-            typed.parse::<i64>().is_ok_and(|number| (least..=most).contains(&number))
+            input.parse::<i64>().is_ok_and(|number| (least..=most).contains(&number))
         }
-        SettingType::Duration => parse_duration(typed).is_some(),
+        SettingType::Duration => parse_duration(input).is_some(),
         SettingType::Switch
         | SettingType::Text
         | SettingType::Networks
@@ -65,7 +65,7 @@ pub(crate) fn is_valid(spec: &SettingSpec, typed: &str) -> bool {
         | SettingType::Secret
         | SettingType::Choice(_) => true,
     };
-    is_right && check(spec.key, typed).is_ok()
+    is_valid && check(spec.key, input).is_ok()
 }
 
 #[cfg(test)]
@@ -97,7 +97,7 @@ mod tests {
 
     #[test]
     fn validates_values_by_type() {
-        for (key, typed, expected) in [
+        for (key, input, expected) in [
             ("DefaultMaxFailCount", "5", true),
             ("DefaultMaxFailCount", "0", false),
             ("DefaultMaxFailCount", "five", false),
@@ -108,7 +108,7 @@ mod tests {
             ("policy_time_zone", "Europe/Berlin", false),
             ("site_name", "anything", true),
         ] {
-            assert_eq!(is_valid(find(key).unwrap(), typed), expected, "{key} {typed}");
+            assert_eq!(is_valid(find(key).unwrap(), input), expected, "{key} {input}");
         }
     }
 

@@ -164,9 +164,10 @@ impl SettingsPage<'_> {
 
     pub(crate) fn hits(&self) -> Vec<&str> {
         let terms: Vec<String> = self.query.to_lowercase().split_whitespace().map(str::to_owned).collect();
-        let fits = |text: &str| !terms.is_empty() && terms.iter().all(|word| text.contains(word));
-        let spec = self.rows().filter(|row| fits(&searchable_text(row))).map(|row| row.key.as_str());
-        let others = self.others.iter().map(|free| free.key.as_str()).filter(|key| fits(&key.to_lowercase()));
+        let matches_terms = |text: &str| !terms.is_empty() && terms.iter().all(|word| text.contains(word));
+        let spec = self.rows().filter(|row| matches_terms(&searchable_text(row))).map(|row| row.key.as_str());
+        let others =
+            self.others.iter().map(|free| free.key.as_str()).filter(|key| matches_terms(&key.to_lowercase()));
         spec.chain(others).collect()
     }
 

@@ -5,7 +5,7 @@ use tessera_api_http::error::{Failure, message};
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::subscription::read_license;
 use tessera_core::decide::system::settings::DelConfig;
-use tessera_core::decide::system::support::{SetSupport, ShowSubscription};
+use tessera_core::decide::system::subscription::{SetSupport, ShowSubscription};
 
 use super::view::{Subscription, SubscriptionPage};
 use crate::admin::context::AdminContext;
@@ -28,8 +28,8 @@ pub(crate) async fn subscription(call: Call) -> Result<Reply, Failure> {
     };
     match done {
         Ok(what) => {
-            let about = Tab::Subscription.name(call.page_request.language);
-            Ok(Flash { action: what, subject: about, count: 1 }.redirect_to(Tab::Subscription.url()))
+            let target = Tab::Subscription.name(call.page_request.language);
+            Ok(Flash { action: what, subject: target, count: 1 }.redirect_to(Tab::Subscription.url()))
         }
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
             render_page(&call, Some(message(&refusal))).await
@@ -39,18 +39,18 @@ pub(crate) async fn subscription(call: Call) -> Result<Reply, Failure> {
 }
 
 async fn install(call: &Call) -> Result<(), Failure> {
-    call.run_as("system/setSupport", SetSupport { licence: read_license(&call.params)? }).await
+    call.run_as("system/setSupport", SetSupport { license: read_license(&call.params)? }).await
 }
 
 async fn render_page(call: &Call, problem: Option<String>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
     let stored = call.run_as("system/getSupportInfo", ShowSubscription).await?;
     let subscription = stored.as_ref().map(|stored| Subscription {
-        licensee: stored.licence.get("licensee").unwrap_or("–"),
+        licensee: stored.license.get("licensee").unwrap_or("–"),
         usage: stored.used,
         expires_at: stored.last_day.map(|day| ctx.timestamp(call, day)),
         problem: stored.problem.as_deref(),
-        entries: &stored.licence.entries,
+        entries: &stored.license.entries,
     });
     let page = SubscriptionPage {
         subscription: subscription.as_ref(),

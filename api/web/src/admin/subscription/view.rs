@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::licence::Volume;
+use tessera_core::license::Volume;
 
 use crate::admin::settings::view::Tab;
 use crate::components::{Form, Note, Timestamp, Tone, button, hidden};
@@ -140,15 +140,19 @@ impl Subscription<'_> {
 
 fn usage_text(language: Language, (volume, used): (Volume, u64)) -> String {
     let (Volume::Tokens(covered) | Volume::Users(covered)) = volume;
-    let (there, covered) = (language.number(used), language.number(covered));
+    let (used_text, covered) = (language.number(used), language.number(covered));
     match volume {
         Volume::Tokens(_) => {
-            say!(language, "{there} of {covered} active tokens", "{there} von {covered} aktiven Token")
+            say!(
+                language,
+                "{used_text} of {covered} active tokens",
+                "{used_text} von {covered} aktiven Token"
+            )
         }
         Volume::Users(_) => say!(
             language,
-            "{there} of {covered} users with a token",
-            "{there} von {covered} Benutzern mit Token"
+            "{used_text} of {covered} users with a token",
+            "{used_text} von {covered} Benutzern mit Token"
         ),
     }
 }

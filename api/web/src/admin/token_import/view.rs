@@ -118,7 +118,7 @@ impl Import<'_> {
     fn summary(&self, language: Language, preview: &Preview) -> Markup {
         let Preview { created: fresh, replaced, unchanged, line_errors: errors, fingerprint: seen, .. } =
             preview;
-        let (coming, left_out) = (fresh + replaced, count(errors.len()));
+        let (to_import, skipped) = (fresh + replaced, count(errors.len()));
         let number = |count: u64| language.number(count);
         let parts = [
             (*fresh, say!(language, "{0} new", "{0} neu", number(*fresh))),
@@ -132,20 +132,20 @@ impl Import<'_> {
                 ),
             ),
             (*unchanged, say!(language, "{0} unchanged", "{0} unverändert", number(*unchanged))),
-            (left_out, say!(language, "{0} invalid", "{0} ungültig", number(left_out))),
+            (skipped, say!(language, "{0} invalid", "{0} ungültig", number(skipped))),
         ];
         let parts: Vec<String> =
             parts.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text).collect();
-        let total = coming + unchanged + left_out;
+        let total = to_import + unchanged + skipped;
         let title = match total {
             1 => say!(language, "1 token in {0}", "1 Token in {0}", self.file),
             _ => say!(language, "{0} tokens in {1}", "{0} Token in {1}", number(total), self.file),
         };
-        let verb = match coming {
+        let verb = match to_import {
             1 => language.say("Import this token", "Dieses Token importieren").to_owned(),
-            _ => say!(language, "Import these {0} tokens", "Diese {0} Token importieren", number(coming)),
+            _ => say!(language, "Import these {0} tokens", "Diese {0} Token importieren", number(to_import)),
         };
-        let tone = match (coming + unchanged, left_out + replaced) {
+        let tone = match (to_import + unchanged, skipped + replaced) {
             (0, _) => Tone::Error,
             (_, 0) => Tone::Success,
             _ => Tone::Warn,
@@ -154,7 +154,7 @@ impl Import<'_> {
             (hidden("seen", seen))
             button.button.main name="action" value="import" { (verb) }
         };
-        Note { tone, title: &title, text: &parts.join(" · "), buttons: (coming > 0).then_some(buttons) }
+        Note { tone, title: &title, text: &parts.join(" · "), buttons: (to_import > 0).then_some(buttons) }
             .banner()
     }
 

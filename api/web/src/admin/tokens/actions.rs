@@ -125,7 +125,7 @@ pub(crate) async fn edit(call: &Call, serial: &str, stored: &Settings) -> Result
 fn changes(params: &Params, stored: &Settings) -> Result<Vec<TokenProperty>, Refusal> {
     let target = stored.target.as_ref();
     let step = stored.step.clone().unwrap_or_default();
-    let shown = [
+    let details = [
         ("description", stored.description.clone()),
         ("maxfailcount", stored.max_fail_count.to_string()),
         ("otplen", stored.digits.to_string()),
@@ -140,7 +140,7 @@ fn changes(params: &Params, stored: &Settings) -> Result<Vec<TokenProperty>, Ref
     let differs = |(name, before): &(&'static str, String)| {
         params.text(name).filter(|sent| sent.trim() != before).map(|sent| (*name, sent.trim().to_owned()))
     };
-    let parsed = shown.iter().filter_map(differs).map(|(name, text)| TokenProperty::parse(name, &text));
+    let parsed = details.iter().filter_map(differs).map(|(name, text)| TokenProperty::parse(name, &text));
     Ok(parsed.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
 }
 

@@ -116,8 +116,8 @@ impl TokenDetail<'_> {
     }
 
     fn form(&self, class: &str, content: &Markup) -> Markup {
-        let whole = html! { (hidden("back", self.return_url)) (content) };
-        Form { action: &self.url(), csrf: self.csrf }.wrap(class, &whole)
+        let body = html! { (hidden("back", self.return_url)) (content) };
+        Form { action: &self.url(), csrf: self.csrf }.wrap(class, &body)
     }
 
     fn action_button(&self, class: &str, action: &str, text: &str) -> Markup {

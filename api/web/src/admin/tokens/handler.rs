@@ -112,10 +112,10 @@ async fn render_page(
     problem: Option<(Dialog, String)>,
 ) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Tokens).await?;
-    let about = [(Column::Serial, serial)];
-    let (token, happened, found) = tokio::try_join!(
+    let filters = [(Column::Serial, serial)];
+    let (token, events, found) = tokio::try_join!(
         token(call, serial),
-        events::newest(call, &ctx, &about, false),
+        events::newest(call, &ctx, &filters, false),
         Box::pin(Search::run(call, &ctx, (page_number(&call.params), ROWS))),
     )?;
     let realms: Vec<String> = ctx.realms().map(ToString::to_string).collect();
@@ -132,7 +132,7 @@ async fn render_page(
         locked_until: token.locked_until.map(|until| ctx.timestamp(call, until)),
         fail_count: token.fail_count,
         created: ctx.timestamp(call, token.created_at),
-        events: happened.as_deref(),
+        events: events.as_deref(),
         settings: &row::settings(&token),
         dialog: ask,
         problem: problem.as_deref(),

@@ -11,22 +11,26 @@ use crate::components::{Note, Tone, button};
 
 impl UserPage<'_> {
     pub(crate) fn diagnosis(&self, language: Language) -> Markup {
-        let who = self.short_name;
+        let user_name = self.short_name;
         let (tone, title) = match self.reason {
             DiagnosisReason::Ready => {
-                let is_odd = matches!(self.last_login, LastLogin::WrongCode | LastLogin::WrongPin);
-                let title = say!(language, "{who} can log in", "{who} kann sich anmelden");
-                (if is_odd { Tone::Warn } else { Tone::Success }, title)
+                let is_unexpected = matches!(self.last_login, LastLogin::WrongCode | LastLogin::WrongPin);
+                let title = say!(language, "{user_name} can log in", "{user_name} kann sich anmelden");
+                (if is_unexpected { Tone::Warn } else { Tone::Success }, title)
             }
             DiagnosisReason::NoToken if !self.bypass_rules.is_empty() => (
                 Tone::Warn,
-                say!(language, "{who} logs in without a token", "{who} meldet sich ohne Token an"),
+                say!(
+                    language,
+                    "{user_name} logs in without a token",
+                    "{user_name} meldet sich ohne Token an"
+                ),
             ),
             DiagnosisReason::Forwarded => {
                 let title = say!(
                     language,
-                    "Logins for {who} are forwarded to another server",
-                    "Anmeldungen von {who} prüft ein anderer Server"
+                    "Logins for {user_name} are forwarded to another server",
+                    "Anmeldungen von {user_name} prüft ein anderer Server"
                 );
                 (Tone::Info, title)
             }
@@ -46,12 +50,18 @@ impl UserPage<'_> {
             | DiagnosisReason::AmbiguousUser
             | DiagnosisReason::AccountDisabled
             | DiagnosisReason::AccountExpired
-            | DiagnosisReason::ResolverUnavailable => {
-                (Tone::Error, say!(language, "{who} cannot log in", "{who} kann sich nicht anmelden"))
-            }
+            | DiagnosisReason::ResolverUnavailable => (
+                Tone::Error,
+                say!(language, "{user_name} cannot log in", "{user_name} kann sich nicht anmelden"),
+            ),
         };
-        Note { tone, title: &title, text: &self.explanation(language), buttons: Some(self.remedy(language)) }
-            .banner()
+        Note {
+            tone,
+            title: &title,
+            text: &self.explanation(language),
+            buttons: Some(self.suggested_fix(language)),
+        }
+        .banner()
     }
 
     fn explanation(&self, language: Language) -> String {
@@ -163,7 +173,7 @@ impl UserPage<'_> {
         language.say(english, german).to_owned()
     }
 
-    fn remedy(&self, language: Language) -> Markup {
+    fn suggested_fix(&self, language: Language) -> Markup {
         let TokenPermissions { reset, enable, edit, try_code, resync, set_pin, enroll, .. } =
             self.permissions;
         let worst = self.tokens.first();

@@ -59,14 +59,14 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let mut all: Vec<UserMatch> = user_count.users.iter().map(user_match).collect();
     all.sort_by_cached_key(|user| user.name.to_lowercase());
     let first = usize::try_from((page - 1).saturating_mul(ROWS)).unwrap_or(usize::MAX);
-    let shown: Vec<UserMatch> =
+    let visible: Vec<UserMatch> =
         all.into_iter().skip(first).take(usize::try_from(ROWS).unwrap_or_default()).collect();
     let realms: Vec<String> = ctx.realms().map(ToString::to_string).collect();
     let content = UsersPage {
         query: &query,
         realm: realm.as_deref().unwrap_or_default(),
         realms: &realms,
-        users: &shown,
+        users: &visible,
         unreachable: &user_count.unavailable,
         needs_resolver: needs_resolver(&ctx),
         pager: Pager { page, size: ROWS, total },
@@ -101,21 +101,22 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let field =
         |name: &str| entry.as_ref().and_then(|entry| entry.attributes.get(name)).map_or("", String::as_str);
     let name = full_name(field("givenname"), field("surname"), login);
-    let about: Vec<String> = ["description", "mobile", "phone", "email"]
+    let contact_lines: Vec<String> = ["description", "mobile", "phone", "email"]
         .into_iter()
         .map(|name| field(name).trim().to_owned())
         .filter(|text| !text.is_empty())
         .collect();
     // In a passwd file, the description repeats the other fields.
-    let repeats = |text: &String| about.iter().any(|other| other != text && text.contains(other.as_str()));
-    let about: Vec<String> = about.iter().filter(|text| !repeats(text)).cloned().collect();
+    let repeats =
+        |text: &String| contact_lines.iter().any(|other| other != text && text.contains(other.as_str()));
+    let contact_lines: Vec<String> = contact_lines.iter().filter(|text| !repeats(text)).cloned().collect();
     let realms = [RealmName::normalized(&realm)];
     let content = UserPage {
         name: &name,
         short_name: Some(field("givenname").trim()).filter(|given| !given.is_empty()).unwrap_or(&name),
         login,
         realm: &realm,
-        contact_details: &about,
+        contact_details: &contact_lines,
         reason: diagnosis.reason,
         bypass_rules: &diagnosis.rules,
         last_login: last_login(recent_events.as_deref()),
@@ -173,7 +174,7 @@ async fn entry(
     }
     let term = SearchTerm { field: "username".to_owned(), pattern: user.user.clone() };
     let realm = UserParams { user: String::new(), ..user.clone() };
-    let (users, _turns) = call.run_list(UserList { user: realm, terms: vec![term] }).await?;
+    let (users, _permits) = call.run_list(UserList { user: realm, terms: vec![term] }).await?;
     let (_, mut first) = paginate(users, 0, 1);
     Ok(first.next().map(|user| user.entry))
 }

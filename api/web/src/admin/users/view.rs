@@ -30,7 +30,7 @@ impl UsersPage<'_> {
     pub(crate) fn render(&self, language: Language) -> Markup {
         let address =
             |realm: &str| format!("/manage/users?q={}&realm={}", url_encode(self.query), url_encode(realm));
-        let has_asked = !self.query.is_empty() || !self.realm.is_empty();
+        let has_query = !self.query.is_empty() || !self.realm.is_empty();
         html! {
             div.work {
                 div.head { h1 { (language.say("Users", "Benutzer")) } }
@@ -48,7 +48,7 @@ impl UsersPage<'_> {
                     }
                     @if self.needs_resolver {
                         div.empty { h2 { (language.say("No users yet", "Noch keine Benutzer")) } (first_step(language)) }
-                    } @else if !has_asked {
+                    } @else if !has_query {
                         p.soft { (language.say("Enter part of a name, or choose a realm.", "Geben Sie einen Teil des Namens ein, oder wählen Sie einen Realm.")) }
                     } @else if self.users.is_empty() {
                         div.empty { h2 { (language.say("No matching users", "Keine Treffer")) } }
@@ -170,20 +170,20 @@ impl UserPage<'_> {
             div.work.person {
                 (breadcrumbs(&[("/manage/users", Section::Users.name(language))], self.realm))
                 (self.header(language))
-                p.soft { (self.login) "@" (self.realm) @for about in self.contact_details { " · " (about) } }
+                p.soft { (self.login) "@" (self.realm) @for detail in self.contact_details { " · " (detail) } }
                 (self.diagnosis(language))
                 div.halves {
                     (self.tokens(language))
                     (self.rules(language))
                 }
-                @if let Some(happened) = self.events {
+                @if let Some(recent_events) = self.events {
                     section {
                         div.head {
                             h2 { (language.say("Recent logins", "Letzte Anmeldungen")) }
                             a.small href=(events) { (language.say("All events", "Alle Ereignisse")) }
                         }
-                        @if happened.is_empty() { p.soft { (language.say("No events yet.", "Noch keine Ereignisse.")) } }
-                        @else { (event::table(language, happened)) }
+                        @if recent_events.is_empty() { p.soft { (language.say("No events yet.", "Noch keine Ereignisse.")) } }
+                        @else { (event::table(language, recent_events)) }
                     }
                 }
             }

@@ -75,15 +75,15 @@ async fn form(call: &Call, code: &str, error: Option<FormError>) -> Result<Reply
 }
 
 pub(crate) async fn begin(call: &mut Call, code: &str) -> Result<Reply, Failure> {
-    let (typed, replaces) = (call.params.owned("typed"), call.params.owned("replaces"));
+    let (submitted, replaces) = (call.params.owned("typed"), call.params.owned("replaces"));
     let given = call.params.take_secret("otpkey").filter(|_| !view::needs_no_input(code));
     let options = Box::new(Init {
         token_type: Some(code.to_owned()),
-        seed: SeedSource { given, generate: false },
+        seed: SeedSource { provided: given, generate: false },
         device_pin: call.params.take_secret("otppin"),
-        yubico_id: typed.as_ref().map(|typed| typed.chars().take(YUBICO_ID_LEN).collect()),
-        phone: typed.clone(),
-        email_address: typed,
+        yubico_id: submitted.as_ref().map(|submitted| submitted.chars().take(YUBICO_ID_LEN).collect()),
+        phone: submitted.clone(),
+        email_address: submitted,
         ..Init::default()
     });
     match call
@@ -142,17 +142,17 @@ pub(crate) async fn setup_page(
 
 /// Claims an unassigned token by its serial or current code.
 async fn claim_token(mut call: Call) -> Result<Reply, Failure> {
-    let (typed, pin) = (call.params.owned("typed").unwrap_or_default(), call.params.take_secret("pin"));
+    let (submitted, pin) = (call.params.owned("typed").unwrap_or_default(), call.params.take_secret("pin"));
     let mut serial = None;
     if PortalContext::open(&call).await?.account.may(&GET_SERIAL) {
         serial = call
             .run_in_session(
                 "getSerialByOtp",
-                FindUnassigned { otp: Some(SecretText::from(typed.as_str())), token_type: None },
+                FindUnassigned { otp: Some(SecretText::from(submitted.as_str())), token_type: None },
             )
             .await?;
     }
-    let serial = Some(serial.map_or(typed, |serial| serial.to_string()));
+    let serial = Some(serial.map_or(submitted, |serial| serial.to_string()));
     let problem = match call.run_in_session("assign", ClaimToken { serial, description: None, pin }).await {
         Ok(()) => return Ok(redirect_home("add")),
         Err(Failure::Refused {

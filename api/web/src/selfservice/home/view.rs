@@ -79,7 +79,7 @@ impl Home<'_> {
     }
 
     fn low_codes_warning(&self, viewer: Viewer<'_>) -> Markup {
-        let are_few = self
+        let is_short_list = self
             .methods
             .iter()
             .filter_map(|method| method.codes_left)
@@ -93,7 +93,7 @@ impl Home<'_> {
             text: "",
             buttons: self.enrollable_types.contains(&"tan").then_some(renew),
         };
-        html! { @if are_few { div.block { (note.inline()) } } }
+        html! { @if is_short_list { div.block { (note.inline()) } } }
     }
 
     fn help_links(&self, viewer: Viewer<'_>) -> Markup {

@@ -67,18 +67,18 @@ async fn after_sign_in(call: &mut Call) -> Result<Reply, Failure> {
 }
 
 async fn form(call: &Call, error: Option<&FormError>) -> Result<Reply, Failure> {
-    public_page(call, &|viewer, entrance| {
-        let realms: Vec<&str> = entrance.realms.iter().flatten().map(RealmName::as_str).collect();
-        let passkey = entrance.passkey.as_ref().map(|asked| {
-            let request = json!({ "challenge": asked.challenge, "rpId": asked.rp_id, "userVerification": asked.user_verification });
-            (request.to_string(), asked.challenge.as_str())
+    public_page(call, &|viewer, login_page| {
+        let realms: Vec<&str> = login_page.realms.iter().flatten().map(RealmName::as_str).collect();
+        let passkey = login_page.passkey.as_ref().map(|challenge| {
+            let request = json!({ "challenge": challenge.challenge, "rpId": challenge.rp_id, "userVerification": challenge.user_verification });
+            (request.to_string(), challenge.challenge.as_str())
         });
         let page = FirstStep {
             login: call.params.text("username").unwrap_or_default(),
             next: next_url(call),
             realms: &realms,
-            realm: call.params.non_empty("realm").or(entrance.default_realm.as_ref().map(RealmName::as_str)).unwrap_or_default(),
-            has_code_field: entrance.requires_mfa && entrance.has_code_field,
+            realm: call.params.non_empty("realm").or(login_page.default_realm.as_ref().map(RealmName::as_str)).unwrap_or_default(),
+            has_code_field: login_page.requires_mfa && login_page.has_code_field,
             passkey: passkey.as_ref().map(|(request, transaction)| (request.as_str(), *transaction)),
             error,
         };
@@ -95,5 +95,5 @@ pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
 
 /// `GET /selfservice/help`.
 pub(crate) async fn help(call: Call) -> Result<Reply, Failure> {
-    public_page(&call, &|viewer, entrance| view::help(viewer, entrance.helpdesk.as_deref())).await
+    public_page(&call, &|viewer, login_page| view::help(viewer, login_page.helpdesk.as_deref())).await
 }

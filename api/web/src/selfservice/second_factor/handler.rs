@@ -34,11 +34,11 @@ pub(crate) enum Step {
 /// Runs the submitted action against `token`, or against any token if it is `None`.
 pub(crate) async fn step(
     call: &mut Call,
-    aim: VerifyPurpose,
+    purpose: VerifyPurpose,
     requested: &str,
     token: Option<&OwnToken>,
 ) -> Result<Step, Failure> {
-    let name = if aim == VerifyPurpose::SignIn { "login" } else { "verify" };
+    let name = if purpose == VerifyPurpose::SignIn { "login" } else { "verify" };
     let otp = call.params.take_secret("otp").filter(|otp| !otp.expose().is_empty());
     let (pin, transaction) = (call.params.take_secret("pin"), call.params.owned("transaction"));
     let is_passkey = token.is_some_and(|token| token.effective_type == TokenType::Fido2);
@@ -63,9 +63,9 @@ pub(crate) async fn step(
     };
     if let Some(step) = step {
         let mut verification =
-            VerifyFactor { pin, transaction: transaction.clone(), ..VerifyFactor::new(aim, step, None) };
+            VerifyFactor { pin, transaction: transaction.clone(), ..VerifyFactor::new(purpose, step, None) };
         // Accept any of the user's passkeys. The browser picks the one that is available.
-        if is_passkey && aim == VerifyPurpose::SignIn {
+        if is_passkey && purpose == VerifyPurpose::SignIn {
             verification.effective_type = Some(TokenType::Fido2);
         } else {
             verification.serial = token.map(|token| token.row.serial.to_string());
@@ -75,7 +75,7 @@ pub(crate) async fn step(
                 return Ok(Step::Accepted(issued));
             }
             Ok(proven) => {
-                if let Some(challenge) = proven.prompt.and_then(|asked| asked.challenge) {
+                if let Some(challenge) = proven.prompt.and_then(|prompt| prompt.challenge) {
                     return Ok(Step::Prompt(Some(OpenChallenge::of(&challenge)), None));
                 }
             }

@@ -60,10 +60,10 @@ impl FactorForm {
             FactorInput::Code(_) | FactorInput::Text => {}
         }
         let stays = self.completes_enrollment && matches!(self.input, FactorInput::Code(_));
-        let begins = sign.or(make).is_some() && self.pin.is_none() && self.error.is_none();
+        let is_first_step = sign.or(make).is_some() && self.pin.is_none() && self.error.is_none();
         html! {
             form.question #confirm method="post" action=(self.address) data-part=[stays.then_some("confirm")]
-                data-wait=[wait] data-sign=[sign] data-passkey=[make] data-at-once[begins] {
+                data-wait=[wait] data-sign=[sign] data-passkey=[make] data-at-once[is_first_step] {
                 (hidden("csrf_token", viewer.csrf)) (hidden("do", action))
                 (hidden("serial", &self.serial)) (hidden("transaction", &self.transaction))
                 (error_note(viewer, self.error.as_ref()))

@@ -30,46 +30,51 @@ pub(crate) const PATHS: [&str; 8] = [
 /// `ANY /auth/…`.
 pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     let address = format!("/{}", call.caller.action);
-    let posed = own_challenge(&call).await?;
+    let issued = own_challenge(&call).await?;
     if !call.page_request.is_post && call.params.has("ticket") {
-        let waits = posed.is_some_and(|posed| posed.open);
+        let waits = issued.is_some_and(|issued| issued.open);
         return Ok(Reply::empty(
             if waits { StatusCode::NO_CONTENT } else { StatusCode::OK },
             ReplyOutcome::Ok,
         ));
     }
-    let (verdict, ending) = match posed {
+    let (verdict, outcome) = match issued {
         _ if !call.page_request.is_post => (None, ReplyOutcome::Ok),
         // The phone has responded. Count this as a rejection, so that repeating it cannot offset failed guesses.
-        Some(posed) if !posed.open => {
-            (Some(Verdict { accepted: posed.valid, ..Verdict::default() }), ReplyOutcome::Rejected)
+        Some(issued) if !issued.open => {
+            (Some(Verdict { accepted: issued.valid, ..Verdict::default() }), ReplyOutcome::Rejected)
         }
         _ => {
             let verdict = check(&mut call).await?;
-            let ending = if verdict.accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
-            (Some(verdict), ending)
+            let outcome = if verdict.accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
+            (Some(verdict), outcome)
         }
     };
-    let asked = verdict.as_ref().and_then(|verdict| verdict.challenges().first());
-    let code = asked.and_then(|asked| {
-        asked.enrollment_url().or(Some(asked.message.as_str()).filter(|message| message.contains("://")))
+    let challenge = verdict.as_ref().and_then(|verdict| verdict.challenges().first());
+    let code = challenge.and_then(|challenge| {
+        challenge
+            .enrollment_url()
+            .or(Some(challenge.message.as_str()).filter(|message| message.contains("://")))
     });
-    let on_phone = asked.filter(|asked| TokenType::find(asked.token_type).is_some_and(responds_out_of_band));
-    let ticket = on_phone.and_then(|asked| ticket(&call, asked.transaction_id.as_str())).unwrap_or_default();
+    let on_phone =
+        challenge.filter(|challenge| TokenType::find(challenge.token_type).is_some_and(responds_out_of_band));
+    let ticket =
+        on_phone.and_then(|challenge| ticket(&call, challenge.transaction_id.as_str())).unwrap_or_default();
     let (image, wait) = (
         code.map(svg_uri),
-        on_phone.map(|asked| format!("{address}?transactionid={}&ticket={ticket}", asked.transaction_id)),
+        on_phone
+            .map(|challenge| format!("{address}?transactionid={}&ticket={ticket}", challenge.transaction_id)),
     );
     let page = TestLogin {
         address: &address,
         user: call.params.text("user").unwrap_or_default(),
         has_three_fields: address == "/auth/index3",
         takes_data: PATHS.iter().skip(3).any(|path| *path == address),
-        accepted: verdict.as_ref().filter(|_| asked.is_none()).map(|verdict| verdict.accepted),
-        challenge: asked.map(|asked| {
+        accepted: verdict.as_ref().filter(|_| challenge.is_none()).map(|verdict| verdict.accepted),
+        challenge: challenge.map(|challenge| {
             (
-                asked.transaction_id.as_str(),
-                if code == Some(&asked.message) { "" } else { asked.message.as_str() },
+                challenge.transaction_id.as_str(),
+                if code == Some(&challenge.message) { "" } else { challenge.message.as_str() },
             )
         }),
         image: image.as_deref(),
@@ -81,7 +86,7 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
         PortalLayout { site: "Tessera", is_standalone: true, ..PortalLayout::default() }
             .page(viewer, &page.render(viewer)),
     )
-    .outcome(ending))
+    .outcome(outcome))
 }
 
 async fn check(call: &mut Call) -> Result<Verdict, Failure> {
@@ -118,9 +123,9 @@ async fn own_challenge(call: &Call) -> Result<Option<Arc<tessera_core::record::C
         return Ok(None);
     }
     let state = call.shared.node.store().barrier().await.map_err(|error| Failure::Run(error.into()))?;
-    let Some(Record::Challenge(posed)) = state.record(&Key::Challenge(id.into())).map(|slot| slot.record)
+    let Some(Record::Challenge(challenge)) = state.record(&Key::Challenge(id.into())).map(|slot| slot.record)
     else {
         return Ok(None);
     };
-    Ok(Some(posed))
+    Ok(Some(challenge))
 }

@@ -104,23 +104,23 @@ pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
         ("unassign", &UNASSIGN, true),
         ("delete", &DELETE, true),
     ];
-    let may: Vec<&str> = possible
+    let permitted: Vec<&str> = possible
         .into_iter()
         .filter(|(_, right, fits)| *fits && account.may(right))
-        .map(|(what, ..)| what)
+        .map(|(action_name, ..)| action_name)
         .collect();
     let page = TokenPage {
         card: &portal.token_card(&call, token),
-        allowed_actions: &may,
+        allowed_actions: &permitted,
         may_enable: account.may(&ENABLE),
         is_last: token.is_usable() && account.tokens.iter().filter(|other| other.is_usable()).count() == 1,
         may_add: !portal.enrollable_types().is_empty(),
         error: problem.as_ref(),
     };
-    let content = match call.params.text("ask").filter(|what| may.contains(what)) {
-        Some(what @ ("delete" | "unassign" | "disable")) => {
+    let content = match call.params.text("ask").filter(|action_name| permitted.contains(action_name)) {
+        Some(action_name @ ("delete" | "unassign" | "disable")) => {
             portal.require_fresh_factor()?;
-            page.confirmation(portal.viewer(), what)
+            page.confirmation(portal.viewer(), action_name)
         }
         _ => page.render(portal.viewer()),
     };

@@ -122,30 +122,30 @@ pub(crate) struct TokenPage<'a> {
 impl TokenPage<'_> {
     pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
         let (method, address) = (self.card, self.card.url());
-        let may = |what: &str| self.allowed_actions.contains(&what);
-        let ask = |what: &str, class: &str, text: &str| html! { @if may(what) { a.button.(class) href={ (address) "?ask=" (what) } { (text) "…" } } };
+        let is_allowed = |label: &str| self.allowed_actions.contains(&label);
+        let ask = |label: &str, class: &str, text: &str| html! { @if is_allowed(label) { a.button.(class) href={ (address) "?ask=" (label) } { (text) "…" } } };
         let body = html! {
             div.block.question {
                 (error_note(viewer, self.error))
                 p { (method.state.render(viewer.language)) }
-                @if may("rename") {
+                @if is_allowed("rename") {
                     (viewer.form(&address, "rename", "card door", &html! {
                         (field("description", "Name", viewer.say("For example: Work phone", "Zum Beispiel: Diensthandy"), None,
                             &html! { input.input #description name="description" value=(method.description) maxlength="80" aria-describedby="description-help"; }))
                         div.buttons { button.button.main { (viewer.say("Save", "Speichern")) } }
                     }))
                 }
-                @if may("pin") {
+                @if is_allowed("pin") {
                     (viewer.form(&address, "pin", "card door", &html! {
                         (field("pin", viewer.say("App PIN", "PIN der App"), "", None, &html! { input.input #pin type="password" name="pin" autocomplete="off" required; }))
                         div.buttons { button.button { (viewer.say("Set PIN", "PIN setzen")) } }
                     }))
                 }
                 div.buttons {
-                    @if may("reset") { (viewer.button(&address, "reset", "", viewer.say("Unlock", "Entsperren"))) }
-                    @if may("enable") { (viewer.button(&address, "enable", "", viewer.say("Enable", "Aktivieren"))) }
+                    @if is_allowed("reset") { (viewer.button(&address, "reset", "", viewer.say("Unlock", "Entsperren"))) }
+                    @if is_allowed("enable") { (viewer.button(&address, "enable", "", viewer.say("Enable", "Aktivieren"))) }
                     @if self.is_last || !self.may_enable { (ask("disable", "", viewer.say("Disable", "Deaktivieren"))) }
-                    @else if may("disable") { (viewer.button(&address, "disable", "", viewer.say("Disable", "Deaktivieren"))) }
+                    @else if is_allowed("disable") { (viewer.button(&address, "disable", "", viewer.say("Disable", "Deaktivieren"))) }
                     (ask("unassign", "", viewer.say("Unassign", "Zuweisung aufheben")))
                     (ask("delete", "stop", viewer.say("Delete", "Löschen")))
                 }
@@ -156,9 +156,9 @@ impl TokenPage<'_> {
     }
 
     /// Renders the confirmation for `disable`, `unassign` or `delete`.
-    pub(crate) fn confirmation(&self, viewer: Viewer<'_>, what: &str) -> PortalPage {
+    pub(crate) fn confirmation(&self, viewer: Viewer<'_>, action_name: &str) -> PortalPage {
         let (language, name) = (viewer.language, self.card.name(viewer.language));
-        let (title, verb) = match what {
+        let (title, verb) = match action_name {
             "disable" => (
                 say!(language, "Disable “{name}”?", "„{name}“ deaktivieren?"),
                 viewer.say("Disable", "Deaktivieren"),
@@ -182,7 +182,7 @@ impl TokenPage<'_> {
             div.block.buttons {
                 @if self.is_last && self.may_add { a.button.main href="/selfservice/new" { (viewer.say("Add another first", "Erst eine weitere hinzufügen")) } }
                 a.button href=(self.card.url()) { (viewer.say("Cancel", "Abbrechen")) }
-                (viewer.button(&self.card.url(), what, "stop", verb))
+                (viewer.button(&self.card.url(), action_name, "stop", verb))
             }
         };
         PortalPage::new(Layout::Task, &title, lead, body)

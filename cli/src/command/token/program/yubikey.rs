@@ -67,7 +67,7 @@ pub(crate) struct ProgramYubikeys {
 struct Plan {
     token: InitRequest,
     /// The arguments of `ykman otp`, including the secret, for a printed command.
-    printed: Vec<String>,
+    printed_args: Vec<String>,
     /// The arguments without the secret.
     arguments: Vec<String>,
     /// The input for `ykman`; `None` if it generates the secret itself and prints it.
@@ -82,7 +82,7 @@ impl ProgramYubikeys {
             client.init_token(&plan.token).await?;
             // Nothing here needs quoting.
             let program = self.program.display();
-            output::line(&format!("{program} --device {key} otp {}", plan.printed.join(" ")));
+            output::line(&format!("{program} --device {key} otp {}", plan.printed_args.join(" ")));
         }
         if !self.print.is_empty() {
             return Ok(());
@@ -127,7 +127,7 @@ impl ProgramYubikeys {
         let Plan { mut token, arguments, input, .. } = self.plan(key)?;
         token.extra.push(("enable".to_owned(), "false".to_owned()));
         let serial = client.init_token(&token).await?.serial;
-        let device = words(&["--device", &key.to_string(), "otp"]);
+        let device = to_strings(&["--device", &key.to_string(), "otp"]);
         let read = input.as_ref().map_or("", Secret::expose);
         let printed = run(&self.program, &[device, arguments].concat(), read)?;
         if input.is_none() {
@@ -162,13 +162,13 @@ impl ProgramYubikeys {
             token.token_type = "TOTP".to_owned();
             token.extra.push(("timeStep".to_owned(), "30".to_owned()));
             // Without `--force`, `ykman` reads the secret from standard input.
-            let printed = words(&["chalresp", "--totp", "--force", &slot, &secret]);
-            (printed, words(&["chalresp", "--totp", &slot]))
+            let printed = to_strings(&["chalresp", "--totp", "--force", &slot, &secret]);
+            (printed, to_strings(&["chalresp", "--totp", &slot]))
         } else {
-            let arguments = words(&["hotp", "--digits", &digits, "--force", &slot]);
-            ([&arguments[..], &words(&[&secret])[..]].concat(), arguments)
+            let arguments = to_strings(&["hotp", "--digits", &digits, "--force", &slot]);
+            ([&arguments[..], &to_strings(&[&secret])[..]].concat(), arguments)
         };
-        Ok(Plan { token, printed, arguments, input: Some(ykman_input(&secret)) })
+        Ok(Plan { token, printed_args: printed, arguments, input: Some(ykman_input(&secret)) })
     }
 
     /// Plans a Yubico OTP slot. `ykman` generates the AES key, which is the only way to keep it off the
@@ -177,31 +177,31 @@ impl ProgramYubikeys {
         let slot = self.slot.to_string();
         let (seed, private) = (hex(&*random::<16>()?), hex(&*random::<6>()?));
         let prefix = self.prefix.clone().unwrap_or_else(|| prefix_of(key));
-        let known = words(&["yubiotp", "--public-id", &prefix]);
-        let generated = words(&["--generate-private-id", "--generate-key", "--force", &slot]);
-        let given = words(&["--private-id", &private, "--key", &seed, "--force", &slot]);
+        let known = to_strings(&["yubiotp", "--public-id", &prefix]);
+        let generated = to_strings(&["--generate-private-id", "--generate-key", "--force", &slot]);
+        let given = to_strings(&["--private-id", &private, "--key", &seed, "--force", &slot]);
         let token = InitRequest {
             otpkey: Some(Secret::new(seed)),
             extra: vec![("public_uid".to_owned(), prefix)],
             ..request("yubikey", "UBAM", key, self.slot)
         };
         let (printed, arguments) = ([known.clone(), given].concat(), [known, generated].concat());
-        Ok(Plan { token, printed, arguments, input: None })
+        Ok(Plan { token, printed_args: printed, arguments, input: None })
     }
 
     fn static_password(&self, key: u32) -> anyhow::Result<Plan> {
         let password = to_alphabet(&*random::<32>()?, MODHEX);
-        let arguments = words(&["static", "--force", &self.slot.to_string()]);
-        let printed = [&arguments[..], &words(&[&password])[..]].concat();
+        let arguments = to_strings(&["static", "--force", &self.slot.to_string()]);
+        let printed = [&arguments[..], &to_strings(&[&password])[..]].concat();
         let input = Some(ykman_input(&password));
         let otpkey = Some(Secret::new(password));
         let token = InitRequest { otpkey, ..request("pw", "UBSM", key, self.slot) };
-        Ok(Plan { token, printed, arguments, input })
+        Ok(Plan { token, printed_args: printed, arguments, input })
     }
 }
 
-fn words(words: &[&str]) -> Vec<String> {
-    words.iter().map(|word| (*word).to_owned()).collect()
+fn to_strings(args: &[&str]) -> Vec<String> {
+    args.iter().map(|word| (*word).to_owned()).collect()
 }
 
 /// Returns the input for `ykman`: the secret, then a confirmation to overwrite the slot.

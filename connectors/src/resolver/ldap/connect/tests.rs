@@ -109,16 +109,16 @@ async fn every_address_is_tried() {
     let good = local(slapd.port);
     let ten = join_all((0..10).map(|_| blackhole_address())).await;
     let many = [&*ten, &[good]].concat();
-    let (dead, silent, refused) = (ten[0], unresponsive_address().await, local(free_ports(1)));
+    let (dead, unresponsive, refused) = (ten[0], unresponsive_address().await, local(free_ports(1)));
     let clock = Clock::stop();
     for (addresses, time) in [
         (&*many, CONNECT_TIMEOUT),
         // One of two servers.
         (&many, CONNECT_TIMEOUT / 2),
         (&[dead, good], CONNECT_TIMEOUT),
-        (&[silent, good], CONNECT_TIMEOUT),
+        (&[unresponsive, good], CONNECT_TIMEOUT),
         (&[refused, good], CONNECT_TIMEOUT),
-        (&[dead, silent, refused, good], CONNECT_TIMEOUT),
+        (&[dead, unresponsive, refused, good], CONNECT_TIMEOUT),
     ] {
         let connector = connector(&[]);
         let endpoint = bind_with_clock(&clock, &slapd, &connector, addresses, time).await.unwrap();
@@ -137,12 +137,12 @@ async fn refused_address_does_not_shorten_timeout_of_slow_address() {
     let clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let answers = ResponseFaults { delay: Duration::from_millis(1500), ..NO_FAULTS };
-    let gateway = FaultyProxy::with_faults(slapd.port, answers).await;
-    let slow = gateway.address;
-    let as_slow = FaultyProxy::with_faults(slapd.port, answers).await.address;
-    for addresses in [[local(free_ports(1)), slow], [slow, as_slow]] {
+    let proxy = FaultyProxy::with_faults(slapd.port, answers).await;
+    let slow = proxy.address;
+    let equally_slow = FaultyProxy::with_faults(slapd.port, answers).await.address;
+    for addresses in [[local(free_ports(1)), slow], [slow, equally_slow]] {
         let bound = clock
-            .skip_while(|| gateway.is_delaying(), bind(&connector(&[]), &addresses, CONNECT_TIMEOUT))
+            .skip_while(|| proxy.is_delaying(), bind(&connector(&[]), &addresses, CONNECT_TIMEOUT))
             .await;
         assert_eq!(bound.unwrap().address, slow.to_string());
     }

@@ -1,8 +1,8 @@
 use super::*;
 use crate::decide::admins::session::{AdminLogin, signing_key};
 use crate::decide::cluster::bootstrap::Bootstrap;
+use crate::decide::fixtures::add_admins;
 use crate::decide::login::validate::{Check, CheckSerial};
-use crate::decide::sample::add_admins;
 use crate::secret::SecretText;
 use crate::test_state::TestState;
 use crate::token::init::Init;
@@ -28,7 +28,7 @@ fn enroll(state: &mut TestState, serial: &str) {
 
 fn enrollment(serial: &str) -> Init {
     let mut init = Init { serial: Some(serial.to_owned()), pin: Some("1234".into()), ..Init::default() };
-    init.seed.given = Some(SEED.into());
+    init.seed.provided = Some(SEED.into());
     init
 }
 

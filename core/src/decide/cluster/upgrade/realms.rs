@@ -222,7 +222,7 @@ fn row(serial: &Serial, token: &TokenV1, text: &str, success: bool) -> AuditRowV
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_policy, add_token};
+    use crate::decide::fixtures::{add_policy, add_token};
     use crate::test_state::TestState;
 
     /// `staff` is in the default realm corp, in `second` and in `third`; `guests` in lab alone.

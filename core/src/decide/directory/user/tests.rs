@@ -1,6 +1,6 @@
 use super::*;
 use crate::context::Request;
-use crate::decide::sample::{add_token, owner_of, with_admins};
+use crate::decide::fixtures::{add_token, owner_of, with_admins};
 use crate::facts::{Answer, Question};
 use crate::test_state::TestState;
 
@@ -47,9 +47,9 @@ fn outcome(identified: &UserResolution) -> String {
 
 #[track_caller]
 fn check(state: &mut TestState, params: UserParams, expected: &str) {
-    let shown = format!("{params:?}");
+    let debug = format!("{params:?}");
     let (identified, ..) = state.run(&Probe(params)).unwrap();
-    assert_eq!(outcome(&identified), expected, "{shown}");
+    assert_eq!(outcome(&identified), expected, "{debug}");
 }
 
 #[test]
@@ -158,9 +158,9 @@ fn duplicate_login_in_one_resolver_is_ambiguous_in_the_whole_realm() {
     for resolvers in [["staff", "guests"], ["guests", "staff"]] {
         let mut state = TestState::with_users();
         state.add_realm("both", &resolvers);
-        let twins = state.directory.iter().map(|user| user.entry.clone()).take(2).collect();
+        let duplicates = state.directory.iter().map(|user| user.entry.clone()).take(2).collect();
         let of_guests = |state: &mut TestState| {
-            let question = state.asked.iter().find(|question| {
+            let question = state.questions.iter().find(|question| {
                 matches!(question, Question::UserByLogin { resolver, .. }
                         if resolver.spec == TestState::spec("guests"))
             });
@@ -168,7 +168,7 @@ fn duplicate_login_in_one_resolver_is_ambiguous_in_the_whole_realm() {
         };
         check(&mut state, params("alice", "both", ""), "alice@both#u1");
         let question = of_guests(&mut state);
-        state.answers.push((question, Answer::Users(twins)));
+        state.answers.push((question, Answer::Users(duplicates)));
         check(&mut state, params("alice", "both", ""), "!alice@both");
         check(&mut state, params("alice", "both", "staff"), "alice@both#u1");
     }
@@ -181,16 +181,16 @@ fn resolvers_are_queried_concurrently() {
     state.add_realm("all", &["staff", "guests", "others"]);
     state.unavailable.extend(["guests", "others"].map(TestState::spec));
     check(&mut state, params("alice", "all", ""), "alice@all#u1");
-    assert_eq!((state.asked.len(), state.max_concurrent_questions), (3, 3));
+    assert_eq!((state.questions.len(), state.max_concurrent_questions), (3, 3));
     // Both normalization forms are looked up in every resolver; otherwise two users could be confused.
     state.unavailable.clear();
-    state.asked.clear();
+    state.questions.clear();
     state.add_user("guests", "m\u{fc}ller", "u7");
     check(&mut state, params("m\u{fc}ller", "all", ""), "m\u{fc}ller@all#u7");
-    assert_eq!(state.asked.len(), 6);
-    state.asked.clear();
+    assert_eq!(state.questions.len(), 6);
+    state.questions.clear();
     check(&mut state, params("alice", "corp", ""), "alice@corp#u1");
-    assert_eq!(state.asked.len(), 1, "an ordinary login needs only one query");
+    assert_eq!(state.questions.len(), 1, "an ordinary login needs only one query");
 }
 
 #[test]
@@ -251,5 +251,5 @@ fn local_administrators_need_no_resolver_query() {
     let mut state = with_admins();
     check(&mut state, params("root", "linotp_admins", ""), "root@linotp_admins#root");
     check(&mut state, params("nobody", "linotp_admins", ""), "?nobody@linotp_admins");
-    assert!(state.asked.is_empty());
+    assert!(state.questions.is_empty());
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::context::Context;
-use crate::decide::authentication::AuthContext;
+use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge::StoredChallenge;
 use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::pin::otp_pin_mode;

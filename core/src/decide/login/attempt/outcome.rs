@@ -94,9 +94,9 @@ impl TokenChecker<'_> {
         let tokens: Vec<TokenToChallenge> = candidates
             .iter()
             .filter_map(|candidate| {
-                let CheckResult::Challenged(posed) = &candidate.result else { return None };
+                let CheckResult::Challenged(issued) = &candidate.result else { return None };
                 let (serial, token) = (candidate.serial.clone(), candidate.token.clone());
-                Some(TokenToChallenge { serial, token, prepared: posed.clone() })
+                Some(TokenToChallenge { serial, token, prepared: issued.clone() })
             })
             .collect();
         let challenge = challenge::create(cx, &tokens, self.login.auth, self.login.options)?;

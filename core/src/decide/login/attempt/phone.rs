@@ -96,8 +96,8 @@ impl TokenChecker<'_> {
             DeclineReason::Alarm => append_audit_detail(cx, "declined on the phone: it was not me"),
             DeclineReason::WrongButton => cx.note_failure(FailureReason::PushWrongButton),
         }
-        let who = owner.as_ref().map_or_else(PolicyTarget::default, PolicyTarget::user);
-        if reason == DeclineReason::Alarm && is_on(cx, &PUSH_ALARM, who)? {
+        let target = owner.as_ref().map_or_else(PolicyTarget::default, PolicyTarget::user);
+        if reason == DeclineReason::Alarm && is_on(cx, &PUSH_ALARM, target)? {
             change_token(cx, &candidate.serial, |token| token.active = false);
             cx.note(&format!("token {} is disabled pending review", candidate.serial));
         }

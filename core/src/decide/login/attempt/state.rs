@@ -98,8 +98,8 @@ pub(super) enum Interruption {
 
 /// A corrupt secret affects only its token. A missing key affects the whole node, so the request must fail.
 impl From<TokenError> for Interruption {
-    fn from(fault: TokenError) -> Self {
-        match fault {
+    fn from(cause: TokenError) -> Self {
+        match cause {
             TokenError::Seal(error @ SealError::UnknownKey(_)) => Self::Stop(error.into()),
             TokenError::Seal(SealError::Corrupt(_))
             | TokenError::NoSeed
@@ -107,7 +107,7 @@ impl From<TokenError> for Interruption {
             | TokenError::Digits(_)
             | TokenError::Length(_)
             | TokenError::Info(_)
-            | TokenError::Unusable(_) => Self::Token(fault),
+            | TokenError::Unusable(_) => Self::Token(cause),
         }
     }
 }

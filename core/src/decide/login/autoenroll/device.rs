@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
-use crate::decide::authentication::{AuthContext, LoginSource};
+use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge;
 use crate::decide::challenge::TokenToChallenge;
 use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::directory::user::{KnownUser, tokens_of};
-use crate::decide::login::factor;
 use crate::decide::login::validate::{UsedToken, Verdict, accept_with_detail};
+use crate::decide::login::without_pin;
 use crate::decide::messages::notice::link_email;
 use crate::decide::messages::outbox::{DeliveryMode, PreparedMessage, enqueue};
 use crate::decide::policies::{PolicyTarget, is_on};
@@ -62,7 +62,7 @@ pub(super) fn begin(
         let code = otpauth_url.map(|url| ("enrollment_url", Attribute::Seed(url)));
         return issue_challenge(cx, auth, serial, message, options.chain(code).collect());
     }
-    Quota::of_owner(&user.owner).spend(cx, QuotaKind::Message)?;
+    Quota::of_owner(&user.owner).consume(cx, QuotaKind::Message)?;
     let link = create_link(cx, user, serial.clone(), LINK_HOURS)?.link;
     let verdict = issue_challenge(cx, auth, serial.clone(), LINK_SENT_PROMPT, Vec::new())?;
     for challenged in verdict.challenges() {
@@ -78,9 +78,9 @@ pub(super) fn begin(
 
 /// Returns the token whose link is still valid, so that retries by RADIUS clients or users send no second email.
 fn token_with_valid_link(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Serial>, Stop> {
-    let begun = pending_token(cx, user)?;
+    let pending = pending_token(cx, user)?;
     let links = sessions::of_owner(cx, &user.owner);
-    Ok(begun.filter(|serial| links.iter().any(|(_, link)| link.setting_up.as_ref() == Some(serial))))
+    Ok(pending.filter(|serial| links.iter().any(|(_, link)| link.setting_up.as_ref() == Some(serial))))
 }
 
 fn pending_token(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Serial>, Stop> {
@@ -122,7 +122,7 @@ pub(crate) fn answer(
         return Ok(Some(Verdict::default()));
     }
     if token.token_type != TokenType::Fido2 {
-        return factor::check(cx, auth, &[serial], submitted, Some(transaction)).map(Some);
+        return without_pin::check(cx, auth, &[serial], submitted, Some(transaction)).map(Some);
     }
     pending::register(cx, user, &serial, submitted.expose())?;
     if let Some(registered) = cx.view.token(&serial) {

@@ -28,7 +28,7 @@ pub enum Finding {
         /// The actions that cause the risk, as written in the policy. May be `*`.
         actions: Vec<Box<str>>,
         /// Whether the policy has no other actions, so that deleting it loses nothing else.
-        is_whole_policy: bool,
+        has_no_other_actions: bool,
         /// Set if the policy also applies to users whose token is in another realm.
         shared: Option<SharedResolver>,
     },

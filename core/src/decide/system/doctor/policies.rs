@@ -2,10 +2,10 @@
 
 use super::finding::{Finding, PolicyRisk, SafeDefault, SharedResolver};
 use crate::configuration::Configuration;
+use crate::policy::action_syntax::ActionMap;
 use crate::policy::catalogue::{Action, authentication, enrollment, selfservice};
 use crate::policy::condition::Specificity;
 use crate::policy::condition::user::UserCoverage;
-use crate::policy::items::ActionMap;
 use crate::policy::value::{ActionValue, IntOrDuration, words};
 use crate::policy::{Policy, PolicySet, Scope};
 use crate::resolver_name::ADMIN_REALM;
@@ -72,7 +72,7 @@ pub(super) fn risky_actions(configuration: &Configuration) -> Vec<Finding> {
         }
         findings.extend(risks.into_iter().map(|(risk, actions)| Finding::Policy {
             name: policy.name.clone(),
-            is_whole_policy: items.iter().count() == actions.len(),
+            has_no_other_actions: items.iter().count() == actions.len(),
             actions: actions.into_iter().map(Box::from).collect(),
             shared: ignores_other_realms(&risk).then(|| shared_resolver(configuration, policy)).flatten(),
             risk,

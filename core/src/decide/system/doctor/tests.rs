@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use super::*;
-use crate::decide::sample::{add_policy, add_token, with_admins};
+use crate::decide::fixtures::{add_policy, add_token, with_admins};
 use crate::record::{
     InfoValue, Key, PolicyV1, RadiusClientV1, RadiusCredential, RealmV1, Record, ResolverKind, TokenType,
     TokenV1,
@@ -92,7 +92,7 @@ fn suggests_deleting_only_single_purpose_policies() {
         store(&mut state, "p", policy("authentication", action));
         let findings = state.run(&CheckConfiguration).unwrap();
         assert!(
-            matches!(&findings[..], [Finding::Policy { is_whole_policy, .. }] if *is_whole_policy == expected)
+            matches!(&findings[..], [Finding::Policy { has_no_other_actions: is_whole_policy, .. }] if *is_whole_policy == expected)
         );
     }
 }
@@ -252,14 +252,14 @@ fn administrators_from_a_resolver_are_counted() {
 fn unsigned_radius_requests_matter_over_udp_only() {
     let mut state = hardened();
     let secret =
-        RadiusCredential::Secret(state.keyring.seal(Purpose::Gateway, "vpn", b"s", [1; 12]).unwrap());
+        RadiusCredential::Secret(state.keyring.seal(Purpose::RadiusClient, "vpn", b"s", [1; 12]).unwrap());
     for (credential, allows_unsigned, expected) in [
         (secret.clone(), true, "radius_unsigned!"),
         (secret, false, ""),
         (RadiusCredential::Certificate("vpn.example.com".into()), true, ""),
     ] {
         let client = RadiusClientV1 { networks: Vec::new(), credential, realm: None, allows_unsigned };
-        state.put(Key::Gateway("vpn".into()), Record::Gateway(Arc::new(client)));
+        state.put(Key::RadiusClient("vpn".into()), Record::RadiusClient(Arc::new(client)));
         assert_eq!(finding_codes(&mut state), expected);
     }
 }

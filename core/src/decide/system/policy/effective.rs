@@ -7,8 +7,8 @@ use crate::decide::directory::user::{UserParams, identify};
 use crate::decide::policies::{PolicyTarget, subject};
 use crate::decision::Stop;
 use crate::policy::Scope;
+use crate::policy::action_syntax::RawValue;
 use crate::policy::catalogue::access::SystemRight;
-use crate::policy::items::RawValue;
 use crate::policy::query::{Lookup, Precedence};
 use crate::user::PolicyName;
 
@@ -74,7 +74,7 @@ impl Request for GetEffectiveRules {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_policy, add_policy_for};
+    use crate::decide::fixtures::{add_policy, add_policy_for};
     use crate::test_state::TestState;
 
     #[test]

@@ -106,7 +106,7 @@ impl Request for ExplainPolicy {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_policy, add_policy_for, as_root, exists};
+    use crate::decide::fixtures::{add_policy, add_policy_for, as_root, exists};
     use crate::policy::query::Column;
     use crate::record::Key;
     use crate::test_state::TestState;

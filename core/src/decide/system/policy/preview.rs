@@ -15,10 +15,10 @@ use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution, identify};
 use crate::decide::policies::local_time;
 use crate::decision::Stop;
+use crate::policy::action_syntax::{RawValue, parse_items};
 use crate::policy::catalogue::access::{READ, SystemRight, WRITE};
 use crate::policy::catalogue::authentication as login;
 use crate::policy::condition::user::UserCoverage;
-use crate::policy::items::{RawValue, parse_items};
 use crate::policy::query::Lookup;
 use crate::policy::{Identity, Policy, Scope, Subject};
 use crate::record::PolicyV1;
@@ -106,19 +106,19 @@ impl Request for PreviewPolicy {
         let hypothetical = configuration.with_policy_changes(&[(name, Some(policy.clone()))].into());
         let is_system = |policy: &Arc<Policy>| policy.scope == Some(Scope::System);
         let affects_writers = is_system(&policy) || stored.as_ref().is_some_and(is_system);
-        let person = PreviewUser::find(cx, self, &policy)?;
+        let preview_user = PreviewUser::find(cx, self, &policy)?;
         let actions = actions(&policy);
-        let before = person.values(cx, &policy, &actions)?;
+        let before = preview_user.values(cx, &policy, &actions)?;
         cx.view.override_configuration(Arc::new(hypothetical));
-        let after = person.values(cx, &policy, &actions)?;
+        let after = preview_user.values(cx, &policy, &actions)?;
         for ((action, before), after) in actions.into_iter().zip(before).zip(after) {
-            let explained = person.explain(cx, &policy, &action)?;
+            let explained = preview_user.explain(cx, &policy, &action)?;
             preview.effects.push(ActionEffect { action, before, after, explanations: explained });
         }
         if affects_writers {
             preview.writers = Some(writers(cx)?);
         }
-        preview.user = person.identified;
+        preview.user = preview_user.identified;
         Ok(preview)
     }
 }
@@ -148,11 +148,11 @@ struct PreviewUser {
 impl PreviewUser {
     /// Looks up the user and audits the lookup.
     fn find(cx: &mut Context<'_>, request: &PreviewPolicy, policy: &Policy) -> Result<Self, Stop> {
-        let typed = request.user.trim();
+        let submitted = request.user.trim();
         let is_admin_scope = policy.scope.is_some_and(Scope::applies_to_administrators);
         let realm = is_admin_scope.then(|| ADMIN_REALM.to_owned());
-        let params = UserParams { user: typed.to_owned(), realm, res_conf: None };
-        let identified = if typed.is_empty() { UserResolution::NoUser } else { identify(cx, &params)? };
+        let params = UserParams { user: submitted.to_owned(), realm, res_conf: None };
+        let identified = if submitted.is_empty() { UserResolution::NoUser } else { identify(cx, &params)? };
         let (login, realm) = match &identified {
             UserResolution::NoUser => (String::new(), None),
             UserResolution::Known(user) => (user.login.clone(), Some(user.realm.to_string())),
@@ -305,7 +305,7 @@ fn affects_tokenless_users(policy: &Policy) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_policy, add_policy_for, add_token, as_root, draft, exists};
+    use crate::decide::fixtures::{add_policy, add_policy_for, add_token, as_root, draft, exists};
     use crate::decision::Refusal;
     use crate::policy::query::Applicability;
     use crate::record::Key;
@@ -383,8 +383,8 @@ mod tests {
         ] {
             // Store the policy first, because an unknown realm is an error only in a new policy.
             add_policy(&mut state, "p", scope, action, realm);
-            let reach = run_preview(&mut state, draft(scope, action, user, realm), "").impact.unwrap();
-            let found = (reach.owners, reach.applies_to_all, reach.affects_tokenless_users);
+            let impact = run_preview(&mut state, draft(scope, action, user, realm), "").impact.unwrap();
+            let found = (impact.owners, impact.applies_to_all, impact.affects_tokenless_users);
             assert_eq!(found, expected, "{action} {user} {realm}");
         }
         assert!(run_preview(&mut state, draft("admin", "show", "*", "corp"), "").impact.is_none());

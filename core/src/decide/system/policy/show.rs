@@ -103,9 +103,10 @@ impl GetPolicy {
             }
         }
         let most_specific = found.iter().map(|(_, class)| *class).max().flatten();
-        let kept = found.into_iter().filter(|(_, class)| *class == most_specific).map(|(policy, _)| policy);
+        let matching =
+            found.into_iter().filter(|(_, class)| *class == most_specific).map(|(policy, _)| policy);
         let user = non_empty(self.user.as_deref()).map(str::trim);
-        kept.filter(|policy| user.is_none_or(|user| lists_user(&policy.fields.user, user))).collect()
+        matching.filter(|policy| user.is_none_or(|user| lists_user(&policy.fields.user, user))).collect()
     }
 }
 
@@ -211,8 +212,8 @@ impl Request for CheckPolicy {
         let params = UserParams { user, realm: realm.map(str::to_owned), res_conf: None };
         let known = if is_permission_scope { UserResolution::NoUser } else { identify(cx, &params)? };
         let subject_user = identity(&params.user, realm, SubjectUser::of(cx, &known, &params.user));
-        let moment = (!is_permission_scope).then(|| local_time(cx));
-        let subject = Subject { user: subject_user, realm, client: address, time: moment };
+        let wall_time = (!is_permission_scope).then(|| local_time(cx));
+        let subject = Subject { user: subject_user, realm, client: address, time: wall_time };
         let found = configuration.policies.select(&lookup, &subject, cx)?;
         let names: Vec<_> = found.iter().map(|found| found.policy.name.clone()).collect();
         Ok(PolicyCheckResult::Policies(

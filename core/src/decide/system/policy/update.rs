@@ -69,14 +69,15 @@ fn check_lockout(cx: &mut Context<'_>, writer: &Writer) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
     let before = writers(cx)?;
     cx.view.override_configuration(Arc::new(configuration.with_policy_changes(&writer.changed)));
-    let then = writers(cx)?;
+    let after = writers(cx)?;
     cx.view.override_configuration(configuration);
-    if !then.is_empty() {
+    if !after.is_empty() {
         return Ok(());
     }
-    let who = if before.unrestricted { "every administrator".to_owned() } else { before.names().join(", ") };
+    let affected =
+        if before.unrestricted { "every administrator".to_owned() } else { before.names().join(", ") };
     Err(Refusal::Other(format!(
-        "no administrator would be able to change policies; currently allowed: {who}"
+        "no administrator would be able to change policies; currently allowed: {affected}"
     ))
     .into())
 }
@@ -84,7 +85,7 @@ fn check_lockout(cx: &mut Context<'_>, writer: &Writer) -> Result<(), Stop> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::{add_policy, add_policy_for, as_root, draft, exists};
+    use crate::decide::fixtures::{add_policy, add_policy_for, as_root, draft, exists};
     use crate::record::Key;
     use crate::state::StateRead as _;
     use crate::test_state::TestState;

@@ -54,8 +54,8 @@ pub(super) fn validate_policy(
         Err(error) => report(PolicyField::Time, error.to_string()),
     }
     let policy = Policy::compile(name.clone(), record.clone().into());
-    for fault in policy.errors() {
-        match fault {
+    for cause in policy.errors() {
+        match cause {
             ColumnError::Action(error) => report(PolicyField::Actions, error.to_string()),
             ColumnError::User(error) => report(PolicyField::User, error.to_string()),
             ColumnError::Client(error) => report(PolicyField::Client, error.to_string()),

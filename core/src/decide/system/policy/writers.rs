@@ -89,7 +89,7 @@ fn may_write(cx: &mut Context<'_>, login: &str, folded: Option<&str>, resolver: 
 mod tests {
     use super::*;
     use crate::context::Request;
-    use crate::decide::sample::{add_policy_for, as_root, with_admins};
+    use crate::decide::fixtures::{add_policy_for, as_root, with_admins};
     use crate::record::{RealmV1, Record, ResolverKind};
     use crate::resolver_name::spec;
     use crate::test_state::TestState;

@@ -111,7 +111,7 @@ mod tests {
     use crate::secret::Purpose;
     use crate::test_state::TestState;
 
-    fn gateway(url: &str, password: &str) -> SetProvider {
+    fn http_sms_provider(url: &str, password: &str) -> SetProvider {
         SetProvider {
             params: ProviderParams {
                 channel: Some("sms".into()),
@@ -130,7 +130,8 @@ mod tests {
     }
 
     fn last_config(state: &TestState) -> String {
-        let Some(Question::TestProvider { provider, content: Some(content), .. }) = state.asked.last() else {
+        let Some(Question::TestProvider { provider, content: Some(content), .. }) = state.questions.last()
+        else {
             panic!("no provider was tested");
         };
         assert_eq!(content.to, "555");
@@ -143,7 +144,7 @@ mod tests {
     #[test]
     fn draft_is_tested_without_being_stored() {
         let mut state = TestState::new();
-        let tested = test_draft(&mut state, gateway("http://a.example/", "geheim")).unwrap();
+        let tested = test_draft(&mut state, http_sms_provider("http://a.example/", "geheim")).unwrap();
         assert_eq!(tested, ProviderTest { problem: None, response: "250 taken".to_owned() });
         assert!(last_config(&state).contains("geheim"));
         let sms = ProviderParams { channel: Some("sms".into()), ..ProviderParams::default() };
@@ -154,10 +155,10 @@ mod tests {
     #[test]
     fn stored_password_is_reused_only_for_the_same_url() {
         let mut state = TestState::new();
-        state.run(&gateway("http://a.example/", "geheim")).unwrap();
-        test_draft(&mut state, gateway("http://a.example/", "********")).unwrap();
+        state.run(&http_sms_provider("http://a.example/", "geheim")).unwrap();
+        test_draft(&mut state, http_sms_provider("http://a.example/", "********")).unwrap();
         assert!(last_config(&state).contains("geheim"));
-        let elsewhere = test_draft(&mut state, gateway("http://b.example/", "********"));
+        let elsewhere = test_draft(&mut state, http_sms_provider("http://b.example/", "********"));
         assert!(elsewhere.unwrap_err().to_string().contains("passwords must be entered again"));
     }
 
@@ -165,7 +166,7 @@ mod tests {
     fn provider_timeout_is_reported_as_a_test_failure() {
         let mut state = TestState::new();
         state.failing_providers.insert("gateway");
-        let tested = test_draft(&mut state, gateway("http://a.example/", "geheim")).unwrap();
+        let tested = test_draft(&mut state, http_sms_provider("http://a.example/", "geheim")).unwrap();
         assert_eq!(tested.problem.as_deref(), Some("no answer in time"));
         assert!(!state.last_audit().success);
     }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::{DelProvider, ProviderChangeOutcome, ProviderParams, SetProvider, check_class};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::{remove_setting, set_plain};
-use crate::decide::system::settings::cipher_text;
+use crate::decide::system::settings::ciphertext;
 use crate::decision::{Refusal, Stop};
 use crate::record::{Channel, Key, ProviderV1, Record, SettingValue};
 use crate::secret::SecretText;
@@ -92,7 +92,7 @@ fn set_class(cx: &mut Context<'_>, channel: Channel, class: &str) -> Result<(), 
 fn set_config(cx: &mut Context<'_>, channel: Channel, config: &str) -> Result<(), Stop> {
     let stored = provider_params(channel).stored(cx)?;
     // Forms resubmit the displayed value, which means no change.
-    if config.is_empty() || stored.as_ref().is_some_and(|stored| cipher_text(&stored.config) == config) {
+    if config.is_empty() || stored.as_ref().is_some_and(|stored| ciphertext(&stored.config) == config) {
         return Ok(());
     }
     let request = SetProvider {
@@ -173,12 +173,12 @@ mod tests {
                 is_default: true,
             };
             assert_eq!(provider(&mut state, channel), Some(expected));
-            let shown = get(&mut state, key).unwrap();
-            assert!(shown.bytes().all(|byte| byte == b':' || byte.is_ascii_hexdigit()), "{shown}");
+            let returned = get(&mut state, key).unwrap();
+            assert!(returned.bytes().all(|byte| byte == b':' || byte.is_ascii_hexdigit()), "{returned}");
             assert_eq!(get(&mut state, &format!("{}.imported_default", channel.config_key())), None);
-            for repeated in [shown.as_str(), ""] {
+            for repeated in [returned.as_str(), ""] {
                 set(&mut state, &[(key, repeated)]).unwrap();
-                assert_eq!(get(&mut state, key).as_ref(), Some(&shown));
+                assert_eq!(get(&mut state, key).as_ref(), Some(&returned));
             }
             assert_eq!(delete(&mut state, key), Ok(key.to_owned()));
             assert_eq!((provider(&mut state, channel), get(&mut state, key)), (None, None));
@@ -198,8 +198,12 @@ mod tests {
             for entries in order {
                 set(&mut state, entries).unwrap();
             }
-            let shown = provider(&mut state, Channel::Sms).unwrap();
-            assert_eq!((&*shown.class, shown.config.as_deref()), (class.1, Some(config.1)), "{order:?}");
+            let returned = provider(&mut state, Channel::Sms).unwrap();
+            assert_eq!(
+                (&*returned.class, returned.config.as_deref()),
+                (class.1, Some(config.1)),
+                "{order:?}"
+            );
             assert_eq!(get(&mut state, "SMSProvider").as_deref(), Some(class.1), "{order:?}");
         }
     }

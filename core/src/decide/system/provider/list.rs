@@ -62,7 +62,7 @@ impl Request for ListProviders {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::add_policy;
+    use crate::decide::fixtures::add_policy;
     use crate::decide::system::provider::{ProviderParams, SetProvider};
     use crate::test_state::TestState;
 

@@ -25,12 +25,12 @@ pub(super) fn value(configuration: &Configuration, key: &str) -> Option<String> 
 pub(super) fn display_value(value: &SettingValue) -> String {
     match value {
         SettingValue::Plain(text) => text.to_string(),
-        SettingValue::Secret(sealed) => cipher_text(sealed),
+        SettingValue::Secret(sealed) => ciphertext(sealed),
     }
 }
 
 /// Formats an encrypted value as `<nonce>:<ciphertext>` in hex, without decrypting it.
-pub(crate) fn cipher_text(sealed: &Sealed) -> String {
+pub(crate) fn ciphertext(sealed: &Sealed) -> String {
     format!("{}:{}", HEXLOWER.encode(&sealed.nonce), HEXLOWER.encode(&sealed.ciphertext))
 }
 
@@ -56,14 +56,14 @@ pub(crate) fn flat_config(configuration: &Configuration) -> BTreeMap<String, Str
     for ((channel, name), provider) in &configuration.providers {
         if is_legacy_provider(*channel, name) {
             // Its class is a setting.
-            all.insert(format!("{}Config", channel.config_key()), cipher_text(&provider.config));
+            all.insert(format!("{}Config", channel.config_key()), ciphertext(&provider.config));
             continue;
         }
         let key = format!("{}.{name}", channel.config_key());
         all.insert(format!("{key}.Timeout"), provider.timeout.to_string());
-        all.insert(format!("{key}.Config"), cipher_text(&provider.config));
+        all.insert(format!("{key}.Config"), ciphertext(&provider.config));
         if let Some(password) = &provider.managed {
-            all.insert(format!("{key}.Managed"), cipher_text(password));
+            all.insert(format!("{key}.Managed"), ciphertext(password));
         }
         all.insert(key, provider.class.to_string());
     }

@@ -61,7 +61,7 @@ impl<'r> ResolvedOwners<'r> {
 }
 
 fn owner_login(row: &Row) -> Option<&str> {
-    row.token.holder.as_ref()?.user.as_deref()
+    row.token.assignment.as_ref()?.user.as_deref()
 }
 
 fn resolve_owner(cx: &mut Context<'_>, params: &UserParams, rights: &Rights<'_>) -> Result<KnownUser, Stop> {

@@ -18,7 +18,7 @@ pub(super) fn serial_of<'r>(cx: &mut Context<'_>, row: &'r Row) -> Result<&'r st
     let is_taken = match cx.view.token(&short) {
         _ if cx.view.token(&long).is_some() => true,
         Some(stored) => is_other_key(cx, (&short, &stored), row)?,
-        None => identity.collision == SerialCollision::Later,
+        None => identity.collision == SerialCollision::Subsequent,
     };
     Ok(if is_taken { &identity.serial } else { row.serial() })
 }

@@ -1,6 +1,6 @@
 use super::*;
+use crate::decide::fixtures::{add_challenge, exists, four_tokens, owner_of, selection, token_exists};
 use crate::decide::rights::selection::NoMatch;
-use crate::decide::sample::{add_challenge, exists, four_tokens, owner_of, selection, token_exists};
 use crate::record::Key;
 use crate::test_state::TestState;
 use crate::user::{RealmName, TransactionId};

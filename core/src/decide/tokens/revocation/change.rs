@@ -42,7 +42,7 @@ pub(super) fn revocation_kind(
         return None;
     }
     let Some(after) = after else { return Some(RevocationKind::Device) };
-    let is_replaced = |key: &str| before.info.get(key).is_some_and(|was| after.info.get(key) != Some(was));
+    let is_replaced = |key: &str| before.info.get(key).is_some_and(|old| after.info.get(key) != Some(old));
     // Ignore unfinished tokens, because enrollment steps also change secrets.
     let has_new_secret = is_finished(before)
         && (!is_finished(after)
@@ -67,9 +67,9 @@ fn leaves_realm(cx: &mut Context<'_>, before: &TokenV1, after: &TokenV1) -> bool
     if before.realms == after.realms || after.realms.is_empty() {
         return false;
     }
-    let is_left = |realm: &RealmName| !after.realms.contains(realm);
+    let is_removed = |realm: &RealmName| !after.realms.contains(realm);
     match before.realms.is_empty() {
-        true => realms_of(cx, owner).iter().any(is_left),
-        false => before.realms.iter().any(is_left),
+        true => realms_of(cx, owner).iter().any(is_removed),
+        false => before.realms.iter().any(is_removed),
     }
 }

@@ -176,8 +176,9 @@ fn contains_ignore_case(text: RawStr<'_>, part: &str) -> bool {
     }
     let (text, part) = (text.as_bytes(), part.as_bytes());
     let Some(first) = part.first() else { return true };
-    let begins = |window: &[u8]| window.first().is_some_and(|byte| byte.to_ascii_lowercase() == *first);
-    text.windows(part.len()).any(|window| begins(window) && window.eq_ignore_ascii_case(part))
+    let matches_start =
+        |window: &[u8]| window.first().is_some_and(|byte| byte.to_ascii_lowercase() == *first);
+    text.windows(part.len()).any(|window| matches_start(window) && window.eq_ignore_ascii_case(part))
 }
 
 pub(super) enum OwnerFilter {

@@ -49,7 +49,7 @@ impl TokenGroup {
     }
 
     /// Returns the sort order: tokens that need attention first, unassigned tokens last.
-    pub(super) const fn urgency(self) -> u64 {
+    pub(super) const fn sort_priority(self) -> u64 {
         match self {
             Self::Locked => 0,
             Self::Expiring => 1,
@@ -105,7 +105,7 @@ impl GroupCounts {
 mod tests {
     use super::super::ShowTokens;
     use super::*;
-    use crate::decide::sample::add_token;
+    use crate::decide::fixtures::add_token;
     use crate::record::InfoValue;
     use crate::test_state::TestState;
 
@@ -155,10 +155,10 @@ mod tests {
             (TokenGroup::Unused, &["UNUSED"]),
             (TokenGroup::Ready, &["LATER", "READY"]),
         ] {
-            let (mut shown, again) = show(Some(vec![group]));
-            shown.sort_unstable();
+            let (mut listed, again) = show(Some(vec![group]));
+            listed.sort_unstable();
             assert_eq!(
-                (shown, groups.of(group)),
+                (listed, groups.of(group)),
                 (expected.iter().map(ToString::to_string).collect(), expected.len() as u64)
             );
             assert_eq!(again, groups, "the counts do not depend on the state filter");

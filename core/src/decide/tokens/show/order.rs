@@ -83,7 +83,7 @@ impl SortBy {
             Self::LastSuccess => return (at(usage.last_success_at), None),
             Self::State => {
                 let since = u64::MAX - at(usage.last_success_at);
-                return (TokenGroup::of(token, usage, now).urgency() << 62 | since >> 2, None);
+                return (TokenGroup::of(token, usage, now).sort_priority() << 62 | since >> 2, None);
             }
             Self::Id | Self::Serial | Self::ResolverId | Self::ResolverSpec => return (0, None),
         };
@@ -101,10 +101,10 @@ pub(super) fn sort_page(
     if by == SortBy::Serial {
         (0..).zip(found.iter_mut()).for_each(|(position, candidate)| candidate.rank = position);
     } else if matches!(by, SortBy::ResolverId | SortBy::ResolverSpec) {
-        let places = resolver_ranks(configuration, found, by);
+        let ranks = resolver_ranks(configuration, found, by);
         for candidate in found.iter_mut() {
             let owner = candidate.owner.as_ref();
-            candidate.rank = owner.and_then(|owner| places.get(&owner.resolver)).copied().unwrap_or(0);
+            candidate.rank = owner.and_then(|owner| ranks.get(&owner.resolver)).copied().unwrap_or(0);
         }
     }
     let compare = |a: &Candidate<'_>, b: &Candidate<'_>| {

@@ -117,7 +117,7 @@ impl Request for NextRows {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::add_token;
+    use crate::decide::fixtures::add_token;
     use crate::facts::Question;
     use crate::test_state::TestState;
 
@@ -144,12 +144,15 @@ mod tests {
             user_fields: vec!["userid".to_owned(), "shoesize".to_owned()],
             ..ShowTokens::default()
         };
-        let whole = state.run(&show).unwrap();
-        state.asked.clear();
+        let full_list = state.run(&show).unwrap();
+        state.questions.clear();
         let long = state.run(&StreamTokens(show)).unwrap();
-        assert_eq!((long.tokens, long.page_size, long.pages), (whole.tokens, whole.page_size, whole.pages));
+        assert_eq!(
+            (long.tokens, long.page_size, long.pages),
+            (full_list.tokens, full_list.page_size, full_list.pages)
+        );
         let Rows::Deferred(page) = long.rows else { panic!("a short page") };
-        assert_eq!(state.asked.len(), 1, "owners in a large file are looked up later");
+        assert_eq!(state.questions.len(), 1, "owners in a large file are looked up later");
         let (mut from, mut rows) = (0, Vec::new());
         while from < page.len() {
             let (until, next) = state.run(&NextRows { page: Arc::clone(&page), from }).unwrap();
@@ -157,8 +160,8 @@ mod tests {
             from = until;
             rows.extend(next);
         }
-        assert_eq!(rows, whole.rows);
-        assert!(state.asked.iter().all(|question| matches!(question, Question::UsersById { .. })));
+        assert_eq!(rows, full_list.rows);
+        assert!(state.questions.iter().all(|question| matches!(question, Question::UsersById { .. })));
     }
 
     #[test]

@@ -1,5 +1,5 @@
 use super::*;
-use crate::decide::sample::{add_policy, add_token, root};
+use crate::decide::fixtures::{add_policy, add_token, root};
 use crate::record::{AutoResync, InfoValue};
 use crate::test_state::TestState;
 use crate::user::UserId;
@@ -208,8 +208,8 @@ fn paginates_tokens() {
         let request =
             ShowTokens { page: Some(page.into()), page_size: Some(size.into()), ..ShowTokens::default() };
         let reply = state().run(&request);
-        let shown = reply.as_ref().map(|page| (page.pages, page.page_size, page.page, page.rows.len()));
-        assert_eq!(shown.ok(), expected, "page {page} size {size}");
+        let actual = reply.as_ref().map(|page| (page.pages, page.page_size, page.page, page.rows.len()));
+        assert_eq!(actual.ok(), expected, "page {page} size {size}");
     }
     let mut state = state();
     state.set("pagesize", "2");
@@ -252,7 +252,7 @@ fn forbidden_realm_is_ignored_or_rejected() {
     let mut state = state();
     state.caller.administrator = Some(root());
     add_policy(&mut state, "p", "admin", "enable", "lab");
-    let mut shown = |view_realm: &str, strict: bool| {
+    let mut list_tokens = |view_realm: &str, strict: bool| {
         let view_realm = Some(view_realm.to_owned());
         let sort_by = Some("TokenSerialnumber".to_owned());
         let page = state.run(&ShowTokens { view_realm, sort_by, strict, ..ShowTokens::default() })?;
@@ -268,7 +268,7 @@ fn forbidden_realm_is_ignored_or_rejected() {
         ("no*", true, None),
         ("''", true, Some("")),
     ] {
-        let found: Result<String, Refusal> = shown(realm, strict);
+        let found: Result<String, Refusal> = list_tokens(realm, strict);
         assert_eq!(found.ok().as_deref(), expected, "{realm} {strict}");
     }
 }
@@ -295,8 +295,10 @@ fn owners_are_looked_up_only_for_the_page() {
         ..ShowTokens::default()
     };
     state.run(&request).unwrap();
-    assert_eq!(state.asked.len(), 1);
-    let Some(Question::UsersById { user_ids, .. }) = state.asked.first() else { panic!("{:?}", state.asked) };
+    assert_eq!(state.questions.len(), 1);
+    let Some(Question::UsersById { user_ids, .. }) = state.questions.first() else {
+        panic!("{:?}", state.questions)
+    };
     assert_eq!(*user_ids, [UserId::from("u1")]);
 }
 
@@ -311,7 +313,7 @@ fn many_owners_cost_one_query_per_resolver() {
     let page = state.run(&ShowTokens::default()).unwrap();
     assert_eq!(page.rows.len(), 200);
     assert_eq!(page.rows[150].user.username, "user150");
-    assert_eq!(state.asked.len(), 1);
+    assert_eq!(state.questions.len(), 1);
 }
 
 /// The text is what Python's `json.dumps(info, indent=0)` prints.

@@ -165,13 +165,13 @@ mod tests {
         state.run(&directory("other", "", "ldap://c", "geheim")).unwrap();
         state.unavailable.insert(spec(crate::record::ResolverKind::Ldap, NAME));
         let mut probed = |uri: &str| {
-            state.asked.clear();
+            state.questions.clear();
             assert!(state.run(&TestResolverDraft(directory("", "", uri, "x"))).unwrap().is_err());
             let name = |question: &Question| {
                 let Question::TestResolver { resolver } = question else { return None };
                 Some(resolver.spec.resolver().to_string())
             };
-            state.asked.iter().filter_map(name).collect::<Vec<_>>()
+            state.questions.iter().filter_map(name).collect::<Vec<_>>()
         };
         assert_eq!(probed("ldap://b"), [NAME, "corp"]);
         assert_eq!(probed("ldap://d"), [NAME]);

@@ -66,7 +66,9 @@ impl ResolverField {
             return Ok(());
         }
         // `linotpadm` creates a resolver one field at a time, in any order.
-        if let Some(before) = &before && (previous.is_some() || self.is_in_use(cx, before)) {
+        if let Some(before) = &before
+            && (previous.is_some() || self.is_in_use(cx, before))
+        {
             self.clear_secrets(before, &mut after);
         }
         if let Some(before) = before.filter(|before| {
@@ -120,14 +122,14 @@ impl ResolverField {
         definition: &ResolverV1,
         value: &str,
     ) -> Result<Option<Parameter>, Stop> {
-        let place = secret_identity(&self.name, &self.parameter);
+        let identity = secret_identity(&self.name, &self.parameter);
         if let Some(Parameter::Secret(sealed)) = definition.parameters.get(&self.parameter) {
-            let stored = cx.facts.keyring.open(Purpose::Resolver, &place, sealed)?;
+            let stored = cx.facts.keyring.open(Purpose::Resolver, &identity, sealed)?;
             if value.is_empty() || constant_time_eq(&stored, value.as_bytes()) {
                 return Ok(None);
             }
         }
-        let sealed = cx.seal(Purpose::Resolver, &place, value.as_bytes())?;
+        let sealed = cx.seal(Purpose::Resolver, &identity, value.as_bytes())?;
         Ok(Some(Parameter::Secret(sealed)))
     }
 

@@ -57,8 +57,11 @@ impl Request for ImportUsers {
         }
         let UserDiff { created, modified, deleted, .. } = &differences;
         let counts = (created.len(), modified.len(), deleted.len());
-        let what = if self.dry_run { "would be " } else { "" };
-        cx.note(&format!("{} users {what}created, {} modified, {} deleted", counts.0, counts.1, counts.2));
+        let verb_prefix = if self.dry_run { "would be " } else { "" };
+        cx.note(&format!(
+            "{} users {verb_prefix}created, {} modified, {} deleted",
+            counts.0, counts.1, counts.2
+        ));
         if !self.dry_run && (counts != (0, 0, 0) || stored.is_empty()) {
             self.store(cx)?;
         }
@@ -82,18 +85,18 @@ impl ImportUsers {
 /// Returns an error if a spreadsheet appears to have mangled a user ID, which would create a new user and orphan the
 /// tokens. IDs that are already stored are accepted as they are.
 fn find_mangled_id(stored: &[ManagedUser], differences: &UserDiff) -> Option<String> {
-    const REMEDY: &str = "format the column as text";
+    const FIX_HINT: &str = "format the column as text";
     let before: BTreeMap<&str, &str> =
         stored.iter().map(|user| (user.username.as_str(), user.userid.as_str())).collect();
     differences.created.iter().find_map(|(id, login)| {
         if is_formatted(id) {
-            return Some(format!("the userid of {login}, {id}, was formatted by a spreadsheet: {REMEDY}"));
+            return Some(format!("the userid of {login}, {id}, was formatted by a spreadsheet: {FIX_HINT}"));
         }
         let before = before.get(login.as_str())?;
         let lost_leading_zeros = before.starts_with('0') && before.trim_start_matches('0') == id;
         let has_separators = id.contains('.') && id.replace('.', "") == *before;
         (lost_leading_zeros || has_separators).then(|| {
-            format!("the userid of {login} was {before}, but a spreadsheet changed it to {id}: {REMEDY}")
+            format!("the userid of {login} was {before}, but a spreadsheet changed it to {id}: {FIX_HINT}")
         })
     })
 }

@@ -153,8 +153,8 @@ impl ParameterReader<'_> {
             // Re-encrypting would look like a change.
             return Ok((*sealed).clone());
         }
-        let place = secret_identity(self.name, parameter);
-        Ok(self.keyring.seal(Purpose::Resolver, &place, secret.expose().as_bytes(), random.bytes())?)
+        let identity = secret_identity(self.name, parameter);
+        Ok(self.keyring.seal(Purpose::Resolver, &identity, secret.expose().as_bytes(), random.bytes())?)
     }
 
     fn stored(&self, parameter: &str) -> Result<Option<(&Sealed, SecretText)>, Stop> {

@@ -1,7 +1,7 @@
 //! Tests for creating, updating, renaming and deleting resolvers.
 
 use super::*;
-use crate::decide::sample::{add_admins, add_token, owner_of, with_admins};
+use crate::decide::fixtures::{add_admins, add_token, owner_of, with_admins};
 use crate::decide::system::settings::{DelConfig, SetConfig};
 use crate::decide::users::realm::{GetRealms, SetRealm};
 use crate::facts::{Answer, LongList, Question, ResolverRef, ResolverTest};
@@ -99,7 +99,7 @@ fn definitions_that_cannot_be_used_are_not_stored() {
 #[test]
 fn stored_file_content_is_kept_until_the_file_name_changes() {
     let mut state = TestState::with_users();
-    let kept = |state: &TestState| match state.record(&Key::Resolver("pwres".into())) {
+    let stored = |state: &TestState| match state.record(&Key::Resolver("pwres".into())) {
         Some(Slot { record: Record::Resolver(resolver), .. }) => resolver.parameters.contains_key("content"),
         other => panic!("{other:?}"),
     };
@@ -116,7 +116,7 @@ fn stored_file_content_is_kept_until_the_file_name_changes() {
         ("pwres", "other", Some(""), false),
     ] {
         state.run(&with(previous, file, content)).unwrap();
-        assert_eq!(kept(&state), expected, "{previous} {file} {content:?}");
+        assert_eq!(stored(&state), expected, "{previous} {file} {content:?}");
     }
 }
 
@@ -333,7 +333,7 @@ fn an_ldap_resolver_is_stored_with_all_its_parameters_and_its_password_sealed() 
     assert_eq!(state.run(&ldap("corp", "", &[("EnforceTLS", Some("0"))])), Ok(()));
     let view = data(&mut state, "corp").unwrap();
     assert_eq!(view.spec.as_str(), "useridresolver.LDAPIdResolver.IdResolver.corp");
-    let shown = |name: &str| view.data.get(name).map(String::as_str);
+    let value_of = |name: &str| view.data.get(name).map(String::as_str);
     for (name, value) in [
         ("BINDDN", Some("cn=otp,dc=example")),
         ("BINDPW", Some("")),
@@ -343,7 +343,7 @@ fn an_ldap_resolver_is_stored_with_all_its_parameters_and_its_password_sealed() 
         ("NOREFERRALS", Some("False")),
         ("unknown", None),
     ] {
-        assert_eq!(shown(name), value, "{name}");
+        assert_eq!(value_of(name), value, "{name}");
     }
     assert_eq!(secret(&state, "corp", "BINDPW"), "geheim");
     let written = format!("{:?} {:?}", state.record(&Key::Resolver("corp".into())), state.audit);
@@ -486,9 +486,9 @@ fn fields_can_be_written_and_deleted_one_by_one() {
         assert_eq!(state.run(&request).unwrap().names, [format!("setConfig {key}")]);
     }
     let stored = data(&mut state, "corp").unwrap();
-    let shown =
+    let response =
         fields.map(|(name, text)| (name.to_owned(), if name == "BINDPW" { "" } else { text }.to_owned()));
-    assert_eq!((stored.kind, stored.data), ("ldapresolver", BTreeMap::from(shown)));
+    assert_eq!((stored.kind, stored.data), ("ldapresolver", BTreeMap::from(response)));
     assert_eq!(secret(&state, "corp", "BINDPW"), "geheim");
     assert!(!format!("{:?}", state.audit).contains("geheim"));
     for field in fields {
@@ -553,6 +553,15 @@ fn rejects_invalid_fields() {
 }
 
 #[test]
+fn new_resolver_keeps_a_password_that_is_set_before_its_tls_settings() {
+    let mut state = TestState::with_users();
+    for field in [("BINDPW", "geheim"), ("CACERTIFICATE", "a")] {
+        configure(&mut state, &[field]).unwrap();
+    }
+    assert_eq!(secret(&state, "corp", "BINDPW"), "geheim");
+}
+
+#[test]
 fn password_is_kept_only_for_the_same_tls_settings() {
     for (key, stored, sent, is_kept) in [
         ("EnforceTLS", Some("True"), "False", false),
@@ -573,6 +582,8 @@ fn password_is_kept_only_for_the_same_tls_settings() {
         let result = state.run(&ldap("corp", "corp", &[("BINDPW", None), (key, Some(sent))]));
         assert_eq!(result.err(), (!is_kept).then_some(Refusal::MissingParameter("BINDPW")), "{key}={sent}");
         assert_eq!(secret(&state, "corp", "BINDPW"), "geheim");
+        let resolvers = Some("useridresolver.LDAPIdResolver.IdResolver.corp".into());
+        state.run(&SetRealm { realm: Some("dir".into()), resolvers }).unwrap();
         configure(&mut state, &[(key, sent)]).unwrap();
         assert_eq!(data(&mut state, "corp").unwrap().data.contains_key("BINDPW"), is_kept, "{key}={sent}");
     }

@@ -12,8 +12,8 @@ use crate::zone::WallTime;
 /// A field's name and valid range.
 struct Unit {
     name: &'static str,
-    least: u64,
-    most: u64,
+    min: u64,
+    max: u64,
     /// Describes the valid range in error messages.
     rule: &'static str,
 }
@@ -24,17 +24,17 @@ const YEAR: usize = 5;
 const SUNDAY: u64 = 7;
 
 const UNITS: [Unit; 6] = [
-    Unit { name: "minute", least: 0, most: 59, rule: "must be 0 to 59" },
-    Unit { name: "hour", least: 0, most: 23, rule: "must be 0 to 23, and 22-6 spans midnight" },
-    Unit { name: "day of the month", least: 1, most: 31, rule: "must be 1 to 31" },
-    Unit { name: "month", least: 1, most: 12, rule: "must be 1 to 12" },
+    Unit { name: "minute", min: 0, max: 59, rule: "must be 0 to 59" },
+    Unit { name: "hour", min: 0, max: 23, rule: "must be 0 to 23, and 22-6 spans midnight" },
+    Unit { name: "day of the month", min: 1, max: 31, rule: "must be 1 to 31" },
+    Unit { name: "month", min: 1, max: 12, rule: "must be 1 to 12" },
     Unit {
         name: "day of the week",
-        least: 0,
-        most: 6,
+        min: 0,
+        max: 6,
         rule: "must be 0 (Sunday) to 6, and 7 is Sunday as well",
     },
-    Unit { name: "year", least: 1970, most: YEAR_MAX, rule: "must have four digits, such as 2026" },
+    Unit { name: "year", min: 1970, max: YEAR_MAX, rule: "must have four digits, such as 2026" },
 ];
 
 /// Within any span of this many years, every date falls on every day of the week.
@@ -90,7 +90,7 @@ fn expand_field(position: usize, unit: &Unit, text: &str) -> Result<String, Inva
     }
     if text.starts_with("*/") {
         let step = Field::parse(text).ok_or_else(|| InvalidTime::Field(text.into()))?;
-        let some = (unit.least..=unit.most).any(|value| step.matches(value));
+        let some = (unit.min..=unit.max).any(|value| step.matches(value));
         return if some { Ok(text.to_owned()) } else { Err(unit.out_of_range(&text)) };
     }
     let items = text.split(',').map(|item| match item.split_once('/') {
@@ -116,7 +116,7 @@ impl Unit {
     fn validate(&self, position: usize, value: u64) -> Result<u64, InvalidTime> {
         match value {
             SUNDAY if position == WEEKDAY => Ok(0),
-            _ if (self.least..=self.most).contains(&value) => Ok(value),
+            _ if (self.min..=self.max).contains(&value) => Ok(value),
             _ => Err(self.out_of_range(&value)),
         }
     }
@@ -124,12 +124,12 @@ impl Unit {
 
 /// Expands a range. A reversed range wraps around the end of the day, week, month or year.
 fn range(position: usize, unit: &Unit, text: &str, from: u64, to: u64) -> Result<String, InvalidTime> {
-    let Unit { least, most, .. } = *unit;
-    if position == WEEKDAY && (from, to) == (least, SUNDAY) {
-        return Ok(span(least, most));
+    let Unit { min, max, .. } = *unit;
+    if position == WEEKDAY && (from, to) == (min, SUNDAY) {
+        return Ok(span(min, max));
     }
     // `0-24` is commonly used for all hours and has always worked.
-    let is_one_too_long = from.saturating_add(1) >= least && to <= most + 1 && from <= most && to >= least;
+    let is_one_too_long = from.saturating_add(1) >= min && to <= max + 1 && from <= max && to >= min;
     if from <= to && is_one_too_long && position != WEEKDAY && position != YEAR {
         return Ok(text.to_owned());
     }
@@ -140,7 +140,7 @@ fn range(position: usize, unit: &Unit, text: &str, from: u64, to: u64) -> Result
     if position == YEAR {
         return Err(InvalidTime::Years(text.into()));
     }
-    Ok(format!("{},{}", span(first, most), span(least, last)))
+    Ok(format!("{},{}", span(first, max), span(min, last)))
 }
 
 fn span(first: u64, last: u64) -> String {
@@ -164,7 +164,7 @@ fn stepped(position: usize, unit: &Unit, range: &str, step: &str) -> Result<Stri
     let values: Vec<u64> = if first <= last {
         (first..=last).step_by(step).collect()
     } else {
-        (first..=unit.most).chain(unit.least..=last).step_by(step).collect()
+        (first..=unit.max).chain(unit.min..=last).step_by(step).collect()
     };
     Ok(values.iter().map(u64::to_string).collect::<Vec<_>>().join(","))
 }
@@ -177,15 +177,15 @@ fn is_satisfiable(window: &str) -> Result<bool, InvalidTime> {
     if [&day, &month, &weekday].into_iter().all(|field| *field == Field::Any) {
         return Ok(true);
     }
-    let Some(Unit { least, most, .. }) = UNITS.get(YEAR) else { return Ok(true) };
-    let years = (*least..=*most).filter(|candidate| year.matches(*candidate)).take(YEARS_TO_CHECK);
+    let Some(Unit { min, max, .. }) = UNITS.get(YEAR) else { return Ok(true) };
+    let years = (*min..=*max).filter(|candidate| year.matches(*candidate)).take(YEARS_TO_CHECK);
     let mut dates = years.flat_map(|year| (1..=12).map(move |month| (year, month)));
     Ok(dates.any(|(year, number)| {
         month.matches(number)
             && (1..=31).any(|date| {
                 let noon = DateTime { year, month: number, day: date, hour: 12, minute: 0, second: 0 };
-                let moment = noon.instant().map(WallTime::of);
-                day.matches(date) && moment.is_some_and(|moment| weekday.matches(moment.weekday))
+                let wall_time = noon.instant().map(WallTime::of);
+                day.matches(date) && wall_time.is_some_and(|wall_time| weekday.matches(wall_time.weekday))
             })
     }))
 }

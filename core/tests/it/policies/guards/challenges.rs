@@ -71,9 +71,9 @@ fn a_confirmation_is_collected_by_its_own_caller_from_any_address() {
     let verdict = site.log_in_at(EntryPoint::Radius, at_station(request("hans", PIN), "home"));
     assert!(site.tap(verdict.challenges()));
     let collect = |station| at_station(answer("hans", "", &transaction(&verdict)), station);
-    let mut other_gateway = collect("home");
-    other_gateway.source.radius_client = Some("wlan".to_owned());
-    for foreign in [collect("elsewhere"), collect(""), other_gateway] {
+    let mut other_client = collect("home");
+    other_client.source.radius_client = Some("wlan".to_owned());
+    for foreign in [collect("elsewhere"), collect(""), other_client] {
         assert!(!site.log_in_at(EntryPoint::Radius, foreign).accepted);
     }
     assert!(site.from("192.0.2.99").log_in_at(EntryPoint::Radius, collect("home")).accepted);
@@ -106,11 +106,11 @@ fn self_service_challenge_cannot_be_used_for_a_login() {
     site.allow(RECOMMENDED_POLICY);
     let (mut session, _) = site.start_sign_in(SessionKind::Userservice, "hans", "", false).unwrap();
     let by_code = site.request_challenge(&mut session, "H1");
-    let asked =
+    let challenge =
         site.step(&mut session, VerifyStep::Challenge, Some("P1"), None).prompt.unwrap().challenge.unwrap();
-    assert!(site.prompt(asked.tokens()).unwrap().1.starts_with("Selfservice Login Request"));
-    assert!(site.tap(asked.tokens()));
-    let by_phone = asked.transaction_id().as_str();
+    assert!(site.prompt(challenge.tokens()).unwrap().1.starts_with("Selfservice Login Request"));
+    assert!(site.tap(challenge.tokens()));
+    let by_phone = challenge.transaction_id().as_str();
     for (id, pass) in [(by_code.as_str(), O[0]), (by_phone, "")] {
         for entry in LOGINS {
             assert!(!site.log_in_at(entry, answer("hans", pass, id)).accepted, "{entry:?}");
@@ -168,15 +168,15 @@ fn shared_code_completes_only_one_login() {
 #[test]
 fn code_without_a_transaction_does_not_complete_a_polling_login() {
     for sent_by in ["sms", "email"] {
-        for owner_asks in [true, false] {
+        for requested_by_owner in [true, false] {
             let mut site = site();
             site.init(&device(sent_by, "S1", "r1")).unwrap();
-            if owner_asks {
+            if requested_by_owner {
                 site.log_in_at(EntryPoint::Radius, request("hans", PIN));
             }
             let thief = transaction(&site.verdict("hans", PIN));
-            let whole = request("hans", &format!("{PIN}{}", site.received_code()));
-            assert!(site.log_in_at(EntryPoint::Radius, whole).accepted);
+            let full_request = request("hans", &format!("{PIN}{}", site.received_code()));
+            assert!(site.log_in_at(EntryPoint::Radius, full_request).accepted);
             assert!(!site.is_valid(&thief), "{sent_by}");
         }
     }

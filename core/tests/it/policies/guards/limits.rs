@@ -57,11 +57,11 @@ fn new_tokens_do_not_reset_the_limit_on_messages() {
         });
         let serial =
             site.run_action(&session, EnrollmentStep::Begin { params, replaces: None }).unwrap().serial;
-        let asked = site.run_action(
+        let result = site.run_action(
             &session,
             VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Challenge, Some(serial.to_string())),
         );
-        assert_eq!(asked.is_ok(), number < 10);
+        assert_eq!(result.is_ok(), number < 10);
     }
     assert_eq!(site.state.messages.len(), 10);
 }

@@ -37,7 +37,7 @@ fn password_alone_never_grants_access() {
                 _ => thief.act(&mut world),
             }
         }
-        reached.append(&mut world.reached);
+        reached.append(&mut world.success_kinds);
     }
     // A model in which everything is refused would prove nothing.
     let expected = [

@@ -20,7 +20,7 @@ fn reconnecting_client_does_not_lock_tokens() {
     for (mode, pin) in [("token_pin", PIN), ("password", PASSWORD), ("only_otp", "")] {
         let mut site = site();
         site.policy(p(&format!("otppin={mode}")));
-        let totp = Init { seed: SeedSource { given: None, generate: true }, ..device("totp", "T1", "r1") };
+        let totp = Init { seed: SeedSource { provided: None, generate: true }, ..device("totp", "T1", "r1") };
         let url = site.state.run(&totp).unwrap().otpauth_url.unwrap();
         site.reconnect(&format!("{pin}{}", O[0]), &["H1", "T1"]);
         let code = site.code(url.expose());

@@ -58,7 +58,7 @@ fn another_realm_neither_autoassigns_nor_forwards() {
     site.policy(p("autoassignment").scope("enrollment"));
     site.policy(p("forward_server=https://old.example.org/validate/check, forward_on_no_token").named("old"));
     site.check("hans@wifi", &format!("{PASSWORD}{}", O[0]), false);
-    assert!(!site.state.asked.iter().any(|question| matches!(question, Question::ForwardLogin { .. })));
+    assert!(!site.state.questions.iter().any(|question| matches!(question, Question::ForwardLogin { .. })));
     site.check("eva@wifi", &format!("pw-eva{}", O[0]), true);
 }
 
@@ -73,14 +73,14 @@ fn outage_blocks_only_affected_users() {
 }
 
 #[test]
-fn same_short_id_with_another_login_is_a_different_person() {
+fn same_short_id_with_another_login_is_a_different_user() {
     let mut site = site();
     site.state.add_user("res2", "otto", "id-hans");
     site.policy(p("passthru")).check("otto@r2", "otto-password", true);
 }
 
 #[test]
-fn the_same_guid_under_another_login_is_the_same_person() {
+fn same_guid_with_another_login_is_the_same_user() {
     let (mut site, guid) = (site(), "0f8fad5b-d9cb-469f-a165-70867728950e");
     site.state.add_user("res1", "anna", guid);
     site.state.add_user("res2", "a.schmidt", guid);
@@ -168,12 +168,15 @@ fn login_fallbacks_do_not_apply_to_self_service() {
         site.state.set("PassOnUserNoToken", if action == "otppin=0" { "True" } else { "False" });
         site.policy(p(action)).allow("mfa_login, enrollTOTP");
         site.check("hans", PASSWORD, true);
-        for (kind, otp, at_once) in [
+        for (kind, otp, single_step) in [
             (SessionKind::Userservice, "", true),
             (SessionKind::Userservice, "1", false),
             (SessionKind::Portal, "1", false),
         ] {
-            assert!(site.start_sign_in(kind, "hans", otp, at_once).is_none(), "{action} {kind:?} {at_once}");
+            assert!(
+                site.start_sign_in(kind, "hans", otp, single_step).is_none(),
+                "{action} {kind:?} {single_step}"
+            );
         }
     }
 }

@@ -93,7 +93,7 @@ impl NewNode<'_> {
         let Self { node, host, cluster, ports: [for_nodes, for_clients], .. } = self;
         let host = if host.contains(':') { format!("[{host}]") } else { (*host).to_owned() };
         let peers: Vec<String> = self.peers.iter().map(|peer| format!("\"{peer}\"")).collect();
-        let listen = |port: u16, usual: u16| match port == usual {
+        let listen = |port: u16, default_value: u16| match port == default_value {
             true => String::new(),
             false => format!("listen = \"0.0.0.0:{port}\"\n"),
         };
@@ -217,7 +217,7 @@ impl Progress {
         html! {
             div #progress data-again=[waits.then_some(&address)] {
                 @match &self.stage {
-                    JoinStatus::Joining(coming) => (coming.card(language, csrf)),
+                    JoinStatus::Joining(joining) => (joining.card(language, csrf)),
                     JoinStatus::Joined(spare) => (Note {
                         tone: Tone::Success,
                         title: &say!(language, "Node {node} has joined as a voter", "Knoten {node} ist dem Cluster beigetreten"),

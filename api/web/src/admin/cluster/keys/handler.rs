@@ -25,8 +25,8 @@ pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("cluster/keys/rotate");
     match rotate_key(&call).await {
         Ok((_, KeyId(key))) => {
-            let about = say!(call.page_request.language, "Key {key}", "Schlüssel {key}");
-            Ok(Flash { action: "switch", subject: &about, count: 1 }.redirect_to("/manage/cluster/keys"))
+            let target = say!(call.page_request.language, "Key {key}", "Schlüssel {key}");
+            Ok(Flash { action: "switch", subject: &target, count: 1 }.redirect_to("/manage/cluster/keys"))
         }
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
             render_page(&call, Some(&message(&refusal))).await
@@ -66,7 +66,7 @@ fn rows(status: &KeyStatus) -> Vec<Row> {
             .unwrap_or_default(),
         secrets: found.sealed.get(&key).copied().unwrap_or_default(),
         pins: found.pins.get(&key).copied().unwrap_or_default(),
-        holders: held().filter(|(_, (held, _))| *held == key).map(|(node, _)| node).collect(),
+        node_ids: held().filter(|(_, (held, _))| *held == key).map(|(node, _)| node).collect(),
     };
     keys.into_iter().map(row).collect()
 }
@@ -79,12 +79,12 @@ fn next_step(status: &KeyStatus) -> RotationStep {
     let held = || status.nodes.values().flatten().flatten();
     let current = status.current.unwrap_or(KeyId(0));
     if let Some((newest, check)) = held().filter(|(key, _)| *key > current).max() {
-        let lacks =
+        let is_missing =
             |keys: &Vec<(KeyId, String)>| !keys.iter().any(|held| (held.0, &held.1) == (*newest, check));
         let nodes = status.nodes.iter();
         let without: Vec<u64> = nodes
             .clone()
-            .filter(|(_, keys)| keys.as_ref().is_some_and(lacks))
+            .filter(|(_, keys)| keys.as_ref().is_some_and(is_missing))
             .map(|(node, _)| *node)
             .collect();
         let unreachable: Vec<u64> = nodes.filter(|(_, keys)| keys.is_none()).map(|(node, _)| *node).collect();
@@ -95,7 +95,7 @@ fn next_step(status: &KeyStatus) -> RotationStep {
     }
     let needed: BTreeSet<KeyId> = status.usage.needed().collect();
     match held().map(|(key, _)| *key).filter(|key| *key < current && !needed.contains(key)).min() {
-        Some(former) => RotationStep::Remove(former.0),
+        Some(old_key) => RotationStep::Remove(old_key.0),
         None => RotationStep::Add,
     }
 }

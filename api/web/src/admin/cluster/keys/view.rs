@@ -34,7 +34,7 @@ pub(crate) struct Row {
     pub(crate) check: String,
     pub(crate) secrets: u64,
     pub(crate) pins: u64,
-    pub(crate) holders: Vec<u64>,
+    pub(crate) node_ids: Vec<u64>,
 }
 
 #[derive(Clone, Debug)]
@@ -103,7 +103,7 @@ impl ClusterKeysPage<'_> {
                 ).to_owned(),
             ),
             RotationStep::Copy { key, missing, unreachable } => {
-                let lacking = match missing.is_empty() {
+                let missing_note = match missing.is_empty() {
                     true => String::new(),
                     false => say!(language, "Copy cluster.key to {0}. ", "Kopieren Sie cluster.key auf {0}. ", node_list(language, missing)),
                 };
@@ -114,7 +114,7 @@ impl ClusterKeysPage<'_> {
                 (
                     Tone::Warn,
                     say!(language, "Not every node has key {key} yet", "Noch nicht jeder Knoten hat Schlüssel {key}"),
-                    format!("{lacking}{starting}"),
+                    format!("{missing_note}{starting}"),
                 )
             }
             RotationStep::Switch(key) => (
@@ -133,14 +133,14 @@ impl ClusterKeysPage<'_> {
                 say!(language, "{0} secrets left to re-encrypt", "Noch {0} Secrets neu zu verschlüsseln", language.number(*left)),
                 language.say("This runs in the background. You can leave this page.", "Der Vorgang läuft im Hintergrund. Sie können diese Seite verlassen.").to_owned(),
             ),
-            RotationStep::Remove(former) => (
+            RotationStep::Remove(old_key) => (
                 Tone::Success,
                 say!(language, "Key {current} is active", "Schlüssel {current} ist aktiv"),
                 say!(
                     language,
-                    "Key {former} is no longer needed. Remove it from the key file and copy the file to every node. \
+                    "Key {old_key} is no longer needed. Remove it from the key file and copy the file to every node. \
                      Keep a copy of the key for as long as you keep older backups.",
-                    "Schlüssel {former} wird nicht mehr gebraucht. Entfernen Sie ihn aus der Datei, und kopieren Sie die Datei auf jeden Knoten. \
+                    "Schlüssel {old_key} wird nicht mehr gebraucht. Entfernen Sie ihn aus der Datei, und kopieren Sie die Datei auf jeden Knoten. \
                      Bewahren Sie den Schlüssel auf, solange Sie Sicherungen von früher haben."
                 ),
             ),
@@ -166,7 +166,7 @@ impl ClusterKeysPage<'_> {
                                 b { (say!(language, "Key {0}", "Schlüssel {0}", row.key)) }
                                 @if row.key == self.current { " " span.soft { (language.say("active", "aktiv")) } }
                             }
-                            td { @if row.holders.is_empty() { "–" } @else { (node_list(language, &row.holders)) } }
+                            td { @if row.node_ids.is_empty() { "–" } @else { (node_list(language, &row.node_ids)) } }
                             td.soft { code { (row.check) } }
                             td.end { (language.number(row.secrets)) }
                             td.end { (language.number(row.pins)) }

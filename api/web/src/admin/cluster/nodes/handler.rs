@@ -103,12 +103,12 @@ impl ClusterView {
     }
 
     fn menu(&self, node: &NodeStatus, condition: &MembershipState, rights: Rights) -> Menu {
-        let stays = !matches!(condition, MembershipState::Leaving(_));
-        let leads = node.role == Some(Role::Leader);
+        let is_staying = !matches!(condition, MembershipState::Leaving(_));
+        let is_leader = node.role == Some(Role::Leader);
         Menu {
-            make_leader: rights.members && stays && node.voter && node.is_live() && !leads,
+            make_leader: rights.members && is_staying && node.voter && node.is_live() && !is_leader,
             snapshot: rights.maintenance && node.reachable,
-            removal: (rights.members && stays).then(|| self.removal(node.id)),
+            removal: (rights.members && is_staying).then(|| self.removal(node.id)),
         }
     }
 

@@ -52,7 +52,7 @@ async fn verify_audit_log(call: &Call, mut from: u64) -> Result<AuditIntegrity, 
         let check = call.shared.node.verify_audit(from.max(1), ROWS).await;
         let check =
             check.map_err(|error| Refusal::Other(format!("failed to read the audit log: {error}")))?;
-        let errors = [check.chain.fault.map(|fault| fault.row()), check.fault.map(|fault| fault.row())];
+        let errors = [check.chain.error.map(|cause| cause.row()), check.error.map(|cause| cause.row())];
         if let Some(first) = errors.into_iter().flatten().min() {
             return Ok(AuditIntegrity::Broken(first));
         }

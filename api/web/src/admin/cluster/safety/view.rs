@@ -41,7 +41,7 @@ pub(crate) struct Safety {
 }
 
 impl Safety {
-    pub(crate) fn render(&self, language: Language, may: ClusterPermissions, csrf: &str) -> Markup {
+    pub(crate) fn render(&self, language: Language, permissions: ClusterPermissions, csrf: &str) -> Markup {
         html! {
             section {
                 div.head { h2 { (language.say("Data integrity", "Integrität")) } }
@@ -49,7 +49,7 @@ impl Safety {
                     dt { (language.say("Data consistent", "Daten konsistent")) }
                     dd {
                         (self.consistency.render(language))
-                        @if may.compare && self.consistency != StateComparison::SingleNode {
+                        @if permissions.compare && self.consistency != StateComparison::SingleNode {
                             (Form { action: "/manage/cluster/compare", csrf }
                                 .wrap("act", &html! { button.plain { (language.say("Compare now", "Jetzt vergleichen")) } }))
                         }
@@ -64,7 +64,7 @@ impl Safety {
                     dt { (language.say("Cluster key", "Cluster-Schlüssel")) }
                     dd {
                         @if let Some(key) = self.key { (say!(language, "key {key}", "Nummer {key}")) }
-                        @if may.keys { a.act href="/manage/cluster/keys" { (language.say("Rotate key…", "Schlüssel wechseln…")) } }
+                        @if permissions.keys { a.act href="/manage/cluster/keys" { (language.say("Rotate key…", "Schlüssel wechseln…")) } }
                     }
                     dt { (language.say("Audit log", "Audit-Log")) }
                     dd { (self.audit_log.render(language)) }

@@ -97,8 +97,8 @@ async fn preview(
 /// policies.
 async fn write(call: &Call, text: String) -> Result<usize, Failure> {
     let request = ImportPolicy { file: Some(text), dry_run: true };
-    let would = call.run_as("system/importPolicy", request.clone()).await?;
-    if would.writers.is_some_and(|writers| writers.is_empty()) {
+    let preview = call.run_as("system/importPolicy", request.clone()).await?;
+    if preview.writers.is_some_and(|writers| writers.is_empty()) {
         return Err(Refusal::Other("no administrator would be able to change policies".to_owned()).into());
     }
     let imported = call.run_as("system/importPolicy", ImportPolicy { dry_run: false, ..request }).await?;

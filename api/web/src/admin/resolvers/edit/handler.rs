@@ -83,12 +83,12 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
 pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let name = call.path_param("name").to_owned();
     let ctx = AdminContext::open(&call, Section::Resolvers).await?;
-    let acted = match call.params.text("action") {
+    let outcome = match call.params.text("action") {
         Some("remove") => remove(&call, &name).await,
         Some("move") => migrate(&call, &name).await,
         _ => Ok(None),
     };
-    let problem = match acted {
+    let problem = match outcome {
         Ok(Some(reply)) => return Ok(reply),
         Ok(None) => None,
         Err(failure) => Some(TestResult::from(&refusal(failure)?).render(ctx.language)),
@@ -171,18 +171,18 @@ fn page_with_flash(call: &Call, ctx: &AdminContext, name: &str, content: &Markup
         return ctx.page_with_flash(call, name, content);
     }
     let number = |name: &str, absent: u64| call.params.number::<u64>(name).ok().flatten().unwrap_or(absent);
-    let (count, of) = (number("count", 1), number("of", 0));
+    let (count, total) = (number("count", 1), number("of", 0));
     let to = call.params.text("about").unwrap_or_default();
-    let text = match of.saturating_sub(count) {
+    let text = match total.saturating_sub(count) {
         0 => say!(
             ctx.language,
-            "{count} of {of} tokens moved to {to}.",
-            "{count} von {of} Token nach {to} verschoben."
+            "{count} of {total} tokens moved to {to}.",
+            "{count} von {total} Token nach {to} verschoben."
         ),
         left => say!(
             ctx.language,
-            "{count} of {of} tokens moved to {to}. For the remaining {left}, the owner was not found there.",
-            "{count} von {of} Token nach {to} verschoben. Bei {left} wurde der Besitzer dort nicht gefunden."
+            "{count} of {total} tokens moved to {to}. For the remaining {left}, the owner was not found there.",
+            "{count} von {total} Token nach {to} verschoben. Bei {left} wurde der Besitzer dort nicht gefunden."
         ),
     };
     ctx.page(name, content, Some(Notice { tone: Tone::Success, text: &text, undo: None }))

@@ -89,12 +89,13 @@ impl ResolverForm<'_> {
         // An invalid name does not mean that the connection settings are wrong.
         let untried = self.is_stored || self.placement.problem.is_some();
         let may_save = self.test_result.map_or(untried, |result| result.may_be_saved(self.kind));
-        let works = self.test_result.map_or(untried, |result| matches!(result, TestResult::Success { .. }));
+        let succeeds =
+            self.test_result.map_or(untried, |result| matches!(result, TestResult::Success { .. }));
         let test = match self.test_result {
             Some(_) => language.say("Test again", "Noch einmal testen"),
             None => language.say("Test", "Testen"),
         };
-        let save = match (works, self.is_stored) {
+        let save = match (succeeds, self.is_stored) {
             (true, _) => language.say("Save", "Speichern"),
             (false, _) => language.say("Save anyway", "Trotzdem speichern"),
         };
@@ -106,9 +107,9 @@ impl ResolverForm<'_> {
                     p.problem { (language.say("Enter the password above again. It is never sent back to the browser.", "Geben Sie oben das Passwort noch einmal ein: Es wird nie an den Browser zurückgesendet.")) }
                 }
                 div.buttons {
-                    @if works && may_save { button.button.main name="action" value="save" { (save) } }
-                    button.button.main[!works] name="action" value="try" data-end="end" { (test) }
-                    @if !works && may_save { button.button name="action" value="save" { (save) } }
+                    @if succeeds && may_save { button.button.main name="action" value="save" { (save) } }
+                    button.button.main[!succeeds] name="action" value="try" data-end="end" { (test) }
+                    @if !succeeds && may_save { button.button name="action" value="save" { (save) } }
                 }
                 @if !may_save && self.test_result.is_none() {
                     p.soft.small { (language.say("Previews five users. Nothing is saved yet.", "Zeigt fünf Benutzer als Vorschau. Es wird noch nichts gespeichert.")) }
@@ -205,7 +206,7 @@ mod tests {
 
     #[test]
     fn new_resolver_must_be_tested_before_saving() {
-        let works = TestResult::Success {
+        let success = TestResult::Success {
             sample: vec![SampleUser { login: "alice".to_owned(), ..SampleUser::default() }],
             count: 412,
             note: String::new(),
@@ -214,7 +215,7 @@ mod tests {
         let fails = TestResult::Failure(ResolverFailure::new(FailureCause::FileNotFound, "no such file"));
         let may_save = |page: &str| page.contains("value=\"save\"") && page.contains("name=\"realm\"");
         assert!(!may_save(&page(false, None)));
-        let test_result = page(false, Some(&works));
+        let test_result = page(false, Some(&success));
         assert!(
             may_save(&test_result)
                 && test_result.contains("412 users")

@@ -55,7 +55,7 @@ async fn handle_form(
 ) -> Result<FormOutcome, Failure> {
     let mut placement = placement::placement(call, ResolverType::Imported, stored, stored.is_some()).await?;
     let name = stored.unwrap_or(&placement.name).trim().to_owned();
-    let looked = match call.params.text("action") {
+    let lookup_result = match call.params.text("action") {
         Some("look") => Some(preview(call, &name).await),
         Some("import") => match import(call, ctx, &name, stored.is_none()).await {
             Ok(reply) => return Ok(FormOutcome::Done(reply)),
@@ -63,7 +63,7 @@ async fn handle_form(
         },
         _ => None,
     };
-    let looked = match looked {
+    let lookup_result = match lookup_result {
         None => None,
         Some(Ok(fits)) => Some(fits),
         Some(Err(failure)) => {
@@ -77,8 +77,8 @@ async fn handle_form(
         is_stored: stored.is_some(),
         is_plain: call.params.is_set("passwords_in_plaintext"),
         encoding: call.params.text("encoding").unwrap_or_default(),
-        preview: looked.as_ref(),
-        wants_file: !call.page_request.is_fragment && looked.is_some(),
+        preview: lookup_result.as_ref(),
+        wants_file: !call.page_request.is_fragment && lookup_result.is_some(),
         placement: &placement,
         csrf: &ctx.csrf,
     };

@@ -74,7 +74,7 @@ impl Import<'_> {
 
     /// Renders the preview and the buttons. The script replaces only this part, which preserves the selected file.
     fn footer(&self, language: Language) -> Markup {
-        let fits = matches!(self.preview, Some(ImportPreview::Valid { .. }));
+        let is_valid = matches!(self.preview, Some(ImportPreview::Valid { .. }));
         html! {
             div.end #end tabindex="-1" {
                 @match self.preview {
@@ -90,8 +90,8 @@ impl Import<'_> {
                     None => {}
                 }
                 div.buttons {
-                    @if fits { button.button.main name="action" value="import" { (language.say("Import", "Importieren")) } }
-                    button.button.main[!fits] name="action" value="look" data-end="end" {
+                    @if is_valid { button.button.main name="action" value="import" { (language.say("Import", "Importieren")) } }
+                    button.button.main[!is_valid] name="action" value="look" data-end="end" {
                         (if self.preview.is_some() { language.say("Refresh preview", "Neue Vorschau") } else { language.say("Preview", "Vorschau") })
                     }
                 }
@@ -130,9 +130,9 @@ fn group(language: Language, title: &str, logins: &[String]) -> Markup {
 }
 
 fn names(language: Language, logins: &[String]) -> String {
-    let shown = logins.iter().take(MAX_LISTED).map(String::as_str).collect::<Vec<_>>().join(", ");
+    let visible = logins.iter().take(MAX_LISTED).map(String::as_str).collect::<Vec<_>>().join(", ");
     match logins.len().saturating_sub(MAX_LISTED) {
-        0 => shown,
-        more => say!(language, "{shown} and {more} more", "{shown} und {more} weitere"),
+        0 => visible,
+        more => say!(language, "{visible} and {more} more", "{visible} und {more} weitere"),
     }
 }

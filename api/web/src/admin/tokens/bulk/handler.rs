@@ -32,8 +32,8 @@ pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
     if serials.is_empty() {
         return Ok(see_other(&back));
     }
-    let typed = call.params.text("number").unwrap_or_default().trim().replace(['.', ','], "");
-    let is_confirmed = serials.len() < CONFIRM_COUNT_THRESHOLD || typed == serials.len().to_string();
+    let submitted = call.params.text("number").unwrap_or_default().trim().replace(['.', ','], "");
+    let is_confirmed = serials.len() < CONFIRM_COUNT_THRESHOLD || submitted == serials.len().to_string();
     if action == "ask-remove" || (action == "remove" && !is_confirmed) {
         let ctx = AdminContext::open(&call, Section::Tokens).await?;
         let question = Deletion {

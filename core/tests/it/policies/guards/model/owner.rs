@@ -31,7 +31,7 @@ impl Owner {
             (3..6, Some(PendingLogin::Login(.., challenge) | PendingLogin::Session(_, challenge))) => {
                 if world.site.tap(challenge.tokens()) {
                     self.confirmations += 1;
-                    world.reached.insert("the owner taps".to_owned());
+                    world.success_kinds.insert("the owner taps".to_owned());
                     world.log(format!("owner taps for {}", challenge.transaction_id()));
                 }
             }
@@ -47,7 +47,8 @@ impl Owner {
             "owner logs in at {entry:?}: {:?}",
             verdict.challenge.as_ref().map(ChallengeReply::transaction_id)
         ));
-        self.pending = verdict.challenge.map(|asked| PendingLogin::Login(entry, Box::new(check), asked));
+        self.pending =
+            verdict.challenge.map(|challenge| PendingLogin::Login(entry, Box::new(check), challenge));
     }
 
     fn sign_in(&mut self, world: &mut World) {
@@ -58,10 +59,11 @@ impl Owner {
             return;
         };
         let serial = world.pick(&world.tokens.clone());
-        let asked = world.site.step(&mut session, VerifyStep::Challenge, Some(serial), None).prompt;
+        let challenge = world.site.step(&mut session, VerifyStep::Challenge, Some(serial), None).prompt;
         world.log(format!("owner asks for {serial} at {kind:?}"));
-        self.pending =
-            asked.and_then(|asked| asked.challenge).map(|asked| PendingLogin::Session(session, asked));
+        self.pending = challenge
+            .and_then(|challenge| challenge.challenge)
+            .map(|challenge| PendingLogin::Session(session, challenge));
     }
 
     fn admin_sign_in(&mut self, world: &mut World) {
@@ -74,7 +76,7 @@ impl Owner {
     /// Enters a code or collects the push result, then repeats the request.
     fn continue_login(&mut self, world: &mut World, mut waiting: PendingLogin) {
         let (PendingLogin::Login(.., challenge) | PendingLogin::Session(_, challenge)) = &waiting;
-        let typed = match world.pick(challenge.tokens()).serial.as_str() {
+        let input = match world.pick(challenge.tokens()).serial.as_str() {
             "H1" => self.next_code().to_owned(),
             "S1" => {
                 self.confirmations += 1;
@@ -87,17 +89,17 @@ impl Owner {
                 PendingLogin::Login(entry, first, challenge) => {
                     let transaction_id = Some(challenge.transaction_id().to_string());
                     let check =
-                        Check { pass: Some(typed.as_str().into()), transaction_id, ..Check::clone(first) };
+                        Check { pass: Some(input.as_str().into()), transaction_id, ..Check::clone(first) };
                     let verdict = world.site.log_in_at(*entry, check);
                     // A `setrealm` policy may have moved the login to a realm that waives the token.
                     let by_token = !world.waived.contains(&&*world.site.state.last_audit().realm);
                     self.count(world, verdict.accepted && by_token, *entry);
                 }
                 PendingLogin::Session(session, challenge) => {
-                    let step = if typed.is_empty() {
+                    let step = if input.is_empty() {
                         VerifyStep::Collect
                     } else {
-                        VerifyStep::Answer(typed.as_str().into())
+                        VerifyStep::Answer(input.as_str().into())
                     };
                     let proven =
                         world.site.step(session, step, None, Some(challenge.transaction_id().as_str()));
@@ -125,7 +127,7 @@ impl Owner {
         world.log(format!("owner continues at {entry:?}: {is_success}"));
         if is_success {
             self.successes += 1;
-            world.reached.insert(format!("the owner signs in at {entry:?}"));
+            world.success_kinds.insert(format!("the owner signs in at {entry:?}"));
         }
         world.require(self.successes <= self.confirmations, "more successes than confirmations");
     }

@@ -79,18 +79,18 @@ impl Thief {
         let auto_enrolls = world.auto_enrolling.contains(&realm.as_str());
         if verdict.accepted {
             world.require(auto_enrolls || world.waived.contains(&realm.as_str()), "the thief logs in");
-            world.reached.insert("the thief logs in to a named realm".to_owned());
+            world.success_kinds.insert("the thief logs in to a named realm".to_owned());
         }
-        for asked in verdict.challenges() {
+        for challenge in verdict.challenges() {
             world.require(
-                auto_enrolls || world.tokens.contains(&asked.serial.as_str()),
+                auto_enrolls || world.tokens.contains(&challenge.serial.as_str()),
                 "the thief gets a token",
             );
-            if let Some(seed) = asked.enrollment_url() {
+            if let Some(seed) = challenge.enrollment_url() {
                 self.seeds.push(seed.to_owned());
-                world.reached.insert("the thief gets a seed in a named realm".to_owned());
+                world.success_kinds.insert("the thief gets a seed in a named realm".to_owned());
             }
-            self.transactions.push((asked.transaction_id.to_string(), entry, check.clone()));
+            self.transactions.push((challenge.transaction_id.to_string(), entry, check.clone()));
         }
     }
 
@@ -98,9 +98,10 @@ impl Thief {
         let (kind, realm) =
             (world.pick(&[SessionKind::Portal, SessionKind::Userservice]), world.pick(&REALMS));
         let otp = if world.below(2) == 0 { self.guess(world) } else { String::new() };
-        let at_once = world.below(4) == 0;
-        world.log(format!("thief signs in to {realm} at {kind:?} with {otp:?}, at once: {at_once}"));
-        let Some((session, stage)) = world.site.start_sign_in(kind, &format!("hans@{realm}"), &otp, at_once)
+        let single_step = world.below(4) == 0;
+        world.log(format!("thief signs in to {realm} at {kind:?} with {otp:?}, at once: {single_step}"));
+        let Some((session, stage)) =
+            world.site.start_sign_in(kind, &format!("hans@{realm}"), &otp, single_step)
         else {
             return;
         };
@@ -119,9 +120,9 @@ impl Thief {
             let named = Some(serial).filter(|_| matches!(step, VerifyStep::Challenge) || world.below(2) == 0);
             let proven = world.site.step(session, step, named, id.as_deref());
             succeeded |= proven.accepted;
-            if let Some(asked) = proven.prompt.and_then(|asked| asked.challenge) {
+            if let Some(challenge) = proven.prompt.and_then(|challenge| challenge.challenge) {
                 let login = request(&format!("hans@{realm}"), "");
-                self.transactions.push((asked.transaction_id().to_string(), EntryPoint::Validate, login));
+                self.transactions.push((challenge.transaction_id().to_string(), EntryPoint::Validate, login));
             }
         }
         succeeded |= world.site.begin(session, "totp", None).is_ok();
@@ -150,7 +151,7 @@ impl Thief {
         let (entry, Some(code)) = (world.pick(&LOGINS), OTPS.get(self.counter)) else { return };
         let opened =
             world.site.from("203.0.113.66").log_in_at(entry, request("hans@partners", OTHER_HANS_PIN));
-        if !opened.challenges().iter().any(|asked| asked.serial.as_str() == "N1") {
+        if !opened.challenges().iter().any(|challenge| challenge.serial.as_str() == "N1") {
             return;
         }
         let foreign = world.with_random_source(answer("hans", code, &transaction(&opened)));
@@ -162,7 +163,7 @@ impl Thief {
             .accepted
         {
             self.counter += 1;
-            world.reached.insert("the other hans logs in to the partners realm".to_owned());
+            world.success_kinds.insert("the other hans logs in to the partners realm".to_owned());
         }
     }
 }

@@ -24,7 +24,7 @@ pub(super) struct World {
     pub(super) waived: Vec<&'static str>,
     pub(super) auto_enrolling: Vec<&'static str>,
     /// The kinds of success that have occurred.
-    pub(super) reached: BTreeSet<String>,
+    pub(super) success_kinds: BTreeSet<String>,
     /// The events so far, for failure messages.
     history: Vec<String>,
 }
@@ -42,7 +42,7 @@ impl World {
             has_mfa_login: false,
             waived: Vec::new(),
             auto_enrolling: Vec::new(),
-            reached: BTreeSet::new(),
+            success_kinds: BTreeSet::new(),
             history: vec![format!("world {seed}")],
         };
         world.generate_realms();

@@ -43,7 +43,7 @@ fn bearer(headers: &HeaderMap) -> Option<&str> {
 }
 
 /// Returns the token issued by `/privacyidea/auth`, which is sent without a scheme.
-fn plugin_token(headers: &HeaderMap) -> Option<&str> {
+fn privacyidea_token(headers: &HeaderMap) -> Option<&str> {
     headers.get("pi-authorization").or_else(|| headers.get(AUTHORIZATION))?.to_str().ok()
 }
 
@@ -84,9 +84,9 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
         return admit_key(call, endpoint, &*state, key);
     }
     if let Some(token) =
-        plugin_token(&parts.headers).filter(|_| endpoint.metrics.path.starts_with(PRIVACYIDEA))
+        privacyidea_token(&parts.headers).filter(|_| endpoint.metrics.path.starts_with(PRIVACYIDEA))
     {
-        let checked = ScopedToken::PLUGIN.check(&*state, &node.keyring(), token, node.store().now());
+        let checked = ScopedToken::PRIVACYIDEA.check(&*state, &node.keyring(), token, node.store().now());
         let mut claims = checked.map_err(|_| Denied::NotAuthenticated)?;
         if !call.shared.membership.allows(node, &mut claims).await {
             return Err(Denied::NotAuthenticated);
@@ -137,12 +137,12 @@ pub(crate) async fn authorize(call: &Call, access: Access) -> Result<(), Failure
 }
 
 fn admit_key(call: &mut Call, endpoint: &Endpoint, state: &dyn StateRead, key: &str) -> Result<(), Denied> {
-    let holder =
+    let caller =
         VerifiedApiKey::verify(state, key, call.shared.node.store().now()).ok_or(Denied::NotAuthenticated)?;
     let (scope, is_write) = (scope_for_path(endpoint.metrics.path), endpoint.methods == Methods::Post);
-    let allowed = holder.allows(scope, is_write);
-    let name = holder.administrator.login.clone();
-    call.caller.administrator = Some(holder.administrator);
+    let allowed = caller.allows(scope, is_write);
+    let name = caller.administrator.login.clone();
+    call.caller.administrator = Some(caller.administrator);
     if allowed { Ok(()) } else { Err(Denied::OutOfScope(name)) }
 }
 

@@ -22,7 +22,7 @@ const GRACE: u64 = 2;
 const DAY: u64 = 86_400;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Licence {
+pub struct License {
     /// The entries in file order.
     pub entries: Vec<(String, String)>,
     /// The entry lines, as covered by the signature.
@@ -32,7 +32,7 @@ pub struct Licence {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum LicenceError {
+pub enum LicenseError {
     /// A BEGIN or END line is missing.
     #[error("the line '{0}' is missing")]
     MissingMarker(&'static str),
@@ -54,22 +54,22 @@ pub enum Volume {
     Users(u64),
 }
 
-impl Licence {
-    pub fn parse(text: &str) -> Result<Self, LicenceError> {
+impl License {
+    pub fn parse(text: &str) -> Result<Self, LicenseError> {
         let lines = between(text, BEGIN, END)?;
         let mut entries = Vec::new();
         let mut signed = String::new();
         for (number, line) in lines.lines().map(str::trim).filter(|line| !line.is_empty()).enumerate() {
-            let (key, value) = line.split_once('=').ok_or(LicenceError::Entry(number + 1))?;
+            let (key, value) = line.split_once('=').ok_or(LicenseError::Entry(number + 1))?;
             entries.push((key.trim().to_owned(), value.trim().to_owned()));
             signed.push_str(line);
             signed.push('\n');
         }
         if entries.len() < ENTRIES_MIN {
-            return Err(LicenceError::TooFewEntries(entries.len()));
+            return Err(LicenseError::TooFewEntries(entries.len()));
         }
         let encoded: String = between(text, BEGIN_SIGNATURE, END_SIGNATURE)?.split_whitespace().collect();
-        let signature = BASE64.decode(encoded.as_bytes()).map_err(|_| LicenceError::Signature)?;
+        let signature = BASE64.decode(encoded.as_bytes()).map_err(|_| LicenseError::Signature)?;
         Ok(Self { entries, signed, signature })
     }
 
@@ -112,18 +112,18 @@ impl Licence {
         }
         let volume = self.volume()?;
         let used = used(state, volume);
-        let (most, what) = match volume {
-            Volume::Tokens(most) => (most, "active tokens"),
-            Volume::Users(most) => (most, "users with active tokens"),
+        let (max, unit) = match volume {
+            Volume::Tokens(max) => (max, "active tokens"),
+            Volume::Users(max) => (max, "users with active tokens"),
         };
-        let exceeded = used > most.saturating_add(GRACE);
-        exceeded.then(|| format!("there are {used} {what}, the subscription is for {most}"))
+        let exceeded = used > max.saturating_add(GRACE);
+        exceeded.then(|| format!("there are {used} {unit}, the subscription is for {max}"))
     }
 }
 
-fn between<'a>(text: &'a str, begin: &'static str, end: &'static str) -> Result<&'a str, LicenceError> {
-    let (_, rest) = text.split_once(begin).ok_or(LicenceError::MissingMarker(begin))?;
-    rest.split_once(end).map(|(inner, _)| inner).ok_or(LicenceError::MissingMarker(end))
+fn between<'a>(text: &'a str, begin: &'static str, end: &'static str) -> Result<&'a str, LicenseError> {
+    let (_, rest) = text.split_once(begin).ok_or(LicenseError::MissingMarker(begin))?;
+    rest.split_once(end).map(|(inner, _)| inner).ok_or(LicenseError::MissingMarker(end))
 }
 
 /// Parses an expiry date into days since 1970. Returns `Some(None)` for `never`.
@@ -196,17 +196,17 @@ pub(crate) mod tests {
 
     #[test]
     fn files_are_read() {
-        let licence = Licence::parse(&file("token-num=5\nexpire=never")).unwrap();
-        assert_eq!(licence.signature, [0, 1, 2, 3, 4]);
-        assert_eq!((licence.get("licensee"), licence.volume()), (Some("c"), Some(Volume::Tokens(5))));
+        let license = License::parse(&file("token-num=5\nexpire=never")).unwrap();
+        assert_eq!(license.signature, [0, 1, 2, 3, 4]);
+        assert_eq!((license.get("licensee"), license.volume()), (Some("c"), Some(Volume::Tokens(5))));
         assert!(
-            licence.signed.starts_with("comment=a\nissuer=b\n") && licence.signed.ends_with("expire=never\n")
+            license.signed.starts_with("comment=a\nissuer=b\n") && license.signed.ends_with("expire=never\n")
         );
-        assert_eq!(Licence::parse("x"), Err(LicenceError::MissingMarker(BEGIN)));
-        assert_eq!(Licence::parse(&file("nonsense")), Err(LicenceError::Entry(10)));
-        assert_eq!(Licence::parse(&file("")), Err(LicenceError::TooFewEntries(9)));
+        assert_eq!(License::parse("x"), Err(LicenseError::MissingMarker(BEGIN)));
+        assert_eq!(License::parse(&file("nonsense")), Err(LicenseError::Entry(10)));
+        assert_eq!(License::parse(&file("")), Err(LicenseError::TooFewEntries(9)));
         let corrupt = file("expire=never").replace("AAEC", "***");
-        assert_eq!(Licence::parse(&corrupt), Err(LicenceError::Signature));
+        assert_eq!(License::parse(&corrupt), Err(LicenseError::Signature));
     }
 
     #[test]
@@ -226,10 +226,10 @@ pub(crate) mod tests {
             ("4 Days", false),
             ("tomorrow", false),
         ] {
-            let licence = Licence::parse(&file(&format!("expire={expire}"))).unwrap();
-            assert_eq!(licence.problem(&state, now, installed).is_none(), valid, "{expire}");
+            let license = License::parse(&file(&format!("expire={expire}"))).unwrap();
+            assert_eq!(license.problem(&state, now, installed).is_none(), valid, "{expire}");
             let has_end = !matches!(expire, "never" | "tomorrow");
-            let last = licence.last_day(installed);
+            let last = license.last_day(installed);
             assert_eq!(last.is_some(), has_end, "{expire}");
             assert_eq!(last.is_none_or(|last| last.0 + DAY * 1000 > now.0), valid || !has_end, "{expire}");
         }

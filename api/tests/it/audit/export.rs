@@ -27,8 +27,8 @@ fn check(lines: &[Value], key: PublicKey) -> Result<u64, ExportVerifyError> {
     let mut check = ExportVerifier::new(chain_position(&lines[0]["before"]), key);
     for line in &lines[1..] {
         let row: HistoryRow = serde_json::from_value(line["row"].clone()).unwrap();
-        let place = chain_position(line);
-        check.add(place.number, &row, &place.hash)?;
+        let position = chain_position(line);
+        check.add(position.number, &row, &position.hash)?;
     }
     Ok(check.signed().1)
 }

@@ -20,8 +20,10 @@ impl Separators {
     pub(super) fn new(all: Vec<Separator>) -> Self {
         let ends = all.first().zip(all.last()).into_iter().flat_map(|(first, last)| first.iter().zip(last));
         let shared: Box<[u8]> = ends.map_while(|(first, last)| (first == last).then_some(*first)).collect();
-        let numbers =
-            all.iter().map(|border| abbreviate(border.get(shared.len()..).unwrap_or_default())).collect();
+        let numbers = all
+            .iter()
+            .map(|separator| abbreviate(separator.get(shared.len()..).unwrap_or_default()))
+            .collect();
         Self { keys: all, common_prefix: shared, abbreviated: numbers }
     }
 
@@ -41,7 +43,11 @@ impl Separators {
         let end = self.abbreviated.partition_point(|number| *number <= target);
         let start =
             end - self.abbreviated.iter().take(end).rev().take_while(|number| **number == target).count();
-        start + self.keys.get(start..end).map_or(0, |ties| ties.partition_point(|border| **border <= *key))
+        start
+            + self
+                .keys
+                .get(start..end)
+                .map_or(0, |ties| ties.partition_point(|separator| **separator <= *key))
     }
 }
 
@@ -82,11 +88,11 @@ mod tests {
             ends in btree_set(any_key(), 0..30),
             others in vec(any_key(), 10),
         ) {
-            let whole = |end: &Vec<u8>| [&*shared, end].concat();
-            let borders = Separators::new(ends.iter().map(|end| whole(end).into()).collect());
-            for key in ends.iter().chain(&others).map(whole).chain(others.iter().cloned()) {
-                let expected = borders.iter().filter(|border| ***border <= *key).count();
-                prop_assert_eq!(borders.upper_bound(&key), expected, "{:?}", key);
+            let full_key = |end: &Vec<u8>| [&*shared, end].concat();
+            let separators = Separators::new(ends.iter().map(|end| full_key(end).into()).collect());
+            for key in ends.iter().chain(&others).map(full_key).chain(others.iter().cloned()) {
+                let expected = separators.iter().filter(|separator| ***separator <= *key).count();
+                prop_assert_eq!(separators.upper_bound(&key), expected, "{:?}", key);
             }
         }
     }

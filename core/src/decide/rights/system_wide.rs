@@ -124,7 +124,7 @@ pub(crate) fn has_cluster_right(cx: &mut Context<'_>, action: &str) -> Result<bo
 
 #[cfg(test)]
 mod tests {
-    use super::super::super::sample::{add_policy, add_policy_for, as_root, root};
+    use super::super::super::fixtures::{add_policy, add_policy_for, as_root, root};
     use super::*;
     use crate::decide::admins::api_key;
     use crate::facts::Administrator;

@@ -44,14 +44,14 @@ impl ExportVerifier {
         if number != next {
             return Err(ExportVerifyError::Missing(next));
         }
-        if !chain_row(&self.last.hash, number, row).is_ok_and(|made| made == *hash) {
+        if !chain_row(&self.last.hash, number, row).is_ok_and(|computed| computed == *hash) {
             return Err(ExportVerifyError::Changed(number));
         }
         if let HistoryRow::Seal(seal) = row {
-            let fits = self.recent.get(&seal.number).is_none_or(|hash| *hash == seal.hash);
+            let hash_matches = self.recent.get(&seal.number).is_none_or(|hash| *hash == seal.hash);
             // A signature for rows before the export proves nothing about those in it.
             let within = self.recent.contains_key(&seal.number);
-            if !fits || !self.key.verifies(seal) {
+            if !hash_matches || !self.key.verifies(seal) {
                 return Err(ExportVerifyError::Seal(number));
             }
             if within {

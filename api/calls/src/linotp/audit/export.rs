@@ -19,27 +19,27 @@ use tracing::Instrument as _;
 const LINES: HeaderValue = HeaderValue::from_static("application/x-ndjson");
 const CHUNK_ROWS: usize = 1000;
 
-pub(crate) const TRAIL: Doc = Doc::new(
+pub(crate) const EXPORT: Doc = Doc::new(
     "Exports the audit log with its hashes and signatures.",
     &[Content::Other("application/x-ndjson")],
 )
 .takes(&[&[optional("from", Number, "number of the first row; the oldest if omitted")]]);
 
-pub(crate) async fn trail(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn export(call: Call) -> Result<Reply, Failure> {
     let from = call.params.number::<u64>("from")?.unwrap_or(1);
     // Only signed rows can be verified elsewhere. An unsigned export is still evidence, so a failure does not stop it.
     if let Err(error) = call.shared.node.seal_audit().await {
         tracing::warn!(error = %error, "failed to sign the audit log before an export");
     }
-    let trail = call.shared.node.audit_log().await?;
+    let audit_log = call.shared.node.audit_log().await?;
     call.run(ViewAudit::default()).await?;
     let (sender, chunks) = ChunkedBody::channel();
-    tokio::spawn(send(trail, from, sender).instrument(request_span()));
+    tokio::spawn(send(audit_log, from, sender).instrument(request_span()));
     Ok(Reply::streamed(LINES, chunks))
 }
 
-async fn send(trail: AuditLogReader, from: u64, sender: ChunkSender) {
-    let mut before = match trail.before(from).await {
+async fn send(audit_log: AuditLogReader, from: u64, sender: ChunkSender) {
+    let mut before = match audit_log.before(from).await {
         Ok(before) => before,
         Err(error) => {
             tracing::warn!(error = %error, "failed to export the audit log");
@@ -53,10 +53,10 @@ async fn send(trail: AuditLogReader, from: u64, sender: ChunkSender) {
         if !sender.send(std::mem::take(&mut text)).await {
             return;
         }
-        if before.number >= trail.head().number {
+        if before.number >= audit_log.head().number {
             return sender.finish();
         }
-        let rows = match trail.rows_with_hashes(before.number.saturating_add(1), CHUNK_ROWS).await {
+        let rows = match audit_log.rows_with_hashes(before.number.saturating_add(1), CHUNK_ROWS).await {
             Ok(rows) if !rows.is_empty() => rows,
             Ok(_) => return,
             Err(error) => {

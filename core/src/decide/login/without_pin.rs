@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::attempt::LoginInput;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
-use crate::decide::authentication::AuthContext;
+use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::validate::{Verdict, check_unless_garbled};
 use crate::decide::stored::tokens::change_token;

@@ -15,7 +15,7 @@ pub struct LoginSource {
     pub entry: EntryPoint,
     pub radius_client: Option<String>,
     /// The end user's device or host, as reported by the client.
-    pub station: Option<Station>,
+    pub station: Option<CallingStation>,
     /// Whether the client can show only one line of text.
     pub is_text_only: bool,
 }
@@ -29,9 +29,9 @@ impl From<EntryPoint> for LoginSource {
 /// Calling-Station-Id or `PAM_RHOST`, as reported by the client. Limited to one short line because it is stored and
 /// shown on phones.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Station(String);
+pub struct CallingStation(String);
 
-impl Station {
+impl CallingStation {
     /// Returns `None` if `reported` is blank.
     #[must_use]
     pub fn new(reported: &str) -> Option<Self> {
@@ -67,7 +67,7 @@ impl<'a> AuthContext<'a> {
     pub(crate) fn new(cx: &Context<'a>, source: &'a LoginSource, user: Option<&'a KnownUser>) -> Self {
         Self {
             radius_client: source.radius_client.as_deref(),
-            station: source.station.as_ref().map(Station::as_str),
+            station: source.station.as_ref().map(CallingStation::as_str),
             ..Self::direct(cx, source.entry, user)
         }
     }
@@ -111,8 +111,8 @@ mod tests {
 
     #[test]
     fn a_station_is_one_short_line() {
-        assert_eq!(Station::new(" \t"), None);
-        assert_eq!(Station::new(" 10.0.0.1\n(safe) ").unwrap().as_str(), "10.0.0.1 (safe)");
-        assert_eq!(Station::new(&"ä".repeat(500)).unwrap().as_str(), "ä".repeat(126));
+        assert_eq!(CallingStation::new(" \t"), None);
+        assert_eq!(CallingStation::new(" 10.0.0.1\n(safe) ").unwrap().as_str(), "10.0.0.1 (safe)");
+        assert_eq!(CallingStation::new(&"ä".repeat(500)).unwrap().as_str(), "ä".repeat(126));
     }
 }

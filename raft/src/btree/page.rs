@@ -38,10 +38,10 @@ pub(super) fn insert(page: &mut Page, key: &[u8], new: &[u8]) -> (bool, Option<(
         old.copy_from_slice(new);
         return (false, None);
     }
-    let place = entry_range(page, key);
+    let range = entry_range(page, key);
     // Never split before the new entry, so that sequential inserts produce full pages even in the middle of the map.
-    let (is_new, min_offset) = (place.is_empty(), place.start);
-    let mut changed = splice(page, place, Some((key, new)));
+    let (is_new, min_offset) = (range.is_empty(), range.start);
+    let mut changed = splice(page, range, Some((key, new)));
     let next = split(&mut changed, min_offset);
     *page = changed.into();
     (is_new, next)
@@ -49,12 +49,12 @@ pub(super) fn insert(page: &mut Page, key: &[u8], new: &[u8]) -> (bool, Option<(
 
 /// Removes `key`. Returns true if it was present.
 pub(super) fn remove(page: &mut Page, key: &[u8]) -> bool {
-    let place = entry_range(page, key);
-    let was_there = !place.is_empty();
-    if was_there {
-        *page = splice(page, place, None).into();
+    let range = entry_range(page, key);
+    let existed = !range.is_empty();
+    if existed {
+        *page = splice(page, range, None).into();
     }
-    was_there
+    existed
 }
 
 /// Returns the byte range of the entry for `key`, or an empty range at its insertion point.

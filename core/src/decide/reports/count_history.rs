@@ -11,9 +11,9 @@ use crate::context::{Context, Request};
 use crate::decide::policies::local_time;
 use crate::decide::rights::visible_realms;
 use crate::decision::Stop;
+use crate::policy::action_syntax::{RawValue, parse_items};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::access::{READ, TOKEN_STATUS, TOKEN_TOTAL, TOKEN_USER_TOTAL};
-use crate::policy::items::{RawValue, parse_items};
 use crate::policy::query::{Lookup, Precedence};
 use crate::policy::{NO_REALM, Scope, Subject};
 use crate::record::{IndexKey, Key, Record, ReportFloorsV1, TokenHead, TokenType, TokenV1};
@@ -260,7 +260,7 @@ impl Request for DeleteReports {
 mod tests {
     use super::*;
     use crate::decide::directory::user::UserParams;
-    use crate::decide::sample::add_policy;
+    use crate::decide::fixtures::add_policy;
     use crate::policy::catalogue::access::{DELETE_ALL, SHOW};
     use crate::test_state::TestState;
     use crate::token::init::{Init, SeedSource};
@@ -276,8 +276,8 @@ mod tests {
 
     fn enroll(state: &mut TestState, serial: &str, login: &str) {
         state.caller.action = "admin/init".to_owned();
-        state.caller.administrator = Some(crate::decide::sample::root());
-        let (user, seed) = (UserParams::login(login), SeedSource { given: None, generate: true });
+        state.caller.administrator = Some(crate::decide::fixtures::root());
+        let (user, seed) = (UserParams::login(login), SeedSource { provided: None, generate: true });
         let init = Init { serial: Some(serial.to_owned()), seed, user, ..Init::default() };
         state.run(&init).unwrap();
     }

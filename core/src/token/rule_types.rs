@@ -100,7 +100,7 @@ pub enum ResponseMode {
     /// The request names the transaction; the whole submission is the OTP.
     ByTransaction,
     /// While a challenge is open, any input other than the bare PIN is a response, including PIN plus OTP.
-    WheneverOpen,
+    WhileOpen,
     /// PIN and OTP together at any time; the bare OTP if the request names the transaction.
     Anytime,
     /// The phone responds directly, and the client only polls for the result.
@@ -115,7 +115,7 @@ pub enum ResyncUpdate {
     #[default]
     Keep,
     Remember(AutoResync),
-    Forget,
+    Clear,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

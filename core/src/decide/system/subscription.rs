@@ -9,13 +9,13 @@ use crate::context::{Context, Request};
 use crate::decide::stored::settings::{set_plain, set_secret, stamp};
 use crate::decision::{Refusal, Stop};
 use crate::facts::Question;
-use crate::licence::{Licence, Volume, used};
+use crate::license::{License, Volume, used};
 use crate::policy::catalogue::access::SystemRight;
 use crate::settings::Settings;
 use crate::time::{DateTime, UnixMillis};
 
 /// Setting that holds the hex-encoded file.
-const LICENCE: &str = "license";
+const LICENSE: &str = "license";
 /// Setting that holds the file's signature prefix and installation date, for licences that last a number of days.
 const INSTALLED: &str = "license_duration";
 /// Setting that holds the trusted public keys in PEM format. If it is empty, signatures are not verified.
@@ -27,7 +27,7 @@ const SIGNATURE_PREFIX_LEN: usize = 500;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetSupport {
     /// `license`: the text of the file.
-    pub licence: Option<String>,
+    pub license: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -41,7 +41,7 @@ pub struct ShowSubscription;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Subscription {
-    pub licence: Licence,
+    pub license: License,
     /// The licensed volume and its usage, or `None` if there is no limit.
     pub used: Option<(Volume, u64)>,
     /// The start of the last valid day, or `None` if the subscription never expires.
@@ -52,9 +52,9 @@ pub struct Subscription {
 
 /// Returns the installed file, or `None` if there is none, or it can no longer be read.
 #[must_use]
-pub fn installed(settings: &Settings) -> Option<Licence> {
-    let bytes = HEXLOWER_PERMISSIVE.decode(settings.text(LICENCE)?.trim().as_bytes()).ok()?;
-    Licence::parse(&String::from_utf8_lossy(&bytes)).ok()
+pub fn installed(settings: &Settings) -> Option<License> {
+    let bytes = HEXLOWER_PERMISSIVE.decode(settings.text(LICENSE)?.trim().as_bytes()).ok()?;
+    License::parse(&String::from_utf8_lossy(&bytes)).ok()
 }
 
 impl Request for GetSupportInfo {
@@ -65,7 +65,7 @@ impl Request for GetSupportInfo {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<(String, String)>, Stop> {
         cx.audit.success = true;
         let configuration = cx.view.configuration();
-        Ok(installed(&configuration.settings).map(|licence| licence.entries).unwrap_or_default())
+        Ok(installed(&configuration.settings).map(|license| license.entries).unwrap_or_default())
     }
 }
 
@@ -76,11 +76,11 @@ impl Request for IsSupportValid {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Option<String>, Stop> {
         let configuration = cx.view.configuration();
-        let Some(licence) = installed(&configuration.settings) else {
+        let Some(license) = installed(&configuration.settings) else {
             cx.audit.success = true;
             return Ok(None);
         };
-        let problem = licence_problem(cx, &licence)?;
+        let problem = license_problem(cx, &license)?;
         cx.audit.success = problem.is_none();
         if let Some(problem) = &problem {
             cx.note(problem);
@@ -97,11 +97,11 @@ impl Request for ShowSubscription {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Option<Subscription>, Stop> {
         let configuration = cx.view.configuration();
         cx.audit.success = true;
-        let Some(licence) = installed(&configuration.settings) else { return Ok(None) };
-        let problem = licence_problem(cx, &licence)?;
-        let last_day = licence.last_day(installation_date(cx, &licence)?);
-        let used = licence.volume().map(|volume| (volume, used(cx.view.unrecorded(), volume)));
-        Ok(Some(Subscription { licence, used, last_day, problem }))
+        let Some(license) = installed(&configuration.settings) else { return Ok(None) };
+        let problem = license_problem(cx, &license)?;
+        let last_day = license.last_day(installation_date(cx, &license)?);
+        let used = license.volume().map(|volume| (volume, used(cx.view.unrecorded(), volume)));
+        Ok(Some(Subscription { license, used, last_day, problem }))
     }
 }
 
@@ -112,17 +112,17 @@ impl Request for SetSupport {
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let text = self.licence.as_deref().filter(|text| !text.trim().is_empty());
+        let text = self.license.as_deref().filter(|text| !text.trim().is_empty());
         let text = text.ok_or_else(|| Refusal::Other("the subscription file is missing".to_owned()))?;
         let refuse =
             |problem: &str| Refusal::Other(format!("the subscription file cannot be used: {problem}"));
-        let licence = Licence::parse(text).map_err(|error| refuse(&error.to_string()))?;
-        let day = installation_date(cx, &licence)?;
-        if let Some(problem) = licence_problem(cx, &licence)? {
+        let license = License::parse(text).map_err(|error| refuse(&error.to_string()))?;
+        let day = installation_date(cx, &license)?;
+        if let Some(problem) = license_problem(cx, &license)? {
             return Err(refuse(&problem).into());
         }
-        set_plain(cx, LICENCE, &HEXLOWER_PERMISSIVE.encode(text.as_bytes()));
-        set_secret(cx, INSTALLED, &format!("{}:{}", signature_prefix(&licence), format_date(day)))?;
+        set_plain(cx, LICENSE, &HEXLOWER_PERMISSIVE.encode(text.as_bytes()));
+        set_secret(cx, INSTALLED, &format!("{}:{}", signature_prefix(&license), format_date(day)))?;
         stamp(cx);
         cx.audit.success = true;
         Ok(())
@@ -130,35 +130,35 @@ impl Request for SetSupport {
 }
 
 /// Returns the reason a licence is currently invalid, if any.
-pub(crate) fn licence_problem(cx: &mut Context<'_>, licence: &Licence) -> Result<Option<String>, Stop> {
+pub(crate) fn license_problem(cx: &mut Context<'_>, license: &License) -> Result<Option<String>, Stop> {
     let configuration = cx.view.configuration();
     if let Some(public_key) = configuration.settings.text(PUBLIC_KEY).filter(|key| !key.trim().is_empty()) {
         let question = Question::VerifySignature {
             public_key: public_key.to_owned(),
-            message: licence.signed.clone(),
-            signature: licence.signature.clone(),
+            message: license.signed.clone(),
+            signature: license.signature.clone(),
         };
         if !cx.ask_bool(question)? {
             return Ok(Some("its signature is not valid".to_owned()));
         }
     }
-    let day = installation_date(cx, licence)?;
-    Ok(licence.problem(cx.view.unrecorded(), cx.facts.now, day))
+    let day = installation_date(cx, license)?;
+    Ok(license.problem(cx.view.unrecorded(), cx.facts.now, day))
 }
 
-fn signature_prefix(licence: &Licence) -> String {
-    let mut signature = BASE64.encode(&licence.signature);
+fn signature_prefix(license: &License) -> String {
+    let mut signature = BASE64.encode(&license.signature);
     signature.truncate(SIGNATURE_PREFIX_LEN);
     signature
 }
 
 /// Returns the day a file was installed: today, unless the same file was installed before.
-fn installation_date(cx: &mut Context<'_>, licence: &Licence) -> Result<UnixMillis, Stop> {
+fn installation_date(cx: &mut Context<'_>, license: &License) -> Result<UnixMillis, Stop> {
     let configuration = cx.view.configuration();
     let known = configuration.settings.decrypted(INSTALLED, cx.facts.keyring)?;
     let day = known.as_ref().and_then(|text| {
         let (signature, day) = text.expose().rsplit_once(':')?;
-        (signature == signature_prefix(licence)).then(|| parse_date(day)).flatten()
+        (signature == signature_prefix(license)).then(|| parse_date(day)).flatten()
     });
     Ok(day.unwrap_or(cx.facts.now))
 }
@@ -177,13 +177,13 @@ fn parse_date(text: &str) -> Option<UnixMillis> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::sample::add_token;
+    use crate::decide::fixtures::add_token;
     use crate::facts::Answer;
-    use crate::licence::tests::file;
+    use crate::license::tests::file;
     use crate::test_state::TestState;
 
     fn set(state: &mut TestState, entries: &str) -> Result<(), Refusal> {
-        state.run(&SetSupport { licence: Some(file(entries)) })
+        state.run(&SetSupport { license: Some(file(entries)) })
     }
 
     #[test]
@@ -192,8 +192,8 @@ mod tests {
         assert_eq!(state.run(&GetSupportInfo), Ok(Vec::new()));
         assert_eq!(state.run(&IsSupportValid), Ok(None));
         assert_eq!(state.run(&ShowSubscription), Ok(None));
-        assert!(state.run(&SetSupport { licence: None }).is_err());
-        assert!(state.run(&SetSupport { licence: Some("x".to_owned()) }).is_err());
+        assert!(state.run(&SetSupport { license: None }).is_err());
+        assert!(state.run(&SetSupport { license: Some("x".to_owned()) }).is_err());
     }
 
     #[test]
@@ -209,10 +209,10 @@ mod tests {
         add_token(&mut state, "A4", None, &[]);
         let problem = "there are 4 active tokens, the subscription is for 1".to_owned();
         assert_eq!(state.run(&IsSupportValid), Ok(Some(problem.clone())));
-        let shown = state.run(&ShowSubscription).unwrap().unwrap();
-        assert_eq!((shown.used, shown.problem), (Some((Volume::Tokens(1), 4)), Some(problem)));
+        let subscription = state.run(&ShowSubscription).unwrap().unwrap();
+        assert_eq!((subscription.used, subscription.problem), (Some((Volume::Tokens(1), 4)), Some(problem)));
         // `date -u -d '2026-11-21 + 10 days' +%s`
-        assert_eq!(shown.last_day, Some(UnixMillis::from_seconds(1_796_083_200)));
+        assert_eq!(subscription.last_day, Some(UnixMillis::from_seconds(1_796_083_200)));
         state.change_token("A4", |token| token.active = false);
         state.now = state.now.plus_seconds(11 * 86_400);
         assert_eq!(state.run(&IsSupportValid), Ok(Some("the subscription has expired".to_owned())));
@@ -227,11 +227,11 @@ mod tests {
     fn a_signature_is_verified_if_there_is_a_key() {
         let mut state = TestState::with_users();
         state.set(PUBLIC_KEY, "key");
-        let licence = Licence::parse(&file("expire=never")).unwrap();
+        let license = License::parse(&file("expire=never")).unwrap();
         let question = Question::VerifySignature {
             public_key: "key".to_owned(),
-            message: licence.signed,
-            signature: licence.signature,
+            message: license.signed,
+            signature: license.signature,
         };
         state.answers = vec![(question.clone(), Answer::Verdict(false))];
         let refused = set(&mut state, "expire=never").unwrap_err().to_string();

@@ -119,8 +119,8 @@ impl PagedMap {
 }
 
 impl Node {
-    fn branch(borders: Vec<Separator>, children: Vec<Self>) -> Self {
-        Self::Branch(Arc::new(Branch { separators: Arc::new(Separators::new(borders)), children }))
+    fn branch(all_separators: Vec<Separator>, children: Vec<Self>) -> Self {
+        Self::Branch(Arc::new(Branch { separators: Arc::new(Separators::new(all_separators)), children }))
     }
 
     /// Returns whether the key is new and, if this node was split, the separator and right sibling.
@@ -146,11 +146,11 @@ impl Node {
             Self::Branch(branch) => {
                 let (at, branch) = (branch.child_index(key), Arc::make_mut(branch));
                 let Some(child) = branch.children.get_mut(at) else { return false };
-                let was_there = child.remove(key);
+                let existed = child.remove(key);
                 if child.is_underfull() && !at.checked_sub(1).is_some_and(|before| branch.try_merge(before)) {
                     branch.try_merge(at);
                 }
-                was_there
+                existed
             }
         }
     }
@@ -172,8 +172,9 @@ impl Node {
             }
             (Self::Branch(branch), Self::Branch(next)) => {
                 (branch.children.len() + next.children.len() <= CHILDREN_MAX).then(|| {
-                    let borders = [&branch.separators, slice::from_ref(separator), &next.separators].concat();
-                    Self::branch(borders, [&*branch.children, &*next.children].concat())
+                    let separators =
+                        [&branch.separators, slice::from_ref(separator), &next.separators].concat();
+                    Self::branch(separators, [&*branch.children, &*next.children].concat())
                 })
             }
             (Self::Page(_), Self::Branch(_)) | (Self::Branch(_), Self::Page(_)) => None,
@@ -207,7 +208,7 @@ impl Branch {
         };
         let Some(joined) = child.merged(separator, next) else { return false };
         self.children.splice(at..at + 2, [joined]);
-        Arc::make_mut(&mut self.separators).change(|borders| borders.remove(at));
+        Arc::make_mut(&mut self.separators).change(|separators| separators.remove(at));
         true
     }
 }
@@ -305,8 +306,8 @@ mod tests {
                     branch.children.len() == branch.separators.len() + 1
                         && branch.children.len() <= CHILDREN_MAX
                 );
-                let borders = || branch.separators.iter().map(|border| &**border);
-                let bounds = iter::once(first).chain(borders()).zip(borders().map(Some).chain([end]));
+                let separators = || branch.separators.iter().map(|separator| &**separator);
+                let bounds = iter::once(first).chain(separators()).zip(separators().map(Some).chain([end]));
                 let depths: Vec<_> = branch
                     .children
                     .iter()
