@@ -169,7 +169,7 @@ impl Fault {
             Self::ResponsesLost => drop_responses(cluster, &roles).await,
             Self::DiskFull => disk_full(cluster, rng, active_faults, *follower).await?,
             Self::DiskHangs => {
-                active_faults.set_switch(cluster, roles.leader_or_follower(rng), "disk-hangs")?
+                active_faults.set_switch(cluster, roles.leader_or_follower(rng), "disk-hangs")?;
             }
             Self::RollingRestart => rolling_restart(cluster).await?,
             Self::Delay => {
@@ -196,7 +196,7 @@ impl Fault {
                 cluster.ids().into_iter().try_for_each(|id| active_faults.set_switch(cluster, id, &delay))?;
             }
             Self::LowBandwidth => {
-                cluster.network().change_all(|link| link.bytes_per_second = Some(LOW_BANDWIDTH))
+                cluster.network().change_all(|link| link.bytes_per_second = Some(LOW_BANDWIDTH));
             }
             Self::Snapshot => {
                 let number = format!("snapshot {}", rng.between(1, 1 << 40));

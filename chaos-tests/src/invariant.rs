@@ -46,6 +46,13 @@ pub fn ensure_none(invariant: &str, violations: &[String]) -> Result<()> {
     bail!("invariant {invariant} is violated {} times:\n  {}", violations.len(), first.join("\n  "))
 }
 
+/// Checks that no login failed, which planned maintenance must guarantee.
+pub fn all_accepted(record: &Record) -> Result<()> {
+    let failed: Vec<_> = record.attempts.iter().filter(|a| a.outcome != Outcome::Accepted).collect();
+    anyhow::ensure!(failed.is_empty(), "{} logins failed, for example {:?}", failed.len(), failed.first());
+    Ok(())
+}
+
 #[cfg(test)]
 pub(crate) mod histories {
     //! Short notation for histories in tests.
@@ -70,11 +77,4 @@ pub(crate) mod histories {
     pub(crate) fn record(attempts: &[Attempt]) -> Record {
         Record { attempts: attempts.to_vec(), ..Record::default() }
     }
-}
-
-/// Checks that no login failed, which planned maintenance must guarantee.
-pub fn all_accepted(record: &Record) -> Result<()> {
-    let failed: Vec<_> = record.attempts.iter().filter(|a| a.outcome != Outcome::Accepted).collect();
-    anyhow::ensure!(failed.is_empty(), "{} logins failed, for example {:?}", failed.len(), failed.first());
-    Ok(())
 }

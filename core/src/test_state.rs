@@ -409,13 +409,10 @@ impl TestState {
                     user.map_or(String::new(), |user| format!("of {}", user.password)),
                 ))
             }
-            Question::SearchUsers { resolver, .. } => Answer::Users(
-                self.directory
-                    .iter()
-                    .filter(|user| user.resolver == resolver.spec)
-                    .map(|user| user.entry.clone())
-                    .collect(),
-            ),
+            Question::SearchUsers { resolver, .. } => {
+                let matching = self.directory.iter().filter(|user| user.resolver == resolver.spec);
+                Answer::Users(matching.map(|user| user.entry.clone()).collect())
+            }
             Question::UsersById { resolver, user_ids, .. } => {
                 let matching = self.directory.iter().filter(|user| user.resolver == resolver.spec);
                 let matching = matching.filter(|user| user_ids.contains(&user.entry.user_id));

@@ -111,7 +111,7 @@ pub(crate) async fn join_or_bootstrap(node: Node) {
                 }
             }
             JoinOutcome::Admitted => {
-                tracing::info!(node.id = node.config().node.id, "admitted to the cluster")
+                tracing::info!(node.id = node.config().node.id, "admitted to the cluster");
             }
             JoinOutcome::NoCluster | JoinOutcome::Unreachable | JoinOutcome::Wait => {
                 let text = waiting_message(&intent, &round);

@@ -58,7 +58,7 @@ pub(crate) async fn enforce(node: Node) {
         match trim(&node, limit).await {
             Ok(_) => {}
             Err(error @ RetentionError::Corrupt(_)) => {
-                tracing::error!(error = %error, "the audit log cannot be trimmed and will keep growing")
+                tracing::error!(error = %error, "the audit log cannot be trimmed and will keep growing");
             }
             Err(error) => tracing::warn!(error = %error, "failed to trim the audit log"),
         }

@@ -99,7 +99,7 @@ pub fn check(record: &Record) -> Report {
             Verdict::Linearizable => report.linearizable = report.linearizable.saturating_add(1),
             Verdict::Undecided => report.undecided = report.undecided.saturating_add(1),
             Verdict::NotLinearizable(stuck) => {
-                report.violations.push(describe(serial, &calls, &texts, stuck))
+                report.violations.push(describe(serial, &calls, &texts, stuck));
             }
         }
     }

@@ -133,7 +133,7 @@ impl Hotp {
         let target = otp.bytes().fold(0, |number, digit| number * 10 + u64::from(digit - b'0'));
         let mut first = FirstMatch::new();
         self.for_each(range.start, search_len(&range), |counter, value| {
-            first.update(counter, value.ct_eq(&target))
+            first.update(counter, value.ct_eq(&target));
         });
         first.found()
     }

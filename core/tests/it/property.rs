@@ -106,7 +106,7 @@ impl Run {
             | Event::LoginBySerial(distance)
             | Event::Resync(distance) => counter = Some(self.counter(distance)),
             Event::Replay(index) | Event::ResyncWithUsed(index) => {
-                counter = self.accepted.get(index).copied()
+                counter = self.accepted.get(index).copied();
             }
             Event::ResetFailures => self.state.change_usage("A", |usage| usage.fail_count = 0),
             Event::Enable => self.state.change_token("A", |token| token.active = true),

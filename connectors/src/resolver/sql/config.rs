@@ -143,7 +143,7 @@ impl Server {
             match name.trim().to_ascii_lowercase().replace('_', "-").as_str() {
                 "sslmode" | "ssl-mode" => encryption = Some(parse_ssl_mode(&value)?),
                 "sslrootcert" | "ssl-ca" => {
-                    self.ca_certificates = CaCertificates::File(file_path(root_dir, &value))
+                    self.ca_certificates = CaCertificates::File(file_path(root_dir, &value));
                 }
                 "unix-socket" => self.host = value,
                 other => {

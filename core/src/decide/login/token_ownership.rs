@@ -122,7 +122,7 @@ impl Enrollment {
                 LoginMatch::One(UserLookup::Entry(entry)) => {
                     let same_name = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
                     tokens(cx, &same_name).iter().for_each(|(_, token)| {
-                        self.raise_ownership(TokenOwnership::Unknown, is_finished(token))
+                        self.raise_ownership(TokenOwnership::Unknown, is_finished(token));
                     });
                 }
                 LoginMatch::Ambiguous => self.raise_ownership(TokenOwnership::Unknown, true),

@@ -78,7 +78,7 @@ impl Draft {
         let scope = sent.text("scope", |value| value);
         let known = Scope::find(&scope);
         let empty_means_all = known.is_some_and(Scope::empty_means_wildcard);
-        let or_star = |submitted: Option<&str>, shown: String, completes: bool| match submitted.map(str::trim)
+        let or_star = |submitted: Option<&str>, value: String, completes: bool| match submitted.map(str::trim)
         {
             None => value,
             Some("") if completes => "*".to_owned(),

@@ -53,7 +53,7 @@ pub(crate) fn update_target(
             apply_resync_update(usage, target.resync);
         }
         (TargetUpdate::ResyncOnly | TargetUpdate::Accepted { .. }, _) => {
-            apply_resync_update(Arc::make_mut(&mut usage), target.resync)
+            apply_resync_update(Arc::make_mut(&mut usage), target.resync);
         }
     }
     if usage != before {
