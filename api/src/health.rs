@@ -29,7 +29,7 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
     Ok(Reply::bare_json(&Status { status: "alive", uptime, version: VERSION_NUMBER }))
 }
 
-pub(crate) const ALIVE: Doc = Doc::new("Tells that the node is alive.", &[Content::Other("Liveness check.")]);
+pub(crate) const ALIVE: Doc = Doc::new("Liveness check.", &[Content::Other("text/plain")]);
 
 /// `GET /healthz`: succeeds while the process is running.
 pub(crate) async fn alive(_: Call) -> Result<Reply, Failure> {

@@ -14,8 +14,8 @@ use tessera_api_http::reply::Reply;
 use self::redact::RandomRounding;
 
 pub(crate) const METRICS: Doc = Doc::new(
-    "Metrics in the text format of Prometheus.",
-    &[Content::Other("Returns metrics in the Prometheus text format.")],
+    "Returns metrics in the Prometheus text format.",
+    &[Content::Other("text/plain")],
 )
 .notes(
     "Available to addresses in the node's `http.metrics_clients`. API keys with the `monitoring` scope get \

@@ -4,6 +4,7 @@
 //! connectors, the admin forms and the CLI's prompts. Keys are LinOTP's. Labels and help are in English; the admin UI
 //! translates them by key.
 
+pub mod mask;
 pub mod provider;
 pub mod resolver;
 
@@ -134,8 +135,8 @@ pub fn by_role(fields: &'static [Field], role: Role) -> Option<&'static Field> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fields::mask::is_secret;
     use crate::message::class::ProviderClass;
-    use crate::message::mask::is_secret;
     use crate::record::ResolverKind;
 
     #[test]

@@ -3,7 +3,6 @@
 //! The policies that configure them are evaluated in [`crate::decide::messages::wording`].
 
 pub mod class;
-pub mod mask;
 pub mod route;
 pub mod text;
 

@@ -428,7 +428,7 @@ mod tests {
             .unwrap()
             .map(|entry| entry.unwrap().file_name().into_string().unwrap())
             .filter(|name| {
-                !["challenge.rs", "exchange.rs", "init.rs", "phone", "phone.rs", "profile.rs"]
+                !["challenge.rs", "rule_types.rs", "init.rs", "phone", "phone.rs", "profile.rs"]
                     .contains(&name.as_str())
             })
             .map(|name| name.trim_end_matches(".rs").to_owned())

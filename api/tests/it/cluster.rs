@@ -43,7 +43,7 @@ async fn node_ids_are_unique_and_tokens_are_shown_once() {
     let (code, message, _) = admin.post("/cluster/token", "replaces=7").await.error();
     assert_eq!((code, message.as_str()), (-311, "node 7 cannot be replaced: the members are 1"));
     let (_, message, _) = admin.post("/cluster/token", "lifetime=0").await.error();
-    assert!(message.contains("1 to 604800 seconds"), "{message}");
+    assert!(message.contains("between 1 and 604800 seconds"), "{message}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -225,7 +225,7 @@ mod tests {
             attempt(10, 19, 2, Valid(4), Accepted),
             attempt(20, 29, 3, Wrong, Rejected),
         ]));
-        let marked = report.violations[0].lines().find(|line| line.contains('>') && line.contains("Right"));
+        let marked = report.violations[0].lines().find(|line| line.contains('>') && line.contains("Valid"));
         assert!(marked.is_some_and(|line| line.contains("at node 2")), "{report:?}");
     }
 }

@@ -4,10 +4,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde_json::{Map, Value};
+use tessera_core::fields::mask::redact_response;
 use tessera_core::fields::{self, Field};
 use tessera_core::message::ProviderRef;
 use tessera_core::message::class::ProviderClass;
-use tessera_core::message::mask::redact_response;
 use tessera_core::record::Channel;
 use tessera_core::sealed_fields::provider_context;
 use tessera_core::secret::{Keyring, Purpose, SecretText};

@@ -183,7 +183,7 @@ fn unusable_seeds_are_refused() {
             "The provided token seed contains non-hexadecimal characters"
         );
         assert!(matches!(refused(&with("313")), Refusal::InvalidSeed(_)), "odd number of digits");
-        assert!(matches!(refused(&with(&"ab".repeat(600))), Refusal::Other(_)), "too long");
+        assert!(matches!(refused(&with(&"ab".repeat(600))), Refusal::InvalidSeed(_)), "too long");
     }
 }
 

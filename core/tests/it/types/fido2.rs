@@ -200,7 +200,7 @@ fn errors_name_the_missing_prerequisite() {
     let wrong = refused(&mut state, &request("F1", Some("{}".to_owned())));
     assert!(wrong.to_string().contains("expected the browser's response"), "{wrong}");
     let early = refused(&mut state, &request("F2", Some("{}".to_owned())));
-    assert!(early.to_string().contains("no registration"), "{early}");
+    assert!(early.to_string().contains("no passkey registration"), "{early}");
 }
 
 #[test]

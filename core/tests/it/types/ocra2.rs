@@ -441,7 +441,7 @@ fn suites_seeds_and_digits_are_checked() {
     };
     assert_eq!(refused(&with(None, false)), Refusal::MissingParameter("otpkey"));
     assert_eq!(refused(&with(Some(HEX), true)), Refusal::SeedGivenAndGenerated);
-    assert!(matches!(refused(&with(Some("313"), false)), Refusal::Other(_)));
+    assert!(matches!(refused(&with(Some("313"), false)), Refusal::InvalidSeed(_)));
     let mut state = with_token(&Init { ocra: OcraParams::default(), ..of_type("ocra2", HEX) });
     let suite = state.token("A").info.get("ocrasuite").cloned();
     assert_eq!(suite, Some(InfoValue::Text("OCRA-1:HOTP-SHA256-8:C-QN08".into())));

@@ -15,14 +15,12 @@ use super::response::prompt;
 const ACCEPTED: &str = ":-)";
 const REJECTED: &str = ":-(";
 
-pub(crate) const SIMPLECHECK: Doc = Doc::new(
-    "Checks the OTP of a user and answers `:-)` or `:-(`.",
-    &[Content::Other("Checks a user's OTP and returns `:-)` or `:-(`.")],
-)
-.notes("A challenge returns `:-(` followed by the transaction ID and the prompt.")
-.takes(&[USER, OPTIONS])
-.extra_params("an option specific to the token type")
-.idempotent();
+pub(crate) const SIMPLECHECK: Doc =
+    Doc::new("Checks a user's OTP and returns `:-)` or `:-(`.", &[Content::Other("text/html")])
+        .notes("A challenge returns `:-(` followed by the transaction ID and the prompt.")
+        .takes(&[USER, OPTIONS])
+        .extra_params("an option specific to the token type")
+        .idempotent();
 
 pub(crate) async fn simplecheck(mut call: Call) -> Result<Reply, Failure> {
     let mut request = Check { idempotency_key: call.idempotency_key.clone(), ..check::read(&mut call) };

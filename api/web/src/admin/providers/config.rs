@@ -3,9 +3,9 @@
 use serde_json::{Map, Value, json};
 use tessera_api_http::params::{Params, invalid};
 use tessera_core::decision::Refusal;
+use tessera_core::fields::mask::{is_secret, mask};
 use tessera_core::fields::{Field, FieldType, Role};
 use tessera_core::message::class::ProviderClass;
-use tessera_core::message::mask::{is_secret, mask};
 use tessera_core::url::SECRET_MASK;
 
 use super::fields::{ENCRYPTION, fields_of, key_of};

@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
-use super::class::ProviderClass;
 use crate::fields::provider;
+use crate::message::class::ProviderClass;
 use crate::url::{SECRET_MASK, UrlParts, masked};
 
 /// A key that contains one of these strings holds a secret.
