@@ -122,3 +122,13 @@ pub async fn provision(cluster: &mut Cluster, id: u64, method: &JoinMethod<'_>) 
     cluster.add_node(node_layout).await?;
     Ok(config)
 }
+
+/// Like [`run_ok`], but repeats the command while it exits with status 3, "cluster unavailable".
+pub async fn retry_while_unavailable(cluster: &Cluster, nodes: &[u64], arguments: &[&str]) -> Result<()> {
+    let attempt = || async {
+        run(cluster, nodes, arguments).await.ok().filter(|output| output.status.code() != Some(3))
+    };
+    let output = wait::until("the cluster to become available", attempt).await?;
+    ensure!(output.status.success(), "tessera {} failed: {output:?}", arguments.join(" "));
+    Ok(())
+}

@@ -78,7 +78,9 @@ impl ActiveFaults {
         let Some(new_node) = self.joining else { return Ok(()) };
         let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != new_node).collect();
         cluster.history().mark_down(new_node);
-        operator::run_ok(cluster, &others, &["cluster", "remove", &new_node.to_string()]).await?;
+        // On a busy machine, an election can outlast the commit timeout. Removal is idempotent.
+        operator::retry_while_unavailable(cluster, &others, &["cluster", "remove", &new_node.to_string()])
+            .await?;
         let status = cluster.wait_for_exit(new_node).await?;
         ensure!(status.success(), "the removed node {new_node} ended with {status}");
         cluster.remove_node(new_node);
