@@ -5,7 +5,7 @@
 //!
 //! Within one site, a second batch in flight would gain little and halve the batch size, and each batch costs every
 //! node an fsync and several messages. Across sites the round trip dominates, so batches are pipelined (see
-//! `latency.rs`).
+//! `round_trip.rs`).
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
@@ -41,7 +41,7 @@ const BATCH_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a deposed leader waits for the new leader to commit or discard a batch.
 const DEPOSED_GRACE: Duration = Duration::from_millis(200);
 
-/// Carries no leader hint, because every node learns the leader from Raft.
+/// The "not leader" reply. It carries no leader hint, because every node learns the leader from Raft.
 pub(crate) const NOT_LEADER: Reply = Reply::NotLeader(proto::NotLeader { leader: 0 });
 
 #[derive(Clone, Debug)]

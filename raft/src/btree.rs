@@ -19,9 +19,9 @@ pub(crate) use self::page::Entry;
 use self::page::{Entries, PAGE_BYTES, Page, Separator};
 use self::separators::Separators;
 
-/// A smaller page is merged with a sibling if the result fits.
+/// A page below this size is merged with a sibling if the result fits.
 const PAGE_BYTES_MIN: usize = PAGE_BYTES / 4;
-/// A branch with more children is split. The limit is low in tests to produce deep trees.
+/// A branch is split above this number of children. The limit is low in tests to produce deep trees.
 const CHILDREN_MAX: usize = if cfg!(test) { 8 } else { 24 };
 /// A branch with at most this many children is merged with a sibling if the result fits.
 const CHILDREN_MIN: usize = CHILDREN_MAX / 4;

@@ -24,13 +24,13 @@ use crate::type_config::NodeId;
 const MAX_READINGS: usize = 8;
 /// If two readings differ by this much more than their round trips explain, the leader's time has stepped.
 const LEADER_STEP_MS: i64 = 150;
-/// Older wall clock readings are ignored.
+/// Wall clock readings older than this are ignored.
 const MAX_READING_AGE_MS: i64 = 10_000;
 /// The leader does not correct differences from the median up to this size.
 const TOLERANCE_MS: i64 = 100;
 /// Maximum correction per tick. The leader ticks once a second.
 const SLEW_MS: i64 = 50;
-/// A larger difference cannot come from clock drift.
+/// The largest clock difference that drift can explain.
 const STEP_MS: i64 = 2000;
 /// How long a difference above [`STEP_MS`] must persist before the leader steps the time.
 const STEP_DELAY_MS: i64 = 10_000;
@@ -76,7 +76,7 @@ struct SyncState {
     skewed_since: Option<i64>,
     /// When the first leader started waiting for a tie-breaking clock.
     tied_since: Option<i64>,
-    /// Whether that wait timed out, making the cluster time a guess.
+    /// Whether the wait for a tie-breaking clock timed out, so that the cluster time is unconfirmed.
     is_guess: bool,
 }
 
@@ -217,7 +217,7 @@ impl Clock {
 
     /// Adjusts the cluster time towards the median wall clock. The leader calls this once a second.
     ///
-    /// Returns true if the two are close, in which case any later time in the state is wrong.
+    /// Returns true if the cluster time is close to the median, in which case any later time in the state is wrong.
     pub(crate) fn leader_tick(&self, voters: &BTreeSet<NodeId>, state: UnixMillis) -> bool {
         let counted = monotonic_ms();
         self.leader_tick_at(counted, local_offset(counted), voters, state)
@@ -340,7 +340,7 @@ mod tests {
         UnixMillis(u64::try_from(millis).unwrap())
     }
 
-    /// The cluster as seen by node 1. `own` and `others` are wall clock errors in milliseconds.
+    /// The cluster as seen by node 1. Clock skews are in milliseconds.
     struct Cluster {
         clock: Clock,
         own: i64,

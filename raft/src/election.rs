@@ -5,8 +5,8 @@
 //! election only if a quorum grants it. A pre-vote changes no term or vote, so it can delay elections but cannot affect
 //! safety.
 //!
-//! A node that is writing to its log is following a leader or voting. The timeout therefore starts when that write
-//! ends, plus an allowance for the peer's disk.
+//! A log write in progress means that the node is following a leader or voting. The election timeout therefore starts
+//! only when that write ends, plus an allowance for the peer's disk latency.
 
 #[cfg(test)]
 mod simulation;
@@ -216,7 +216,7 @@ impl<V: VoteTransport> ElectionDriver<V> {
         self.poll(members, limit, |id, address| self.peers.pre_vote(id, address, last)).await
     }
 
-    /// Has the voters persist their votes before openraft starts the election.
+    /// Asks the voters to persist their votes before openraft starts the election.
     ///
     /// openraft discards votes that take longer than `election_min`, including the voter's fsync. A voter that has
     /// already persisted its vote responds immediately. Only that second response counts, and the voter compares the
@@ -260,8 +260,8 @@ fn early_vote_timeout(timing: Timing, lost_rounds: u32, disk_allowance: Duration
     (lost_rounds > 0 || disk_allowance > base_timeout).then_some(longer.min(MAX_VOTE_TIMEOUT))
 }
 
-/// Campaigns without a pre-vote until there is a new leader. `former` is the vote of the leader that requested the
-/// leadership transfer.
+/// Campaigns without a pre-vote until there is a new leader. `previous_vote` is the vote of the leader that requested
+/// the leadership transfer.
 ///
 /// The vote requests mention the transfer, so that voters need not wait for the old leader's lease to expire.
 pub(crate) async fn campaign_for_transfer(

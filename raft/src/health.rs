@@ -22,7 +22,7 @@ use crate::wal::{DiskActivity, WalMetrics, allowance_for};
 #[derive(Debug)]
 pub(crate) struct Health {
     node: NodeId,
-    /// The configured lower bound.
+    /// The configured minimum election timeout.
     election_timeout: Duration,
     /// Half the commit timeout, because a login may have to wait for two writes or two applies.
     stall_limit: Duration,
@@ -91,7 +91,7 @@ impl ApplyProgress {
     }
 }
 
-/// Returns the smallest bound that covers a majority of every config, or `None` if too few voters have a value.
+/// Returns the lowest value that a majority of every config stays within, or `None` if too few voters have a value.
 fn majority_bound(members: &Membership, value: impl Fn(NodeId) -> Option<Duration>) -> Option<Duration> {
     let mut bound = None;
     for voters in members.get_joint_config() {
@@ -181,7 +181,7 @@ impl Health {
         }
     }
 
-    /// Returns the smallest bound on `measure` that covers a quorum, or `None` if no quorum has acknowledged this node.
+    /// Returns the lowest value of `measure` that a quorum stays within, or `None` if no quorum has responded.
     fn quorum_bound(&self, measure: impl Fn(&Contact) -> Duration) -> Option<Duration> {
         let members = self.metrics.get()?.borrow().membership_config.clone();
         let seen = locked(&self.observations);

@@ -78,7 +78,6 @@ impl fmt::Debug for ChainedRow {
 }
 
 impl ChainedRow {
-    /// Decodes the row.
     pub fn read(&self) -> Result<HistoryRow, HistoryError> {
         codec::decode_plain(&self.bytes).map_err(|_| HistoryError::CorruptRow(self.number))
     }
@@ -307,7 +306,7 @@ fn spawn_indexer(
         while ended.recv_timeout(INDEX_INTERVAL) == Err(RecvTimeoutError::Timeout) {
             let done = reader.index.catch_up(&reader).and_then(|()| reader.index.maintain_files(&reader));
             if let Err(error) = done {
-                tracing::debug!(error = %error, "the history is not indexed yet");
+                tracing::debug!(error = %error, "failed to update the audit log index");
             }
         }
     };
@@ -413,7 +412,7 @@ impl HistoryReader {
         Ok(block.into_iter().find(|row| row.number == number).map(|row| row.hash))
     }
 
-    /// Returns the last row of the contiguous run that follows `complete`.
+    /// Returns the last row of the contiguous run that follows row `last`.
     fn last_contiguous_after(&self, complete: u64) -> Result<u64, HistoryError> {
         let mut complete = complete;
         loop {

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 pub(crate) const IN_FLIGHT_MAX: u8 = 32;
 /// Sampling window. Each sample is retained for one to two windows.
 const WINDOW: Duration = Duration::from_secs(30);
-/// An election timeout leaves room for a few lost packets, each of which costs a round trip or more.
+/// The election timeout in round trips. Allows for a few lost packets, each of which costs at least one round trip.
 const ROUND_TRIPS_PER_TIMEOUT: u32 = 6;
 /// Caps the derived timeout, so that a congested link cannot block failover.
 const DERIVED_TIMEOUT_MAX: Duration = Duration::from_secs(3);

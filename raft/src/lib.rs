@@ -1,4 +1,4 @@
-//! The replicated store of Tessera.
+//! Tessera's replicated store.
 
 pub mod archive;
 #[doc(hidden)]

@@ -5,7 +5,7 @@
 //!
 //! The leader replicates entries while writing them, so after a crash its followers may have an entry that it lacks. If
 //! it resumed its term, as openraft does after a restart, it would reuse that log ID. A node's vote for itself is
-//! therefore never stored as committed, which forces a new election whichever version opens the log.
+//! therefore never stored as committed, which forces a new election regardless of which version opens the log.
 
 #[cfg(test)]
 pub(crate) mod memory;
@@ -51,7 +51,7 @@ pub enum LogOpenError {
 enum LogStoreError {
     #[error("entry {found} cannot follow entry {last}")]
     Gap { last: u64, found: u64 },
-    #[error("entry {index} is not in the log, which has {first:?} to {last:?}")]
+    #[error("entry {index} is not in the log, which contains entries {first:?} to {last:?}")]
     Missing { index: u64, first: Option<u64>, last: Option<u64> },
     #[error("cannot truncate the log at index {from}: entries up to {purged} are already purged")]
     TruncatePurged { from: u64, purged: u64 },
@@ -137,7 +137,7 @@ impl Cache {
     }
 }
 
-/// Reads the entries in memory.
+/// Reads log entries from the in-memory cache.
 #[derive(Clone, Debug)]
 pub struct LogReader {
     node: NodeId,
@@ -245,7 +245,7 @@ impl LogReader {
         later.any(|entry| matches!(entry.payload, EntryPayload::Membership(_)))
     }
 
-    /// Returns this node's vote if it is higher than `former`. The vote is saved before a new leader modifies the log.
+    /// Returns this node's vote if it is above `previous_vote`. The vote is saved before a new leader modifies the log.
     pub(crate) fn higher_vote(&self, previous_vote: Vote) -> Option<Vote> {
         locked(&self.cache).vote.filter(|vote| *vote > previous_vote)
     }

@@ -31,7 +31,7 @@ pub const PROMOTION_LAG: u64 = 100;
 /// An error from a cluster management operation.
 #[derive(Debug, Error)]
 pub enum ClusterError {
-    /// This node has a log or a snapshot already.
+    /// This node already has a log or a snapshot.
     #[error("this node already belongs to a cluster")]
     AlreadyInitialized,
     #[error("the initial membership must include the bootstrapping node {0}")]
@@ -273,7 +273,7 @@ impl MembershipManager {
         timeout(CATCH_UP_TIMEOUT, caught_up).await == Ok(true)
     }
 
-    /// Takes the change lock and returns the membership. Fails unless this node leads and all `nodes` are members.
+    /// Takes the change lock and returns the membership. Fails on a non-leader, or if any of `nodes` is not a member.
     fn begin_change(&self, nodes: &[NodeId]) -> Result<(MutexGuard<'_, ()>, Membership), ClusterError> {
         let guard = self.change_lock.try_lock().map_err(|_| ClusterError::InProgress)?;
         let members = self.require_leader()?.membership_config.membership().clone();
@@ -284,7 +284,7 @@ impl MembershipManager {
     }
 
     fn require_caught_up(&self, node: NodeId) -> Result<(), ClusterError> {
-        // While the log is short, even a node that has no entry at all is within the limit.
+        // Check for a response first: with a short log, even a node with no entries is within the lag limit.
         let replication = self.raft.data_metrics().borrow().replication.clone().unwrap_or_default();
         if replication.get(&node).is_none_or(Option::is_none) {
             return Err(ClusterError::NoResponse(node));

@@ -18,7 +18,7 @@ const MAX_WAKE_DELAY: Duration = Duration::from_millis(2);
 #[derive(Debug)]
 struct Items<T> {
     waiting: VecDeque<T>,
-    /// When the queue stopped being empty.
+    /// When the queue last became non-empty.
     since: Instant,
     is_closed: bool,
 }

@@ -45,7 +45,6 @@ use crate::{election, level, proto};
 const RESETS_MAX: usize = 4096;
 /// Delay after `accept` runs out of file descriptors. tonic would otherwise retry in a busy loop.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
-/// History rows per message.
 const HISTORY_ROWS: usize = 256;
 const CERTIFICATE_CACHE_SIZE: usize = 64;
 
@@ -56,7 +55,7 @@ struct Service {
     last_rejections: Mutex<BTreeMap<NodeId, String>>,
     /// Node ids by certificate, so that certificates are not parsed for every message.
     senders: Mutex<BTreeMap<Vec<u8>, Option<NodeId>>>,
-    /// One snapshot is received at a time.
+    /// Ensures that only one snapshot is received at a time.
     snapshot_lock: tokio::sync::Mutex<()>,
 }
 
@@ -172,7 +171,7 @@ impl Service {
         Ok(sender)
     }
 
-    /// Ends the old leader's lease during a leadership transfer. `former` is that leader's vote.
+    /// Ends the old leader's lease during a leadership transfer. `previous_vote` is that leader's vote.
     ///
     /// openraft denies votes shortly after hearing from a leader, but in a five-node cluster the transfer target needs
     /// them. An append request with the candidate's vote and an impossible `prev_log_id` clears the lease and changes

@@ -1,4 +1,4 @@
-//! Client sessions, which make transactions apply at most once.
+//! Client sessions, which ensure that each transaction is applied at most once.
 //!
 //! The state machine caches the outcomes of each session's transactions. After a leader failure or a lost response, the
 //! transaction is retried with the same ID and is either applied or answered from the cache. Every command carries
@@ -74,7 +74,7 @@ impl Drop for SequenceGuard {
     }
 }
 
-/// The sessions of this node.
+/// Manages this node's client session.
 pub(crate) struct Sessions {
     node: NodeId,
     proposer: Proposer,

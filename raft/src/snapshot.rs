@@ -141,7 +141,7 @@ impl SectionCounts {
     }
 }
 
-/// The snapshots of a node.
+/// The directory that holds a node's snapshot files.
 #[derive(Clone, Debug)]
 pub struct SnapshotDir {
     dir: PathBuf,

@@ -81,7 +81,7 @@ pub struct NodeStatus {
     pub supported_level: u32,
     pub raft_addr: String,
     pub api_url: String,
-    /// The value set by [`crate::cluster::Store::announce`], or empty if unreachable.
+    /// The value set by [`crate::cluster::Store::set_announcement`], or empty if unreachable.
     pub announcement: String,
     /// `None` if the node has no zone label or is unreachable.
     pub zone: Option<String>,
@@ -100,9 +100,9 @@ impl NodeStatus {
 pub struct StoreMetrics {
     /// Batches proposed by this node as leader.
     pub batches: u64,
-    /// Total commands in those batches.
+    /// Total number of commands in the proposed batches.
     pub batch_commands: u64,
-    /// Total size of those batches.
+    /// Total size of the proposed batches.
     pub batch_bytes: u64,
     /// Commands in the proposal queue.
     pub queued: u64,
@@ -130,7 +130,7 @@ pub struct StoreMetrics {
     pub log_bytes_written: u64,
     /// Log entries that have not been purged.
     pub log_entries: u64,
-    /// Total size of those entries.
+    /// Total size of the unpurged log entries.
     pub log_bytes: u64,
     pub applied_index: u64,
     /// Index of the last entry in the newest snapshot.
@@ -166,7 +166,7 @@ pub struct StoreMetrics {
     pub digest_micros: u64,
     /// Members whose state differed from this node's at the last comparison.
     pub diverged_nodes: u64,
-    /// Comparisons that found a difference.
+    /// Number of state digest comparisons that found a mismatch.
     pub divergences: u64,
 }
 

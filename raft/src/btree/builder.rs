@@ -11,7 +11,7 @@ pub(crate) struct MapBuilder {
     current_page: Vec<u8>,
     last_key: Vec<u8>,
     len: usize,
-    /// Packed like a page; inserted one by one at the end.
+    /// Entries that arrived out of order, in page format. They are inserted individually at the end.
     out_of_order: Vec<u8>,
 }
 
@@ -40,7 +40,7 @@ impl MapBuilder {
         let mut level = self.pages;
         while level.len() > 1 {
             let mut nodes = level.into_iter();
-            // Even shares, so that the last branch is not left with a single child.
+            // Distribute the children evenly, so that the last branch is not left with a single child.
             let remaining_branches = (1..=nodes.len().div_ceil(CHILDREN_MAX)).rev();
             level = remaining_branches
                 .map(|remaining| {

@@ -4,8 +4,8 @@ use std::cmp::Ordering;
 use std::ops::Range;
 use std::sync::Arc;
 
-/// A larger page is split unless it holds a single entry. Smaller pages are faster to search and modify, but have more
-/// memory overhead.
+/// A page above this size is split unless it holds a single entry. Smaller pages are faster to search and modify, but
+/// have more memory overhead.
 pub(super) const PAGE_BYTES: usize = 1024;
 /// Marks a length that does not fit in one byte. A four-byte length follows.
 const LONG_LENGTH_MARKER: u8 = u8::MAX;
@@ -16,7 +16,7 @@ pub(crate) type Entry<'a> = (&'a [u8], &'a [u8]);
 /// Shared between the versions of a map until one of them changes it.
 pub(super) type Page = Arc<[u8]>;
 
-/// Greater than all keys to its left, and less than or equal to all keys to its right.
+/// A key that is greater than all keys to its left, and less than or equal to all keys to its right.
 pub(super) type Separator = Box<[u8]>;
 
 /// Returns the byte range of the value for `key`.

@@ -49,7 +49,7 @@ pub enum OpenError {
     Runtime(#[source] io::Error),
     #[error("failed to listen for peers on {address}")]
     Listen { address: SocketAddr, source: io::Error },
-    /// The node would stop at its first write.
+    /// The disk is too full to start: the node would stop at its first write.
     #[error(
         "the disk holding {} is full ({free} bytes free); no data was lost, so free up space and \
          restart the node", path.display()

@@ -25,7 +25,7 @@ use crate::type_config::{ClusterId, Member};
 use network::{Endpoint, Network, RunningNode};
 
 const NODES: [NodeId; 5] = [1, 2, 3, 4, 5];
-/// In simulated time; an election takes about a second.
+/// Timeout in simulated time. An election normally takes about a second.
 const ELECTION_LIMIT: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Copy, Debug)]
@@ -203,7 +203,7 @@ async fn change_voters(leader: NodeId, raft: Raft<TypeConfig>, voters: Vec<NodeI
     for new in voters.iter().filter(|id| members.get_node(id).is_none()) {
         let _ = raft.add_learner(*new, Member::default(), false).await;
     }
-    // It may fail in many ways; the invariant is checked afterwards.
+    // The change may fail for many reasons; the invariant is checked afterwards.
     let _ = raft.change_membership(ChangeMembers::ReplaceAllVoters(voters), true).await;
 }
 

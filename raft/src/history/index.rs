@@ -202,7 +202,7 @@ impl Segments {
 pub(super) struct Index {
     dir: PathBuf,
     segments: Mutex<Segments>,
-    /// Searches and the indexer both write segments through this file.
+    /// Temporary file for writing segments. Locked because searches and the indexer both use it.
     temporary: Mutex<PathBuf>,
     stopping: AtomicBool,
 }

@@ -75,7 +75,7 @@ impl Writer {
         true
     }
 
-    /// Stores `rows` together with the appends queued after them. Returns the other request that ended the batch, if any.
+    /// Stores `rows` and any appends queued after them. Returns the non-append request that ended the batch, if any.
     fn append(&mut self, mut rows: Vec<ChainedRow>) -> Option<Request> {
         let mut deferred = None;
         let mut has_waited = false;

@@ -1,4 +1,4 @@
-//! Reading a snapshot.
+//! Reads and verifies snapshot files.
 
 use std::fs::File;
 use std::io::{BufReader, Read, Seek, SeekFrom};

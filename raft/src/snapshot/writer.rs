@@ -1,4 +1,4 @@
-//! Writing a snapshot.
+//! Writes snapshot files.
 
 use std::fs::File;
 use std::io::{BufWriter, Write};

@@ -7,7 +7,7 @@ use sha2::{Digest as _, Sha256};
 use super::{Counters, State};
 use crate::codec::{self, CodecError};
 
-/// A digest over everything replicated.
+/// A SHA-256 digest of the entire replicated state.
 pub type StateDigest = [u8; 32];
 
 /// Version of the digest algorithm. Increment it on every change, so that a rolling upgrade is not mistaken for

@@ -100,7 +100,7 @@ thread_local! {
     static SCRATCH_BUFFER: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
 }
 
-/// An encoded key in a reusable thread-local buffer. A login performs about thirty lookups across three nodes.
+/// An encoded key in a thread-local buffer, reused because a login performs about thirty lookups across three nodes.
 struct KeyBuf(Vec<u8>);
 
 impl KeyBuf {
@@ -192,7 +192,7 @@ impl Records {
         }
     }
 
-    /// Fast path for logins: overwrites an existing usage record. Returns false if it does not apply.
+    /// Fast path for logins: overwrites an existing usage record. Returns false if there is none to overwrite.
     ///
     /// Usage records are not indexed and do not expire, so the old value need not be decoded.
     pub(super) fn replace_usage(&mut self, key: &Key, record: &Record, revision: Revision) -> bool {

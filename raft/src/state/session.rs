@@ -45,8 +45,8 @@ impl Session {
         let (Ok(at) | Err(at)) = position;
         outcomes.insert(at, (sequence, outcome));
         self.last_used = time;
-        // Discard acknowledged outcomes and those over the limit. Raising the floor rejects their retries, which would
-        // be unsafe.
+        // Discard acknowledged outcomes and those over the limit. Raise the floor so that their retries are rejected
+        // rather than applied twice.
         self.floor = self.floor.max(acked_below);
         while let Some(&(oldest, _)) = outcomes.front()
             && (oldest < self.floor || outcomes.len() > OUTCOMES_MAX)

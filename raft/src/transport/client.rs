@@ -49,7 +49,7 @@ pub(crate) struct Peers {
     ca_cert: Certificate,
     identity: Identity,
     node_identity: Arc<NodeIdentity>,
-    /// Receives the wall clocks of the other nodes.
+    /// The cluster clock, which is fed the wall clock readings in peer responses.
     clock: Arc<Clock>,
     health: Arc<Health>,
     /// The old leader's vote while leadership is being transferred to this node.
@@ -171,7 +171,7 @@ impl Peers {
         }
     }
 
-    /// Marks vote requests as part of a leadership transfer from `former`. `None` clears the mark.
+    /// Marks vote requests as part of a leadership transfer from `previous_vote`. `None` clears the mark.
     pub(crate) fn set_transfer_source(&self, previous_vote: Option<Vote>) {
         *locked(&self.transfer_source) = previous_vote;
     }

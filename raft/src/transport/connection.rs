@@ -117,8 +117,8 @@ impl Connection {
     }
 }
 
-/// Truncates the request before an uncommitted membership entry in which the target is not a voter. If so, returns the
-/// response to give openraft instead of `Success`.
+/// Truncates the request before an uncommitted membership entry in which the target is not a voter. If entries were
+/// withheld, returns the response to give openraft instead of `Success`.
 ///
 /// If the entry reached only a voter that it removes, that node would have the longest log and deny votes that the
 /// others still need, yet openraft would not let it campaign (Ongaro, "Consensus: Bridging Theory and Practice",

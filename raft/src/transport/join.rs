@@ -57,7 +57,7 @@ impl JoinQueue {
         (Self(sender), receiver)
     }
 
-    /// Submits a join request from `node` and waits for the decision. `own` is the local identity.
+    /// Submits a join request from `node` and waits for the decision.
     pub(crate) async fn decide(
         &self,
         own: &Arc<NodeIdentity>,

@@ -8,8 +8,8 @@
 //! A pipeline starts once the follower accepts a request and ends at the first unsuccessful response. The caller then
 //! repeats its request as a unary RPC to learn the reason.
 //!
-//! Heartbeats succeed immediately: openraft uses their responses only for a metrics timestamp, and `health.rs` sees the
-//! real ones. Reads confirm leadership with unary RPCs on separate connections.
+//! Heartbeats succeed immediately: openraft uses their responses only for a metrics timestamp, and `readiness.rs` sees
+//! the real responses. Reads confirm leadership with unary RPCs on separate connections.
 
 #[cfg(test)]
 mod tests;
@@ -33,7 +33,7 @@ use crate::lock::locked;
 use crate::log_store::READ_BUDGET;
 use crate::proto::{self, append_reply};
 
-/// For this long after a request that expects a response, commit index updates are sent without requesting another.
+/// Commit index updates sent this soon after a regular request do not ask for a response.
 const COMMIT_NOTICE_WINDOW: Duration = Duration::from_millis(10);
 /// Maximum number of requests in flight. Allows one heartbeat or commit update per entry.
 const WINDOW: usize = 2 * IN_FLIGHT_MAX as usize;
@@ -135,7 +135,7 @@ pub(super) enum Ack {
 }
 
 impl Pipeline {
-    /// Starts after `accepted`, a request that the member has accepted under `vote`.
+    /// Starts a pipeline that continues from `accepted`, a request that the member has accepted under `vote`.
     /// `observe` is called for every successful reply.
     pub(super) fn start<Replies>(
         vote: Option<proto::VoteValue>,
@@ -185,7 +185,7 @@ impl Pipeline {
     }
 }
 
-/// The open pipelines of this node, each with the id of its member.
+/// This node's open pipelines, each paired with the follower's node ID.
 #[derive(Default)]
 pub(super) struct Pipelines(Mutex<Vec<(u64, Weak<Mutex<Outgoing>>)>>);
 

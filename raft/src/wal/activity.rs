@@ -43,7 +43,7 @@ impl DiskActivity {
         locked(&self.0).last_duration
     }
 
-    /// Returns the extra timeout for a disk as slow as this one. Peers probably have similar disks.
+    /// Returns the extra timeout to allow for disk latency, assuming that peers' disks are as slow as the local one.
     pub(crate) fn allowance(&self) -> Duration {
         allowance_for(self.last_write_duration())
     }

@@ -165,8 +165,8 @@ impl Replay {
             }
             _ => {}
         }
-        // openraft may learn of a commit before the accompanying snapshot has replaced the log; with such a value it
-        // would ask for entries that are not there.
+        // openraft may learn of a commit before the accompanying snapshot has replaced the log. Discard a commit index
+        // beyond the end of the log, or openraft would request missing entries.
         let last = self.contents.last().map(|position| position.index);
         self.contents.committed = self.contents.committed.filter(|committed| Some(committed.index) <= last);
         Ok(self.contents)

@@ -39,7 +39,7 @@ pub enum HeaderError {
     /// The header is missing, truncated or modified.
     #[error("the segment header is corrupt")]
     Corrupt,
-    /// Written by another program version.
+    /// The segment was written by an incompatible version.
     #[error("unsupported segment format {found}; this version reads format {FORMAT}")]
     Format { found: u32 },
 }
@@ -87,7 +87,7 @@ impl SegmentHeader {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct SealedSegment {
     pub(super) path: PathBuf,
-    /// Highest index of the entries in it; `None` when it holds none.
+    /// Highest entry index in the segment, or `None` if it has no entries.
     pub(super) last_index: Option<u64>,
 }
 

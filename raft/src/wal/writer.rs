@@ -45,7 +45,7 @@ impl Request {
     }
 }
 
-/// The net effect of the records written so far, to be written into a new segment and into the mark.
+/// The log's state after the records written so far. Copied into each new segment and into the high-water mark.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct WriterState {
     pub(super) next_sequence: u64,
@@ -60,7 +60,7 @@ pub(super) struct Writer {
     pub(super) requests: Receiver<Request>,
     pub(super) shared: Arc<Shared>,
     pub(super) sealed: VecDeque<SealedSegment>,
-    /// Taken out only while the segment is being replaced.
+    /// `None` only during segment rollover.
     pub(super) active: Option<ActiveSegment>,
     pub(super) mark: MarkFile,
     pub(super) position: WriterState,
@@ -213,7 +213,7 @@ impl Writer {
         };
         let number = full.number + 1;
         let draft = match PendingSegment::open(&self.config.segment_dir(), number) {
-            // The full segment grows until a file handle is free.
+            // Keep appending to the full segment until a file descriptor is available.
             Err(error) if is_fd_exhaustion(&error) => return Ok(()),
             draft => draft?,
         };
@@ -244,7 +244,7 @@ impl Writer {
             && oldest.last_index.is_none_or(|last| last <= purged.index)
         {
             let dir = match fs::File::open(self.config.segment_dir()) {
-                // A later pass deletes it.
+                // A later pass will delete the segment.
                 Err(error) if is_fd_exhaustion(&error) => break,
                 dir => dir?,
             };

@@ -42,7 +42,7 @@ async fn write(store: Store, client: u64, stop: Arc<AtomicBool>, done: Arc<Atomi
             Err(CommitError::OutcomeUnknown | CommitError::Stopping) => {
                 results.unknown.insert(row);
             }
-            // Not applied, as the comparison with the history shows.
+            // The transaction was not applied; the test verifies this against the history.
             Err(CommitError::Unavailable | CommitError::Busy) => {}
             Err(error @ CommitError::TooLarge) => panic!("{error}"),
         }
@@ -111,7 +111,7 @@ async fn idle_session_expires_and_is_replaced() {
             .map(|(id, _)| *id)
             .collect::<Vec<_>>()
     };
-    // An attempt to open a session that timed out may have left another one.
+    // A timed-out attempt to open a session may have left an extra session behind.
     let mut first = Vec::new();
     wait_until("the session is applied locally", || {
         first = sessions();

@@ -191,7 +191,7 @@ fn replication_read_is_size_limited_and_non_empty_on_leader() {
     with_log(&dir, async |log| {
         log.blocking_append(entries).await.unwrap();
         let mut count = async |start| log.limited_get_log_entries(start, 5).await.unwrap().len();
-        assert_eq!(count(0).await, 2, "two of 100 kB fit into 256 KiB");
+        assert_eq!(count(0).await, 2, "two 100 kB entries fit into 256 KiB");
         assert_eq!(count(2).await, 1);
         assert_eq!(count(3).await, 1, "an oversized entry is sent alone");
         assert_eq!(count(4).await, 1);

@@ -9,7 +9,7 @@ use crate::support::{
     wait_until,
 };
 
-/// Time until the first one-second backoff has just started.
+/// Time for the replication backoff to reach its one-second maximum.
 const UNTIL_MAX_BACKOFF: Duration = Duration::from_millis(1600);
 /// Longer than the maximum backoff.
 const PAST_MAX_BACKOFF: Duration = Duration::from_millis(1500);

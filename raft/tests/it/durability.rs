@@ -27,7 +27,7 @@ const ROUNDS: &str = "TESSERA_KILL_ROUNDS";
 const IN_FLIGHT: usize = 4;
 const COPIES: u64 = 12;
 
-/// Steele, Lea and Flood's `SplitMix64`: enough for choosing operations.
+/// The `SplitMix64` generator by Steele, Lea and Flood, which is good enough for choosing operations.
 struct Random(u64);
 
 impl Random {

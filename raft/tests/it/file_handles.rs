@@ -45,7 +45,7 @@ fn the_log_is_written_while_no_file_can_be_opened() {
     let (wal, _) = Wal::open(config.clone()).unwrap();
     (0..3).for_each(|index| append(&wal, index));
 
-    // Opened while that is still possible. The entries are read only when they are counted.
+    // Open the directory before lowering the limit. Its entries are not read until they are counted.
     let segments = dir.path().join("wal").read_dir().unwrap();
     let limit = getrlimit(Resource::Nofile);
     setrlimit(Resource::Nofile, Rlimit { current: Some(0), ..limit }).unwrap();

@@ -149,7 +149,7 @@ async fn old_version_that_joins_a_newer_cluster_is_refused() {
     old.commit_timeout = Duration::from_secs(1);
     let leader = nodes.get(nodes.leader().await);
     let joining = nodes.start_with(4, old).await;
-    // The others commit the membership change itself.
+    // The other nodes can commit the membership change without the old node.
     leader.add_learner(4, nodes.member(4)).await.unwrap();
     assert_stays_true("nothing reaches the old node", Duration::from_secs(2), || !joining.is_initialized())
         .await;

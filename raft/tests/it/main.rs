@@ -1,4 +1,4 @@
-//! Integration tests of the store.
+//! Integration tests for the replicated store.
 
 #[cfg(test)]
 mod admission;

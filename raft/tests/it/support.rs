@@ -25,7 +25,7 @@ use tessera_test_ports::free_ports;
 use tokio::time::Instant;
 
 pub(crate) const CLUSTER: &str = "0f8fad5b-d9cb-469f-a165-70867728950e";
-/// All nodes of a test belong to one cluster from the start.
+/// The genesis ID with which all test nodes are admitted.
 const GENESIS: [u8; 16] = [7; 16];
 /// Timeout for every wait and commit. It only guards against hangs.
 pub(crate) const TEST_TIMEOUT: Duration = Duration::from_secs(60);
@@ -258,7 +258,6 @@ pub(crate) fn short_log() -> SnapshotPolicy {
     SnapshotPolicy { keep_entries: 2, min_interval: Duration::ZERO, ..SnapshotPolicy::default() }
 }
 
-/// Waits for a condition.
 #[track_caller]
 pub(crate) fn wait_until(description: &str, mut condition: impl FnMut() -> bool) -> impl Future<Output = ()> {
     let caller = std::panic::Location::caller();
@@ -304,7 +303,7 @@ pub(crate) fn counter(state: &dyn StateRead, name: &str) -> u64 {
     }
 }
 
-/// Sets a counter regardless of its value, with a history row.
+/// Builds a transaction that sets a counter unconditionally and appends a history row.
 pub(crate) fn set(name: &str, value: u64) -> Txn {
     let record = Record::Usage(Arc::new(UsageV1 { next_counter: value, ..UsageV1::default() }));
     let row = AuditRowV1 { info: format!("{name}={value}").into(), ..AuditRowV1::default() };
@@ -315,7 +314,7 @@ pub(crate) fn set(name: &str, value: u64) -> Txn {
     }
 }
 
-/// Increments a counter based on its value in a state.
+/// Builds a transaction that increments a counter, conditional on its revision in `state`.
 pub(crate) fn increment(state: &dyn StateRead, name: &str) -> Txn {
     let key = usage_key(name);
     let revision = state.record(&key).map_or(Revision(0), |slot| slot.revision);

@@ -1,4 +1,4 @@
-//! The time in the replicated state.
+//! Rewinding the replicated state's time when it is in the future.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -21,7 +21,7 @@ fn now() -> u64 {
     u64::try_from(SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis()).unwrap()
 }
 
-/// Up to format level 2 a leader trusted its own clock, and if that was a day ahead, the state stayed ahead.
+/// Up to format level 2, the leader trusted its own clock, so a fast clock left the state's time in the future.
 #[tokio::test(flavor = "multi_thread")]
 async fn future_state_time_is_rewound_after_upgrade() {
     let first = TestCluster::bootstrap(1, |_| {}).await;

@@ -66,7 +66,7 @@ impl Network {
         locked(&self.cuts).insert((from, to));
     }
 
-    /// Cuts both directions between `some` and the rest of `all`.
+    /// Cuts both directions between `group` and the rest of `all`.
     pub(super) fn partition(&self, some: &BTreeSet<NodeId>, all: &[NodeId]) {
         for other in all.iter().filter(|id| !some.contains(id)) {
             locked(&self.cuts).extend(some.iter().flat_map(|one| [(*one, *other), (*other, *one)]));

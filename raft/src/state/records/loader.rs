@@ -1,4 +1,4 @@
-//! Bulk loading of a snapshot's records and indexes, which is most of a large node's startup time.
+//! Bulk-loads a snapshot's records and indexes. This accounts for most of a large node's startup time.
 
 use std::collections::BTreeMap;
 use std::mem::take;
@@ -12,18 +12,18 @@ use crate::btree::MapBuilder;
 use crate::codec::reader::Reader;
 use crate::codec::{self, CodecError};
 
-/// Takes all records of a snapshot, and then the revisions of all indexes.
+/// Builds `Records` from a snapshot. Add all records first, then the index revisions.
 #[derive(Default)]
 pub(crate) struct RecordLoader {
     records: Records,
     slots: MapBuilder,
     heads: MapBuilder,
-    /// Index members by their first byte, the kind of index. Most kinds arrive in order, so their sort is a single pass.
+    /// Index members, grouped by index kind (the first byte). Most groups arrive sorted, so sorting takes one pass.
     unsorted_members: BTreeMap<Option<u8>, PackedKeys>,
     buffer: Vec<u8>,
 }
 
-/// Keys in one buffer, which saves millions of allocations.
+/// Keys packed into one buffer, which avoids millions of allocations.
 #[derive(Default)]
 struct PackedKeys {
     bytes: Vec<u8>,

@@ -1,4 +1,4 @@
-//! The records of format level 5.
+//! Golden tests for the records added in format level 5.
 
 use std::sync::Arc;
 
