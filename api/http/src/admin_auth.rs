@@ -169,7 +169,7 @@ pub(crate) fn has_admin_credentials(shared: &SharedState, parts: &Parts) -> bool
     if let Some(key) = bearer(&parts.headers) {
         return VerifiedApiKey::verify(&*state, key, now).is_some();
     }
-    // A form's CSRF token is not known yet, so check as for a GET.
+    // The body, which may hold the CSRF token, has not been read yet, so skip the CSRF check.
     let presented =
         RequestCredentials { method: &Method::GET, headers: &parts.headers, form_csrf: None, legacy: None };
     session::resume(&*state, &shared.node.keyring(), presented, now, shared.settings.lifetime()).is_ok()

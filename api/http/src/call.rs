@@ -38,9 +38,9 @@ pub struct Call {
     /// The other end of the connection, which may be a proxy.
     pub peer: IpAddr,
     pub caller: Caller,
-    /// Set on admin endpoints.
+    /// The administrator's session, on admin endpoints.
     pub session: Option<Session>,
-    /// Set on self-service endpoints.
+    /// The user's session cookie, on self-service endpoints.
     pub user_cookie: Option<UserCookie>,
     pub access: Access,
     /// Path parameters.

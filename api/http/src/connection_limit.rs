@@ -75,7 +75,7 @@ fn max_connections(files: Option<u64>) -> usize {
 #[derive(Debug)]
 pub struct Activity {
     requests: AtomicU64,
-    /// `None` during a request.
+    /// When the connection became idle; `None` during a request.
     idle_since: Mutex<Option<Instant>>,
 }
 

@@ -2,7 +2,7 @@
 //!
 //! ```ignore
 //! pub(crate) const TOTP_LOOKUP: Doc = Doc::new("Looks up a TOTP code.", &[value::<bool>()])
-//!     .takes(&[&[required("serial", Text, "the token"), optional("window", Text, "search window")]]);
+//!     .takes(&[&[required("serial", Text, "token serial number"), optional("window", Text, "search window")]]);
 //! ```
 //!
 //! The shape of a reply is derived from the type that is serialized (`#[derive(Serialize, JsonSchema)]`). A debug build
@@ -17,7 +17,7 @@ pub type SchemaOf = fn(&mut SchemaGenerator) -> Schema;
 /// An endpoint's summary, parameters and replies.
 #[derive(Clone, Copy, Debug)]
 pub struct Doc {
-    /// One sentence.
+    /// A one-sentence summary.
     pub summary: &'static str,
     /// Further notes; may be empty.
     pub notes: &'static str,
@@ -213,7 +213,7 @@ pub const fn bare_as<T: JsonSchema>(media: &'static str) -> Content {
 pub const USER: &[Param] = &[
     optional("user", Text, "username; `name@realm` is split unless `realm` is given"),
     optional("realm", Text, "the user's realm; the default realm if omitted"),
-    optional("resConf", Text, "only this resolver of the realm"),
+    optional("resConf", Text, "restrict the lookup to this resolver"),
 ];
 
 /// Selects tokens together with [`USER`].

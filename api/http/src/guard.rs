@@ -1,5 +1,5 @@
 //! Applies rate limits twice: before a request runs, based on its parameters, and again once its subject and writes are
-//! known ([`guarded`]).
+//! known (see the submodule).
 
 pub mod guarded;
 
@@ -43,7 +43,7 @@ pub struct LimitState {
 
 #[derive(Debug, Default)]
 struct GuardObservations {
-    /// The users and tokens that the request concerned.
+    /// The users and tokens that the request involved.
     subjects: Vec<LimitKey>,
     /// The subject whose credential was verified.
     verified: Option<LimitKey>,
@@ -161,7 +161,7 @@ pub fn record_outcome(
     }
     match (outcome, observed.verified) {
         (ReplyOutcome::Ok, Some(owner)) => shared.failures.refund(&keys, owner),
-        // An empty form, a poll or a login that a policy waives proves nothing.
+        // An empty form, a poll or a login waived by a policy verifies no credential, so it earns no refund.
         (ReplyOutcome::Ok, None) | (ReplyOutcome::Unavailable, _) => {}
         (ReplyOutcome::Rejected | ReplyOutcome::Refused, verified) => {
             // The PIN was correct. A login server that polls for the result never sends a credential to earn a refund.

@@ -155,7 +155,7 @@ impl Params {
         self.non_empty(name).map(str::to_owned)
     }
 
-    /// Returns the transaction ID under any of its three names. The last is privacyIDEA's.
+    /// Returns the transaction ID from `state`, `transactionid` or privacyIDEA's `transaction_id`.
     pub fn transaction(&self) -> Option<&str> {
         ["state", "transactionid", "transaction_id"].into_iter().find_map(|name| self.non_empty(name))
     }

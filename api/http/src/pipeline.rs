@@ -151,7 +151,7 @@ async fn handle(
         timeout: Arc::clone(timeout),
     };
     let admitted = admin_auth::admit(&mut call, endpoint, &parts).await;
-    // Reload after the barrier to pick up changes made on other nodes.
+    // Reload the state after the read barrier to pick up changes made on other nodes.
     let configuration = if access.is_administrative() { shared.node.configuration() } else { configuration };
     let errors =
         HttpErrors { requested: httperror.as_deref(), limited_to: configuration.settings.text("errors") };

@@ -54,7 +54,7 @@ const HTML: HeaderValue = HeaderValue::from_static("text/html; charset=utf-8");
 
 type Header = (HeaderName, HeaderValue);
 
-/// Disables caching, because replies contain secrets, and content sniffing.
+/// Disables content sniffing and, because replies contain secrets, caching.
 static DEFAULT_HEADERS: [Header; 2] = [
     (X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
     (CACHE_CONTROL, HeaderValue::from_static("no-store")),

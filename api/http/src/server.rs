@@ -276,7 +276,7 @@ async fn accept(listener: &TcpListener, limit: &ConnectionLimit) -> Option<Accep
 fn stop_listening(listener: TcpListener) -> Vec<(TcpStream, SocketAddr)> {
     let Ok(listener) = listener.into_std() else { return Vec::new() };
     refuse_handshakes(&listener);
-    // The socket does not block: an error marks the end of the queue.
+    // The socket is non-blocking, so an error means that the accept queue is empty.
     std::iter::from_fn(|| listener.accept().ok())
         .filter_map(|(stream, peer)| {
             stream.set_nonblocking(true).ok()?;
@@ -334,7 +334,7 @@ async fn connection(
     routes: Routes,
     control: ConnectionControl,
 ) {
-    // Replies are small and written at once; waiting for more would only delay them.
+    // Disable Nagle's algorithm: replies are small and written in one go.
     if stream.set_nodelay(true).is_err() {
         return;
     }

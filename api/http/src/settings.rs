@@ -19,7 +19,7 @@ pub struct ApiSettings {
     /// Whether parameter `client` may replace the address for the callers named in `mayOverwriteClient`
     /// (`GET_CLIENT_ADDRESS_FROM_POST_DATA`).
     pub client_from_parameter: bool,
-    /// Whether cookies are only sent over HTTPS (`SESSION_COOKIE_SECURE`).
+    /// Whether cookies have the `Secure` attribute (`SESSION_COOKIE_SECURE`).
     pub cookie_secure: bool,
     /// Whether cookies end with the browser session (`JWT_SESSION_COOKIE`).
     pub cookie_session: bool,
@@ -27,7 +27,7 @@ pub struct ApiSettings {
     pub session_lifetime: Duration,
     /// How long after the sign-in a session ends, however often it is renewed.
     pub session_max_lifetime: Duration,
-    /// A session with less than this left is renewed (`JWT_ACCESS_TOKEN_REFRESH`); zero means never.
+    /// Sessions are renewed this long before they expire (`JWT_ACCESS_TOKEN_REFRESH`); zero disables renewal.
     pub session_refresh: Duration,
     /// How long to cache a resolver's confirmation that an administrator still exists with the same password.
     pub membership_age: Duration,

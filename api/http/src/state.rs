@@ -70,7 +70,7 @@ impl SharedState {
         })
     }
 
-    /// Returns this node's only value of type `T`, created on first use. Endpoints keep their caches here.
+    /// Returns this node's singleton of type `T`, created on first use. Endpoints keep their caches here.
     pub fn extension<T: Default + Send + Sync + 'static>(&self) -> Arc<T> {
         let mut extensions = self.extensions.lock().unwrap_or_else(PoisonError::into_inner);
         Arc::clone(extensions.get_or_insert_default::<Arc<T>>())

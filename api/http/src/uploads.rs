@@ -60,7 +60,7 @@ impl Reservation {
     /// Reserves memory for the bytes received so far. Reserving the announced length would let a slow client starve
     /// others.
     ///
-    /// The first MiB is free, as for every request. Returns false on timeout.
+    /// The first MiB does not count against the budget. Returns false on timeout.
     pub(crate) async fn grow(&mut self, length: usize) -> bool {
         while self.permits.len() < length.div_ceil(MIB).saturating_sub(1) {
             let Ok(Ok(permit)) = timeout(self.timeout, Arc::clone(&self.free).acquire_owned()).await else {

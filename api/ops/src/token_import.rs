@@ -24,9 +24,9 @@ use tokio::sync::OwnedSemaphorePermit;
 const NAMED_FAILURES_MAX: usize = 20;
 
 pub enum ImportReplyFormat {
-    /// A plain form field was sent: JSON.
+    /// JSON, used when the file was sent as a plain form field.
     Json,
-    /// A file with this name was uploaded: XML.
+    /// XML, used when the file was uploaded. Holds the file name.
     Xml(String),
     /// A line of JSON per batch.
     Lines,
@@ -219,7 +219,7 @@ pub struct Summary {
     /// Imported tokens that already existed with a different seed.
     pub replaced: usize,
     pub failed: Vec<ImportError>,
-    /// The first tokens, in a dry run.
+    /// A preview of the first tokens; filled only in a dry run.
     pub preview: Vec<Value>,
 }
 

@@ -95,7 +95,7 @@ async fn connection(
                     tokio::spawn(async move { request.reply().await.map(|reply| permit.send(reply)) });
                 }
                 Err(DropReason::Duplicate | DropReason::Busy | DropReason::UnsupportedCode) => {}
-                // Nothing after it can be trusted (RFC 6613 section 2.6.4).
+                // The rest of the stream cannot be trusted after an invalid packet (RFC 6613 section 2.6.4).
                 Err(_) => break,
             }
         }

@@ -19,7 +19,7 @@ pub(crate) fn write(text: &mut String, call: &Call, show_names: bool) {
         MetricType::Gauge,
         "Hash of a passwd resolver's file; equal on nodes with identical files.",
     );
-    // The same key on all nodes, so that their hashes can be compared.
+    // All nodes use the same key, so that their hashes can be compared.
     let Ok(Some(key)) = signing_key(&*node.store().view(), &node.keyring()) else { return };
     for (resolver, hash) in status.files {
         let [a, b, c, d, ..] = hmac_sha256(&key, &[b"resolver", resolver.as_bytes()]);

@@ -12,9 +12,9 @@ use std::hash::BuildHasher as _;
 /// Metrics that count per-login operations.
 const OMITTED: [&str; 3] =
     ["tessera_connector_question_seconds", "tessera_key_uses_total", "tessera_raft_records"];
-/// Only failures are shown.
+/// The external query counter, of which only failures are shown.
 const QUESTIONS: &str = "tessera_connector_questions_total";
-/// Summed over token types.
+/// The login counter, which is summed over token types.
 const LOGINS: &str = "tessera_otp_results_total";
 /// Refusals are counted as committed, because the client sees the same rejection.
 const REQUESTS: &str = "tessera_node_requests_total";

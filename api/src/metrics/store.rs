@@ -120,7 +120,7 @@ fn raft(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
             "Retried commits that had already been applied.",
             metrics.duplicates,
         ),
-        ("raft_commit_failures_total", Counter, "Commits without an outcome.", metrics.commit_failures),
+        ("raft_commit_failures_total", Counter, "Commits that ended without a result.", metrics.commit_failures),
         ("raft_records", Gauge, "Records in the state.", metrics.records),
     ]
 }

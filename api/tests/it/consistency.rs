@@ -39,7 +39,7 @@ async fn states_are_compared_at_a_new_checkpoint() {
     let status = admin.get("/cluster/status").await.value();
     let node = &status["nodes"][0];
     assert_eq!((&status["diverged"], &node["diverged_from"]), (&json!(false), &json!([])));
-    assert_eq!(status["format_level"], node["supported_level"], "a new cluster has nothing to wait for");
+    assert_eq!(status["format_level"], node["supported_level"], "should start at the newest level");
     assert_eq!(node["checkpoint"], again["nodes"][0]["index"]);
 }
 

@@ -70,7 +70,7 @@ impl<'a> Meter<'a> {
 
     #[track_caller]
     fn expect_at_most(&self, per_minute: u64, description: &str) {
-        // The node's own jobs commit now and then.
+        // Allow for occasional commits by background jobs.
         let allowed = per_minute + (self.began.elapsed().as_secs() + 1) * (per_minute + 60) / 60 + 2;
         let written = Self::commits(self.server) - self.before;
         assert!(written <= allowed, "{description}: {written} transactions, {allowed} allowed");
@@ -136,7 +136,7 @@ async fn verified_logins_are_unlimited_and_waived_logins_skip_auditing() {
     };
     let before = Meter::commits(&server);
     log_in("user=alice&pass=secret").await;
-    assert!(Meter::commits(&server) - before >= 400, "each has its audit row");
+    assert!(Meter::commits(&server) - before >= 400, "every login should be audited");
     let meter = Meter::start(&server);
     log_in("user=bob&pass=anything").await;
     meter.expect_at_most(120, "waived logins");

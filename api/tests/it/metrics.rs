@@ -47,7 +47,7 @@ fn parse(text: &str) -> BTreeMap<String, Family> {
             let (name, help) = rest.split_once(' ').unwrap();
             let known =
                 families.insert(name.to_owned(), Family { help: help.to_owned(), ..Family::default() });
-            assert!(known.is_none(), "{name} is there twice");
+            assert!(known.is_none(), "duplicate metric {name}");
         } else if let Some(rest) = line.strip_prefix("# TYPE ") {
             let (name, kind) = rest.split_once(' ').unwrap();
             families.get_mut(name).unwrap().kind = kind.to_owned();
@@ -164,7 +164,7 @@ async fn metric_deltas(server: &Server, form: &str) -> BTreeMap<String, String> 
         .collect()
 }
 
-/// Right or wrong PIN, no token, no such user: the metrics look the same.
+/// The metrics must not distinguish a correct PIN, a wrong PIN, a missing token and an unknown user.
 #[tokio::test(flavor = "multi_thread")]
 async fn metrics_do_not_distinguish_failed_logins() {
     let server = Server::start().await;
@@ -192,7 +192,7 @@ async fn families() -> BTreeMap<String, Family> {
     let mut families = parse(&read_with_key(&server, &key(&admin, "monitoring").await).await.text());
     for (name, labels) in MULTI_NODE_ONLY {
         let family = families.get_mut(name).unwrap();
-        assert!(family.labels.is_empty(), "{name} has samples here: take it off the list");
+        assert!(family.labels.is_empty(), "{name} has samples; remove it from MULTI_NODE_ONLY");
         family.labels = labels.iter().map(|label| (*label).to_owned()).collect();
     }
     families
@@ -211,7 +211,7 @@ fn table(families: &BTreeMap<String, Family>) -> String {
 /// Returns the metrics named in a Prometheus expression.
 fn metric_names(expression: &str) -> BTreeSet<&str> {
     let is_name = |c: char| c.is_ascii_alphanumeric() || c == '_';
-    // `tessera_0.1.0-1_amd64.deb` is a file.
+    // Skip file names such as `tessera_0.1.0-1_amd64.deb`.
     let is_metric = |word: &&str| {
         word.strip_prefix("tessera_").is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_lowercase()))
     };
@@ -230,8 +230,8 @@ async fn metric_names_are_valid_and_documented() {
         }
     }
     let page = read("docs/monitoring.md");
-    let (before, rest) = page.split_once(BEGIN).expect("the page has the table's start marker");
-    let (old, after) = rest.split_once(END).expect("the page has the table's end marker");
+    let (before, rest) = page.split_once(BEGIN).expect("the page should have the table's start marker");
+    let (old, after) = rest.split_once(END).expect("the page should have the table's end marker");
     let new = table(&families);
     if old != new && std::env::var_os("TESSERA_UPDATE_DOCS").is_some() {
         std::fs::write(root().join("docs/monitoring.md"), format!("{before}{BEGIN}{new}{END}{after}"))

@@ -39,7 +39,7 @@ async fn tokens_are_counted_by_state_and_realm(server: &Server) {
     assert_eq!(all["Realms"]["/:no realm:/"], json!({"total": 1, "total users": 0}));
     let without = admin.get("/monitoring/tokens").await.value();
     assert_eq!((&without["Summary"]["total"], without["Realms"].get("/:no realm:/")), (&json!(3), None));
-    // The order is LinOTP's; a parsed object would hide it.
+    // Check LinOTP's field order in the raw text, because parsing loses it.
     let text =
         admin.get("/monitoring/tokens?realms=myrealm&status=active,assigned%26unassigned").await.text();
     let summary: String = text.split_whitespace().collect();

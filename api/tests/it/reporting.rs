@@ -30,7 +30,7 @@ async fn counts_are_reported_when_they_change(server: &Server) {
     let admin = server.admin().await;
     fill(server, &admin).await;
     let reply = admin.get("/reporting/show?realms=myrealm&status=total&page=1&pagesize=2").await;
-    assert!(!reply.text().contains('\n'), "it is streamed");
+    assert!(!reply.text().contains('\n'), "the reply should be a single line");
     let reply = reply.json();
     assert_eq!(reply["detail"], json!({"pages": 2, "pagesize": 2, "report_rows": 3, "page": 1}));
     let rows = reply["result"]["value"].as_array().unwrap();
@@ -60,7 +60,7 @@ async fn period_falls_back_to_the_previous_count(server: &Server) {
         value["realms"][0]["maxtokencount"]["total"].clone()
     };
     assert_eq!(peak("").await, 2);
-    assert_eq!(peak("from=9998-01-01&to=9999-01-01").await, 1, "the last one before the period");
+    assert_eq!(peak("from=9998-01-01&to=9999-01-01").await, 1, "expected the previous count");
     assert_eq!(peak("to=2000-01-01").await, Value::Null);
     let period = admin.get("/reporting/period?from=2026-11-21&to=2026-11-22").await.value()["period"].clone();
     assert_eq!(period, json!({"from": "2026-11-21T00:00:00", "to": "2026-11-22T00:00:00"}));

@@ -71,7 +71,7 @@ fn sources(package: &Value) -> BTreeMap<PathBuf, String> {
     files
 }
 
-/// Consumes a path from the start of `code` and adds it to `paths`. Braces make several paths.
+/// Consumes a path from the start of `code` and adds it to `paths`. Braces expand to several paths.
 fn expand(code: &mut &str, mut path: Vec<String>, paths: &mut Vec<Vec<String>>) {
     loop {
         *code = code.trim_start();
@@ -157,7 +157,7 @@ fn cycles(mut imports: Imports) -> Imports {
     }
 }
 
-/// To understand a module, a reader needs only the modules below it.
+/// Without import cycles, each module can be understood from its dependencies alone.
 #[test]
 fn no_crate_has_an_import_cycle() {
     let packages = packages();

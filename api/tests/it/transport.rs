@@ -181,7 +181,7 @@ async fn oversized_body_still_gets_a_413() {
     assert_eq!(&reply, b"HTTP/1.1 413", "without having sent the body");
 }
 
-/// Policies, limits and the audit log get the address from here.
+/// Policies, rate limits and the audit log all rely on this client address.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "servers: needs IPv6 on the loopback interface"]
 async fn dual_stack_socket_reports_canonical_addresses() {

@@ -18,7 +18,7 @@ use tessera_core::resolver_name::{parse_spec, type_name};
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct Paged<T> {
-    /// Starts at 0.
+    /// The page number, starting at 0.
     page: u64,
     page_size: u64,
     total_pages: u64,
@@ -96,7 +96,7 @@ const PAGING: &[Param] = &[
 ];
 
 /// Describes the free-form search parameters of user lists.
-const FIELDS: &str = "pattern for the attribute with this name; `*` is a wildcard";
+const FIELDS: &str = "filter on the user attribute of the same name; `*` is a wildcard";
 
 /// Builds search terms from all non-empty parameters not in `reserved`, mapping API field names to resolver attributes.
 fn terms(params: &Params, reserved: &[&str]) -> Vec<SearchTerm> {

@@ -11,15 +11,14 @@ use tessera_api_http::params::Params;
 use tessera_api_http::reply::LazyList;
 use tessera_core::decision::Refusal;
 
-/// Rows per page unless the request specifies a number.
 const ROWS: u64 = 20;
 
 /// A page of a table.
 #[derive(Serialize, JsonSchema)]
 struct Table<C> {
-    /// Starts at 1.
+    /// The page number, starting at 1.
     page: u64,
-    /// Rows on all pages.
+    /// The total number of rows.
     total: u64,
     rows: LazyList<Row<C>>,
 }
@@ -32,7 +31,7 @@ struct Row<C> {
 
 /// Paging, sorting and search options for a table.
 struct GridQuery {
-    /// Starts at 1.
+    /// The page number, starting at 1.
     page: u64,
     /// Rows per page.
     size: u64,

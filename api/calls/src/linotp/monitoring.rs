@@ -112,7 +112,7 @@ pub(crate) async fn config(call: Call) -> Result<Reply, Failure> {
 
 #[derive(Serialize, JsonSchema)]
 struct Encryption {
-    /// Sic: `cryptmodul`, without a final e.
+    /// The spelling `cryptmodul` matches LinOTP.
     cryptmodul_type: &'static str,
     cryptmodul_name: &'static str,
     encryption: bool,

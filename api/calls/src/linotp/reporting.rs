@@ -51,7 +51,7 @@ fn keep_highest(numbers: &mut TokenCounts, report: ReportRowV1) {
 
 pub(crate) const MAXIMUM_DOC: Doc =
     Doc::new("Shows the highest number of tokens ever reported.", &[value::<Members<Members<i64>>>()])
-        .notes("-1 where nothing was reported.")
+        .notes("The count is -1 if there are no reports.")
         .takes(&[&[REALMS, STATUS]]);
 
 pub(crate) async fn maximum(call: Call) -> Result<Reply, Failure> {
@@ -132,7 +132,7 @@ pub(crate) async fn delete_all(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const DELETE_BEFORE_DOC: Doc = Doc::new("Deletes reports older than a date.", &[value::<u64>()])
-    .takes(&[&[required("date", Text, "the first day that is kept, `YYYY-MM-DD`"), REALMS, STATUS]]);
+    .takes(&[&[required("date", Text, "earliest date to keep, `YYYY-MM-DD`"), REALMS, STATUS]]);
 
 pub(crate) async fn delete_before(call: Call) -> Result<Reply, Failure> {
     let before = date_param(&call.params, "date")?

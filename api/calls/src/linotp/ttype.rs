@@ -13,7 +13,7 @@ use tessera_core::decide::login::phone::{EnrollPhone, Poll, PrivacyideaPushRespo
 use tessera_core::decision::Refusal;
 
 const PARAMS: &[Param] = &[
-    optional("serial", Text, "the token"),
+    optional("serial", Text, "token serial number"),
     optional("timestamp", Text, "request time in UTC"),
     optional("signature", Text, "the phone's signature"),
     optional("enrollment_credential", Secret, "pairing: the secret in the QR code"),
@@ -31,7 +31,7 @@ pub(crate) const PUSH: Doc = Doc::new(
     "Serves the privacyIDEA Authenticator: pairing, polling and responses.",
     &[value_with::<AnyJson, Members<AnyJson>>(), Content::Failure, Content::Other("text/html")],
 )
-.statuses(&[(400, "The request is not a valid request from a phone.")])
+.statuses(&[(400, "The app's request is invalid.")])
 .notes("GET lists a phone's pending requests. The phone signs every request, so no session is required.")
 .takes(&[PARAMS]);
 

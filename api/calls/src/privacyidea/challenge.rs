@@ -73,10 +73,10 @@ fn entry(token: &ChallengedToken, transaction: &str) -> Option<Value> {
             "attributes": { "hideResponseInput": true, "webAuthnSignRequest": with_transports(object("signrequest")?) },
         }),
         (TokenType::Qr, ..) => {
-            json!({ "message": "Scan the code with your app, then enter what it shows", "image": png_uri(&token.message)? })
+            json!({ "message": "Scan the code with your app, then enter the code it displays", "image": png_uri(&token.message)? })
         }
         (TokenType::Ocra2, ..) => {
-            json!({ "message": format!("Your answer to {}", token.attribute("challenge")?) })
+            json!({ "message": format!("Enter the response to challenge {}", token.attribute("challenge")?) })
         }
         (TokenType::U2f, ..) => return None,
         _ => json!({}),

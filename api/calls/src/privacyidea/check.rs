@@ -27,8 +27,8 @@ use crate::linotp::validate::wait::{self, PhoneConfirmation};
 const OFFLINE_PLUGINS: [&str; 4] = ["privacyidea-cp", "privacyidea-pam", "pam-privacyidea", "PAM"];
 
 pub(super) const TOKEN: &[Param] = &[
-    optional("serial", Text, "only this token"),
-    optional("type", Text, "only tokens of this type"),
+    optional("serial", Text, "restrict to this serial number"),
+    optional("type", Text, "filter by token type"),
     CALLING_STATION_ID,
 ];
 

@@ -16,7 +16,7 @@ use uuid::Uuid;
 
 use super::{ENVELOPE, envelope, error, merge, normalize};
 
-/// privacyIDEA's default.
+/// The number of hashing rounds, matching privacyIDEA's default.
 const ROUNDS: u32 = 6549;
 
 pub(crate) const REFILL: Doc = Doc::new("Replaces the codes that a device has used offline.", ENVELOPE)

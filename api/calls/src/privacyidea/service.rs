@@ -27,7 +27,7 @@ fn success(call: &Call, value: &Value, detail: &Value) -> Reply {
 }
 
 pub(crate) const AUTH: Doc = Doc::new("Issues a one-hour token for a plugin's service account.", ENVELOPE)
-    .notes("Send it in the `Authorization` header without a scheme. It is valid only under `/privacyidea`.")
+    .notes("Send the token in the `Authorization` header without a scheme. It is valid only under `/privacyidea`.")
     .takes(&[&[
         required("username", Text, "administrator username"),
         required("password", Secret, "password"),

@@ -1,4 +1,4 @@
-//! `/admins`: local administrators and API keys. LinOTP manages the former with a command on the server.
+//! `/admins`: local administrators and API keys. LinOTP manages local administrators only on the command line.
 //!
 //! Requires a session with permission to read or write the system configuration. API keys are not accepted.
 
@@ -13,7 +13,7 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::admins::accounts::{AddAdmin, ListAdmins, RemoveAdmin, SetAdminPassword};
 
 const LOGIN: Param = required("username", Text, "username");
-const PASSWORD: Param = required("password", Secret, "at least 8 characters");
+const PASSWORD: Param = required("password", Secret, "new password, at least 8 characters");
 
 #[derive(Serialize, JsonSchema)]
 struct Admin {

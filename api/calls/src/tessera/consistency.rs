@@ -33,7 +33,7 @@ struct States {
     node: u64,
     /// Index of the last entry applied.
     applied: u64,
-    /// Oldest first.
+    /// The latest checkpoints, oldest first.
     checkpoints: Vec<Checkpoint>,
     diverged_from: Vec<u64>,
 }
@@ -169,7 +169,7 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
         verified: position(check.verified.number, &check.verified.hash),
         signatures: audit.seals,
         signed: audit.signed,
-        // Signatures follow the rows they cover, so a chain error is the earlier one.
+        // Report a chain error first: signatures come after the rows that they cover.
         fault: broken.or(forged),
         complete,
     }))

@@ -1,7 +1,7 @@
 //! Checks that administrators from resolvers still exist and have not changed their password.
 //!
 //! Replicated account state (`standing`) is checked on every call. That would overload an external resolver, so each
-//! node revalidates an active session only periodically (`ApiSettings::membership_age`).
+//! node revalidates an active session only periodically (`ApiSettings::revalidation_ttl`).
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};

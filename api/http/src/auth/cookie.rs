@@ -21,9 +21,9 @@ const MAX_AGE: u32 = 31_540_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CookieOptions {
-    /// Only sent over HTTPS.
+    /// Whether the cookies have the `Secure` attribute.
     pub(crate) secure: bool,
-    /// Expires when the browser is closed.
+    /// Whether the cookies expire when the browser is closed.
     pub session: bool,
 }
 
@@ -74,7 +74,7 @@ pub(crate) fn read<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
 }
 
 impl CookieOptions {
-    /// Other sites can link to a page with the session, but cannot send requests with it (`SameSite=Lax`).
+    /// Formats a `Set-Cookie` value. `SameSite=Lax` allows cross-site links but not cross-site form posts.
     fn line(self, name: &str, value: &str, http_only: bool) -> String {
         let age = if self.session { String::new() } else { format!(" Max-Age={MAX_AGE};") };
         let secure = if self.secure { " Secure;" } else { "" };

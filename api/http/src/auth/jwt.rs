@@ -27,8 +27,8 @@ pub struct Subject {
     /// Whether that resolver ignores case in logins.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) ignores_case: bool,
-    /// The id in that resolver. Empty for local administrators, whose id is their login, and in tokens of earlier
-    /// versions.
+    /// The user's ID in the resolver. Empty for local administrators, whose ID is their username, and in tokens from
+    /// earlier versions.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub user_id: String,
 }
@@ -40,7 +40,7 @@ pub struct Claims {
     pub fresh: bool,
     /// Time of issue.
     pub(crate) iat: u64,
-    /// Time of the sign-in in milliseconds, which renewals keep. Absent in tokens of earlier versions.
+    /// The sign-in time in milliseconds, preserved across renewals. Absent in tokens from earlier versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) began_at: Option<u64>,
     /// Identifies the session for logout. Renewals keep it, so a logout ends every copy of the session.
@@ -59,7 +59,7 @@ pub struct Claims {
     /// reported none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub credential: String,
-    /// Time of expiry; absent means never.
+    /// The expiry time, or `None` if the token never expires.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) exp: Option<u64>,
 }

@@ -13,7 +13,7 @@ const MIN_REVOCATION_SECONDS: u64 = 24 * 3600;
 pub struct Lifetime {
     /// How long a token is valid; 0 means forever.
     pub expires: u64,
-    /// A token with less than this left is replaced; 0 means never.
+    /// A token is renewed when its remaining lifetime drops below this; 0 disables renewal.
     pub refresh: u64,
     /// How long after the sign-in a session ends, however often it is renewed.
     pub max: u64,

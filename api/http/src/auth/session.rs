@@ -27,7 +27,7 @@ const CSRF_HEADER: &str = "x-csrf-token";
 pub struct IssuedSession {
     pub token: String,
     pub csrf: String,
-    /// Stays the same when the session is renewed.
+    /// The session ID, which is preserved across renewals.
     pub id: String,
 }
 
@@ -56,7 +56,7 @@ pub struct Session {
 /// Validates the request's session. `state` must include every logout so far.
 ///
 /// Fails if the administrator was removed, was signed out or has changed their password. For administrators from
-/// resolvers, [`super::membership`] checks this.
+/// resolvers, [`super::admin_recheck`] checks this.
 pub(crate) fn resume(
     state: &dyn StateRead,
     keyring: &Keyring,
@@ -310,7 +310,7 @@ impl RequestCredentials<'_> {
         if is_revoked(state, &claims.jti) {
             tracing::warn!(
                 session.login = claims.sub.username,
-                "a session that was logged out is still in use"
+                "a session token was used after logout"
             );
             return Err(InvalidToken);
         }
@@ -320,7 +320,7 @@ impl RequestCredentials<'_> {
     /// Returns true if the request came from one of our pages.
     ///
     /// If another cluster on this host holds the common cookies, a page reads that cluster's token. Echoing it in a
-    /// header is still proof, because a cross-site form cannot do that.
+    /// header still proves a same-origin request, because a cross-site form cannot set headers.
     fn csrf_matches(self, expected: &str, names: &CookieNames) -> bool {
         let same = |presented: &[u8], expected: &str| presented.ct_eq(expected.as_bytes()).into();
         match self.headers.get(CSRF_HEADER).map(http::HeaderValue::as_bytes) {

@@ -50,7 +50,7 @@ struct GuardedRequest<'a, R> {
     last: Mutex<Attempt>,
 }
 
-/// Observations from the latest attempt. A request is decided again after each question and each conflict.
+/// Observations from the latest attempt. A request is re-evaluated after each `Question` and each write conflict.
 #[derive(Default)]
 struct Attempt {
     subjects: Vec<LimitKey>,
@@ -67,7 +67,7 @@ enum AttemptOutcome {
     Replied,
     /// The writes are discarded.
     Refused,
-    /// Ended with a question or an internal error; nothing is committed.
+    /// The attempt ended with a `Question` or an internal error, so nothing is committed.
     Undecided,
 }
 
@@ -123,7 +123,7 @@ impl Attempt {
             let known = cx.subjects.iter().zip(&self.subjects).find(|(subject, _)| *subject == verified);
             known.map_or_else(|| rate_limit::subject_key(verified), |(_, key)| *key)
         });
-        // This also applies to questions: an upstream server consumes any password or OTP that it is asked to check.
+        // Throttle external queries too: an upstream server consumes any password or OTP that it is asked to check.
         let waits = if limit_state.is_guarded { shared.failures.retry_after(&self.subjects) } else { None };
         self.throttled = waits.map(|(key, time)| Throttled::Failures(key, time));
         if cx.facts.caller.administrator.is_none() {

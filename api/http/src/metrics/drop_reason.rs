@@ -77,7 +77,7 @@ impl DropReason {
                 ("the node is overloaded or stopping", "der Knoten ist überlastet oder wird beendet")
             }
             Self::Duplicate => {
-                ("an identical packet is already being processed", "dasselbe Paket wird gerade beantwortet")
+                ("an identical packet is already being processed", "ein identisches Paket wird bereits verarbeitet")
             }
             Self::UnreadableSecret => (
                 "failed to decrypt the stored shared secret; check this node's cluster key",

@@ -192,7 +192,7 @@ impl Collector {
         while !rest.starts_with(b"--") {
             let (_, part) = split_once(rest, b"\r\n").ok_or(DecodeError::Multipart)?;
             let (part, next) = split_once(part, separator.as_bytes()).ok_or(DecodeError::Multipart)?;
-            // No empty line means no body: RFC 2046 section 5.1.1 allows omitting both.
+            // A part without a blank line has no body, which RFC 2046 section 5.1.1 allows.
             let (head, content) = split_once(part, b"\r\n\r\n").unwrap_or((part, b""));
             // Only the content of a file matters, so its name may have any encoding.
             let (head, is_utf8) = utf8_or_latin1(head);

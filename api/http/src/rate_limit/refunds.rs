@@ -18,7 +18,7 @@ pub(super) struct Refunds(Mutex<Accounts>);
 
 type Accounts = BTreeMap<(LimitKey, LimitKey), Account>;
 
-/// One user's balance for one address or name. Lasts a minute.
+/// One user's refundable failures for one address or name. Expires after a minute.
 #[derive(Clone, Copy, Debug)]
 struct Account {
     /// The user's failures that have not been refunded yet.

@@ -79,7 +79,7 @@ fn irrelevant_parameters_do_not_change_the_key() {
     assert_ne!(key_for("/admin/login", "username=admin"), key_for("/validate/check", "user=admin"));
 }
 
-/// Six a minute: six at once, then one every ten seconds.
+/// A limit of six per minute allows a burst of six, then one every ten seconds.
 #[test]
 fn failures_expire_one_at_a_time() {
     let refusals = new_limiter(6, 0);
@@ -136,7 +136,7 @@ fn server_with_many_successful_users_is_not_throttled() {
 fn own_logins_do_not_refund_guesses_at_others() {
     let by_address = new_limiter(6, 0);
     let address = by_address.client_keys("192.0.2.1");
-    assert_eq!(allowed_of_1000(&by_address, &address, &[owner(1)], |_| owner(2)), 7, "one a minute");
+    assert_eq!(allowed_of_1000(&by_address, &address, &[owner(1)], |_| owner(2)), 7, "one refund per minute");
     for victim in [owner(1), name_key("user", &["alice"])] {
         assert_eq!(allowed_of_1000(&new_limiter(0, 6), &[victim], &[owner(1)], |_| owner(2)), 6);
     }
@@ -183,7 +183,7 @@ fn ipv6_networks_share_keys_and_trusted_clients_have_none() {
     }
 }
 
-/// Six a minute per /64, and four times that for a whole /56.
+/// The limit is six per minute for a /64, and four times that for a whole /56.
 #[test]
 fn rotating_ipv6_subnets_does_not_evade_the_limit() {
     let refusals = new_limiter(6, 0);

@@ -75,7 +75,7 @@ pub(crate) fn png(text: &str) -> Result<Vec<u8>, TooLong> {
     let mut encoder = png::Encoder::new(&mut file, side, side);
     encoder.set_color(png::ColorType::Grayscale);
     encoder.set_depth(png::BitDepth::One);
-    // Each row of modules is ten equal lines, which become nine lines of zeros.
+    // Each row of modules is ten identical scan lines, so the filter turns nine of them into zeros.
     encoder.set_filter(png::Filter::Up);
     encoder.set_compression(png::Compression::Fast);
     let mut writer = encoder.write_header().map_err(|_| TooLong)?;

@@ -19,7 +19,7 @@ const BAD_PAGE: i32 = 9876;
 /// The requested page of a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Page {
-    /// Everything; `rp` alone has no effect.
+    /// All records. `rp` without `page` has no effect.
     All,
     /// A zero-based page.
     One {

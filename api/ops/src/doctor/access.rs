@@ -39,21 +39,21 @@ pub(crate) fn safe_default(language: Language, setting: SafeDefault) -> Descript
         SafeDefault::UserserviceFactor => (
             language.say(
                 "/userservice can change tokens without a recent second factor",
-                "/userservice kann Token ohne frischen zweiten Faktor ändern",
+                "/userservice kann Token ändern, ohne den zweiten Faktor erneut abzufragen",
             ),
             language.say(
                 "Turn the setting on. Users of LinOTP's self-service application then need their token to make changes.",
-                "Schalten Sie die Einstellung ein. In LinOTPs Self-Service brauchen Benutzer für Änderungen dann ihr Token.",
+                "Schalten Sie die Einstellung ein. Im LinOTP-Self-Service brauchen Benutzer für Änderungen dann ihr Token.",
             ),
         ),
         SafeDefault::PasskeyOrigins => (
             language.say(
                 "passkeys are accepted from every site under the domain in fido2_rp_id",
-                "Passkeys werden von jeder Website unterhalb der Domain in fido2_rp_id angenommen",
+                "Passkeys werden von jeder Website unterhalb der Domain in fido2_rp_id akzeptiert",
             ),
             language.say(
                 "List your login pages in the policy action fido2_origins, then turn the setting on.",
-                "Nennen Sie Ihre Anmeldeseiten in der Aktion fido2_origins, und schalten Sie dann die Einstellung ein.",
+                "Tragen Sie Ihre Anmeldeseiten in der Aktion fido2_origins ein und aktivieren Sie dann die Einstellung.",
             ),
         ),
         SafeDefault::AdminTokenPin => (
@@ -149,7 +149,7 @@ pub(crate) fn without_token(language: Language, administrators: &Administrators)
             let fix = say!(
                 language,
                 "Enroll a token for each of them, or remove the account.",
-                "Richten Sie für jeden ein Token ein, oder entfernen Sie das Konto."
+                "Richten Sie für diese Konten Token ein oder entfernen Sie die Konten."
             );
             (fix, Some(logins.iter().map(|login| enroll(login.as_str())).collect::<Vec<_>>().join(" && ")))
         }
@@ -200,7 +200,7 @@ pub(crate) fn unsigned_radius(language: Language, client: &RadiusClientName) -> 
         fix: say!(
             language,
             "Enable the Message-Authenticator on the device, then require it.",
-            "Schalten Sie den Message-Authenticator im Gerät ein, und verlangen Sie ihn dann."
+            "Aktivieren Sie den Message-Authenticator am Gerät und erzwingen Sie ihn anschließend."
         ),
         command: Some(format!(
             "tessera radius client set {} --allow-unsigned=false",
@@ -212,11 +212,11 @@ pub(crate) fn unsigned_radius(language: Language, client: &RadiusClientName) -> 
 pub(crate) fn unlimited_pairing(language: Language, tokens: &Tokens) -> Description {
     let problem = language.say(
         "Tokens can be paired with LinOTP's app indefinitely, and anyone who knows the serial can pair a phone",
-        "Token warten ohne Frist auf LinOTPs App, und jeder, der die Seriennummer kennt, kann ein Telefon koppeln",
+        "Token lassen sich unbefristet mit der LinOTP-App koppeln; dazu genügt die Seriennummer",
     );
     let fix = language.say(
-        "Enroll each of them again, or remove it with `tessera token remove SERIAL`.",
-        "Richten Sie jedes neu ein, oder entfernen Sie es mit `tessera token remove SERIAL`.",
+        "Re-enroll these tokens, or remove them with `tessera token remove SERIAL`.",
+        "Richten Sie diese Token neu ein oder entfernen Sie sie mit `tessera token remove SERIAL`.",
     );
     token_finding(language, tokens, problem, fix)
 }
@@ -227,8 +227,8 @@ pub(crate) fn static_tokens(language: Language, tokens: &Tokens) -> Description 
         "Zugewiesene spass- oder pw-Token erlauben die Anmeldung mit einem festen Passwort, das nie abläuft",
     );
     let fix = language.say(
-        "Give their owners other tokens, then remove each with `tessera token remove SERIAL`.",
-        "Geben Sie den Besitzern andere Token, und entfernen Sie dann jedes mit `tessera token remove SERIAL`.",
+        "Issue replacement tokens, then remove the old ones with `tessera token remove SERIAL`.",
+        "Geben Sie den Besitzern andere Token und entfernen Sie die bisherigen mit `tessera token remove SERIAL`.",
     );
     token_finding(language, tokens, problem, fix)
 }

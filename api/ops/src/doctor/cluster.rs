@@ -113,8 +113,8 @@ pub(crate) fn no_spare(language: Language, voters: usize, unreachable: &[u64]) -
     let message = say!(
         language,
         "The cluster has no spare voter ({voters} in total): one failure loses quorum and stops all logins.",
-        "Der Cluster hat keinen stimmberechtigten Knoten in Reserve (insgesamt {voters}): Ein Ausfall kostet das \
-         Quorum und stoppt alle Anmeldungen."
+        "Der Cluster hat keinen stimmberechtigten Knoten in Reserve (insgesamt {voters}): Bei einem Ausfall geht das \
+         Quorum verloren und Anmeldungen sind nicht mehr möglich."
     );
     let fix = language.say(
         "Add nodes with `tessera cluster token` until there are three.",
@@ -128,7 +128,7 @@ pub(crate) fn unreachable(language: Language, nodes: &[u64]) -> Description {
     let message = say!(
         language,
         "Failed to reach {listed}; the certificates there were not checked.",
-        "Keine Antwort von {listed}; die Zertifikate dort sind ungeprüft."
+        "Keine Antwort von {listed}; die Zertifikate wurden dort nicht geprüft."
     );
     node_finding(nodes, message, restart(language))
 }
@@ -136,6 +136,6 @@ pub(crate) fn unreachable(language: Language, nodes: &[u64]) -> Description {
 const fn restart(language: Language) -> &'static str {
     language.say(
         "Restart or replace each unreachable node.",
-        "Starten Sie jeden nicht erreichbaren Knoten wieder, oder ersetzen Sie ihn.",
+        "Starten Sie die nicht erreichbaren Knoten neu oder ersetzen Sie sie.",
     )
 }

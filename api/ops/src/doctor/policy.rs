@@ -30,8 +30,8 @@ impl RiskyPolicy<'_> {
         if let Some(SharedResolver { policy_realm: named, other }) = shared {
             message.push_str(&say!(
                 language,
-                " It names realm {named}, so it also applies to users who have their token in realm {other}.",
-                " Sie nennt den Realm {named} und gilt daher auch für Benutzer, die ihr Token im Realm {other} haben."
+                " It refers to realm {named}, so it also applies to users who have their token in realm {other}.",
+                " Sie bezieht sich auf den Realm {named} und gilt daher auch für Benutzer, die ihr Token im Realm {other} haben."
             ));
         }
         let (fix, command) = self.fix(language, risk);
@@ -73,7 +73,7 @@ impl RiskyPolicy<'_> {
     }
 }
 
-/// Returns the predicate of the sentence "Policy X ...".
+/// Returns the text that completes the sentence "Policy X ...".
 const fn effect(language: Language, risk: &PolicyRisk) -> &'static str {
     match risk {
         PolicyRisk::Passthru { .. } => language.say(
@@ -86,7 +86,7 @@ const fn effect(language: Language, risk: &PolicyRisk) -> &'static str {
         ),
         PolicyRisk::Autoenrollment => language.say(
             "enrolls a user's first token with the password alone",
-            "richtet das erste Token eines Benutzers allein mit dem Passwort ein",
+            "verlangt zum Einrichten des ersten Tokens nur das Passwort",
         ),
         PolicyRisk::AutoassignmentWithoutPassword => language.say(
             "lets anyone with an OTP from an unassigned token log in as any user without a token",
@@ -94,11 +94,11 @@ const fn effect(language: Language, risk: &PolicyRisk) -> &'static str {
         ),
         PolicyRisk::SelfservicePassOnNoToken => language.say(
             "lets users without a token sign in to self-service with their password alone",
-            "öffnet Benutzern ohne Token den Self-Service allein mit dem Passwort",
+            "erlaubt Benutzern ohne Token die Anmeldung am Self-Service allein mit dem Passwort",
         ),
         PolicyRisk::EnrollmentWithoutMfa { .. } => language.say(
             "lets users enroll their first token with the password alone, because self-service has no mfa_login",
-            "gibt Benutzern ihr erstes Token allein mit dem Passwort, weil dem Self-Service mfa_login fehlt",
+            "verlangt für das erste Token nur das Passwort, weil mfa_login im Self-Service nicht gesetzt ist",
         ),
         PolicyRisk::FreshFactorOff { has_mfa_login: false } => language.say(
             "lets users change their tokens with the password alone",
@@ -106,15 +106,15 @@ const fn effect(language: Language, risk: &PolicyRisk) -> &'static str {
         ),
         PolicyRisk::FreshFactorOff { has_mfa_login: true } => language.say(
             "lets an open self-service session change tokens without a recent second factor",
-            "lässt eine offene Self-Service-Sitzung Token ohne frischen zweiten Faktor ändern",
+            "erlaubt Token-Änderungen im Self-Service ohne erneute Abfrage des zweiten Faktors",
         ),
         PolicyRisk::StaticEnrollment => language.say(
             "lets users enroll a token that is only a fixed password",
-            "lässt Benutzer ein Token einrichten, das nur ein festes Passwort ist",
+            "lässt Benutzer ein Token einrichten, das nur aus einem festen Passwort besteht",
         ),
         PolicyRisk::SharedPairingKey => language.say(
             "makes qr and push tokens share one server key, so only the serial protects a pairing",
-            "gibt QR- und Push-Token denselben Serverschlüssel, sodass nur die Seriennummer eine Kopplung schützt",
+            "verwendet für QR- und Push-Token denselben Serverschlüssel, sodass nur die Seriennummer eine Kopplung schützt",
         ),
     }
 }

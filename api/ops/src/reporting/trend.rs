@@ -27,7 +27,7 @@ const YEARS_MAX: u64 = 100;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Steps {
     pub from: UnixMillis,
-    /// Exclusive.
+    /// The end of the period, exclusive.
     pub to: UnixMillis,
     /// Step length in days.
     pub days: u64,
@@ -196,7 +196,7 @@ mod tests {
         tally.trend(period)
     }
 
-    /// Ten tokens before; eleven and then nine on the second day; twelve after the period.
+    /// The count is 10 before the period, 11 and then 9 on its second day, and 12 afterwards.
     #[test]
     fn days_without_a_change_keep_the_last_number() {
         let period = Steps::new(day_of(10), day_of(14));

@@ -86,7 +86,7 @@ pub(crate) async fn upload_imports_tokens_and_replies_in_xml(server: &Server) {
     let again = upload(server, Some(&admin), &parameters, Some(oath_csv().as_bytes())).await;
     assert!(again.text().contains("<imported>2</imported>"), "{}", again.text());
     assert_eq!(serials(&admin).await, ["A1", "A2"]);
-    assert_eq!(server.get(&check).await.value(), false, "a replay after a repeated import");
+    assert_eq!(server.get(&check).await.value(), false, "reimport must not allow a replay");
 }
 
 pub(crate) async fn bad_row_aborts_only_a_strict_import(server: &Server) {
@@ -139,7 +139,7 @@ pub(crate) async fn plain_field_gets_a_json_reply(server: &Server) {
 pub(crate) async fn refusals_are_json_or_xml(server: &Server) {
     let admin = server.admin().await;
     let file = oath_csv();
-    // Missing parameters: JSON, whatever was uploaded.
+    // Missing parameters are reported as JSON, even for uploads.
     for (parameters, file) in [
         (&[("type", "oathcsv")][..], None),
         (&[][..], Some(file.as_bytes())),
@@ -148,7 +148,7 @@ pub(crate) async fn refusals_are_json_or_xml(server: &Server) {
         let (code, message, _) = upload(server, Some(&admin), parameters, file).await.error();
         assert_eq!(code, -311, "{message}");
     }
-    // The rest: XML.
+    // Other errors are reported as XML.
     for (parameters, file, expected) in [
         (&[("type", "vasco")][..], file.as_bytes(), "Unknown file type: vasco"),
         (&[("type", "oathcsv")][..], b"", "Error loading tokens. File or Type empty!"),
@@ -169,7 +169,7 @@ pub(crate) async fn refusals_are_json_or_xml(server: &Server) {
         assert!(text.contains("<status>False</status>") && text.contains(expected), "{expected}: {text}");
     }
     assert_eq!(serials(&admin).await, Vec::<String>::new());
-    // Policy denials: JSON.
+    // Policy denials are reported as JSON.
     let policy = "name=limit&scope=admin&action=show&realm=*&user=*&client=*&enforce=true";
     admin.post("/system/setPolicy", policy).await.value();
     let refused = upload(server, Some(&admin), &[("type", "oathcsv")], Some(file.as_bytes())).await;
@@ -212,7 +212,7 @@ fn import_without_a_permit_gets_retry_after() {
     assert_eq!(refused.status(), StatusCode::SERVICE_UNAVAILABLE);
     assert_eq!(refused.headers()[RETRY_AFTER], "1");
 
-    drop(stalled.pop().expect("the first import holds a permit"));
+    drop(stalled.pop().expect("the first import should hold a permit"));
     runtime.block_on(async {
         upload(&server, Some(&admin), &[("type", "oathcsv")], Some(oath_csv().as_bytes())).await;
         assert_eq!(serials(&admin).await, ["A1", "A2"]);

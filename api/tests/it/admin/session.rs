@@ -139,7 +139,7 @@ async fn a_logout_ends_every_renewal_of_the_session() {
     }
 }
 
-/// `openssl passwd -6 -salt abcdefgh geheim`, and `anders`.
+/// Hashes of `geheim` and `anders`, generated with `openssl passwd -6 -salt abcdefgh`.
 pub(super) const HASHES: [&str; 2] = [
     "$6$abcdefgh$msgktWxVAbjjh3X7lA5LaM7dS/ZfABJL6T4qcRsnjcOTj0kptUvZcrvrXIoO5fgPA9xz6UnF2To2Y7jGc/IZY/",
     "$6$abcdefgh$6N6wLxJQ4ceodtRDpVWrNAgGiHJFHl7EvHZ/7Ftj4ROlkS2waXQE3bYQwlCYiiKK9.uxzBcR/Nmm32RViQSk./",
@@ -235,7 +235,7 @@ async fn resolver_session_ends_on_password_change_or_deletion() {
 
     for replacement in [eve(HASHES[1]), String::new()] {
         write(&eve(HASHES[0]));
-        // A changed file is noticed after a moment.
+        // The resolver detects file changes after a short delay.
         wait_until(
             async || {
                 server.post("/admin/login", "username=eve&password=geheim").await.status == StatusCode::OK

@@ -64,7 +64,7 @@ pub(super) async fn an_export_is_chained_and_signed(server: &Server) {
     let admin = server.admin().await;
     admin.enroll("T1", "").await;
     let sealed = server.node.seal_audit().await.unwrap().unwrap();
-    assert_eq!(server.node.seal_audit().await.unwrap(), None, "there is nothing new");
+    assert_eq!(server.node.seal_audit().await.unwrap(), None, "no rows should be left to sign");
     let pem = admin.get("/audit/key").await.value()["public_key"].as_str().unwrap().to_owned();
     let key = PublicKey::from_pem(&pem).unwrap();
     assert_eq!(key.to_pem(), pem);

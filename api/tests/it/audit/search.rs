@@ -125,7 +125,7 @@ pub(super) async fn csv_has_a_header_and_a_trailing_empty_line(server: &Server) 
     assert_eq!(answer.headers[CONTENT_DISPOSITION], "attachment; filename=linotp-audit.csv");
     let text = answer.text();
     let lines: Vec<&str> = text.split('\n').collect();
-    // The names come first, an empty line last.
+    // The CSV starts with a header and ends with an empty line.
     let names: Vec<String> = CELLS.iter().map(|name| format!("\"{name}\"")).collect();
     assert_eq!(lines[0], names.join(","));
     let last = lines.len() - 1;

@@ -14,7 +14,7 @@ fn broken_gateway() -> String {
     let address = listener.local_addr().unwrap().to_string();
     std::thread::spawn(move || {
         for mut stream in listener.incoming().flatten() {
-            // Unread data would turn the end of the connection into a reset.
+            // Closing a socket with unread data would send a TCP reset.
             stream.shutdown(Shutdown::Write).unwrap();
             std::io::copy(&mut stream, &mut std::io::sink()).ok();
         }
@@ -123,7 +123,7 @@ async fn smspin_sends_an_sms_if_the_pin_is_correct() {
     assert_eq!(server.post("/validate/check", &format!("user=alice&pass=mypin{otp}")).await.value(), true);
 }
 
-/// Defined as in LinOTP before 2.9.
+/// Uses the provider configuration format of LinOTP before 2.9.
 #[tokio::test(flavor = "multi_thread")]
 async fn legacy_provider_settings_still_work() {
     let server = Server::start().await;

@@ -16,7 +16,7 @@ pub(super) const PASSWORD: &str = "demo";
 pub(super) struct Browser<'a> {
     nodes: Vec<&'a Server>,
     next_node: Cell<usize>,
-    /// Name and value.
+    /// The cookie's name and value.
     pub(super) cookie: RefCell<(&'static str, String)>,
     pub(super) admin: Admin<'a>,
 }

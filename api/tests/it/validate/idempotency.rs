@@ -62,7 +62,7 @@ async fn message(gateway: &TcpListener) -> TcpStream {
     stream
 }
 
-/// A retry while the SMS is on its way waits for it too.
+/// A retry that arrives while the SMS is being sent also waits for delivery.
 #[tokio::test(flavor = "multi_thread")]
 async fn both_attempts_get_the_sms_outcome() {
     let server = Server::start().await;

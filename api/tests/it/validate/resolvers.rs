@@ -94,7 +94,7 @@ async fn dead_resolver_does_not_block_other_logins() {
     assert_eq!(admin.post("/admin/testresolver", "").await.error().0, 905);
 }
 
-/// Querying them sequentially would exceed the request timeout. The passwd user must succeed on the first attempt.
+/// Querying resolvers sequentially would exceed the request timeout. The passwd user must succeed on the first attempt.
 #[tokio::test]
 async fn login_succeeds_when_several_resolvers_fail() {
     let server = Server::start().await;
@@ -161,7 +161,7 @@ async fn imported_users_can_log_in_until_removed() {
     assert_eq!(login("bob", "anders").await, false);
     assert_eq!(login("alice", "geheim").await, true);
 
-    // Two resolvers know the login, with different ids.
+    // The username exists in two resolvers, with different IDs.
     server.realm(&admin).await;
     let files = "useridresolver.PasswdIdResolver.IdResolver.pwres";
     let form = format!("realm=two&resolvers={files},useridresolver.SQLIdResolver.IdResolver.imported");

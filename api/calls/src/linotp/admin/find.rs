@@ -26,8 +26,8 @@ pub(crate) const GET_SERIAL_BY_OTP: Doc =
         .notes("Does not change any counter. If no token matches, all three strings are empty.")
         .takes(&[&[
             required("otp", Secret, "the OTP"),
-            optional("type", Text, "only tokens of this type"),
-            optional("realm", Text, "only tokens in this realm"),
+            optional("type", Text, "filter by token type"),
+            optional("realm", Text, "filter by realm"),
             optional("assigned", OneOf(&["0", "1"]), "only unassigned (0) or assigned (1) tokens"),
         ]]);
 

@@ -17,7 +17,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::EnrollmentDetail;
 
-/// Widths of the seed and URL QR codes, in pixels.
+/// The width of the seed's QR code, in pixels.
 const SEED_WIDTH: u32 = 200;
 
 #[derive(Serialize, JsonSchema)]
@@ -77,7 +77,7 @@ const COMMON: &[Param] = &[
 ];
 const SEED: &[Param] = &[
     optional("otpkey", Secret, "the seed in hex, or the password for type `pw`"),
-    optional("genkey", OneOf(&["0", "1"]), "1 generates a seed"),
+    optional("genkey", OneOf(&["0", "1"]), "set to 1 to generate a seed"),
     optional("otplen", Number, "OTP length"),
     optional("hashlib", OneOf(&["sha1", "sha256", "sha512"]), "hash function"),
     optional("timeStep", Number, "seconds between OTPs"),
@@ -103,7 +103,7 @@ const BY_TYPE: &[Param] = &[
     optional("phone", Text, "`sms` and `voice`: phone number to send OTPs to"),
     optional("email_address", Text, "`email`: address to send OTPs to"),
     optional("attestationResponse", Text, "`fido2`, second step: the browser's response as JSON"),
-    optional("phase", OneOf(&["registration1", "registration2"]), "`u2f`: the step"),
+    optional("phase", OneOf(&["registration1", "registration2"]), "`u2f`: registration step"),
     optional("appid", Text, "`u2f`: application ID; overrides the policy"),
     optional("userpin", Secret, "`hmac` on a smart card: the card's user PIN, stored with the token"),
     optional("sopin", Secret, "`hmac` on a smart card: the security officer PIN"),
@@ -116,7 +116,7 @@ const UPSTREAM: &[Param] = &[
     optional(
         "remote.user",
         Text,
-        "`remote`: user on the remote server; without this or a serial, the user who is logging in",
+        "`remote`: remote username; defaults to the user logging in, unless `remote.serial` is set",
     ),
     optional("remote.realm", Text, "`remote`: realm on the remote server"),
     optional("remote.resConf", Text, "`remote`: resolver on the remote server"),

@@ -28,7 +28,7 @@ pub(crate) const INVITE: Doc = Doc::new("Creates a token for a user and a one-ti
             optional("send", Flag, "whether the link is sent by email (default: true)"),
         ],
     ])
-    .extra_params("as for `/admin/init`; serial and seed are always generated");
+    .extra_params("same parameters as `/admin/init`; serial and seed are always generated");
 
 pub(crate) async fn invite(mut call: Call) -> Result<Reply, Failure> {
     let request =

@@ -28,13 +28,13 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
      can help, the last line has a `stop_code`: `unavailable`, `outcome_unknown` or `busy`.",
 )
 .takes(&[&[
-    required("file", File, "the file"),
+    required("file", File, "the token file to import"),
     required(
         "type",
         OneOf(&["aladdin-xml", "oathcsv", "yubikeycsv", "feitian", "pskc", "dpw", "dat"]),
         "file format",
     ),
-    optional("realm", Text, "realm of the tokens"),
+    optional("realm", Text, "realm to import the tokens into"),
     optional("targetrealm", Text, "alias of `realm`"),
     optional("enable", Flag, "enable the tokens immediately (default: true)"),
     optional("strict", Flag, "import nothing if any row is invalid (default: true)"),
@@ -46,7 +46,7 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
         "whether owners are given as usernames or as `username@domain` (default: `as-written`)",
     ),
     optional("encoding", Text, "encoding of a non-Unicode file, such as `windows-1252`"),
-    optional("aladdin_hashlib", OneOf(&["auto", "sha1", "sha256"]), "hash function of `aladdin-xml`"),
+    optional("aladdin_hashlib", OneOf(&["auto", "sha1", "sha256"]), "hash function for `aladdin-xml`"),
     optional("pskc_type", OneOf(&["plain", "key", "password"]), "how the `pskc` file is encrypted"),
     optional("pskc_password", Secret, "password for the `pskc` file"),
     optional("pskc_preshared", Secret, "pre-shared key for the `pskc` file, in hex"),

@@ -19,7 +19,7 @@ pub(crate) const LOGIN: Doc =
             required("username", Text, "username"),
             required("password", Secret, "password"),
             optional("otp", Secret, "OTP of the administrator's own token, if a policy requires it (`mfa_login`)"),
-            optional("transactionid", Text, "the challenge that `otp` answers"),
+            optional("transactionid", Text, "transaction ID of the challenge being answered"),
         ]])
         .statuses(&[(401, "The username or password is wrong, or an OTP is required.")]);
 
@@ -41,7 +41,7 @@ pub(crate) async fn sign_in(
 ) -> Result<Result<AuthenticatedAdmin, Rejection>, Failure> {
     let admitted = match call.run(AdminLogin { login: login.to_owned(), password }).await {
         Ok(Some(admitted)) => admitted,
-        // Unknown, ambiguous and wrong logins get the same reply.
+        // Unknown users, ambiguous usernames and wrong passwords all get the same reply.
         Ok(None) | Err(Failure::Refused { .. }) => return Ok(Err(BAD_CREDENTIALS)),
         Err(other) => return Err(other),
     };

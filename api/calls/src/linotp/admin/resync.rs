@@ -14,10 +14,10 @@ pub(crate) const RESYNC: Doc = Doc::new("Resyncs tokens using two consecutive OT
         SERIAL,
         USER,
         &[
-            required("otp1", Secret, "an OTP"),
+            required("otp1", Secret, "first OTP"),
             required("otp2", Secret, "the next OTP"),
-            optional("challenge1", Text, "the challenge `otp1` answers"),
-            optional("challenge2", Text, "the challenge `otp2` answers"),
+            optional("challenge1", Text, "the challenge for `otp1`"),
+            optional("challenge2", Text, "the challenge for `otp2`"),
         ],
     ]);
 

@@ -12,7 +12,7 @@ const RESERVED_PARAMS: [&str; 5] = ["user", "realm", "resConf", "page", "rp"];
 
 pub(crate) const USERLIST: Doc = Doc::new("Searches users.", &[streamed::<Members<String>>()])
     .takes(&[USER, PAGE])
-    .extra_params("pattern for the attribute with this name; `*` is a wildcard")
+    .extra_params("filter on the user attribute of the same name; `*` is a wildcard")
     .listing();
 
 pub(crate) async fn userlist(call: Call) -> Result<Reply, Failure> {

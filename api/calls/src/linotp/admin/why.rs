@@ -27,7 +27,7 @@ struct Answer {
     /// Settings and policy actions that admit unknown users or users without a token.
     rules: Vec<&'static str>,
     tokens: Vec<Token>,
-    /// From the audit log. `null` if there was no login or the caller may not view the log.
+    /// The last login in the audit log; `null` if there is none or the caller may not view the log.
     last_login: Option<LastLogin>,
 }
 

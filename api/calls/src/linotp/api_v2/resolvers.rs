@@ -49,7 +49,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 
 const RESOLVER: Param = path_param("resolver", "name of the resolver");
 
-const UNKNOWN: &[(u16, &str)] = &[(404, "There is no such resolver, or no such user in it.")];
+const UNKNOWN: &[(u16, &str)] = &[(404, "The resolver or user was not found.")];
 
 pub(crate) const USERS: Doc = Doc::new("Searches the users of a resolver.", &[value::<Paged<User>>()])
     .takes(&[
@@ -76,7 +76,7 @@ pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
     let sort_by = params.owned("sortBy").unwrap_or_else(|| "username".to_owned());
     let descending = params.text("sortOrder").is_some_and(|text| text.eq_ignore_ascii_case("desc"));
     if !USER_FIELDS.contains(&sort_by.as_str()) {
-        return Err(invalid("sortBy", "users have no such field").into());
+        return Err(invalid("sortBy", "unknown user field").into());
     }
     let request = ResolverUsers {
         resolver: call.path_param("resolver").to_owned(),

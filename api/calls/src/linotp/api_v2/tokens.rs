@@ -185,7 +185,7 @@ fn read(call: &Call) -> Result<(ShowTokens, u64), Refusal> {
         },
         view_realm: params.owned("realm"),
         filter: params.owned("searchTerm"),
-        sort_by: Some(sort_by.ok_or_else(|| invalid("sortBy", "tokens have no such field"))?),
+        sort_by: Some(sort_by.ok_or_else(|| invalid("sortBy", "unknown token field"))?),
         descending: params.text("sortOrder").is_some_and(|text| text.eq_ignore_ascii_case("desc")),
         page: (size != Some(0)).then(|| page.saturating_add(1).to_string()),
         page_size: size.map(|size| size.to_string()),
@@ -221,10 +221,10 @@ pub(crate) const LIST: Doc = Doc::new("Lists tokens.", &[value::<Paged<Token>>()
                 "field to sort by (default: `serial`)",
             ),
             optional("searchTerm", Text, "text to find in the description, serial number, type or owner"),
-            optional("userId", Text, "only tokens of owners with this id"),
-            optional("resolverName", Text, "only tokens of owners in this resolver"),
-            optional("username", Text, "only tokens of this user; `*` is a wildcard"),
-            optional("realm", Text, "only tokens in realms matching this pattern"),
+            optional("userId", Text, "filter by the owner's user ID"),
+            optional("resolverName", Text, "filter by the owner's resolver"),
+            optional("username", Text, "filter by username; `*` is a wildcard"),
+            optional("realm", Text, "filter by realm name or pattern"),
         ],
     ])
     .listing();

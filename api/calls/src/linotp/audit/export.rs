@@ -1,7 +1,7 @@
 //! `GET /audit/trail`: exports the hash-chained, signed audit log for offline verification. Requires permission to view
 //! the audit log.
 //!
-//! One JSON object per line: first the position before the first row, then the rows with their hashes. `tessera audit
+//! Each line is a JSON object: the starting position in the chain, then the rows with their hashes. `tessera audit
 //! verify --file` checks it; docs/operations.md explains how other programs can.
 
 use data_encoding::HEXLOWER;

@@ -67,7 +67,7 @@ struct Row {
 struct Page {
     page: u64,
     rows: Vec<Row>,
-    /// Matching rows on all pages.
+    /// The total number of matching rows.
     total: u64,
 }
 
@@ -97,8 +97,8 @@ pub(crate) const SEARCH: Doc =
         FILTERS,
         filter::PARAMS,
         &[
-            optional("query", Text, "pattern for the column `qtype`; the filters above are then ignored"),
-            optional("qtype", Text, "column of `query`, or `extsearch` for `column=pattern;column=pattern`"),
+            optional("query", Text, "pattern for the column named in `qtype`; the filters above are then ignored"),
+            optional("qtype", Text, "column to search, or `extsearch` for `column=pattern;column=pattern`"),
             optional("page", Text, "page number, starting at 1; omit `page` and `rp` for all rows"),
             optional("rp", Text, "rows per page (default: 15)"),
             optional("sortname", Text, "column to sort by (default: `number`)"),

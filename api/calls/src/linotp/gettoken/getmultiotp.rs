@@ -18,7 +18,7 @@ use super::{map_failure, uncached};
 pub(crate) const GETMULTIOTP: Doc =
     Doc::new("Lists the next OTPs of a token.", &[value::<Listed<'_>>(), Content::Other("text/html")])
         .notes(
-            "Must be enabled on the node, in the configuration and by a policy. The policy limits the count.",
+            "Must be enabled in the node settings, the system configuration and a policy. The policy limits the count.",
         )
         .takes(&[
             ONE_SERIAL,
@@ -91,7 +91,7 @@ fn plain(otp: &SecretText) -> MultiOtpResponse<'_> {
     MultiOtpResponse::Value(otp.expose())
 }
 
-/// `YY-MM-DD`.
+/// Formats a date as `YY-MM-DD`.
 fn day(DateTime { year, month, day, .. }: DateTime) -> String {
     format!("{:02}-{month:02}-{day:02}", year % 100)
 }

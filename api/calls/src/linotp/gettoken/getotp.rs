@@ -13,7 +13,7 @@ use super::{map_failure, uncached};
 
 pub(crate) const GETOTP: Doc =
     Doc::new("Returns a token's current OTP.", &[value::<OtpResponse<'_>>(), value::<NotOne<'_>>()])
-        .notes("Must be enabled on the node, in the configuration and by a policy.")
+        .notes("Must be enabled in the node settings, the system configuration and a policy.")
         .takes(&[SERIAL, USER]);
 
 #[derive(Serialize, JsonSchema)]

@@ -15,7 +15,7 @@ use crate::linotp::token_rows::list_tokens;
 type Cells =
     (String, bool, String, Vec<String>, &'static str, u32, String, u32, u32, u32, u32, String, String);
 
-pub(crate) const TOKEN_VIEW: Doc = Doc::new("A page of the token table.", &[value::<Table<Vec<AnyJson>>>()])
+pub(crate) const TOKEN_VIEW: Doc = Doc::new("Lists tokens for a table.", &[value::<Table<Vec<AnyJson>>>()])
     .notes("`qtype` can be `loginname`, `realm` or `all`.")
     .takes(&[GRID_PARAMS])
     .listing();

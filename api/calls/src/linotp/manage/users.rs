@@ -16,7 +16,7 @@ use super::{GRID_PARAMS, GridQuery, Row, Table};
 const COLUMNS: [&str; 8] =
     ["username", "useridresolver", "surname", "givenname", "email", "mobile", "phone", "userid"];
 
-pub(crate) const USER_VIEW: Doc = Doc::new("A page of the user table.", &[value::<Table<Vec<String>>>()])
+pub(crate) const USER_VIEW: Doc = Doc::new("Lists users for a table.", &[value::<Table<Vec<String>>>()])
     .notes("`qtype` is the name of an attribute.")
     .takes(&[GRID_PARAMS, &[optional("realm", Text, "the realm; the default realm if omitted")]])
     .listing();
@@ -25,7 +25,7 @@ pub(crate) async fn user_view(call: Call) -> Result<Reply, Failure> {
     let grid = GridQuery::read(&call.params)?;
     let sort_by = grid.sort_by.as_deref().unwrap_or("username");
     let Some(column) = COLUMNS.into_iter().find(|name| *name == sort_by) else {
-        return Err(invalid("sortname", "users have no such column").into());
+        return Err(invalid("sortname", "unknown column").into());
     };
     let term = SearchTerm {
         field: grid.field.unwrap_or_else(|| "username".to_owned()),

@@ -28,7 +28,7 @@ struct Listed {
     timestamp: String,
     event: String,
     realm: String,
-    /// The state.
+    /// The token state that was counted.
     parameter: String,
     value: &'static str,
     count: u64,
@@ -69,7 +69,7 @@ pub(crate) const SHOW_DOC: Doc =
     Doc::new("Lists the reports.", &[streamed::<Listed>(), Content::Other("text/csv")]).takes(&[&[
         REALMS,
         optional("status", Text, "comma-separated states (default: all)"),
-        optional("date", Text, "only reports since this day, `YYYY-MM-DD`"),
+        optional("date", Text, "earliest report date, `YYYY-MM-DD`"),
         optional("sortby", OneOf(&SORTABLE), "column to sort by (default: `timestamp`)"),
         optional("sortdir", OneOf(&["asc", "desc"]), "sort direction"),
         optional("page", Number, "page number, starting at 1; omit for all rows"),

@@ -24,7 +24,7 @@ pub(crate) fn param_map(params: &Params) -> BTreeMap<String, String> {
 /// Returned when `policy_time_zone` is set.
 #[derive(Serialize, JsonSchema)]
 struct PolicyClock {
-    /// The current time for policies.
+    /// The current time in the time zone that policies use.
     policy_clock: String,
 }
 
@@ -44,7 +44,7 @@ pub(crate) const SET_CONFIG: Doc =
             optional("type", Text, "`password` stores the value encrypted"),
             optional("description", Text, "the description"),
         ]])
-        .extra_params("value for the entry with this name");
+        .extra_params("sets the configuration entry of the same name");
 
 pub(crate) async fn set_config(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
@@ -69,7 +69,7 @@ pub(crate) const SET_DEFAULT: Doc =
         optional("DefaultSyncWindow", Number, "resync window"),
         optional("DefaultCountWindow", Number, "look-ahead window"),
         optional("DefaultOtpLen", Number, "OTP length"),
-        optional("DefaultResetFailCount", Flag, "whether a login sets the fail counter to 0"),
+        optional("DefaultResetFailCount", Flag, "whether a successful login resets the fail counter"),
     ]]);
 
 pub(crate) async fn set_default(call: Call) -> Result<Reply, Failure> {
@@ -78,7 +78,7 @@ pub(crate) async fn set_default(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const GET_CONFIG: Doc = Doc::new("Shows the configuration.", &[value::<Members<AnyJson>>()])
-    .takes(&[&[optional("key", Text, "only this entry")]]);
+    .takes(&[&[optional("key", Text, "return only this entry")]]);
 
 pub(crate) async fn get_config(call: Call) -> Result<Reply, Failure> {
     let request = GetConfig { key: call.params.owned("key"), other_parameters: !call.params.is_empty() };

@@ -241,7 +241,7 @@ pub(crate) const POLICIES_FLEXI: Doc =
             optional("sortname", Text, "column to sort by (default: `name`)"),
             optional("sortorder", OneOf(&["asc", "desc"]), "sort direction"),
             optional("page", Number, "page number, starting at 1"),
-            optional("rp", Number, "policies per page, all with 0"),
+            optional("rp", Number, "policies per page; 0 for all"),
         ],
     ]);
 
@@ -403,7 +403,7 @@ pub(crate) const IMPORT_POLICY: Doc = Doc::new(
     &[Content::Other("text/xml"), value::<bool>(), value::<WouldImport>()],
 )
 .takes(&[&[
-    optional("file", File, "the file, as `getPolicy` exports it"),
+    optional("file", File, "a policy file exported by `getPolicy`"),
     optional(
         "preview",
         Text,

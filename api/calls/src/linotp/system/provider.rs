@@ -70,7 +70,7 @@ pub(crate) const SET_PROVIDER: Doc = Doc::new("Creates or updates a message prov
         required("class", Text, "provider class, such as `HttpSMSProvider`"),
         required("timeout", Text, "timeout in seconds, or connect and read timeouts such as `3,30`"),
         optional("config", Secret, "provider settings as a JSON object"),
-        optional("default", Flag, "whether it becomes the default provider of its type"),
+        optional("default", Flag, "make this the default provider for its type"),
         MANAGED,
     ]]);
 

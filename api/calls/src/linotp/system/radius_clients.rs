@@ -83,8 +83,8 @@ pub(crate) const SET: Doc = Doc::new("Adds or changes a RADIUS client.", &[value
             ),
             optional("certificate", Text, "host name in the client's certificate, for RADIUS over TLS"),
             optional("realm", Text, "realm of the client's users; if empty, taken from the username"),
-            optional("allow_unsigned", Flag, "whether its requests may lack a Message-Authenticator"),
-            optional("new", Flag, "true only creates a client, false only updates one"),
+            optional("allow_unsigned", Flag, "accept requests without a Message-Authenticator"),
+            optional("new", Flag, "`true` to create only, `false` to update only"),
         ],
     ]);
 

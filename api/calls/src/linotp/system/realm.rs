@@ -38,7 +38,7 @@ fn listing(realms: Vec<RealmView>) -> Reply {
 const NAME: Param = required("realm", Text, "realm name");
 
 pub(crate) const GET_REALMS: Doc = Doc::new("Lists realms.", &[value::<Members<Realm>>()])
-    .takes(&[&[optional("realm", Text, "only this realm; all realms if it does not exist")]]);
+    .takes(&[&[optional("realm", Text, "realm to return; an unknown name returns all realms")]]);
 
 pub(crate) async fn get_realms(call: Call) -> Result<Reply, Failure> {
     Ok(listing(call.run(GetRealms { realm: call.params.owned("realm") }).await?))

@@ -27,7 +27,7 @@ pub(crate) struct ResolverSummary {
     spec: String,
     admin: bool,
     immutable: bool,
-    /// Only on managed resolvers.
+    /// Present only for managed resolvers.
     #[serde(skip_serializing_if = "Option::is_none")]
     readonly: Option<bool>,
 }
@@ -41,7 +41,7 @@ struct ResolverResponse {
     spec: String,
     admin: bool,
     immutable: bool,
-    /// Only on managed resolvers.
+    /// Present only for managed resolvers.
     #[serde(skip_serializing_if = "Option::is_none")]
     readonly: Option<bool>,
 }

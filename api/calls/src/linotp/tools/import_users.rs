@@ -36,7 +36,7 @@ const PREVIEW_USERS: usize = 5;
 pub(crate) const IMPORT_USERS: Doc =
     Doc::new("Replaces a managed resolver's users with those in a file.", &[value::<ImportResponse>()])
         .takes(&[&[
-            required("file", File, "the users"),
+            required("file", File, "the user file to import"),
             required("resolver", Text, "resolver name; created if it does not exist"),
             optional("format", OneOf(&["csv", "passwd", "password"]), "file format (default: `csv`)"),
             optional("dryrun", Flag, "only report what would change"),

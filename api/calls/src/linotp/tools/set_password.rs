@@ -18,7 +18,7 @@ pub(crate) const SET_PASSWORD: Doc =
         .notes("This ends your sessions.")
         .takes(&[&[
             required("old_password", Secret, "current password"),
-            required("new_password", Secret, "at least 8 characters"),
+            required("new_password", Secret, "new password, at least 8 characters"),
         ]]);
 
 pub(crate) async fn set_password(mut call: Call) -> Result<Reply, Failure> {

@@ -101,7 +101,7 @@ pub(crate) async fn set_mpin(mut call: Call) -> Result<Reply, Failure> {
 pub(crate) const RESYNC: Doc = token_doc("Resyncs one of the user's tokens.").takes(&[
     SESSION,
     ONE_SERIAL,
-    &[required("otp1", Secret, "an OTP"), required("otp2", Secret, "the next OTP")],
+    &[required("otp1", Secret, "first OTP"), required("otp2", Secret, "the next OTP")],
 ]);
 
 pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
@@ -136,7 +136,7 @@ pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const FIND: Doc = Doc::new("Finds the unassigned token that generated an OTP.", DONE).takes(&[
     SESSION,
-    &[required("otp", Secret, "the OTP; it stays valid"), optional("type", Text, "only tokens of this type")],
+    &[required("otp", Secret, "the OTP (not consumed)"), optional("type", Text, "filter by token type")],
 ]);
 
 pub(crate) async fn find(mut call: Call) -> Result<Reply, Failure> {

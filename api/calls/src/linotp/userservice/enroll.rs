@@ -24,7 +24,7 @@ pub(crate) const ENROLL: Doc = Doc::new("Enrolls a token for the user.", init::I
         ],
         QR,
     ])
-    .extra_params("as for `/admin/init`; owner, realm, scope and state are ignored");
+    .extra_params("same parameters as `/admin/init`; owner, realm, scope and state are ignored");
 
 pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
     let (options, form) = (Box::new(enroll::read(&mut call)?), ReplyFormat::read(&call.params)?);

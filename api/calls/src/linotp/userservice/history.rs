@@ -33,7 +33,7 @@ pub(crate) const HISTORY: Doc =
             SESSION,
             &[optional("page", Text, "page number, starting at 1"), optional("rp", Text, "rows per page")],
         ])
-        .extra_params("as for `/audit/search`");
+        .extra_params("same parameters as `/audit/search`");
 
 pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
     let (query, page) = search::read(&call.params)?;

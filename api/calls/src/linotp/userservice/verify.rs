@@ -18,7 +18,7 @@ use crate::linotp::validate::{self, check_status};
 
 pub(crate) const VERIFY: Doc = Doc::new("Tests one of the user's tokens.", &[value_with::<bool, AnyJson>()])
     .notes("`serial` alone issues a challenge; a transaction ID alone returns its status. A test counts as a login.")
-    .takes(&[SESSION, TRANSACTION, &[optional("serial", Text, "the token"), optional("otp", Secret, "the OTP or challenge response")]]);
+    .takes(&[SESSION, TRANSACTION, &[optional("serial", Text, "token serial number"), optional("otp", Secret, "the OTP or challenge response")]]);
 
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let (serial, transaction) = (call.params.owned("serial"), call.params.transaction().map(str::to_owned));

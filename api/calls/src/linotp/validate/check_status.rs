@@ -44,7 +44,7 @@ pub(crate) const CHECK_STATUS: Doc =
             USER,
             &[
                 optional("pass", Secret, "the PIN"),
-                optional("serial", Text, "only this token"),
+                optional("serial", Text, "restrict to this serial number"),
                 optional("use_offline", Text, "if present, include offline login data"),
             ],
         ]);

@@ -34,8 +34,8 @@ pub(crate) const CHECK_T: Doc = Doc::new(
 .takes(&[
     TRANSACTION,
     &[
-        required("pass", Secret, "the answer"),
-        optional("token_type", Text, "only challenges of tokens of this type"),
+        required("pass", Secret, "the challenge response"),
+        optional("token_type", Text, "filter challenges by token type"),
         optional("auth_info", Flag, "return the PIN and OTP lengths"),
         CALLING_STATION_ID,
     ],

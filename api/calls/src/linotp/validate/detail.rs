@@ -137,6 +137,6 @@ mod tests {
                 "is_linotp_admin": false, "tokentype": null, "serial": null})
         );
         let text = serde_json::to_string(&members(&verdict)).unwrap();
-        assert!(text.contains(r#""user":{"username":"hans","email":null}"#), "the order is LinOTP's: {text}");
+        assert!(text.contains(r#""user":{"username":"hans","email":null}"#), "wrong field order: {text}");
     }
 }

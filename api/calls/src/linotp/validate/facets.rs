@@ -1,4 +1,4 @@
-//! `/u2f/valid_facets`: where U2F keys may be used.
+//! `/u2f/valid_facets`: lists the origins on which U2F keys may be used.
 
 use http::HeaderValue;
 use http::header::CONTENT_TYPE;

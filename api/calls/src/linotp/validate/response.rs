@@ -290,7 +290,7 @@ mod tests {
         assert_eq!(value["detail"]["challenges"]["HA"]["linotp_tokenserial"], "HA");
     }
 
-    /// LinOTP's wording.
+    /// The expected message is LinOTP's.
     #[test]
     fn policy_adds_failure_reason_to_challenge() {
         let detail = Some(LoginDetail::Failure("challenge created".to_owned()));

@@ -43,7 +43,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const CREATE: Doc = Doc::new("Creates an API key.", &[value::<Created<'_>>()])
-    .notes("Send it as `Authorization: Bearer <key>`. No login or CSRF token is needed.")
+    .notes("Send the key as `Authorization: Bearer <key>`. No login or CSRF token is needed.")
     .takes(&[&[
         required("name", Text, "key name, as used in policies and the audit log"),
         required(

@@ -11,13 +11,13 @@ use tessera_core::decide::cluster::membership::AuditClusterCommand;
 #[derive(Serialize, JsonSchema)]
 struct SnapshotStarted {
     node: u64,
-    /// `null` if the snapshot was started.
+    /// The error, or `null` if the snapshot was started.
     problem: Option<String>,
 }
 
 pub(crate) const SNAPSHOT: Doc =
     Doc::new("Triggers a snapshot on cluster members.", &[value::<Vec<SnapshotStarted>>()])
-        .takes(&[&[optional("node", Number, "only this node")]]);
+        .takes(&[&[optional("node", Number, "node ID; all nodes if omitted")]]);
 
 pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();

@@ -12,7 +12,7 @@ use tessera_core::decide::cluster::membership::InviteNode;
 struct Token {
     /// The id of the new node, which its certificate must carry.
     node: u64,
-    /// Shown only once.
+    /// The join token. It is shown only once.
     token: String,
     /// Unix timestamp in seconds.
     expires: u64,
