@@ -33,7 +33,7 @@ pub struct AuditRowOf<Text> {
     /// Host name of the node that handled the request.
     pub server: Text,
     pub client: Text,
-    /// The request's id, as in the log and in the reply's header `X-Request-Id`.
+    /// The request ID, which also appears in the log and the `X-Request-Id` response header.
     pub request_id: Text,
 }
 
@@ -58,7 +58,7 @@ impl AuditRowV1 {
         if self.success { None } else { FailureReason::from_detail(&self.action_detail) }
     }
 
-    /// Truncates overlong fields and appends `…`. Clients control their length.
+    /// Truncates overlong fields and appends `…`, because clients control the field lengths.
     #[must_use]
     pub(crate) fn truncated(mut self) -> Self {
         let limits = [

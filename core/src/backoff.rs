@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 
 use crate::time::UnixMillis;
 
-/// The shortest wait is twice this long.
+/// The base delay. The first backoff period is twice this value.
 const DELAY_SECONDS: u64 = 30;
-/// The wait stops growing after this many failures in a row.
+/// The delay stops growing after this many consecutive failures.
 const REPETITIONS_MAX: u32 = 8;
 
 /// Expired entries are evicted once the map reaches this size.
@@ -74,7 +74,7 @@ mod tests {
 
     const AT: fn(u64) -> UnixMillis = UnixMillis::from_seconds;
 
-    /// Each wait begins when the previous one ends.
+    /// Each failure is recorded as soon as the previous backoff period ends.
     #[test]
     fn waits_grow_up_to_two_hours() {
         let mut backoff = Backoff::default();

@@ -26,7 +26,7 @@ pub trait Request: Send + Sync {
     /// Whether the request fetches long lists from resolvers and so needs a longer timeout.
     const SLOW: bool = false;
 
-    /// Maximum number of questions, which guarantees termination.
+    /// Maximum number of questions per request. The limit guarantees termination.
     const QUESTIONS_MAX: usize = 512;
 
     /// The system right that an administrator needs. Requests check realm-level rights themselves.
@@ -54,7 +54,7 @@ pub trait Request: Send + Sync {
 /// The inputs and accumulated outputs of one decision.
 #[derive(Debug)]
 pub struct Context<'a> {
-    /// The state; everything read through it becomes a precondition.
+    /// The replicated state. Every read through this view becomes a precondition of the transaction.
     pub view: View<'a>,
     pub facts: Facts<'a>,
     pub random: Random,
@@ -205,7 +205,7 @@ impl Context<'_> {
         self.note_failure_with(reason, "");
     }
 
-    /// Like [`Self::note_failure`], for a reason whose sentence has a variable part.
+    /// Like [`Self::note_failure`], for a reason whose message has a placeholder.
     pub(crate) fn note_failure_with(&mut self, reason: FailureReason, value: &str) {
         self.audit.action_detail =
             format!("{}{}", self.audit.action_detail, reason.sentence_with(value)).into();

@@ -46,7 +46,7 @@ pub enum LoginSubject {
 /// A side effect that runs after the commit and before the reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Deliver a message. [`crate::decide::messages::outbox::Resend`] follows.
+    /// Delivers a message. The node then runs [`crate::decide::messages::outbox::Resend`].
     Deliver(Box<OutgoingMessage>),
     /// Wait for the outcome of this challenge's message, which an earlier attempt of the same request has already sent.
     Await(TransactionId),
@@ -56,7 +56,7 @@ pub enum Effect {
 pub enum Stop {
     /// A question has to be answered first.
     Ask(Question),
-    /// The request is refused; its writes are dropped, the refusal is audited.
+    /// The request is refused. Its writes are discarded and the refusal is audited.
     Refuse(Refusal),
     /// An invariant is broken.
     Defect(Defect),
@@ -89,7 +89,7 @@ pub enum Defect {
     #[error("unexpected answer type, expected {0}")]
     Answer(&'static str),
     /// The request succeeded but produced no reply.
-    #[error("decision without a reply")]
+    #[error("the decision produced no reply")]
     NoReply,
 }
 
@@ -121,7 +121,7 @@ pub enum Refusal {
     /// The user given at enrollment or assignment does not exist.
     #[error("user {login} not found in realm {realm}")]
     UnknownOwner {
-        /// Login as given.
+        /// The login as the client sent it.
         login: String,
         /// The requested or default realm.
         realm: String,

@@ -93,7 +93,7 @@ pub enum ResolverTest {
     },
     /// The resolver returned a list of users, possibly truncated at its size limit.
     Users {
-        /// The ids that were received.
+        /// The user IDs that the resolver returned.
         uids: Vec<String>,
         size_limit_exceeded: bool,
         /// A warning for administrators; may be empty.
@@ -101,7 +101,7 @@ pub enum ResolverTest {
     },
 }
 
-/// A pattern an attribute has to match, in the resolver's own wild-card syntax.
+/// A search pattern for one user attribute, in the resolver's wildcard syntax.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SearchTerm {
     /// LinOTP's field name, or `searchTerm` for any field.
@@ -182,7 +182,7 @@ pub enum Question {
     /// Looks up several users. Unknown IDs are omitted from the answer.
     UsersById {
         resolver: ResolverRef,
-        /// The ids, in order.
+        /// The user IDs, in order.
         user_ids: Vec<UserId>,
         /// The page of tokens that these users own, kept so that the search need not be repeated.
         page: Option<Arc<SerialPage>>,
@@ -262,7 +262,7 @@ pub enum RemoteReply {
     Rejected,
     /// RADIUS Access-Challenge.
     Challenged {
-        /// `State`, to be sent with the answer.
+        /// The RADIUS `State` attribute, which must be sent back with the response.
         state: String,
         message: String,
     },
@@ -303,7 +303,7 @@ pub enum Answer {
 pub struct Facts<'a> {
     /// Cluster time.
     pub now: UnixMillis,
-    /// Fresh random bytes of this attempt; every serial, salt and nonce is derived from them.
+    /// Fresh random bytes for this attempt. Every serial, salt and nonce is derived from them.
     pub entropy: &'a [u8; 32],
     pub keyring: &'a Keyring,
     pub caller: &'a Caller,

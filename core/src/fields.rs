@@ -21,7 +21,7 @@ pub enum FieldType {
     /// A JSON object whose values are strings.
     Mapping,
     Json,
-    /// Text for which forms offer these values.
+    /// A text field for which forms suggest these values.
     Choice(&'static [&'static str]),
 }
 
@@ -42,7 +42,7 @@ pub enum Role {
     Password,
     Sender,
     StartTls,
-    /// The switch for TLS from the start of the connection.
+    /// The setting that enables implicit TLS, as opposed to STARTTLS.
     ImplicitTls,
     CaCertificate,
 }
@@ -54,7 +54,7 @@ pub struct Field {
     pub value_type: FieldType,
     /// Whether the field must be given, and its default.
     pub presence: Presence,
-    /// The purpose, if the field has a counterpart in other kinds.
+    /// The field's role, if other resolver or provider types have an equivalent field.
     pub role: Option<Role>,
     /// Whether most installations leave the field alone: forms collapse it and the CLI does not prompt for it.
     pub is_advanced: bool,

@@ -1,9 +1,9 @@
-//! JSON strings in ASCII only, as Python's `json.dumps` writes them for LinOTP.
+//! ASCII-only JSON string encoding that matches Python's `json.dumps`, which LinOTP uses.
 
 use std::borrow::Cow;
 use std::fmt::Write;
 
-/// Escapes the characters that `serde_json` leaves alone and Python does not: DEL and everything outside ASCII.
+/// Escapes DEL and all non-ASCII characters, which Python escapes but `serde_json` does not.
 #[must_use]
 pub fn escape_non_ascii(text: &str) -> Cow<'_, str> {
     if text.bytes().all(|byte| byte <= b'~') {

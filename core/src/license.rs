@@ -117,7 +117,7 @@ impl License {
             Volume::Users(max) => (max, "users with active tokens"),
         };
         let exceeded = used > max.saturating_add(GRACE);
-        exceeded.then(|| format!("there are {used} {unit}, the subscription is for {max}"))
+        exceeded.then(|| format!("there are {used} {unit}, but the subscription covers {max}"))
     }
 }
 

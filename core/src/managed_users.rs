@@ -96,7 +96,7 @@ pub enum UserFileFormat {
     Csv {
         /// Detected automatically if `None`.
         delimiter: Option<char>,
-        /// Encloses a field that contains the delimiter; doubled inside it.
+        /// The quote character. Inside a quoted field, it is escaped by doubling it.
         quote: char,
         /// Whether the first line names the columns.
         skip_header: bool,
@@ -123,7 +123,7 @@ const COLUMN_ALIASES: [(&str, &[&str]); 8] = [
     ("password", &["passwd", "passwort", "kennwort", "hash", "passwordhash"]),
 ];
 
-/// The column of each field, counted from 0.
+/// Maps each field to its 0-based column.
 type Columns = BTreeMap<String, usize>;
 
 /// Maximum number of title rows before the header.

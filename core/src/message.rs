@@ -1,6 +1,6 @@
-//! Outgoing OTP messages: provider failover ([`route`]) and templates ([`text`]).
+//! Outgoing OTP messages: provider failover and message templates.
 //!
-//! The policies that configure them are evaluated in [`crate::decide::messages::wording`].
+//! The policies that configure them are evaluated in [`crate::decide::messages::compose`].
 
 pub mod class;
 pub mod route;

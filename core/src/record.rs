@@ -59,9 +59,9 @@ pub enum Key {
     Setting(SettingKey),
     /// A local administrator.
     Admin(AdminLogin),
-    /// A session token that was logged out, by its `jti`.
+    /// A revoked session token, keyed by its `jti`.
     Revocation(Arc<str>),
-    /// A secret of the cluster itself, by name.
+    /// A cluster-wide secret, keyed by name.
     ClusterSecret(Arc<str>),
     /// The stored reply to an idempotent request, by a hash of the caller and the idempotency key.
     Reply(Arc<str>),
@@ -73,21 +73,21 @@ pub enum Key {
     Nodes,
     Policy(PolicyName),
     Provider(Channel, ProviderName),
-    /// An outbox message, by its challenge's ID or its own.
+    /// An outbox message, keyed by its challenge's ID or, if it has no challenge, its own ID.
     Message(TransactionId),
     /// Markers for deleted reports.
     ReportFloors,
-    /// An API key, by its name.
+    /// An API key, keyed by name.
     ApiKey(AdminLogin),
     /// The completed data migrations. Format level 2.
     Upgrades,
-    /// A user's session or link, by a hash of its secret. Format level 4.
+    /// A user's session or link, keyed by a hash of its secret. Format level 4.
     Session(Arc<str>),
     /// A RADIUS client. Format level 4.
     RadiusClient(RadiusClientName),
-    /// A login that may be repeated, by a keyed hash of client and credential. Format level 4.
+    /// A cached login, identified by a keyed hash of the client and the credential. Requires format level 4.
     CachedLogin(Arc<str>),
-    /// The login that opened a transaction, by its root id. Format level 5.
+    /// The login that opened a transaction, keyed by the root transaction ID. Format level 5.
     ChallengeOrigin(TransactionId),
     /// A user's recent messages and prompts, by [`Owner::key_text`] or an unassigned token's serial. Format level 5.
     Quota(Arc<str>),
@@ -140,7 +140,7 @@ pub enum IndexKey {
     TokensOfType(TokenType),
     /// The challenges of one token.
     ChallengesOfToken(Serial),
-    /// The challenges of one transaction, by its root id.
+    /// The challenges of one transaction, keyed by the root transaction ID.
     ChallengesOfTransaction(TransactionId),
     Admins,
     /// Undelivered messages.

@@ -89,7 +89,7 @@ impl Record {
     /// Returns true if the record contains an encrypted secret.
     #[must_use]
     pub fn has_sealed(&self, key: &Key) -> bool {
-        // The error means "found" and ends the visit.
+        // Return an error to stop at the first secret.
         self.reseal(key, &mut |_, _, _| Err(())).is_err()
     }
 

@@ -242,7 +242,7 @@ impl fmt::Debug for Keyring {
     reason = "HMAC accepts keys of every length (RFC 2104); the error type is shared with other MACs"
 )]
 pub(crate) fn keyed_mac<M: Mac + KeyInit>(key: &[u8]) -> M {
-    <M as KeyInit>::new_from_slice(key).expect("HMAC refused a key")
+    <M as KeyInit>::new_from_slice(key).expect("HMAC should accept keys of any length")
 }
 
 /// Computes the HMAC-SHA-256 (RFC 2104) of the concatenated parts.

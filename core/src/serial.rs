@@ -39,7 +39,7 @@ pub fn generate(
 ) -> Result<Serial, Refusal> {
     let prefix =
         prefix.filter(|prefix| !prefix.is_empty()).unwrap_or(token_type.rules().profile().serial_prefix);
-    // The count is only a hint, so it is not a precondition. The check that the candidate is free is recorded.
+    // The count is only a hint, so it is not a precondition. Only the check for a free serial is.
     let tokens = view.unrecorded().index_len(&IndexKey::TokensOfType(token_type));
     let mut number = u64::try_from(tokens).unwrap_or(u64::MAX).saturating_add(1);
     let has_phone = matches!(token_type, TokenType::Qr | TokenType::Push);
@@ -52,7 +52,7 @@ pub fn generate(
             return Ok(serial);
         }
         tries += 1;
-        // A number of eight digits leaves no room for random ones.
+        // An eight-digit sequence number leaves no room for random digits.
         if tries.is_multiple_of(TRIES_PER_NUMBER) || number >= 10_000_000 {
             number = number.saturating_add(1);
         }
@@ -169,7 +169,7 @@ mod tests {
         assert_eq!(candidate("P", 123_456_789, SUFFIX_LEN, &mut random), "P123456789");
     }
 
-    /// When all sixteen last digits are taken, only a higher number is free.
+    /// Once all sixteen values of the random digit are taken, the sequence number must increase.
     #[test]
     fn taken_serials_are_not_generated_again() {
         let mut state = TestState::new();

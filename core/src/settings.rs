@@ -34,9 +34,9 @@ const LOCK_ENDS: &str = "DefaultLockEnds";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct AuditRetention {
-    /// Age in days after which a row is removed; `None` for never.
+    /// Age in days after which a row is removed; `None` means no age limit.
     pub days: Option<u64>,
-    /// Number of rows kept; `None` for all.
+    /// Maximum number of rows to keep; `None` means no limit.
     pub rows: Option<u64>,
 }
 
@@ -171,7 +171,7 @@ impl Settings {
         Some(self.seconds(LOCK_ENDS, 0)).filter(|seconds| *seconds > 0)
     }
 
-    /// `DefaultCountWindow`: look-ahead of new tokens.
+    /// `DefaultCountWindow`: the look-ahead window for new tokens.
     #[must_use]
     pub fn default_count_window(&self) -> u32 {
         self.number("DefaultCountWindow", 10)
@@ -183,7 +183,7 @@ impl Settings {
         self.number("DefaultSyncWindow", 1000)
     }
 
-    /// `DefaultOtpLen`: OTP digits of new tokens.
+    /// `DefaultOtpLen`: the OTP length for new tokens.
     #[must_use]
     pub fn default_digits(&self) -> u32 {
         self.number("DefaultOtpLen", 6)
@@ -220,13 +220,13 @@ impl Settings {
         self.flag("AutoResync", false)
     }
 
-    /// `AutoResyncTimeout`: seconds between the two values, HOTP only.
+    /// `AutoResyncTimeout`: the maximum number of seconds between the two OTPs of an automatic HOTP resync.
     #[must_use]
     pub fn auto_resync_timeout_seconds(&self) -> u32 {
         self.number("AutoResyncTimeout", 300)
     }
 
-    /// `TransactionIdLength`; outside 12 to 17 every challenge fails.
+    /// `TransactionIdLength`: the number of digits in a transaction ID. Challenges fail unless it is 12 to 17.
     #[must_use]
     pub fn transaction_id_length(&self) -> u32 {
         self.number("TransactionIdLength", 17)
@@ -320,13 +320,13 @@ impl Settings {
         self.flag("client.FORWARDED", false)
     }
 
-    /// `policy_time_zone`: the zone of the time columns of policies, in POSIX notation; UTC if not set.
+    /// `policy_time_zone`: the time zone for policy time conditions, in POSIX notation. Defaults to UTC.
     #[must_use]
     pub fn policy_time_zone(&self) -> Zone {
         self.text("policy_time_zone").and_then(Zone::parse).unwrap_or_default()
     }
 
-    /// `policy_action_validation`: actions of policies are checked when they are written.
+    /// `policy_action_validation`: whether a policy's actions are validated when it is saved.
     #[must_use]
     pub fn validates_policy_actions(&self) -> bool {
         self.flag("policy_action_validation", false)
@@ -415,7 +415,7 @@ pub(crate) fn parse_switch(text: &str) -> Option<bool> {
     }
 }
 
-/// Parses an always-or-`auto` option. Returns true for a true value, false for `auto` or empty, and `None` otherwise.
+/// Parses an option that is either enabled (true) or `auto` or empty (false). Returns `None` for any other value.
 pub(crate) fn parse_auto(text: &str) -> Option<bool> {
     if text.trim().is_empty() || text.trim().eq_ignore_ascii_case("auto") {
         return Some(false);

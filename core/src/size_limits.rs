@@ -10,21 +10,21 @@ use crate::record::{
 use crate::secret::Sealed;
 use crate::view::View;
 
-/// A phone number with its punctuation, in bytes like all limits here.
+/// Limit for a phone number, including punctuation. All limits in this module are in bytes.
 const PHONE_MAX: usize = 64;
-/// An e-mail address (RFC 5321 section 4.5.3.1.3).
+/// Limit for an e-mail address (RFC 5321 section 4.5.3.1.3).
 const EMAIL_MAX: usize = 254;
-/// A name or a keyword.
+/// Limit for a name or a keyword.
 const NAME_MAX: usize = 255;
-/// A description, PIN, URL or remote token parameter.
+/// Limit for a description, PIN, URL or remote token parameter.
 const LINE_MAX: usize = 2048;
-/// Any other value of a token. The longest are keys and passkeys with a certificate.
+/// Limit for any other token value. The longest are keys and passkeys with a certificate.
 const VALUE_MAX: usize = 16 * 1024;
-/// A setting, a list, or a token's entire info map.
+/// Limit for a setting, a list, or a token's entire info map.
 const TEXT_MAX: usize = 64 * 1024;
-/// A string that was limited to [`TEXT_MAX`] before it was encoded or its secrets were encrypted.
+/// Limit for a string of up to [`TEXT_MAX`] bytes after encoding it or encrypting its secrets.
 const ENCODED_MAX: usize = 4 * TEXT_MAX;
-/// The overhead of encryption.
+/// The size of the authentication tag that encryption adds.
 const TAG_BYTES: usize = 16;
 
 /// Receives a field's name, length and limit.
@@ -173,7 +173,7 @@ fn visit_info(info: &TokenInfo, visit: FieldVisitor<'_>) {
         };
         visit("token info key", name.len(), NAME_MAX);
         visit(name, length, limit);
-        // An oversized value of an earlier version must leave room for the others.
+        // An oversized value stored by an earlier version must not use up the total limit.
         total = total.saturating_add(name.len().min(NAME_MAX) + length.min(limit));
     }
     visit("token information", total, TEXT_MAX);

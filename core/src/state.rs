@@ -19,11 +19,11 @@ pub struct Slot {
 /// Receives the records of a [`StateRead::scan`] in key order and decides when to stop.
 pub type ScanStep<'a> = &'a mut dyn FnMut(&Key, &Slot) -> ControlFlow<()>;
 
-/// Receives the tokens of a [`StateRead::tokens`] in the order of their serials, each with its creation number and a
-/// function that reads its usage, and decides when to stop.
+/// Callback for [`StateRead::tokens`]. It receives each token in serial order, with its creation number and a function
+/// that reads its usage, and may stop the scan.
 pub type TokenStep<'a, 's> = &'a mut dyn FnMut(&'s str, u64, TokenHead<'s>, ReadUsage<'_>) -> ControlFlow<()>;
 
-/// Reads the usage of the current token, once.
+/// Reads the current token's usage. May be called only once.
 pub type ReadUsage<'a> = &'a mut dyn FnMut() -> UsageV1;
 
 /// A pinned version of the replicated state.

@@ -283,7 +283,7 @@ impl TestState {
 
     #[track_caller]
     pub(crate) fn last_audit(&self) -> &AuditRowV1 {
-        self.audit.last().expect("nothing was audited")
+        self.audit.last().expect("the audit log should not be empty")
     }
 
     /// Decides a request and commits it.

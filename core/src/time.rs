@@ -1,9 +1,9 @@
-//! Time as data: no function of this crate reads a clock.
+//! Timestamp and date types. Time is always passed in; this crate never reads a clock.
 
 use jiff::{SignedDuration, civil};
 use serde::{Deserialize, Serialize};
 
-/// Milliseconds since 1970-01-01T00:00:00Z, the cluster time at which something was decided.
+/// A point in cluster time, in milliseconds since the Unix epoch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct UnixMillis(pub u64);
 

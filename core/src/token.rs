@@ -1,6 +1,6 @@
 //! Token types, one per file, and their registry.
 //!
-//! Each type implements [`TokenRules`], whose argument and result types are in `exchange.rs`. The shared enrollment,
+//! Each type implements [`TokenRules`], whose argument and result types are in `rule_types.rs`. The shared enrollment,
 //! login and resync flows are in [`crate::decide`]. To add a type, create a file here, append a variant to
 //! [`TokenType`], and add a line to `token_types!` below.
 
@@ -306,7 +306,7 @@ impl dyn TokenRules {
     }
 }
 
-/// A corrupt token causes a refusal. A missing cluster key is the node's problem, so the node must not answer at all.
+/// A corrupt token causes a refusal. A missing cluster key is a fault of this node, which must then not reply.
 impl From<TokenError> for Stop {
     fn from(cause: TokenError) -> Self {
         match cause {
@@ -420,7 +420,7 @@ mod tests {
 
     use super::*;
 
-    /// Detects a file without a registry line, and vice versa.
+    /// Checks that every token type module is in the registry, and vice versa.
     #[test]
     fn every_type_module_is_registered() {
         let directory = concat!(env!("CARGO_MANIFEST_DIR"), "/src/token");

@@ -9,11 +9,11 @@ use serde::{Deserialize, Serialize};
 use crate::record::{IndexKey, Key, Record};
 use crate::time::UnixMillis;
 
-/// Position of a committed change in the order of all changes. 0 means "absent".
+/// The sequence number of a committed change. 0 means that the record does not exist.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Revision(pub u64);
 
-/// Something a decision can depend on.
+/// A record or index that a decision depends on.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Dependency {
     /// A record, or its absence.

@@ -187,7 +187,7 @@ mod tests {
             ("GMT-03:30", "<-0330>+3:30", 17, 0),
             ("UTC+0", "UTC0", 20, 30),
             ("UTC", "UTC", 20, 30),
-            // POSIX, in which a minus sign is east.
+            // In POSIX notation, a negative offset is east of UTC.
             ("UTC0", "UTC0", 20, 30),
             ("CET-1CEST,M3.5.0,M10.5.0/3", "CET-1CEST,M3.5.0,M10.5.0/3", 21, 30),
             ("<+01>-1", "<+01>-1", 21, 30),

@@ -25,9 +25,9 @@ fuzz_target!(|text: &str| {
         }
     }
     let sealed =
-        seal_secrets(text, false, |_| Ok::<_, ()>("sealed".to_owned())).expect("it was parsed before");
+        seal_secrets(text, false, |_| Ok::<_, ()>("sealed".to_owned())).expect("the action field should parse");
     let _ = servers(text);
-    let same = replace_sealed(text, |_| Ok::<_, ()>(None)).expect("it was parsed before");
+    let same = replace_sealed(text, |_| Ok::<_, ()>(None)).expect("the action field should parse");
     assert_eq!(same, text);
     let after = ActionMap::parse(&sealed).expect("a rewritten field should parse");
     for (key, written) in items.iter().filter(|(key, _)| *key != "forward_server") {

@@ -21,7 +21,7 @@ fuzz_target!(|file: &str| {
         }
         let before = Policy::compile(PolicyName::from(name), Arc::new(record));
         let again = import(&export([&before])).expect("an exported file should parse");
-        let (name, record) = again.into_iter().next().expect("it has one policy");
+        let (name, record) = again.into_iter().next().expect("the export should contain one policy");
         let after = Policy::compile(PolicyName::from(name), Arc::new(record));
         assert_eq!((after.name, after.fields), (before.name, before.fields));
     }

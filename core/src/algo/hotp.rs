@@ -208,7 +208,7 @@ mod tests {
         );
     }
 
-    /// RFC 4226 appendix D lists the truncated values in full; ten digits show all of them.
+    /// RFC 4226 appendix D lists the complete truncated values, which equal the ten-digit codes.
     #[test]
     fn shorter_codes_are_suffixes_of_longer_ones() {
         let seed = b"12345678901234567890";

@@ -33,7 +33,7 @@ pub struct Input<'a> {
     pub counter: u64,
     /// `Q`: the challenge; in mutual authentication both challenges, concatenated.
     pub question: &'a str,
-    /// `P`: the PIN in the clear.
+    /// `P`: the plaintext PIN.
     pub pin: &'a [u8],
     /// `S`: the session information.
     pub session: &'a str,

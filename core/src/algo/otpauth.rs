@@ -60,7 +60,7 @@ pub fn form_encoded(text: &str) -> String {
 
 /// Everything but the unreserved characters of RFC 3986.
 const VALUE: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
-/// In the label `/` stays literal as well.
+/// Characters to escape in the label, where `/` is also allowed.
 const LABEL: &AsciiSet = &VALUE.remove(b'/');
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

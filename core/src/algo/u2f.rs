@@ -12,7 +12,7 @@ use crate::base64url;
 
 /// Length of an uncompressed P-256 point.
 const POINT_LEN: usize = 65;
-/// Object identifiers of curves.
+/// Object identifier of the P-256 curve.
 const P256: &[u8] = &[0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07];
 const P384: &[u8] = &[0x2b, 0x81, 0x04, 0x00, 0x22];
 const USER_PRESENT: u8 = 0x01;

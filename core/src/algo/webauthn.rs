@@ -168,7 +168,7 @@ impl Requirements<'_> {
         if key.verify(&message, signature) { Ok(report) } else { Err(WebauthnError::Signature) }
     }
 
-    /// Returns the origin.
+    /// Validates the client data and returns its origin.
     fn check_client(&self, purpose: &str, client_data: &[u8]) -> Result<String, WebauthnError> {
         if client_data.len() > BYTES_MAX {
             return Err(WebauthnError::ClientData);

@@ -25,7 +25,7 @@ pub enum InvalidOtp {
 #[derive(Clone, PartialEq, Eq)]
 pub struct OtpPayload {
     pub private_id: [u8; 6],
-    /// Power-ups (`usage`) times 256 plus OTPs since power-up (`session`).
+    /// The combined counter: 256 times the power-up count, plus the number of OTPs since the last power-up.
     pub counter: u64,
 }
 
@@ -83,7 +83,7 @@ mod tests {
 
     use super::*;
 
-    /// OTPs of the key 9163…1729 and their counters.
+    /// OTPs generated with the test key, and their counters.
     pub(crate) const OTPS: [(&str, u64); 13] = [
         ("fcniufvgvjturjgvinhebbbertjnihit", 256),
         ("tbkfkdhnfjbjnkcbtbcckklhvgkljifu", 257),

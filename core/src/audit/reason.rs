@@ -1,15 +1,15 @@
 //! The reasons for a failed login.
 //!
-//! Each reason has a stable code and a sentence; many of the sentences are LinOTP's. Audit rows and stored replies hold
-//! only the sentence, which [`FailureReason::from_detail`] decodes. As a result, rows of every version have a code, the
-//! stored format is the same on all nodes, and a code never reveals more than its sentence.
+//! Each reason has a stable code and a message; many of the messages are LinOTP's. Audit rows and stored replies hold
+//! only the message, which [`FailureReason::from_detail`] decodes. As a result, rows of every version have a code, the
+//! stored format is the same on all nodes, and a code never reveals more than its message.
 
-/// The variable part of a sentence.
+/// The placeholder in a message template.
 const PLACEHOLDER: &str = "{}";
 
 macro_rules! reasons {
     ($($(#[$doc:meta])* $variant:ident = $code:literal, $sentence:literal;)*) => {
-        /// Why a login failed. Codes and sentences are frozen: scripts and stored rows depend on both.
+        /// Why a login failed. Codes and messages are frozen: scripts and stored rows depend on both.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum FailureReason {
             $($(#[$doc])* $variant,)*
@@ -24,7 +24,7 @@ macro_rules! reasons {
                 match self { $(Self::$variant => $code,)* }
             }
 
-            /// The text in `action_detail`, with `{}` for a variable part.
+            /// Returns the message template for `action_detail`, which may contain a `{}` placeholder.
             #[must_use]
             pub const fn sentence(self) -> &'static str {
                 match self { $(Self::$variant => $sentence,)* }
@@ -34,11 +34,11 @@ macro_rules! reasons {
 }
 
 reasons! {
-    /// The OTP is wrong or was used before. The PIN, if one was checked, is right.
+    /// The OTP is wrong or was used before. The PIN, if one was checked, is correct.
     WrongOtp = "wrong_otp", "wrong otp value";
     /// The PIN matches no token, or the answer to a challenge is wrong.
     WrongPin = "wrong_pin", "wrong otp pin -1";
-    /// The user's password is wrong, or the OTP that is checked before the password.
+    /// Either the user's password or the OTP, which is checked first, is wrong.
     WrongPassword = "wrong_password", "wrong user password -1";
     /// More than one token accepts the OTP.
     SeveralTokensMatch = "several_tokens_match", "Multiple valid tokens found!";
@@ -109,7 +109,7 @@ impl FailureReason {
         Self::ALL.iter().copied().find(|reason| reason.code() == code)
     }
 
-    /// Decodes the `action_detail` of a failed login. Notes about resolvers may precede the sentence, and the number of
+    /// Decodes the `action_detail` of a failed login. Notes about resolvers may precede the message, and the number of
     /// tokens may follow it.
     #[must_use]
     pub fn from_detail(detail: &str) -> Option<Self> {
@@ -120,7 +120,7 @@ impl FailureReason {
         let matches = |reason: &Self| match reason.sentence().split_once(PLACEHOLDER) {
             None => detail.ends_with(reason.sentence()),
             Some((start, "")) => detail.starts_with(start),
-            // The client chooses the variable part, so the audit row may have truncated the end.
+            // The client controls the placeholder's value, so the message may have been truncated.
             Some((start, end)) => {
                 detail.contains(start) && (detail.ends_with(end) || detail.ends_with('\u{2026}'))
             }
@@ -144,7 +144,7 @@ mod tests {
     use super::*;
     use crate::audit::AuditRowV1;
 
-    /// Add a line to the file for a new reason. Never change or remove a line.
+    /// When adding a reason, append a line to the fixture file. Never change or remove existing lines.
     #[test]
     fn codes_and_sentences_are_frozen() {
         let lines: Vec<String> = FailureReason::ALL

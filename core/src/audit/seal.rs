@@ -10,7 +10,7 @@ use crate::time::UnixMillis;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SealV1 {
     pub at: UnixMillis,
-    /// The last row signed.
+    /// The number of the last row that the signature covers.
     pub number: u64,
     pub hash: [u8; 32],
     /// Ed25519 signature of [`SealV1::message`].

@@ -96,7 +96,7 @@ pub fn unmask(config: &mut Value, before: &Value) -> Result<(), SecretsNeeded> {
     let mut redacted = before.clone();
     mask(&mut redacted);
     restore(config, &redacted, before);
-    // The class can change too, so the fields of every class count.
+    // The provider class may have changed too, so check the fields of every class.
     let mut fields = ProviderClass::all().flat_map(provider::fields);
     let moved = fields.any(|field| field.is_destination && config.get(field.key) != before.get(field.key));
     if moved || config.to_string().contains(SECRET_MASK) { Err(SecretsNeeded) } else { Ok(()) }
@@ -191,7 +191,7 @@ mod tests {
         assert_eq!(
             unmask(&mut redacted.clone(), &json!({})),
             Err(SecretsNeeded),
-            "there was no such provider"
+            "a new provider has no stored secrets"
         );
         let mut sent = redacted;
         sent["PASSWORD"] = json!("neu");

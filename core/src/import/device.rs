@@ -17,10 +17,10 @@ pub struct Device {
     pub serial: Box<str>,
     pub seed: SecretText,
     pub description: Option<Cow<'static, str>>,
-    /// This and the following fields are as in [`Init`].
+    /// This field and the following ones have the same meaning as in [`Init`].
     pub otplen: Option<u32>,
     pub hashlib: Option<Cow<'static, str>>,
-    /// Seconds for which an OTP is valid.
+    /// The TOTP time step in seconds.
     pub time_step: Option<u64>,
     /// Clock drift in seconds.
     pub time_shift: Option<i64>,

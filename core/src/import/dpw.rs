@@ -1,4 +1,4 @@
-//! Day password token lists: a serial and a secret per line, separated by whitespace.
+//! Daily password (DPW) token lists: a serial and a secret per line, separated by whitespace.
 
 use super::normalize::is_rounded;
 use super::table::column_name;

@@ -8,7 +8,7 @@ pub fn parse(text: &str, start_date: &str) -> Result<ParsedTokens, ImportError> 
     let start = parse_start_date(start_date).unwrap_or(YEAR_2000);
     let mut parsed = ParsedTokens::default();
     let mut block = Block::default();
-    // A line with its continuation lines.
+    // Holds the current line, joined with its continuation lines.
     let mut entry = (0, String::new());
     for line in lines(text) {
         let (line_number, line) = line?;

@@ -20,7 +20,7 @@ pub enum Format {
     Feitian,
     /// PSKC, RFC 6030.
     Pskc,
-    /// A list of day passwords.
+    /// A list of daily password tokens.
     Dpw,
     /// `eToken` and `SafeWord` DAT.
     EToken,
@@ -182,7 +182,7 @@ mod tests {
         assert_eq!((skipped, parsed.failed.len()), (vec![1, 2], 0));
     }
 
-    /// The identities of these keys are `0138` and a number, in modhex.
+    /// Each key's public ID is the modhex encoding of `0138` followed by a number.
     #[test]
     fn distinct_public_ids_are_distinct_keys() {
         let line = |public_id: &str, key: &str| format!("Yubico OTP,d,1,{public_id},,{key},,,0\n");

@@ -148,7 +148,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
         let cell = |column: Option<usize>| column.map_or("", cell);
         let kind = match token_type(cell(columns.kind), &columns) {
             Some("ocra2") if cell(columns.length).is_empty() => {
-                parsed.skip(line_number, "no suite in the fourth column");
+                parsed.skip(line_number, "the OCRA suite is missing from the fourth column");
                 continue;
             }
             Some(kind) => kind,
@@ -289,7 +289,7 @@ mod tests {
         assert_eq!(skipped, [9, 10, 11]);
     }
 
-    /// The columns that vendors of hardware tokens write for Microsoft Entra.
+    /// Uses the column layout that hardware token vendors supply for Microsoft Entra.
     #[test]
     fn named_columns_may_appear_in_any_order() {
         let hex = "3132333435363738393031323334353637383930";
@@ -317,7 +317,7 @@ mod tests {
         assert_eq!(summarize(&parse(text).unwrap()), rows);
     }
 
-    /// Otherwise seeds would be exposed as serials in every token list.
+    /// Accepting such rows would expose the seeds as serials in every token list.
     #[test]
     fn rejects_seed_in_serial_column() {
         for seed in ["3132333435363738393031323334353637383930", "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ"] {

@@ -12,7 +12,7 @@ pub enum ImportProblem {
     NoKey,
     #[error("no serial number")]
     NoSerial,
-    #[error("no serial or no seed")]
+    #[error("the serial or seed is missing")]
     NoSerialOrSeed,
     #[error("fewer than six columns")]
     TooFewColumns,

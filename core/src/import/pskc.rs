@@ -36,7 +36,7 @@ pub fn parse_feitian(text: &str) -> Result<ParsedTokens, ImportError> {
     Parser { package: "Device", id: "KeyId", protection, checks_serials: false, keys: None }.read(text)
 }
 
-/// The keys of an encrypted file.
+/// The encryption and MAC keys for an encrypted file.
 struct Keys {
     encryption: Zeroizing<Vec<u8>>,
     mac: Option<Zeroizing<Vec<u8>>>,
@@ -106,7 +106,7 @@ impl Parser<'_> {
         if !is_algorithm(element, "#hmac-sha1") {
             return Err(error("the MAC algorithm is not hmac-sha1"));
         }
-        let method = element.find("MACKey/EncryptionMethod").ok_or_else(|| error("there is no MACKey"))?;
+        let method = element.find("MACKey/EncryptionMethod").ok_or_else(|| error("the MACKey element is missing"))?;
         if !is_aes(method) {
             return Err(error("the MAC key is not encrypted with AES in CBC mode"));
         }
@@ -221,8 +221,8 @@ fn derive(
     if !(6..=64).contains(&password.len()) || !password.is_ascii() {
         return Err(error("the password must have 6 to 64 ASCII characters"));
     }
-    let parameters = method.child("PBKDF2-params").ok_or_else(|| error("there are no PBKDF2-params"))?;
-    let salt = base64_at(parameters, "Salt/Specified")?.ok_or_else(|| error("there is no Salt/Specified"))?;
+    let parameters = method.child("PBKDF2-params").ok_or_else(|| error("the PBKDF2-params element is missing"))?;
+    let salt = base64_at(parameters, "Salt/Specified")?.ok_or_else(|| error("the Salt/Specified element is missing"))?;
     let number = |name| number_at(parameters, name)?.ok_or_else(|| error(&format!("there is no {name}")));
     let (iterations, length) = (number("IterationCount")?, number("KeyLength")?);
     let iterations = u32::try_from(iterations).ok().filter(|count| (1..=ITERATIONS_MAX).contains(count));

@@ -18,7 +18,7 @@ pub fn parse(text: &str, hashlib: &str) -> Result<ParsedTokens, ImportError> {
         let line_number = element.line;
         let serial = element.attribute("serial").map(str::trim).filter(|serial| !serial.is_empty());
         let application = element.find("Applications/Application");
-        // Scripts for the old command line client write the seed directly into the token.
+        // Files made for the old command-line client put `Seed` directly inside the token element.
         let seed = application.unwrap_or(&element).text_at("Seed").filter(|seed| !seed.is_empty());
         let (Some(serial), Some(seed)) = (serial, seed) else {
             parsed.skip(line_number, ImportProblem::NoSerialOrSeed);

@@ -9,7 +9,7 @@ use crate::csv;
 const DELIMITERS: [char; 3] = [',', ';', '\t'];
 /// Number of rows used to detect the delimiter.
 const SAMPLE_ROWS: usize = 20;
-/// A first line that tells spreadsheets the separator: `sep=;`.
+/// The prefix of an optional first line that declares the delimiter, as in `sep=;`.
 const SEPARATOR: &str = "sep=";
 
 /// A row with its line number.

@@ -18,7 +18,7 @@ const TEXT_MAX: usize = 1024 * 1024;
 /// Maximum number of attributes per element.
 const ATTRIBUTES_MAX: usize = 64;
 
-/// An element with its contents. Names have no prefix.
+/// An element and its contents. Namespace prefixes are stripped from all names.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Element {
     pub(super) name: String,
@@ -53,11 +53,11 @@ impl Element {
 pub(super) struct Document<'a> {
     text: &'a str,
     reader: Reader<&'a [u8]>,
-    /// Name of the root, without prefix.
+    /// The root element's name, without its namespace prefix.
     pub(super) root: String,
     /// The byte offset up to which lines have been counted, and the line number there.
     line_cursor: (usize, usize),
-    /// The root was empty or is closed.
+    /// Whether the end of the root element has been reached.
     finished: bool,
 }
 
@@ -121,7 +121,7 @@ impl<'a> Document<'a> {
                     self.innermost(&mut open)?.children.push(element);
                 }
                 Event::End(_) => {
-                    let done = open.pop().ok_or_else(|| self.error("an element is closed twice"))?;
+                    let done = open.pop().ok_or_else(|| self.error("unexpected closing tag"))?;
                     match open.last_mut() {
                         Some(parent) => parent.children.push(done),
                         None => return Ok(done),

@@ -39,7 +39,7 @@ pub fn parse(text: &str, random: &mut Random) -> Result<ParsedTokens, ImportErro
             }
             "staticpassword" => parsed.skip(line_number, ImportProblem::StaticPassword),
             _ => parsed
-                .skip(line_number, "neither Yubico OTP, OATH-HOTP nor a serial number in the first column"),
+                .skip(line_number, "expected Yubico OTP, OATH-HOTP or a serial number in the first column"),
         }
     }
     Ok(parsed)

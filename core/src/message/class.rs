@@ -18,7 +18,7 @@ pub enum ProviderClass {
     SmtpEmail,
     /// Voice calls via an HTTP service.
     CustomVoice,
-    /// SMS by SMPP to a mobile operator.
+    /// SMS via an SMPP connection to a mobile operator.
     SmppSms,
     /// Push notifications to LinOTP's app via the vendor's service.
     DefaultPush,
@@ -76,7 +76,7 @@ impl ProviderClass {
     }
 }
 
-/// `X`, `smsprovider.X`, `smsprovider.X.X` and `linotp.provider.smsprovider.X` are the same.
+/// Reduces `smsprovider.X`, `smsprovider.X.X` and `linotp.provider.smsprovider.X` to `X`.
 fn short_name(name: &str) -> Option<&str> {
     if !name.contains('.') {
         return Some(name);

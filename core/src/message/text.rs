@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::secret::{SecretText, in_clear};
 
-/// The placeholder of the OTP in SMS and e-mails.
+/// The OTP placeholder in SMS and e-mail templates.
 pub const OTP: &str = "<otp>";
 
 #[derive(Clone, Copy, Debug)]
@@ -109,15 +109,15 @@ impl SmsText {
     }
 }
 
-/// The subject of an e-mail if neither a policy nor the provider has one.
+/// The subject to use if neither a policy nor the provider sets one.
 const SUBJECT: &str = "Your OTP";
 
 /// An e-mail template defined by policies.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MailText {
-    /// The subject, if a policy has one.
+    /// The subject, if a policy sets one.
     pub subject: Option<Box<str>>,
-    /// The text, if a policy has one.
+    /// The body, if a policy sets one.
     pub body: Option<Box<str>>,
     /// The token owner's attributes, for `${attribute}`.
     pub attributes: BTreeMap<String, String>,
@@ -163,7 +163,7 @@ pub struct Headers<'a> {
     pub to: &'a str,
     /// The date in RFC 5322 format.
     pub date: &'a str,
-    /// The unique id of the e-mail (RFC 5322 section 3.6.4).
+    /// The e-mail's `Message-ID` (RFC 5322 section 3.6.4).
     pub id: &'a str,
     pub subject: Option<&'a str>,
 }

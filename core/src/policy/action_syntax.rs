@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 /// The value of an action as written. Its meaning depends on the action's type.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RawValue {
-    /// The bare key.
+    /// The key appears without a value.
     On,
     /// `!key`, or the value `false` in any case.
     Off,
@@ -108,7 +108,7 @@ pub fn parse_items(text: &str) -> Result<Vec<(Box<str>, RawValue)>, ActionParseE
     Ok(found)
 }
 
-/// One item, untrimmed.
+/// One comma-separated item of an action field, including surrounding whitespace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct RawItem<'a> {
     /// The item without the surrounding commas.

@@ -161,7 +161,7 @@ mod tests {
                 assert_eq!(definition.scope, scope);
                 let text = definition.description();
                 assert!(text.len() > 15 && text.ends_with('.'), "{scope}/{}: {text}", definition.name);
-                assert!(!definition.name.contains('.'), "{} could not be found", definition.name);
+                assert!(!definition.name.contains('.'), "{} must not contain a dot", definition.name);
                 count += 1;
             }
         }

@@ -22,7 +22,7 @@ impl FakeDirectory {
         Self(BTreeMap::new())
     }
 
-    /// `hans` in `res1` with some attributes, and `max` in `res2`.
+    /// Creates a directory with `hans`, who has some attributes, in `res1`, and `max` in `res2`.
     pub(super) fn with_sample_users() -> Self {
         let mut directory = Self::empty();
         directory.add("res1", "hans", &[("mobile", "+49 170 1234"), ("department", "sales "), ("email", "")]);

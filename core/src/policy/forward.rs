@@ -62,7 +62,7 @@ pub enum Server {
         password: Option<Sealed>,
     },
     Radius {
-        /// Name or address.
+        /// The host name or IP address.
         host: String,
         /// Defaults to 1812.
         port: u16,
@@ -170,7 +170,7 @@ fn rewrite_urls<E>(
     Ok(changed.then(|| all.join(" ")))
 }
 
-/// `#` is an ordinary character, and a secret extends to the next `&` or the end.
+/// Encrypts a URL's secret, which extends to the next `&` or the end of the URL. `#` has no special meaning.
 fn seal_url<E>(
     url: &str,
     passwords: bool,
@@ -209,7 +209,7 @@ mod tests {
     use crate::secret::KeyId;
     use std::convert::Infallible;
 
-    /// Seals by reversing the text, so that a test can see what was sealed.
+    /// Fakes encryption by reversing each secret, so that tests can see which parts were encrypted.
     fn sealed(action: &str) -> String {
         let reverse = |clear: &str| Ok::<_, Infallible>(clear.chars().rev().collect::<String>());
         seal_secrets(action, true, reverse).unwrap()

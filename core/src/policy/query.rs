@@ -163,7 +163,7 @@ pub enum Applicability {
     Overridden(Column),
     /// This column does not match.
     Mismatch(Column),
-    /// The time does not match, and part of the column never can. An older version stored it without validation.
+    /// The time does not match, and the column has an impossible window that an older version stored unvalidated.
     NeverMatches(String),
     Inactive,
     /// A column cannot be parsed; the request fails.
@@ -173,7 +173,7 @@ pub enum Applicability {
 #[derive(Clone, Copy, Debug)]
 pub struct Lookup<'a> {
     pub scope: Scope,
-    /// Only policies with this action, or with `*`.
+    /// Restricts the lookup to policies that contain this action or `*`.
     pub action: Option<&'a str>,
     /// Skips policies that set the action to false. Used for permissions and presence checks.
     pub set_only: bool,
@@ -202,7 +202,7 @@ impl PolicySet {
     ) -> Result<Vec<Match<'s>>, Stop> {
         let mut matches = Vec::new();
         for policy in self.candidates(lookup.scope, lookup.action) {
-            // With one policy for each of a thousand users, this skips all but one.
+            // This cheap prefilter matters when there are many per-user policies.
             if subject.user.is_some_and(|user| policy.rules_out(&user)) {
                 continue;
             }

@@ -42,7 +42,7 @@ impl ActionValue for RadiusReply {
 }
 
 impl RadiusReply {
-    /// The error says what was expected.
+    /// Parses the attribute list. On failure, returns a description of the expected input.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         // `;;` is an escaped semicolon.
         let text = text.replace(";;", "\0");

@@ -102,8 +102,8 @@ fn check_grammar(action: &'static str, written: &RawValue) -> Result<(), Invalid
     expected.map_or(Ok(()), |expected| Err(InvalidAction::Value { action, value, expected: expected.into() }))
 }
 
-/// LinOTP's own list of scopes misspells `gettoken`, with `*` as its only action. Such policies are kept and have no
-/// effect, as in LinOTP.
+/// Returns true for a `*` policy that uses LinOTP's misspelling of the `gettoken` scope. As in LinOTP, such a policy
+/// is accepted but has no effect.
 fn is_misspelled(scope: &str, items: &ActionMap) -> bool {
     scope == "getToken" && items.iter().all(|(key, _)| key == "*")
 }
@@ -160,7 +160,7 @@ fn expectation(definition: &Definition) -> String {
     }
 }
 
-/// Why a change of a system policy may lock administrators out.
+/// Why a change to a system policy may lock administrators out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Lockout {
     #[error("the policy has no user")]

@@ -125,7 +125,7 @@ pub enum OtpPinMode {
     #[default]
     TokenPin,
     Password,
-    /// Nothing: everything submitted is the OTP.
+    /// No PIN is expected; the entire input is the OTP.
     OnlyOtp,
     IgnorePin,
 }

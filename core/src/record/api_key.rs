@@ -6,7 +6,7 @@ use crate::time::UnixMillis;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApiKeyV1 {
-    /// SHA-256 of the secret part, which has 256 random bits: neither a salt nor a slow hash would add anything.
+    /// The SHA-256 hash of the secret. The secret has 256 random bits, so it needs neither a salt nor a slow hash.
     pub secret_hash: [u8; 32],
     /// Scopes from [`crate::decide::admins::api_key::SCOPES`], with a `:read` suffix for read-only access.
     pub scopes: Vec<Box<str>>,

@@ -1,4 +1,4 @@
-//! Records that expire: challenges, revoked sessions, replies kept for repeated requests.
+//! Expiring records: challenges, revoked sessions and stored replies to idempotent requests.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,31 +12,31 @@ pub struct ChallengeV1 {
     pub serial: Serial,
     /// The prompt, URL or message returned to the client.
     pub message: Box<str>,
-    /// Type-specific data, JSON text.
+    /// Data specific to the token type, as JSON.
     pub data: Box<str>,
     pub created_at: UnixMillis,
     /// When the record may be removed. Whether the challenge is still valid depends on the current configuration.
     pub expires_at: UnixMillis,
     /// Whether the challenge can still be answered.
     pub open: bool,
-    /// The user confirmed (`true`) or refused (`false`) it, for types that support this.
+    /// Whether the user approved or declined the challenge, for token types that support this.
     pub confirmed: Option<bool>,
-    /// Number of answers so far, right or wrong.
+    /// The number of responses received so far, whether correct or not.
     pub received_count: u32,
     pub received: bool,
-    /// The last answer was correct.
+    /// Whether the last response was correct.
     pub valid: bool,
 }
 
 impl ChallengeV1 {
-    /// Returns true if both challenges have the same token, data and creation time, as copies do.
+    /// Returns true if both challenges have the same token, data and creation time.
     #[must_use]
     pub fn is_copy_of(&self, other: &Self) -> bool {
         (&self.serial, &self.data, self.created_at) == (&other.serial, &other.data, other.created_at)
     }
 }
 
-/// A session token that was logged out before it expired.
+/// A session token that was revoked by a logout before it expired.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevocationV1 {
     /// When the session token expires; afterwards it is refused anyway.
@@ -46,7 +46,7 @@ pub struct RevocationV1 {
 /// The stored reply to a request with an `Idempotency-Key`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplyV1 {
-    /// Keyed hash of the request, so that no other request gets the answer.
+    /// A keyed hash of the request, which ensures that the reply is only reused for an identical request.
     pub request: PinHash,
     /// When the record may be removed; it is not used after that.
     pub expires_at: UnixMillis,

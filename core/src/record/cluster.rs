@@ -1,4 +1,4 @@
-//! Records the cluster keeps about itself.
+//! Records for cluster housekeeping: history retention, deleted reports and data migrations.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -25,9 +25,9 @@ pub enum ResolverKind {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Parameter {
-    /// Shown to administrators.
+    /// A plaintext value that administrators can view.
     Plain(Box<str>),
-    /// Never shown.
+    /// An encrypted value that is never displayed.
     Secret(Sealed),
 }
 

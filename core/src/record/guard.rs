@@ -33,7 +33,7 @@ pub struct ChallengeOriginV1 {
     pub radius_client: Option<Box<str>>,
     /// The end user's address: Calling-Station-Id or `PAM_RHOST`.
     pub station: Option<Box<str>>,
-    /// When the last of its challenges expires.
+    /// When the last of the transaction's challenges expires.
     pub expires_at: UnixMillis,
 }
 

@@ -6,11 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::time::UnixMillis;
 
-/// All node ids ever assigned, in one record: two concurrent changes conflict instead of assigning an id twice.
+/// All node IDs ever assigned. They share one record, so concurrent changes conflict instead of reusing an ID.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodesV1 {
-    /// The highest id ever assigned; it only grows. An id up to this one without an entry was assigned once and is
-    /// retired.
+    /// The highest ID ever assigned; it never decreases. IDs up to this value that have no entry are retired.
     pub last_id: u64,
     pub nodes: BTreeMap<u64, NodeEntry>,
 }
@@ -23,11 +22,11 @@ pub enum NodeEntry {
     Invited(InvitationV1),
     /// A registered node, tied to one data directory.
     Member(NodeMemberV1),
-    /// Removed, or never used. Permanent.
+    /// A permanently retired ID, whose node was removed or never joined.
     Retired(UnixMillis),
 }
 
-/// A one-time token for a node id.
+/// A one-time token that lets a node join under a reserved ID.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InvitationV1 {
     /// SHA-256 of the token.

@@ -9,7 +9,7 @@ use super::{IndexKey, Key, RawStr};
 use crate::record::Channel;
 
 impl Key {
-    /// Appends the key as ordered bytes.
+    /// Appends the key's order-preserving encoding to `to`.
     pub fn write_ordered(&self, to: &mut Vec<u8>) {
         let (kind, text) = match self {
             Self::Token(serial) => (0, serial.as_str()),
@@ -150,7 +150,7 @@ mod tests {
     use crate::record::TokenType;
     use crate::user::Owner;
 
-    /// In ascending order, with the extremes of Unicode and strings with common prefixes.
+    /// Sample strings in ascending order, covering common prefixes and the lowest and highest code points.
     const TEXTS: [&str; 8] = ["", "\0", "\0a", "a", "a\0", "ab", "b", "\u{10ffff}"];
 
     fn keys() -> Vec<Key> {

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 /// A policy's seven columns, as the administrator entered them.
 ///
-/// Only the secrets in `forward_server` are replaced, by their encrypted form. Parsing and defaults are applied when
+/// The exception is `forward_server`, whose secrets are stored encrypted. Columns are parsed and defaults applied when
 /// the configuration is loaded.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PolicyV1 {

@@ -13,7 +13,7 @@ pub struct RadiusClientV1 {
     pub credential: RadiusCredential,
     /// The realm of the client's users. If `None`, it is derived from the login.
     pub realm: Option<RealmName>,
-    /// Whether its requests may lack a Message-Authenticator.
+    /// Whether the client's requests may lack a Message-Authenticator.
     pub allows_unsigned: bool,
 }
 

@@ -16,7 +16,7 @@ pub enum TokenType {
     /// Time-based OTP, RFC 6238.
     Totp,
     Pw,
-    /// The PIN alone.
+    /// A token that requires only the PIN.
     Spass,
     /// Mobile-OTP: time-based, with a PIN typed into the device.
     Motp,
@@ -38,7 +38,7 @@ pub enum TokenType {
     Remote,
     /// OTPs that a RADIUS server checks.
     Radius,
-    /// A passkey or security key, Web Authentication.
+    /// A passkey or security key that uses Web Authentication.
     Fido2,
     /// A legacy U2F security key.
     U2f,
@@ -52,7 +52,7 @@ pub enum TokenType {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Pin {
-    /// Never set: only the empty PIN matches.
+    /// No PIN has been set, so only an empty PIN matches.
     #[default]
     Unset,
     Hashed(PinHash),
@@ -95,7 +95,7 @@ pub struct TokenV1 {
     pub fail_count_max: u32,
     pub active: bool,
     pub created_at: UnixMillis,
-    /// Everything else an administrator may set.
+    /// All other token properties, as free-form key-value pairs.
     pub info: TokenInfo,
 }
 

@@ -1,4 +1,4 @@
-//! Zero-copy views of token records, for lists that scan a million tokens to show fifty.
+//! Zero-copy views of token records, for list requests that may scan a million tokens to return one page.
 
 use std::ops::Deref;
 use std::{fmt, slice};
@@ -59,7 +59,7 @@ impl<'de: 'a, 'a> Deserialize<'de> for RawStr<'a> {
     }
 }
 
-/// The beginning of an encoded [`super::Record::Token`]; other records are not read.
+/// The leading fields of an encoded [`super::Record::Token`]. Other record types cannot be decoded this way.
 #[derive(Debug, Deserialize)]
 pub enum TokenRecord<'a> {
     /// The fields up to the last one that lists need.
@@ -67,7 +67,7 @@ pub enum TokenRecord<'a> {
     Token(TokenHead<'a>),
 }
 
-/// An encoded [`super::Record::Usage`]; other records are not read.
+/// An encoded [`super::Record::Usage`]. Other record types cannot be decoded this way.
 #[derive(Debug, Deserialize)]
 pub enum UsageRecord {
     /// Placeholder that keeps the variant indexes aligned.

@@ -33,19 +33,19 @@ impl Settings {
         self.flag(ADMIN_TOKEN_PIN, false)
     }
 
-    /// `security.max_push_prompts`: prompts per user in 15 minutes, since the user last answered a challenge.
+    /// `security.max_push_prompts`: the push limit per user in 15 minutes. Answering a challenge resets the count.
     #[must_use]
     pub fn push_prompts_max(&self) -> usize {
         self.limit("security.max_push_prompts")
     }
 
-    /// `security.max_messages`: unanswered messages per user in an hour.
+    /// `security.max_messages`: the maximum number of unanswered messages per user per hour.
     #[must_use]
     pub fn messages_max(&self) -> usize {
         self.limit("security.max_messages")
     }
 
-    /// `security.max_open_challenges`: pending logins per user.
+    /// `security.max_open_challenges`: the maximum number of pending logins per user.
     #[must_use]
     pub fn open_challenges_max(&self) -> usize {
         self.limit("security.max_open_challenges")
@@ -57,7 +57,7 @@ impl Settings {
         Some(self.seconds("security.pairing_time", 0)).filter(|seconds| *seconds > 0).unwrap_or(3600)
     }
 
-    /// Each counted item is stored, so a limit cannot be turned off.
+    /// Reads a limit. Limits cannot be disabled, because every counted item takes up storage.
     fn limit(&self, key: &str) -> usize {
         usize::try_from(self.number(key, 10).clamp(1, 1000)).unwrap_or(1)
     }

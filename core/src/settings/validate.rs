@@ -20,7 +20,7 @@ pub fn check(key: &str, value: &str) -> Result<(), &'static str> {
         }
         "client.FORWARDED_PROXY" => (
             value.trim().is_empty() || value.split(',').all(|item| is_network(item.trim())),
-            "a comma separated list of addresses and networks",
+            "a comma-separated list of addresses and networks",
         ),
         "autopilot.voters_min" => {
             (value.trim().parse().is_ok_and(|number: u32| number > 0), "a number of nodes, at least 1")

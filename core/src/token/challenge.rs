@@ -1,4 +1,4 @@
-//! Storing a challenge.
+//! Challenge storage and lifetimes.
 
 use crate::context::Context;
 use crate::record::{ChallengeV1, Key, Record, TokenV1};

@@ -61,4 +61,4 @@ impl TokenRules for Dpw {
 }
 
 const DAY: u64 = 86_400;
-const INVALID_DIGITS: TokenError = TokenError::Unusable("a day password cannot have that many digits");
+const INVALID_DIGITS: TokenError = TokenError::Unusable("unsupported length for a daily password");

@@ -1,6 +1,6 @@
 //! `forward`: a token that delegates OTP checks to another token.
 //!
-//! [`crate::decide::login::attempt`] handles what a login does to the target.
+//! [`crate::decide::login::attempt`] updates the target token during a login.
 
 use super::{
     Attempt, LoginModes, NewChallenge, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification,
@@ -35,7 +35,7 @@ impl TokenRules for Forward {
         require_target(cx, &serial)?;
         let target = cx.view.token(&serial).ok_or_else(|| invalid("there is no token with this serial"))?;
         if target.token_type == TokenType::Forward {
-            return Err(invalid("a forward token cannot be the target of another one"));
+            return Err(invalid("the target must not be another forward token"));
         }
         draft.token.digits = target.digits;
         draft.token.info.insert(FORWARD_SERIAL.into(), InfoValue::Text(serial.as_str().into()));
@@ -69,7 +69,7 @@ impl TokenRules for Forward {
     }
 }
 
-/// LinOTP's key for the target.
+/// LinOTP's token info key for the target's serial.
 pub(crate) const FORWARD_SERIAL: &str = "forward.serial";
 
 #[derive(Clone, Debug)]
@@ -86,11 +86,11 @@ pub(crate) fn find(cx: &mut Context<'_>, token: &TokenV1) -> Result<Option<Targe
     if token.token_type != TokenType::Forward {
         return Ok(None);
     }
-    let missing = TokenError::Unusable("the token it forwards to does not exist");
+    let missing = TokenError::Unusable("the target token does not exist");
     let serial = token_info::text(&token.info, FORWARD_SERIAL).map(Serial::from).ok_or(missing)?;
     let token = cx.view.token(&serial).ok_or(missing)?;
     if token.token_type == TokenType::Forward {
-        return Err(TokenError::Unusable("the token it forwards to is a forward token itself"));
+        return Err(TokenError::Unusable("the target token is itself a forward token"));
     }
     let usage = cx.view.usage(&serial);
     Ok(Some(Target { serial, token, usage, resync: ResyncUpdate::Keep }))

@@ -63,7 +63,7 @@ impl TokenRules for Hmac {
         if !attempt.settings.resyncs_automatically() {
             return Ok(Verification::Refused(ResyncUpdate::Keep));
         }
-        // The search continues where the normal window ends, which contained no match.
+        // The normal window had no match, so continue searching from its end.
         let sync_end = end.saturating_add(attempt.token.sync_window.into());
         Ok(match hotp.find(attempt.otp, end..sync_end) {
             Some(counter) => auto_resync(attempt, counter),
@@ -175,7 +175,7 @@ pub(super) fn parse_seed(input: &SecretText) -> Result<SecretText, Refusal> {
     })
 }
 
-/// Sets digits and hash, which all OATH types have.
+/// Sets the OTP length and hash algorithm, which are common to all OATH token types.
 pub(super) fn set_oath(request: &Init, draft: &mut TokenDraft, settings: &Settings, hash_name: &str) {
     draft.token.digits = request.otplen.unwrap_or_else(|| settings.default_digits());
     let name = match parse_hash(hash_name) {

@@ -4,7 +4,7 @@ use crate::decide::directory::user::UserParams;
 use crate::secret::SecretText;
 use crate::token::ocra2::callback::CallbackParams;
 
-/// Where the seed comes from. Not an enum, because requests can have both, which most types refuse.
+/// The seed parameters. This is not an enum because a request can set both, although most token types reject that.
 #[derive(Clone, Debug, Default)]
 pub struct SeedSource {
     /// `otpkey`.
@@ -16,7 +16,7 @@ pub struct SeedSource {
 /// `admin/init`: creates a token, or re-enrolls the one with this serial.
 #[derive(Clone, Debug, Default)]
 pub struct Init {
-    /// `type`, any case; `hmac` if absent.
+    /// `type`, case-insensitive; defaults to `hmac`.
     pub token_type: Option<String>,
     /// `serial`; generated if absent.
     pub serial: Option<String>,
@@ -24,7 +24,7 @@ pub struct Init {
     pub prefix: Option<String>,
     /// `otpkey` and `genkey`.
     pub seed: SeedSource,
-    /// `otplen`, number of OTP characters; setting `DefaultOtpLen` if absent.
+    /// `otplen`: the OTP length; defaults to the `DefaultOtpLen` setting.
     pub otplen: Option<u32>,
     /// `hashlib`; `sha1` if absent.
     pub hashlib: Option<String>,
@@ -104,9 +104,9 @@ pub struct UpstreamParams {
 pub struct OcraParams {
     /// `ocrasuite`; defaults to the configured suite.
     pub suite: Option<String>,
-    /// `sharedsecret` was present: the first phase of a roll-out.
+    /// Whether `sharedsecret` was sent, which starts the first phase of a rollout.
     pub shared_secret: bool,
-    /// `activationcode`: the second phase.
+    /// `activationcode`, which starts the second phase of a rollout.
     pub activation_code: Option<SecretText>,
     /// `message`: the text that the second phase's challenge signs.
     pub message: Option<String>,

@@ -20,7 +20,7 @@ use crate::token::init::Init;
 
 pub(super) struct Motp;
 
-/// Bytes of a generated seed, written as twice as many upper-case hex digits.
+/// Length of a generated seed in bytes, before it is encoded as uppercase hex.
 const SEED_BYTES: usize = 8;
 
 impl TokenRules for Motp {
@@ -52,7 +52,7 @@ impl TokenRules for Motp {
         Ok(())
     }
 
-    /// The stored counter is the last slot used, not the next one, so a slot has to be greater.
+    /// The stored counter is the last time slot used, so only OTPs from later slots are accepted.
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let now = attempt.now.seconds() / SLOT_SECONDS;
         let window = u64::from(attempt.token.count_window).saturating_mul(2);

@@ -37,7 +37,7 @@ pub(super) struct Ocra2;
 /// LinOTP's key for the suite.
 const SUITE: &str = "ocrasuite";
 const SEED_BYTES: usize = 20;
-/// Digits of a value that is not truncated.
+/// The number of digits in an untruncated response.
 const UNTRUNCATED_DIGITS: u32 = 10;
 
 #[derive(Deserialize)]
@@ -195,7 +195,7 @@ impl TokenRules for Ocra2 {
         Ok(())
     }
 
-    /// Needs two answers and the challenges they belong to.
+    /// Requires two responses and their corresponding challenges.
     fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenError> {
         let Some((first, second)) = pair.challenges else { return Ok(None) };
         let device = Device::of(attempt)?;
@@ -305,7 +305,7 @@ struct Device {
     suite: Suite,
     key: Zeroizing<Vec<u8>>,
     pin: Zeroizing<Vec<u8>>,
-    /// `max_check_challenge_retry`: how far below the counter an answer may lie.
+    /// `max_check_challenge_retry`: how many counter values before the current one are still accepted.
     retry: u64,
 }
 

@@ -51,7 +51,7 @@ const PRIVACYIDEA_APP: &str = "privacyidea";
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct PushChallengeData {
-    /// 1 until the login has collected the phone's confirmation.
+    /// The number of logins that may still use the phone's confirmation: initially 1, then 0.
     logins: u32,
     /// The data that LinOTP's app signs.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -35,7 +35,7 @@ impl TokenRules for Pw {
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         if request.seed.generate {
             return Err(
-                Refusal::invalid("genkey", "a password cannot be generated, send it as 'otpkey'").into()
+                Refusal::invalid("genkey", "a password cannot be generated; send it as 'otpkey'").into()
             );
         }
         let password = request.seed.provided.as_ref().ok_or(Refusal::MissingParameter("otpkey"))?;

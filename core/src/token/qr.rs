@@ -132,7 +132,7 @@ impl TokenRules for Qr {
         let content = match state(&trigger.token.info) {
             KEY_RECEIVED | CHALLENGE_SENT => QrContent::Pairing(trigger.serial.as_str()),
             _ if is_login && !message.contains('@') => {
-                let problem = "a login is expected, such as alice@vpn.example.com";
+                let problem = "expected a login such as alice@vpn.example.com";
                 return Err(Refusal::invalid("data", problem).into());
             }
             _ if is_login => QrContent::Login(&message),

@@ -174,7 +174,7 @@ impl Upstream for Remote {
                 add("resConf", text(RES_CONF));
                 (user, "/validate/check")
             }
-            // Here the server is a complete URL.
+            // In this case, the server setting is already a complete URL.
             (None, None, Some((login, realm))) => {
                 add("realm", Some(realm));
                 (login, "")
@@ -184,7 +184,7 @@ impl Upstream for Remote {
         let transaction = answered_transaction(attempt);
         add("state", transaction.as_deref());
         if !checks_pin {
-            // Only that server knows where the PIN ends.
+            // Only the remote server knows where the PIN ends and the OTP begins.
             add("auth_info", Some("true"));
         }
         let servers = at_path(server.expose(), text(PATH).unwrap_or(path), attempt.settings);
@@ -279,7 +279,7 @@ fn is_success(reply: &Value) -> bool {
         .all(|pointer| reply.pointer(pointer) == Some(&Value::Bool(true)))
 }
 
-/// `detail.auth_info`: pairs of a name and a length.
+/// Parses the PIN and OTP lengths that the remote server reports in `detail.auth_info`.
 fn reported_lengths(reply: &Value) -> Option<Vec<(String, u32)>> {
     let pairs = reply.pointer("/detail/auth_info")?.as_array()?;
     let pair = |pair: &Value| {

@@ -20,7 +20,7 @@ pub enum LoginModes {
     Authenticate,
     /// A challenge has to be triggered first.
     Challenge,
-    /// Either; policies decide which.
+    /// Both modes are supported, and policies select one.
     Both,
 }
 
@@ -101,7 +101,7 @@ pub enum ResponseMode {
     ByTransaction,
     /// While a challenge is open, any input other than the bare PIN is a response, including PIN plus OTP.
     WhileOpen,
-    /// PIN and OTP together at any time; the bare OTP if the request names the transaction.
+    /// PIN plus OTP is accepted at any time. The OTP alone is accepted if the request names the transaction.
     Anytime,
     /// The phone responds directly, and the client only polls for the result.
     OnPhone,
@@ -299,7 +299,7 @@ impl UpcomingOtps {
     }
 }
 
-/// How a request was turned down on a phone.
+/// Why a push request was declined on the phone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DeclineReason {
     /// The user declined.

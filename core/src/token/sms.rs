@@ -1,7 +1,7 @@
 //! `sms`: an event-based OTP that the server sends by SMS.
 //!
-//! The OTP sent is the one at the token's counter. It is valid for some minutes, with or without the challenge it was
-//! sent for, because stateless RADIUS clients send PIN and OTP together.
+//! The server sends the OTP for the token's current counter. It is valid for a few minutes, even without its
+//! challenge, because stateless RADIUS clients send the PIN and OTP together.
 
 use std::collections::BTreeMap;
 

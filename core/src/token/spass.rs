@@ -39,7 +39,7 @@ impl TokenRules for Spass {
         Split::pin_only(submitted)
     }
 
-    /// There is no OTP that could be wrong.
+    /// Always succeeds, because this token type has no OTP.
     fn verify(&self, _: &Attempt<'_>) -> Result<Verification, TokenError> {
         Ok(Verification::Accepted(Proof::UNCOUNTED))
     }

@@ -39,7 +39,7 @@ impl TokenRules for Tan {
         &PROFILE
     }
 
-    /// New codes replace those that are left.
+    /// Generates new codes, which replace any unused ones.
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         if request.seed.provided.is_some() {
             return Err(Refusal::invalid("otpkey", "recovery codes are always generated").into());

@@ -166,7 +166,7 @@ struct Clock {
     now: u64,
     /// Length of a step in seconds, at least 1.
     step: u64,
-    /// The step the device is presumed to be in.
+    /// The device's estimated current time step.
     current: u64,
 }
 

@@ -75,7 +75,7 @@ impl TokenRules for U2f {
         split_before_json(submitted)
     }
 
-    /// A wrong answer ends a challenge.
+    /// Allows only one attempt per challenge.
     fn may_answer(&self, _: &Settings, wrong_answers: u32) -> bool {
         wrong_answers == 0
     }
@@ -91,7 +91,7 @@ impl TokenRules for U2f {
         let request = json!({
             "challenge": challenge, "version": VERSION, "keyHandle": handle, "appId": app_id,
         });
-        // The same request as Web Authentication options.
+        // Provide the same request in the Web Authentication format.
         let by_browser = json!({
             "challenge": challenge.trim_end_matches('='),
             "timeout": validity_seconds(&settings.settings, trigger.token).saturating_mul(1000),

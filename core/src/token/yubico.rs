@@ -40,7 +40,7 @@ impl TokenRules for Yubico {
         let id = request.yubico_id.as_deref().ok_or(Refusal::MissingParameter(TOKEN_ID))?;
         let id: String = id.chars().take(ID_CHARS).collect();
         if id.chars().count() < ID_CHARS {
-            let problem = format!("expected the {ID_CHARS} characters in front of each OTP");
+            let problem = format!("expected the {ID_CHARS} characters that start each OTP");
             return Err(Refusal::invalid(TOKEN_ID, problem).into());
         }
         draft.token.info.insert(TOKEN_ID.into(), InfoValue::Text(id.into()));
@@ -48,7 +48,7 @@ impl TokenRules for Yubico {
         Ok(())
     }
 
-    /// The server is asked only about OTPs of this token.
+    /// Queries the validation server only if the OTP starts with this token's public ID.
     fn question(&self, attempt: &Attempt<'_>) -> Result<Option<Question>, TokenError> {
         let Some(otp) = own_otp(attempt) else { return Ok(None) };
         let client_id = attempt.settings.text("yubico.id").map(str::trim).filter(|id| !id.is_empty());

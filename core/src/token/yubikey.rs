@@ -26,7 +26,7 @@ const PRIVATE_ID: &str = "yubikey.tokenid";
 const PUBLIC_ID: &str = "public_uid";
 
 const KEY_BYTES: usize = 16;
-/// The OTP length of a key whose public identity is unknown: the usual one has 16 characters.
+/// The OTP length if the public ID is unknown. Assumes the usual 16-character ID.
 const CHARS_DEFAULT: u32 = 48;
 /// The OTP length of a key without a public identity.
 const BARE_CHARS: u32 = 32;
@@ -55,7 +55,7 @@ impl TokenRules for Yubikey {
         if key.expose().len() != 2 * KEY_BYTES {
             return Err(Refusal::invalid("otpkey", "the AES key must have 32 hexadecimal digits").into());
         }
-        // The key may have changed: forget what was learnt about the old one.
+        // The key may have changed, so discard the data stored for the old one.
         draft.usage.info.remove(PRIVATE_ID);
         draft.token.info.remove(PRIVATE_ID);
         draft.token.info.remove(PUBLIC_ID);
@@ -98,7 +98,7 @@ impl TokenRules for Yubikey {
         Ok(consecutive.then(|| Proof::at(second.counter)))
     }
 
-    /// Each OTP may have been the first one after the key was plugged in.
+    /// Skips one whole session per OTP, because the key may have been plugged in again before each use.
     fn invalidate_after_restore(
         &self,
         _: &TokenV1,
@@ -127,7 +127,7 @@ fn decode_otp(attempt: &Attempt<'_>, otp: &str) -> Result<Option<OtpPayload>, To
     let key = seed::key_bytes(&text)?;
     let key: Zeroizing<[u8; KEY_BYTES]> = match key.as_slice().try_into() {
         Ok(key) => Zeroizing::new(key),
-        Err(_) => return Err(TokenError::Unusable("the AES key does not have 16 bytes")),
+        Err(_) => return Err(TokenError::Unusable("the AES key is not 16 bytes long")),
     };
     // Malformed text and a wrong checksum both just mean a wrong OTP.
     let Ok(token) = decrypt(&key, encrypted) else { return Ok(None) };

@@ -7,7 +7,7 @@ const LIST_MAX: usize = 16;
 
 /// Uses a sorted vector while small, because a `BTreeMap` allocates kilobytes up front and is slow to drop.
 pub(super) struct SmallMap<K, V> {
-    /// Empty once there is a tree.
+    /// The sorted entries. Empty after the map has switched to a tree.
     list: Vec<(K, V)>,
     tree: Option<BTreeMap<K, V>>,
 }

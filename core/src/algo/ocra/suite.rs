@@ -135,7 +135,7 @@ fn parse_function(text: &str) -> Result<(HashAlgorithm, u32), InvalidSuite> {
     let (Some(kind), Some(hash), Some(digits), None) =
         (parts.next(), parts.next(), parts.next(), parts.next())
     else {
-        return Err(InvalidSuite("expected HOTP-<hash>-<digits> in the middle"));
+        return Err(InvalidSuite("expected HOTP-<hash>-<digits> as the second part"));
     };
     if !kind.eq_ignore_ascii_case("HOTP") {
         return Err(InvalidSuite("only HOTP functions are supported"));

@@ -17,7 +17,7 @@ const HOST_MAX: usize = 255;
 pub enum PushContent<'a> {
     /// An arbitrary message.
     Sign(&'a str),
-    /// The serial number: the first request after pairing.
+    /// The first request after pairing. Carries the serial number.
     Pairing(&'a str),
     Login {
         login: &'a str,

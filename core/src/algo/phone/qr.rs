@@ -20,7 +20,7 @@ const IS_SIGNED: u8 = 0x08 | 0x10;
 pub enum QrContent<'a> {
     /// An arbitrary message.
     FreeText(&'a str),
-    /// The serial number: the first challenge after pairing.
+    /// The first challenge after pairing. Carries the serial number.
     Pairing(&'a str),
     /// A login at a server, `login@server`.
     Login(&'a str),

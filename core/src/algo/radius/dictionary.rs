@@ -7,7 +7,7 @@ use super::VALUE_MAX;
 pub const USER_NAME: u8 = 1;
 pub const USER_PASSWORD: u8 = 2;
 pub const REPLY_MESSAGE: u8 = 18;
-/// Ties an answer to its challenge.
+/// Links a response to its challenge.
 pub const STATE: u8 = 24;
 const VENDOR_SPECIFIC: u8 = 26;
 /// The user's location, usually an IP address.

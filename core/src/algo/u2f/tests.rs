@@ -72,7 +72,7 @@ fn origin_must_match_app_id_or_facets() {
             .check(client, &["navigator.id.getAssertion"])
     };
     assert_eq!(from("http://example.com", &[]), Ok(()));
-    assert_eq!(from("http://example.com/app", &[]), Ok(()), "an application may have a path");
+    assert_eq!(from("http://example.com/app", &[]), Ok(()), "an app ID may include a path");
     assert_eq!(from("http://example.community", &[]), Err(U2fError::Origin));
     assert_eq!(from("https://gstatic.com/securitykey/a/example.com", &[]), Err(U2fError::Origin));
     assert_eq!(from("https://gstatic.com/securitykey/a/example.com", &["http://example.com"]), Ok(()));

@@ -1,4 +1,4 @@
-//! A registration and a login of each algorithm, made by Chromium 156 with its virtual authenticator.
+//! Tests that replay one registration and one login per algorithm, recorded with Chromium 156's virtual authenticator.
 
 use data_encoding::BASE64URL_NOPAD;
 use proptest::prelude::*;

@@ -1,4 +1,4 @@
-//! Patterns for the columns of the history.
+//! Wildcard patterns for searching audit log and report columns.
 
 use memchr::memmem::Finder;
 
@@ -8,9 +8,7 @@ use super::Column;
 enum Token {
     /// A byte, in lower case if it is an ASCII letter.
     Byte(u8),
-    /// Any one character.
     One,
-    /// Any text.
     Many,
 }
 
@@ -79,7 +77,7 @@ impl Pattern {
         let part = self.longest_part();
         let finder = Finder::new(&part);
         let find = |from| Some(from + finder.find(texts.as_bytes().get(from..)?)?);
-        // `%part%`: there is nothing else to check.
+        // For a `%literal%` pattern, finding the literal is sufficient.
         let has_surrounding_wildcards = self.tokens.len() == part.len() + 2
             && matches!(self.tokens.as_slice(), [Token::Many, .., Token::Many]);
         let mut begin = 0;
@@ -104,7 +102,7 @@ impl Pattern {
         }
         let text = text.as_bytes();
         let (mut token, mut at) = (0, 0);
-        // Backtracking point: if the rest does not match, the last `Many` consumes one more character.
+        // Backtracking point: if the rest does not match, the last `AnyString` consumes one more character.
         let mut backtrack = None;
         loop {
             let byte = text.get(at);

@@ -7,7 +7,7 @@ use super::*;
 
 const SEED: &str = "3132333435363738393031323334353637383930";
 
-/// Figure 2: a plain secret, a device, a counter.
+/// RFC 6030 figure 2, with a plaintext secret, device information and a counter.
 const PLAIN: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
 <KeyContainer Version="1.0" Id="exampleID1" xmlns="urn:ietf:params:xml:ns:keyprov:pskc">
   <KeyPackage>
@@ -161,7 +161,7 @@ fn longer_keys_and_other_hashes_are_read() {
     assert!(first_error(&unknown, &qwerty).contains("'hmac-md5' is not supported"));
 }
 
-/// As in the first example of RFC 6030.
+/// The first example in RFC 6030 also omits the algorithm parameters.
 #[test]
 fn a_key_without_parameters_has_six_digits() {
     let parameters =

@@ -23,7 +23,7 @@ actions! { AUDIT in Audit;
 actions! { TOOLS in Tools;
     /// Administrators may move tokens from one resolver to another.
     MIGRATE_RESOLVER: bool = "migrate_resolver";
-    /// Administrators may import users; the right to write the configuration is needed as well.
+    /// Administrators may import users. This also requires permission to write the configuration.
     IMPORT_USERS: bool = "import_users";
 }
 
@@ -32,7 +32,7 @@ actions! { MONITORING in Monitoring;
     CONFIG: bool = "config";
     /// Administrators may see the licence.
     LICENSE: bool = "license";
-    /// Administrators may see whether the encryption works.
+    /// Administrators may check the encryption status.
     STORAGE_ENCRYPTION: bool = "storageEncryption";
     /// Administrators may see token counts.
     TOKENS: bool = "tokens";

@@ -54,7 +54,7 @@ actions! { DEFINITIONS in Authentication;
 actions! { MESSAGES in Authentication;
     /// After a successful login with an SMS token the next OTP is sent immediately.
     AUTOSMS: bool = "autosms";
-    /// A check by serial may trigger an SMS without the PIN, by the parameter 'challenge'.
+    /// A check by serial may use the 'challenge' parameter to trigger an SMS without the PIN.
     TRIGGER_SMS: bool = "trigger_sms";
     /// Text of an SMS, with the placeholders `<otp>`, `<serial>` and `<transactionid>`.
     SMSTEXT: Text = "smstext";
@@ -68,7 +68,7 @@ actions! { MESSAGES in Authentication;
     EMAIL_PROVIDER: Text = "email_provider";
     /// Text of an e-mail, with the placeholders `<otp>`, `<serial>` and `${attribute}`.
     EMAILTEXT: Text = "emailtext";
-    /// Subject of an e-mail, with the placeholders of emailtext.
+    /// Subject of an e-mail, with the same placeholders as emailtext.
     EMAILSUBJECT: Text = "emailsubject";
     /// Send e-mail to the user's address in the resolver instead of the address stored in the token.
     DYNAMIC_EMAIL_ADDRESS: bool = "dynamic_email_address";
@@ -76,7 +76,7 @@ actions! { MESSAGES in Authentication;
     VOICE_PROVIDER: Text = "voice_provider";
     /// Text of a voice call, with the placeholder `{otp}`.
     VOICE_MESSAGE: Text = "voice_message";
-    /// The language of a call.
+    /// The language of voice calls.
     VOICE_LANGUAGE: Text = "voice_language";
     /// Call the user's number in the resolver instead of the number stored in the token.
     VOICE_DYNAMIC_MOBILE_NUMBER: bool = "voice_dynamic_mobile_number";

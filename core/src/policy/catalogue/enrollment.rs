@@ -16,11 +16,11 @@ actions! { DEFINITIONS in Enrollment;
     OTP_PIN_RANDOM: i64 = "otp_pin_random", Within(0, 99);
     /// The character classes of a random PIN: c lowercase, C uppercase, n digits, s special characters.
     OTP_PIN_RANDOM_CONTENT: Text = "otp_pin_random_content";
-    /// 1 stores PINs encrypted instead of hashed.
+    /// If 1, PINs are stored encrypted instead of hashed.
     OTP_PIN_ENCRYPT: i64 = "otp_pin_encrypt", OneOf(&["0", "1"]);
     /// The token's label in an app. Placeholders: `<u>` login, `<r>` realm, `<s>` serial and `<d>` description.
     TOKENLABEL: Text = "tokenlabel";
-    /// The issuer of a token in an app, with the placeholders of tokenlabel.
+    /// The issuer of a token in an app, with the same placeholders as tokenlabel.
     TOKENISSUER: Text = "tokenissuer";
     /// Users without a token who send the correct password get a new token and a challenge. List the types in order of
     /// preference: sms, email, totp or fido2. '*' means sms and email.

@@ -55,11 +55,11 @@ actions! { SETTINGS in Selfservice;
     OTP_PIN_CONTENTS: Text = "otp_pin_contents";
     /// The number of digits of HMAC tokens that users enroll.
     HMAC_OTPLEN: i64 = "hmac_otplen", OneOf(&["6", "8"]);
-    /// The hash of HMAC tokens that users enroll: 1 SHA-1, 2 SHA-256, 3 SHA-512.
+    /// The hash algorithm for HMAC tokens that users enroll: 1 SHA-1, 2 SHA-256, 3 SHA-512.
     HMAC_HASHLIB: i64 = "hmac_hashlib", OneOf(&["1", "2", "3"]);
     /// The number of digits of TOTP tokens that users enroll.
     TOTP_OTPLEN: i64 = "totp_otplen", OneOf(&["6", "8"]);
-    /// The hash of TOTP tokens that users enroll: 1 SHA-1, 2 SHA-256, 3 SHA-512.
+    /// The hash algorithm for TOTP tokens that users enroll: 1 SHA-1, 2 SHA-256, 3 SHA-512.
     TOTP_HASHLIB: i64 = "totp_hashlib", OneOf(&["1", "2", "3"]);
     /// The time step of TOTP tokens that users enroll, in seconds.
     TOTP_TIMESTEP: i64 = "totp_timestep", OneOf(&["30", "60"]);

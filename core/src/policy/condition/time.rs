@@ -51,7 +51,7 @@ enum Field {
     Any,
     /// Numbers and inclusive ranges. A reversed range is empty.
     Ranges(Vec<(u64, u64)>),
-    /// Every value divisible by this.
+    /// Matches every multiple of this step.
     Step(u64),
     /// A range with a step: accepted, but matches nothing.
     Never,

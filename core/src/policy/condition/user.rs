@@ -35,7 +35,7 @@ pub enum InvalidUser {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UserCoverage {
     AllUsers,
-    /// This many explicit logins. The same login may exist in several resolvers.
+    /// The number of explicitly listed logins. The same login may exist in several resolvers.
     Logins(usize),
     /// Cannot be determined without querying the resolvers.
     Unknown,
@@ -44,7 +44,7 @@ pub enum UserCoverage {
 #[derive(Clone, Debug)]
 struct Entry {
     negated: bool,
-    /// The condition without its sign.
+    /// The condition without its negation prefix.
     name: LiteralName,
     form: Matcher,
 }
@@ -119,7 +119,7 @@ fn fold_case(value: &str) -> String {
         Some((kind, name)) => format!("{}={}", kind.trim(), name.trim()),
         None => part.to_owned(),
     });
-    // An escaped comma has two notations.
+    // Normalize the two ways of escaping a comma.
     parts.collect::<Vec<_>>().join(",").to_lowercase().replace("\\2c", "\\,")
 }
 
@@ -338,7 +338,7 @@ impl UserCondition {
     ) -> Result<Option<Specificity>, Stop> {
         let mut best = None;
         for entry in &self.entries {
-            // Skip what can no longer change the result.
+            // Skip entries that can no longer change the result.
             if !entry.negated && best == Some(Specificity::Exact) {
                 continue;
             }

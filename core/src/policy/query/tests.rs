@@ -1,4 +1,4 @@
-//! Precedence and extraction of values.
+//! Tests for policy precedence and value lookup.
 
 use std::sync::Arc;
 
@@ -154,7 +154,7 @@ fn values_come_from_the_first_policy_that_has_the_key() {
     assert!(set.is_set(Scope::Authentication, "autosms", &full_login, &mut FakeDirectory::empty()).unwrap());
 }
 
-/// A policy that cannot be parsed fails every request that reaches it, and no other.
+/// An unparsable policy fails only the requests that evaluate it.
 #[test]
 fn invalid_policy_is_never_skipped() {
     let hans = subject(identity("hans", "r1", "res1"), "10.1.1.1");
@@ -170,7 +170,7 @@ fn invalid_policy_is_never_skipped() {
     let set = policy_set("enrollment", &[("A", "*", "*", "*", "maxtoken=many")]);
     let maxtoken = &crate::policy::catalogue::enrollment::MAXTOKEN;
     let Err(Stop::Refuse(refusal)) = set.value(maxtoken, &hans, &mut FakeDirectory::empty()) else {
-        panic!("a value of the wrong type was read");
+        panic!("a value of the wrong type should be rejected");
     };
     assert_eq!(refusal.to_string(), "policy A: the value of maxtoken is many, but int is expected");
 }

@@ -109,7 +109,7 @@ pub(super) fn begin(
         Some(_) if request.seed.generate => return Err(Refusal::SeedGivenAndGenerated.into()),
         Some(input) => parse_seed(input)?,
         None if request.seed.generate => seed::generate(&mut cx.random, SEED_BYTES),
-        None => return Err(Refusal::invalid("genkey", "the roll-out needs genkey=1, or an otpkey").into()),
+        None => return Err(Refusal::invalid("genkey", "the rollout requires genkey=1 or an otpkey").into()),
     };
     let sealed = cx.facts.keyring.seal(
         Purpose::Seed,

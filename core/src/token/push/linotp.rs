@@ -119,7 +119,7 @@ pub(super) fn issue_challenge(
         (KEY_RECEIVED | CHALLENGE_SENT, _) => PushContent::Pairing(trigger.serial.as_str()),
         (_, Some((login, host))) if is_login => PushContent::Login { login, host },
         (_, None) if is_login => {
-            return Err(Refusal::invalid("data", "a login is expected, such as alice@vpn.example.com").into());
+            return Err(Refusal::invalid("data", "expected a login such as alice@vpn.example.com").into());
         }
         _ => PushContent::Sign(&display),
     };

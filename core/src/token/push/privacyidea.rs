@@ -187,7 +187,7 @@ impl PhoneEnrollment<'_> {
             return Ok(None);
         }
         if !PhoneKey::new(self.public_key).is_usable() {
-            let problem = "an RSA key of at least 2048 bits is expected, in base64";
+            let problem = "expected a base64-encoded RSA key of at least 2048 bits";
             return Err(Refusal::invalid("pubkey", problem).into());
         }
         let server = signing_key(cx)?.public();
@@ -345,7 +345,7 @@ pub(crate) fn poll_entry(
         members.extend([("require_presence", buttons), ("version", "2".to_owned())]);
     }
     let key = signing_key(cx)?;
-    // In canonical form (RFC 8785).
+    // The JSON must be in canonical form (RFC 8785).
     let capabilities = format!(r#"{{"capabilities":{{"decline_reason":true}},"nonce":"{nonce}"}}"#);
     members.insert("signature", key.sign(&signed).unwrap_or_default());
     members.insert("capabilities_signature", key.sign(&capabilities).unwrap_or_default());

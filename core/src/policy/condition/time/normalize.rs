@@ -32,7 +32,7 @@ const UNITS: [Unit; 6] = [
         name: "day of the week",
         min: 0,
         max: 6,
-        rule: "must be 0 (Sunday) to 6, and 7 is Sunday as well",
+        rule: "must be 0 (Sunday) to 6, or 7 for Sunday",
     },
     Unit { name: "year", min: 1970, max: YEAR_MAX, rule: "must have four digits, such as 2026" },
 ];
@@ -147,7 +147,7 @@ fn span(first: u64, last: u64) -> String {
     if first == last { first.to_string() } else { format!("{first}-{last}") }
 }
 
-/// `a-b/n`: every n-th value from a to b.
+/// Expands `a-b/n` to every n-th value from `a` to `b`.
 fn stepped(position: usize, unit: &Unit, range: &str, step: &str) -> Result<String, InvalidTime> {
     let wrong = || InvalidTime::Field(format!("{range}/{step}").into());
     let (from, to) = range.split_once('-').ok_or_else(wrong)?;
@@ -255,7 +255,7 @@ mod tests {
             ("* * */32 * * *", "invalid day of the month */32"),
             ("* * 30 2 * *", "'* * 30 2 * *' never matches"),
             ("* * 29 2 * 2026", "never matches"),
-            // It was a Wednesday.
+            // This date was a Wednesday, so the weekday field cannot match.
             ("* * 14 12 1 2016", "never matches"),
             ("* * * * * *; -* 25 * * * *", "invalid hour 25"),
             ("* 8-17,25 * * * *", "invalid hour 25"),
