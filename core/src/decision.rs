@@ -46,7 +46,7 @@ pub enum LoginSubject {
 /// A side effect that runs after the commit and before the reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Delivers a message. The node then runs [`crate::decide::messages::outbox::Resend`].
+    /// Delivers a message. The node then runs [`crate::decide::messages::outbox::FinishDelivery`].
     Deliver(Box<OutgoingMessage>),
     /// Wait for the outcome of this challenge's message, which an earlier attempt of the same request has already sent.
     Await(TransactionId),

@@ -172,7 +172,7 @@ impl fmt::Debug for Sealed {
 /// A PIN as it is stored: salted HMAC-SHA-256 under a key derived from the cluster key.
 ///
 /// A hash cannot be recomputed without the PIN. When the cluster key is replaced, the PIN key derived from it is
-/// therefore kept as a cluster secret under the new one ([`crate::decide::cluster::rotation`]).
+/// therefore kept as a cluster secret under the new one ([`crate::decide::cluster::key_rotation`]).
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PinHash {
     /// The cluster key from which the MAC key was derived.
