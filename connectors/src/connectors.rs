@@ -147,7 +147,7 @@ impl Connectors {
             Question::UserById { resolver, user_id } => {
                 Answer::User(self.user_by_id(resolver, user_id, keyring).await?)
             }
-            // A directory server would be slow to reject it, which would reveal that the user exists.
+            // A directory server would be slow to reject an overlong password, revealing that the user exists.
             Question::CheckPassword { password, .. }
                 if password.expose().len() > crate::password::PASSWORD_BYTES_MAX =>
             {

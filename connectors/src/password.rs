@@ -149,7 +149,7 @@ pub fn hash_password(password: &str, salt: &str) -> Result<String, UnusableHash>
     if password.len() > PASSWORD_BYTES_MAX || password.contains('\0') {
         return Err(UnusableHash::Malformed);
     }
-    // The checksum is only there to be replaced.
+    // The checksum is a placeholder; only the salt is used.
     let settings = format!("{salt}${}", ".".repeat(sha2_crypt::CHECKSUM_LENGTH_512));
     sha2_crypt::hash_like_512(&settings, password.as_bytes())
 }

@@ -1,4 +1,4 @@
-//! Resolvers: the sources of logins, names and addresses.
+//! Resolvers, which look up users in LDAP directories, SQL databases and passwd files.
 //!
 //! Every resolver implements [`UserIdResolver`] and knows only its own users. Realms, resolver order and caching are
 //! handled elsewhere. "Not found" and "wrong password" are ordinary results; an error always means that the resolver

@@ -39,11 +39,11 @@ pub(crate) struct ServerKey {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ServerReply<T> {
-    /// Final immediately.
+    /// An accept, which is final immediately.
     Accept(T),
-    /// Final unless an earlier server accepts.
+    /// A reject, which is final unless an earlier server accepts.
     Reject(T),
-    /// The next server is tried.
+    /// An inconclusive reply; the next server is tried.
     Inconclusive(T),
 }
 
@@ -52,7 +52,7 @@ struct HealthRecord {
     /// Time of the last timeout, or `None` if the server has responded since.
     last_timeout: Option<Instant>,
     consecutive_timeouts: u32,
-    /// Whether it has ever been slow to answer.
+    /// Whether the server has ever been slow to respond.
     is_slow: bool,
 }
 

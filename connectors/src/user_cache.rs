@@ -147,7 +147,7 @@ mod tests {
         // The user was deleted from the resolver.
         cache.put(&on, lookup.clone(), None, start);
         assert_eq!(cache.get(&on, &lookup, start), None);
-        // Switching it off and on again.
+        // Disable the cache and enable it again.
         cache.put(&on, lookup.clone(), Some(&user), start);
         assert_eq!(cache.get(&resolver(None, false), &lookup, start), None);
         assert_eq!(cache.get(&on, &lookup, start), None);

@@ -27,7 +27,7 @@ use crate::node::Node;
 use crate::run::RunError;
 pub use tessera_raft::history::SearchResult;
 
-/// This many row numbers take about a megabyte. Holding more for a long time requires a permit.
+/// Largest search result, about 1 MB of row numbers, that may be held for a long time without a permit.
 const NUMBERS_MAX: u64 = 100_000;
 /// The audit actions for backups from the CLI and from the admin UI.
 const BACKUPS: [&str; 2] = ["cluster/backup", "manage/cluster/backup"];

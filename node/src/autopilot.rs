@@ -25,7 +25,7 @@ use crate::node::Node;
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// Interval for polling the members' status.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Defaults of the settings.
+/// Defaults for the `autopilot.*` settings.
 const PROMOTE_AFTER_SECONDS: u64 = 2;
 const VOTERS_MIN: u32 = 3;
 
@@ -56,7 +56,7 @@ pub(crate) async fn run(node: Node) {
         let preferred = answers.iter().filter(|member| zone.is_some() && member.zone == zone);
         let view = cluster_view(&status, &tracker, preferred.map(|member| member.id).collect());
         if let Some(step) = plan::next(&record, &view, &rules(&node)) {
-            // A transfer pauses logins, so a failed one to the preferred zone must not be retried every second.
+            // A leadership transfer pauses logins, so do not retry a failed one every second.
             if let Step::TransferLeadership(target) = step {
                 tracker.reset_health(target);
             }
@@ -145,11 +145,11 @@ pub enum MembershipState {
 /// The members as this node sees them, and pending changes.
 #[derive(Clone, Debug)]
 pub struct Members {
-    /// Every member, and those that are about to become one.
+    /// All members, including nodes that are joining.
     pub nodes: Vec<(NodeStatus, MembershipState)>,
     /// Initial members that have not joined yet.
     pub expected: Vec<u64>,
-    /// Nodes that have a token but have not joined yet.
+    /// Nodes that have a join token but have not joined yet.
     pub invited: Vec<u64>,
     /// How many more voters may fail, or `None` if quorum is already lost.
     pub tolerates: Option<usize>,

@@ -55,7 +55,7 @@ pub enum BackupError {
         #[source]
         source: ArchiveError,
     },
-    /// Only a passphrase would protect the cluster key.
+    /// The cluster key cannot be included in a backup that is protected only by a passphrase.
     #[error(
         "the cluster key can be included only in a backup that is encrypted with a backup key file, not with a passphrase"
     )]
@@ -69,7 +69,7 @@ pub enum BackupError {
     },
     #[error(transparent)]
     Keys(#[from] KeyFileError),
-    /// A key the content needs is missing or wrong.
+    /// A cluster key that the backup requires is missing or wrong.
     #[error("{0}")]
     WrongKeys(String),
     /// The state cannot be turned into a new cluster.
@@ -183,7 +183,7 @@ impl BackupWriter {
 fn persist(temp_path: &Path, path: &Path) -> io::Result<()> {
     match std::fs::hard_link(temp_path, path) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists && !path.exists() => {
-            // A file system without hard links.
+            // Fall back for file systems without hard links.
             std::fs::rename(temp_path, path)
         }
         named => named,

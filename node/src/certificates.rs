@@ -34,7 +34,7 @@ impl Certificates {
     }
 }
 
-/// Reads an announcement. Older versions report no certificates.
+/// Parses the certificate expiry times that a peer reports. Older versions report none.
 pub(crate) fn parse_announcement(text: &str) -> CertificateExpiry {
     let word = text.split_whitespace().find_map(|word| word.strip_prefix("certificates="));
     let mut ends = word.unwrap_or_default().split('/');

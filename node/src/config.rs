@@ -198,7 +198,7 @@ impl NodeConfig {
     /// nodes. Returns an empty list if the file does not exist.
     pub fn addresses(path: &Path) -> Result<Vec<String>, ConfigError> {
         let content = match file::read(path, FILE_BYTES_MAX) {
-            // A mistyped directory does not prove that there are no nodes.
+            // A missing directory may be a typo, so it must not be treated as an empty node list.
             Err(error)
                 if error.kind() == std::io::ErrorKind::NotFound
                     && path.parent().is_some_and(Path::is_dir) =>
@@ -226,7 +226,7 @@ impl NodeConfig {
             return;
         }
         match self.members.iter().find(|member| member.id == self.node.id) {
-            None if self.node.id != 0 => reader.reject("members", "this node (node.id) is not among them"),
+            None if self.node.id != 0 => reader.reject("members", "must include this node (node.id)"),
             Some(own) if own.cluster != self.cluster.advertise => {
                 reader.reject("members", "this node's `cluster` differs from cluster.advertise");
             }
@@ -235,7 +235,7 @@ impl NodeConfig {
         for (position, member) in self.members.iter().enumerate() {
             let mut others = self.members.iter().skip(position + 1);
             if others.any(|other| other.id == member.id || other.cluster == member.cluster) {
-                reader.reject("members", "an id or a `cluster` address occurs twice");
+                reader.reject("members", "duplicate id or `cluster` address");
             }
         }
     }
@@ -377,7 +377,7 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
     if proxy_protocol && trusted_proxies.is_empty() {
         reader.reject("http.proxy_protocol", "requires http.trusted_proxies to list the proxies that use it");
     }
-    // Off by default: it reveals future OTPs.
+    // `gettoken` is disabled by default, because it reveals future OTPs.
     let disabled_controllers =
         reader.take("http.disabled_controllers").unwrap_or_else(|| vec!["gettoken".to_owned()]);
     if !disabled_controllers.iter().all(|name| CONTROLLERS.contains(&name.as_str())) {

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 
 use zeroize::Zeroize as _;
 
-/// Number of decisions supplied by one system call.
+/// Number of 32-byte random values fetched per system call.
 const POOL_SIZE: usize = 16;
 
 thread_local! {

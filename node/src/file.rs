@@ -11,7 +11,7 @@ use zeroize::Zeroizing;
 const SECRET_MODE: u32 = 0o600;
 /// The access bits of group and others.
 const GROUP_OTHER_ACCESS: u32 = 0o077;
-/// The access bits of others alone.
+/// The permission bits for users other than the owner and group.
 const OTHERS_ACCESS: u32 = 0o007;
 /// Forbidden permission bits for a root-owned file that a non-root server reads. Kubernetes exposes secrets to a
 /// container only through group permissions.

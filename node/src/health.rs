@@ -45,13 +45,13 @@ impl NodeHealth {
         Self { disk: store.disk_space(), clock_offset_ms: store.clock_offset_ms() }
     }
 
-    /// Formats the announcement to other nodes.
+    /// Formats the disk space and clock offset for reporting to peers.
     pub(crate) fn announcement(&self) -> String {
         let DiskSpace { free, total } = self.disk.unwrap_or_default();
         format!("disk={free}/{total} clock={}", self.clock_offset_ms)
     }
 
-    /// Parses an announcement. Values that an older version does not report count as healthy.
+    /// Parses the disk space and clock offset that a peer reports. Values that an older version omits count as healthy.
     pub(crate) fn from_announcement(text: &str) -> Self {
         let word = |name| text.split_whitespace().find_map(|word: &str| word.strip_prefix(name));
         let disk = word("disk=").and_then(|disk| {

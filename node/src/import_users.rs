@@ -1,4 +1,4 @@
-//! Passwords of imported users, hashed before they enter the cluster.
+//! Hashes the passwords of imported users before they are replicated.
 
 use std::collections::BTreeMap;
 
@@ -19,8 +19,8 @@ const SALT_LENGTH: u32 = 16;
 pub enum HashError {
     #[error(transparent)]
     Entropy(#[from] entropy::NoEntropy),
-    /// A password is longer than any login can send.
-    #[error("the password of {0} cannot be used: it has more than 512 bytes")]
+    /// A password exceeds the maximum length accepted at login.
+    #[error("the password of {0} is longer than 512 bytes")]
     Password(String),
     #[error("task cancelled because the node is shutting down")]
     Interrupted(#[from] tokio::task::JoinError),

@@ -20,7 +20,7 @@ use crate::keys::{ClusterKeys, KeyFileError, hex};
 #[derive(Debug)]
 pub(crate) struct NodeKeys {
     loaded: Mutex<ClusterKeys>,
-    /// Incremented whenever `held` changes.
+    /// Incremented whenever `loaded` changes.
     generation: AtomicU64,
     /// The most recently built keyring.
     cached: ArcSwap<CachedKeyring>,

@@ -334,7 +334,7 @@ mod tests {
         assert!(keys.remove(KeyId(9)).is_err());
         keys.remove(KeyId(1)).unwrap();
         assert_eq!((keys.active(), keys.ids().collect::<Vec<_>>()), (KeyId(3), vec![KeyId(2), KeyId(3)]));
-        assert_eq!(keys.add().unwrap(), KeyId(4), "ids only grow");
+        assert_eq!(keys.add().unwrap(), KeyId(4), "key IDs should keep increasing");
     }
 
     #[test]

@@ -59,7 +59,7 @@ struct Inner {
     stopping: watch::Sender<bool>,
     leaving: watch::Sender<bool>,
     tasks: Mutex<JoinSet<()>>,
-    /// One backup at a time.
+    /// Allows only one backup at a time.
     backup_permits: Arc<Semaphore>,
     /// Limits concurrent audit log searches.
     search_permits: Arc<Semaphore>,
@@ -138,7 +138,7 @@ impl Node {
         self.checked_runner()?.run(&request, caller).await
     }
 
-    /// Runs a request of the node itself. `action` names it in the audit log.
+    /// Runs a request on the node's own behalf. `action` identifies it in the audit log.
     pub(crate) async fn run_internal<R: Request>(
         &self,
         action: &str,

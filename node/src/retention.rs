@@ -229,7 +229,7 @@ mod tests {
         assert_eq!(limits(None, Some(900), None).by_count(), Some(100));
         assert_eq!(limits(None, Some(900), Some((11, 0))).by_count(), None);
         assert_eq!(limits(None, Some(900), Some((10, 0))).by_count(), Some(100));
-        assert_eq!(limits(None, Some(1), Some((998, 0))).by_count(), None, "the removal itself is a row");
+        assert_eq!(limits(None, Some(1), Some((998, 0))).by_count(), None, "trimming adds a row itself");
         assert_eq!(limits(None, Some(1), Some((997, 0))).by_count(), Some(999));
         assert_eq!(limits(None, Some(5000), None).by_count(), None);
     }

@@ -26,7 +26,7 @@ const KEY_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 const RESEAL_INTERVAL: Duration = Duration::from_millis(500);
 /// Retry delay after a pass that could not re-encrypt every secret.
 const RESEAL_RETRY: Duration = Duration::from_secs(30);
-/// Records in one transaction, some tens of kilobytes.
+/// Records re-encrypted per transaction, which keeps it to a few tens of kilobytes.
 const BATCH: usize = 64;
 /// Limit on records collected per scan of the state.
 const SCAN_LIMIT: usize = 4096;

@@ -81,7 +81,7 @@ pub enum RunDefect {
     /// An invariant of the replicated data is violated.
     #[error(transparent)]
     Decision(#[from] Defect),
-    /// More questions than any request needs.
+    /// The request exceeded the limit on connector questions.
     #[error("too many questions in one request")]
     Questions,
     #[error(transparent)]
@@ -234,7 +234,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         self.run_with_state(request, &caller).await.map(|output| output.reply)
     }
 
-    /// Like [`Self::run`], but also returns what the reply is based on.
+    /// Like [`Self::run`], but also returns the state that the reply is based on.
     pub(crate) async fn run_with_state<R: Request>(
         &self,
         request: &R,

@@ -80,7 +80,7 @@ pub enum TlsError {
         source: rustls::Error,
     },
     /// The certificate was not issued by the cluster's CA, or is not valid now.
-    #[error("the certificate {certificate} is not accepted by the CA {ca}")]
+    #[error("the certificate {certificate} failed verification against the CA {ca}")]
     Untrusted {
         certificate: PathBuf,
         ca: PathBuf,
@@ -493,7 +493,7 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
         assert_eq!(handshake(&one, &two, &node_name(CLUSTER, 2)), Ok(()));
         assert_eq!(handshake(&one, &two, "otp1"), Ok(()));
         assert!(one.days_left > 800 && !one.expires_soon(), "{}", one.days_left);
-        // An address that now belongs to another node is noticed.
+        // The handshake fails if the address now belongs to another node.
         let refused = handshake(&one, &two, &node_name(CLUSTER, 3)).unwrap_err();
         assert!(refused.starts_with("client: "), "{refused}");
     }

@@ -347,7 +347,7 @@ fn substitute(target: &mut Value, placeholder: &str, value: &str) {
     }
 }
 
-/// The required members of `twilioConfig`.
+/// The required fields of `twilioConfig`.
 const TWILIO: [&str; 3] = ["accountSid", "authToken", "callerNumber"];
 
 /// Places a call through the voice service and returns the reply.

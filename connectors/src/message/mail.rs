@@ -153,8 +153,7 @@ impl Server {
         Ok(connection)
     }
 
-    /// Submits an e-mail and returns the server's reply. Any reply is final; only without one is another provider
-    /// tried.
+    /// Submits an e-mail and returns the server's reply. Another provider is tried only if the server does not reply.
     async fn submit(&self, envelope: &Envelope, source: &[u8]) -> Result<String, ProviderError> {
         let mut connection = self.connect().await.map_err(classify_error)?;
         let result = mail_transaction(&mut connection, envelope, source).await;

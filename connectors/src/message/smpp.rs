@@ -113,7 +113,7 @@ impl Addresses {
     }
 
     fn message(&self, class: u8, coding: u8, text: &[u8]) -> Zeroizing<Vec<u8>> {
-        // Protocol, priority, times of delivery and expiry, receipt, replacement.
+        // Default protocol ID, priority, delivery time, validity period, receipt flag and replace flag.
         let middle = [class, 0, 0, 0, 0, 0, 0, coding, 0];
         let length = u8::try_from(text.len()).unwrap_or(u8::MAX);
         [&self.0, &middle[..], &[length], text].concat().into()

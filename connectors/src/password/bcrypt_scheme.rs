@@ -9,11 +9,11 @@ use super::UnusableHash;
 
 const MARKERS: [&str; 3] = ["$2a$", "$2b$", "$2y$"];
 const SHA256_MARKER: &str = "$bcrypt-sha256$";
-/// An ordinary hash follows, with its own marker.
+/// `$wp`, followed by the start of an ordinary bcrypt hash.
 const WORDPRESS_MARKER: &str = "$wp$2";
 /// The characters that `WordPress` trims from a password (PHP's `trim`).
 const TRIMMED_CHARS: [char; 6] = [' ', '\t', '\n', '\r', '\0', '\x0b'];
-/// The work doubles with each step; 12 takes a quarter of a second.
+/// Maximum bcrypt cost. Each increment doubles the work; cost 12 takes about 250 ms.
 const COST_MAX: u32 = 15;
 
 pub(super) fn recognizes(stored: &str) -> bool {
@@ -39,7 +39,7 @@ fn verify(stored: &str, password: &[u8]) -> Result<bool, UnusableHash> {
     bcrypt::verify(password, stored).map_err(|_| UnusableHash::Malformed)
 }
 
-/// bcrypt of the Base64 of an HMAC (`wp_hash_password`).
+/// Verifies a hash from `wp_hash_password`, which applies bcrypt to the Base64-encoded HMAC of the password.
 fn verify_wordpress(stored: &str, password: &[u8]) -> Result<bool, UnusableHash> {
     let password =
         std::str::from_utf8(password).map_or(password, |text| text.trim_matches(TRIMMED_CHARS).as_bytes());

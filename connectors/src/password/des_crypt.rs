@@ -1,7 +1,7 @@
 //! DES crypt, the traditional scheme of `crypt(3)`: two characters of salt, eleven of checksum.
 //!
-//! BSDi's extension has `_`, four characters each of rounds and salt, and eleven of checksum; there all characters of
-//! the password count.
+//! BSDi's extended format is `_`, four characters each of rounds and salt, and eleven of checksum. It uses the whole
+//! password instead of the first eight characters.
 //!
 //! The cipher is DES (FIPS 46-3) with one change: the salt exchanges bits of the expansion. A zero block is
 //! encrypted 25 times under the password. Bits are numbered as in the standard, 1 being the most significant.
@@ -44,7 +44,7 @@ const KEY_CHOICE_2: [u8; 48] = [
 ];
 const KEY_SHIFTS: [u32; 16] = [1, 1, 2, 2, 2, 2, 2, 2, 1, 2, 2, 2, 2, 2, 2, 1];
 
-/// The eight selection functions, each four rows of sixteen.
+/// The eight S-boxes, each with four rows of sixteen entries.
 const SELECTION: [[u8; 64]; 8] = [
     [
         14, 4, 13, 1, 2, 15, 11, 8, 3, 10, 6, 12, 5, 9, 0, 7, 0, 15, 7, 4, 14, 2, 13, 1, 10, 6, 12, 11, 9, 5,
@@ -152,7 +152,7 @@ fn salt_mask(salt: &str) -> Option<u64> {
     Some((0..24).fold(0, |mask, bit| (mask << 1) | ((number >> bit) & 1)))
 }
 
-/// Seven bits of each of the first eight characters.
+/// Builds the DES key from the low seven bits of the first eight characters.
 fn key_of(password: &[u8]) -> u64 {
     let padded = password.iter().copied().chain(std::iter::repeat(0)).take(PASSWORD_CHARACTERS);
     padded.fold(0, |key, byte| (key << 8) | u64::from(byte << 1))
@@ -190,7 +190,7 @@ fn round_function(half: u64, key: u64, exchange: u64) -> u64 {
     permute(selected, 32, &ROUND_PERMUTATION)
 }
 
-/// Looks six bits up: the outer two are the row, the inner four the column.
+/// Looks up six bits in an S-box: the outer two select the row, the inner four the column.
 fn select(table: &[u8; 64], bits: u64) -> u64 {
     let row = ((bits >> 4) & 2) | (bits & 1);
     let column = (bits >> 1) & 0xf;
@@ -198,7 +198,7 @@ fn select(table: &[u8; 64], bits: u64) -> u64 {
     u64::from(table.get(index).copied().unwrap_or_default())
 }
 
-/// Picks bits of the `width` bits wide `input` in the order of `table`.
+/// Permutes the low `width` bits of `input` according to `table`.
 fn permute(input: u64, width: u8, table: &[u8]) -> u64 {
     table.iter().fold(0, |output, &position| (output << 1) | ((input >> (width - position)) & 1))
 }

@@ -1,4 +1,4 @@
-//! The portable hash of phpass (`$P$`, `$H$`), which WordPress and phpBB write: MD5, repeated.
+//! phpass portable hashes (`$P$`, `$H$`): iterated MD5, as used by WordPress and phpBB.
 
 use md5::{Digest, Md5};
 

@@ -174,7 +174,7 @@ impl LdapResolver {
             }
         };
         let uid = uid.filter(|uid| !uid.is_empty()).ok_or(DirectoryError::InvalidResponse(
-            "an entry without the attribute in UIDTYPE, or one the service account may not read",
+            "an entry that lacks the ID attribute (UIDTYPE), or whose ID the service account cannot read",
         ))?;
         let login = entry.sorted_values(&config.login_attribute).into_iter().next().unwrap_or_default();
         let (mut attributes, mut several) = (BTreeMap::new(), BTreeMap::new());
@@ -214,7 +214,7 @@ impl LdapResolver {
         for name in &config.policy_attributes {
             // A partial list could admit a user whom the missing values would exclude.
             if entry.is_truncated(name) && !(config.is_active_directory() && config.groups.contains(name)) {
-                return Err(DirectoryError::InvalidResponse("only some of the values of an attribute"));
+                return Err(DirectoryError::InvalidResponse("a truncated list of attribute values"));
             }
             let values = entry.sorted_values(name);
             if !values.is_empty() {
@@ -358,7 +358,7 @@ fn describe_missing_attributes(config: &LdapConfig, entries: &[Entry]) -> String
     if unseen.is_empty() {
         return String::new();
     }
-    format!("the service account sees no user with the attribute {}", unseen.join(", "))
+    format!("no user visible to the service account has the attribute {}", unseen.join(", "))
 }
 
 /// Returns the entry's domain, i.e. the trailing `DC=` components of its DN. Groups can be anywhere in the domain.

@@ -103,8 +103,8 @@ impl PasswdResolver {
         Ok(resolver)
     }
 
-    /// SHA-256 of the loaded file, so that nodes with different copies can be told apart by a metric. `None`
-    /// while the file cannot be used.
+    /// Returns the SHA-256 of the loaded file, or `None` while the file is unusable. A metric uses it to detect nodes
+    /// with different copies.
     #[must_use]
     pub fn content_hash(&self) -> Option<[u8; 32]> {
         self.store.table().ok().map(|table| table.content_hash())
@@ -222,7 +222,7 @@ impl UserIdResolver for PasswdResolver {
 struct FileState {
     name: String,
     path: PathBuf,
-    /// Whether there is a file that can change.
+    /// Whether the users come from a local file rather than from the replicated state.
     is_file: bool,
     current: ArcSwap<Snapshot>,
     timer: CheckTimer,
@@ -285,7 +285,7 @@ impl Default for CheckTimer {
 }
 
 impl CheckTimer {
-    /// True for exactly one of the callers that ask after the interval has passed.
+    /// Returns true for exactly one caller once the interval has elapsed.
     fn is_due(&self, now_ms: u64) -> bool {
         let due_ms = self.next_ms.load(Ordering::Relaxed);
         now_ms >= due_ms

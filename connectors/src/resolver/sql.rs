@@ -128,7 +128,7 @@ impl SqlResolver {
         let (table, rows) = self.database.list(|table| table.matching(terms, limit)).await?;
         if rows.len() > limit {
             if terms.is_empty() {
-                let text = format!("the table has more than {limit} users, which is too many for a list");
+                let text = format!("the table has more than {limit} users, too many to list");
                 return Err(DatabaseError::Unusable(ResolverFailure::other(text)));
             }
             tracing::info!(resolver.name = %self.database.config.name, limit, "search results truncated");

@@ -154,7 +154,7 @@ impl Servers {
         deadline: Instant,
     ) -> ForwardResult {
         let url = Url::parse(url).map_err(|_| ForwardError::Url)?;
-        // A login by serial names no user.
+        // A login by token serial has no user name.
         let user = Some(("user", login.user.as_str())).filter(|(_, user)| !user.is_empty());
         let own = user.into_iter().chain([("pass", login.pass.expose())]);
         let others = login.parameters.iter().map(|(name, text)| (name.as_str(), text.as_str()));

@@ -59,7 +59,7 @@ pub(crate) struct Server<'a> {
     pub(crate) host: &'a str,
     pub(crate) port: u16,
     pub(crate) secret: &'a SecretText,
-    /// Whether its replies must always have a Message-Authenticator.
+    /// Whether the server's replies must always have a Message-Authenticator.
     pub(crate) signs: bool,
 }
 
@@ -74,7 +74,7 @@ pub(crate) enum Outcome {
     Reply(RemoteReply),
     /// The server is unreachable or timed out.
     NoResponse,
-    /// Its reply was ignored because it had no Message-Authenticator.
+    /// The server's reply was ignored because it had no Message-Authenticator.
     Unsigned,
 }
 

@@ -47,7 +47,7 @@ pub(crate) enum YubicoError {
     Status(u16),
     #[error("the validation server's reply is too long or not valid UTF-8")]
     Reply,
-    #[error("the validation server at {0} replied {1}, which says nothing about the OTP")]
+    #[error("the validation server at {0} replied {1}, so the OTP could not be verified")]
     Undecided(String, String),
     #[error("the reply of the validation server at {0} is not signed with yubico.secret")]
     Unsigned(String),

@@ -17,7 +17,7 @@ const SLOW: Duration = Duration::from_millis(12);
 /// Minimum real time per step of [`Clock::skip`].
 const FAST: Duration = Duration::from_millis(1);
 
-/// Tokio's clock, stopped. The runtime must have one thread.
+/// Stops tokio's clock. Requires a single-threaded runtime.
 ///
 /// A paused clock alone jumps to the next timeout whenever all tasks wait for sockets. It does not jump while a
 /// blocking task runs, so this type keeps one running.
@@ -78,7 +78,7 @@ async fn step_during<F: Future>(mut work: Pin<Box<F>>, real: Duration, runs: imp
             output = &mut work => return output,
             _ = spawn_blocking(move || std::thread::sleep(real)) => {}
         }
-        assert!(started.elapsed() < HANG_GUARD, "the test hangs");
+        assert!(started.elapsed() < HANG_GUARD, "the test timed out");
         if runs() {
             advance(STEP).await;
         }

@@ -19,7 +19,7 @@ pub(crate) struct FaultyProxy {
 struct Counts {
     /// How many times the proxy has dropped its connections.
     generation: AtomicUsize,
-    /// The number of the newest connection, from 1.
+    /// The 1-based sequence number of the newest connection.
     newest: AtomicUsize,
     /// The newest connection that has lost a packet.
     lossy: AtomicUsize,

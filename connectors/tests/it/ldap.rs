@@ -136,7 +136,7 @@ async fn fails_over_only_if_a_server_is_unreachable() {
     );
     let alice = "uid=alice,dc=example";
     assert_eq!(resolver.accepts("alice", "alice-password").await, Ok(true));
-    // The first one is back, but blocked for a minute.
+    // The first server has recovered, but stays blocked for a minute.
     let first = UnresponsiveServer::at(dead);
     assert_eq!(resolver.accepts_id(alice, "alice-password").await, Ok(true));
     assert_eq!(resolver.accepts_id(alice, "wrong").await, Ok(false));
@@ -238,7 +238,7 @@ async fn connections_are_encrypted_and_certificates_checked_as_configured() {
     }
 }
 
-/// Ten thousand users, which the server sends 500 at a time.
+/// Lists 10,000 users, which the server returns in pages of 500.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
 async fn lists_are_paged_and_tests_respect_the_size_limit() {
@@ -333,7 +333,7 @@ async fn malformed_responses_fail_cleanly() {
         let problem = resolver.by_login("a").await.unwrap_err();
         assert!(problem.contains(expected), "{problem} should contain {expected}");
     }
-    // The same entries are fine as a list.
+    // The same number of entries is accepted in a user listing.
     let resolver = ldap_resolver(&uri(scripted(ENTRY, 100_000, DONE)), &[]);
     assert_eq!(resolver.search(&[]).await.unwrap().len(), 100_000);
 }

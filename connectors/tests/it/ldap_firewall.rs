@@ -1,4 +1,4 @@
-//! A directory behind a firewall, and one that answers only binds.
+//! LDAP lookups when a firewall drops connections, or when the server responds only to binds.
 
 use std::time::Duration;
 
@@ -41,7 +41,7 @@ async fn search_is_retried_even_with_short_response_timeout() {
     assert_eq!(resolver.connectors.status().blocked_servers, 0);
 }
 
-/// Such a server passes a connection-only health check.
+/// A server that answers only binds would pass a connection-only health check.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
 async fn fails_over_from_server_that_answers_only_binds() {
@@ -56,7 +56,7 @@ async fn fails_over_from_server_that_answers_only_binds() {
         assert!(clock.skip_while(waits, both.by_login(login)).await.unwrap().is_some());
     }
     assert_eq!(both.accepts("alice", "alice-password").await, Ok(true));
-    // Without another server, it is eventually blocked.
+    // With no other server to fail over to, this server is eventually blocked.
     let single_server = ldap_resolver(&uri(unresponsive.port()), &[("TIMEOUT", "5;1")]);
     for _ in 0..3 {
         let problem = clock

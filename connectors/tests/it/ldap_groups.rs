@@ -97,7 +97,7 @@ async fn multi_valued_id_is_logged_once() {
 async fn resolver_test_reports_missing_attributes() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
-    let wrong = "the service account sees no user with the attribute ";
+    let wrong = "no user visible to the service account has the attribute ";
     let cases: [(&[(&str, &str)], &str); 4] = [
         (&[("USERINFO", r#"{"username": "userid", "givenname": "givenName"}"#)], ""),
         (&[("USERINFO", r#"{"username": "uid", "mobile": "mobil"}"#)], "mobil (mobile)"),
@@ -171,7 +171,7 @@ fn message(stream: &mut TcpStream) -> Option<(u8, Vec<u8>)> {
     }
     let mut content = vec![0; length];
     stream.read_exact(&mut content).ok()?;
-    // All numbers here are small: 02 01 <number>.
+    // The message ID always fits in one byte: 02 01 <ID>.
     Some((*content.get(2)?, content.get(3..)?.to_vec()))
 }
 
@@ -181,7 +181,7 @@ const SEARCH: u8 = 0x63;
 const RULE: &[u8] = b"1.2.840.113556.1.4.1941";
 
 /// Mocks Active Directory: Bob is in `Sales` directly, and in `All` through `Sales`. Records the searches for
-/// groups, and answers them only if `knows_groups`.
+/// groups, and answers them only if `supports_groups`.
 fn active_directory(supports_groups: bool) -> (u16, Arc<Mutex<Vec<Vec<u8>>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
@@ -255,7 +255,7 @@ async fn active_directory_resolves_nested_groups() {
     let changes = ACTIVE_DIRECTORY;
     let plain = ldap_resolver(&uri(port), &changes);
     assert!(plain.by_login("bob").await.unwrap().is_some());
-    assert!(searches.lock().unwrap().is_empty(), "no policy asks for groups");
+    assert!(searches.lock().unwrap().is_empty(), "groups should not be fetched");
 
     let test_resolver = with_policy_attributes(ldap_resolver(&uri(port), &changes), &["memberOf"]);
     let bob = test_resolver.by_login("bob").await.unwrap().unwrap();

@@ -65,7 +65,7 @@ async fn sms(providers: Vec<ProviderRef>) -> Result<(), String> {
     deliver(Channel::Sms, providers, "+49 (170) 111", text).await
 }
 
-/// A mail server that prints what it gets.
+/// An SMTP server that prints each message it receives.
 struct MailServer {
     _process: ServerProcess,
     output: BufReader<ChildStdout>,
@@ -297,7 +297,7 @@ async fn emails_use_policy_text_or_template() {
 
     config["START_TLS"] = json!(true);
     let error = send(&config).await.unwrap_err();
-    assert!(!error.contains(OTP), "a server without STARTTLS gets nothing: {error}");
+    assert!(!error.contains(OTP), "the error must not contain the OTP: {error}");
 }
 
 /// Generates a private CA and a server certificate for 127.0.0.1. Returns the CA, the certificate and its key.

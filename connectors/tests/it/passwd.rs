@@ -119,7 +119,7 @@ async fn searches_follow_the_matching_rules() {
         (&[("userid", "1001")], "bob"),
         (&[("userid", "between 1001,1003")], "bob carol dave"),
         (&[("userid", "bob")], ""),
-        // Both look at the raw GECOS field.
+        // `description` and `email` both match the raw GECOS field.
         (&[("email", "*@corp.example")], "alice"),
         (&[("email", "alice@corp.example")], ""),
         (&[("description", "bob")], "bob"),
@@ -198,7 +198,7 @@ async fn every_kind_of_change_is_noticed() {
     let (dir, resolver) = resolver("alice:x:1:1:\n");
     let users = dir.path().join("users");
 
-    // Same size, in place, right after the first load.
+    // Overwrite the file in place with the same size, right after the first load.
     fs::write(&users, "carol:x:1:1:\n").unwrap();
     resolver.refresh().unwrap();
     assert_eq!(uid_of(&resolver, "alice").await, None);

@@ -33,7 +33,7 @@ impl PgBouncer {
         );
         fs::write(&configuration, text).unwrap();
         let mut command = Command::new("pgbouncer");
-        // It refuses to run as root.
+        // PgBouncer refuses to run as root.
         if is_root() {
             for path in [dir.path(), &users, &configuration] {
                 std::os::unix::fs::chown(path, Some(NOBODY), Some(NOBODY)).unwrap();

@@ -1,4 +1,4 @@
-//! Logins forwarded to a RADIUS server, a real FreeRADIUS.
+//! Login forwarding to a real FreeRADIUS server.
 
 use std::time::Duration;
 
@@ -57,7 +57,7 @@ async fn freeradius_accepts_rejects_and_challenges() {
 
     // A reject comes after a second (FreeRADIUS's default), when the next server has already been asked.
     let several = (0..4).map(|_| server(radius.port, SECRET, false)).collect();
-    // Each of four servers has 1.2 s.
+    // With four servers, the next one is tried after 1.2 s.
     let start = Instant::now();
     let first_has_time = || start.elapsed() < Duration::from_millis(1300);
     let answer = clock.skip_while(first_has_time, ask(several, "hans", "wrong", None)).await;

@@ -84,7 +84,7 @@ async fn server_is_marked_down_even_if_clients_disconnect() {
     }
 }
 
-/// A login waits only briefly for a server that is down, yet the first one after its return succeeds.
+/// A server that is down gets a short timeout, but the first login after it recovers still succeeds.
 #[tokio::test]
 async fn down_server_is_still_tried() {
     let clock = Clock::stop();
@@ -99,7 +99,7 @@ async fn down_server_is_still_tried() {
     }
     assert_eq!(connectors.status().blocked_servers, 1);
     let waited = async |question| {
-        // The test's clock, not the system's.
+        // Measure on the test clock rather than the system clock.
         let started = Instant::now();
         assert!(matches!(connectors.answer(question, &keys).await, Answer::Unavailable(_)));
         started.elapsed()

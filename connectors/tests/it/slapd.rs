@@ -13,7 +13,7 @@ use super::support::{ServerProcess, require};
 /// The service account and its password.
 pub(crate) const SERVICE: (&str, &str) = ("cn=otp,dc=example", "dienst");
 
-/// The account that may change everything, and its password.
+/// The directory's root DN and password.
 pub(crate) const ROOT: (&str, &str) = ("cn=root,dc=example", "wurzel");
 
 pub(crate) struct Slapd {

@@ -14,7 +14,7 @@ use super::support::ServerProcess;
 
 const SMSC_SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/smsc.py");
 
-/// A running SMS centre that prints what it gets.
+/// An SMSC process that prints each message it receives.
 struct Smsc {
     _process: ServerProcess,
     output: BufReader<ChildStdout>,
@@ -22,7 +22,7 @@ struct Smsc {
 }
 
 impl Smsc {
-    /// `TESSERA_PYTHON` names the Python that has the library.
+    /// Starts the SMSC. `TESSERA_PYTHON` selects a Python interpreter with `smpp34` installed.
     fn start() -> Self {
         let python = std::env::var_os("TESSERA_PYTHON").unwrap_or_else(|| "python3".into());
         let found = Command::new(&python).args(["-c", "import smpp34"]).stderr(Stdio::null()).status();

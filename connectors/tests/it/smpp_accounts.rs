@@ -122,7 +122,7 @@ async fn send(node: &Connectors, gateways: &[&ProviderRef]) -> Result<(), String
     deliver_by(node, Channel::Sms, gateways, "1", text).await
 }
 
-/// Operators allow few sessions, and there are several nodes.
+/// Mobile operators allow few sessions per account, so the nodes must take turns.
 #[tokio::test]
 async fn one_session_is_enough_for_many_messages_and_nodes() {
     let clock = Clock::stop();

@@ -334,7 +334,7 @@ async fn check_locked_table(clock: &Clock, driver: &str, server: &SqlServer) {
     BufReader::new(tool.stdout.take().unwrap()).read_line(&mut line).unwrap();
     let start = Instant::now();
     assert!(clock.skip(resolver.by_login("alice")).await.unwrap_err().contains("timed out after"));
-    assert!(start.elapsed() < Duration::from_secs(4), "on the test's clock");
+    assert!(start.elapsed() < Duration::from_secs(4), "the lookup took too long on the test clock");
     let problem = resolver.by_login("alice").await.unwrap_err();
     assert!(problem.contains("will be retried in"), "{problem}");
     drop(input);
@@ -498,7 +498,7 @@ async fn tls_failure_falls_back_to_plaintext_with_a_warning() {
     let tls_required = sql_resolver("mysql", server.port, &[("conParams", "sslmode=require")]);
     assert!(tls_required.by_login("alice").await.unwrap_err().contains("TLS"));
 
-    // The handshake is at fault, not the account.
+    // The error must mention the failed handshake, which is the real cause.
     server.run(&format!("ALTER USER {} REQUIRE SSL;", ACCOUNT.0));
     let resolver = sql_resolver("mysql", server.port, &[]);
     let problem = resolver.by_login("alice").await.unwrap_err();
@@ -506,7 +506,7 @@ async fn tls_failure_falls_back_to_plaintext_with_a_warning() {
     assert_eq!(resolver.connectors.status().blocked_servers, 1);
 }
 
-/// Otherwise an attacker could cut connections in order to read the next ones.
+/// Otherwise an attacker could force a plaintext connection by cutting the encrypted one.
 #[tokio::test]
 async fn broken_connection_does_not_downgrade_to_plaintext() {
     let _clock = Clock::stop();

@@ -22,7 +22,7 @@ pub(crate) fn keyring() -> Keyring {
     Keyring::new(KeyId(1), &[7; 32])
 }
 
-/// Asks connectors that have no cached state.
+/// Answers a question with fresh connectors, so that nothing is cached.
 pub(crate) async fn ask_once(question: &Question) -> Answer {
     Connectors::new(PathBuf::new()).answer(question, &keyring()).await
 }

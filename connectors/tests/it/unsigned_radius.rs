@@ -1,6 +1,6 @@
 //! Replies of RADIUS servers that lack the Message-Authenticator (CVE-2024-3596).
 
-#![expect(clippy::indexing_slicing, reason = "packets of our own client; a malformed one fails the test")]
+#![expect(clippy::indexing_slicing, reason = "a malformed packet from our own client should fail the test")]
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -107,7 +107,7 @@ async fn server_that_signed_once_must_keep_signing() {
     let connectors = Connectors::new(PathBuf::new());
     let keys = keyring();
     let ask = async |server: &Server, user| connectors.answer(&server.question(user, false), &keys).await;
-    assert_eq!(ask(&server, "eva").await, accepted(), "an old server");
+    assert_eq!(ask(&server, "eva").await, accepted(), "unsigned replies should be accepted at first");
     assert_eq!(ask(&server, "signed").await, accepted());
     check_unsigned(clock.skip(ask(&server, "eva")).await);
     assert_eq!(ask(&server, "signed").await, accepted(), "signed replies should still be accepted");

@@ -84,7 +84,7 @@ async fn fails_over_when_a_server_does_not_respond() {
     let answer = ask(vec![unreachable_url(), url]).await;
     check_status(&answer, "OK");
     let Answer::Yubico { nonce, .. } = answer else { panic!() };
-    // Old servers take 16 to 32 characters, others up to 40.
+    // Old servers accept a nonce of 16 to 32 characters, newer ones up to 40.
     assert!(
         (16..=32).contains(&nonce.len()) && nonce.bytes().all(|byte| byte.is_ascii_hexdigit()),
         "{nonce}"
@@ -189,7 +189,7 @@ async fn self_hosted_server_needs_a_trusted_certificate() {
     }
 }
 
-/// For nodes that reach the internet only through a proxy.
+/// Some nodes can reach the internet only through a proxy.
 #[tokio::test]
 async fn uses_proxy_from_environment() {
     let _clock = Clock::stop();

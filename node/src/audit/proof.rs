@@ -22,7 +22,7 @@ pub(super) struct RowVerifier<'a> {
     segment: Vec<(ChainedRow, bool)>,
 }
 
-/// Returns the signature if the row is one.
+/// Returns the signature that a row contains, if any.
 pub(super) fn seal_in(row: &ChainedRow) -> Option<SealV1> {
     match row.read() {
         Ok(HistoryRow::Seal(seal)) => Some(seal),

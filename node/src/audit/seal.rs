@@ -21,7 +21,7 @@ use crate::run::RunError;
 
 /// How often the head is checked.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// New rows are signed after this time at the latest.
+/// Maximum time that new rows stay unsigned.
 const SEAL_AFTER: Duration = Duration::from_secs(60);
 /// Unsigned rows that trigger a signature. Verifying a row requires following the chain to the next signature.
 const SEAL_ROWS: u64 = 1000;

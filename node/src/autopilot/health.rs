@@ -30,7 +30,7 @@ impl HealthTracker {
         }
     }
 
-    /// Makes a member prove its health again.
+    /// Resets the time for which a member has been healthy.
     pub(super) fn reset_health(&mut self, id: u64) {
         self.healthy_since.remove(&id);
     }

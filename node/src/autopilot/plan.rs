@@ -10,13 +10,13 @@ use tessera_core::decide::cluster::membership::format_id_list;
 use tessera_core::record::{NodeEntry, NodeMemberV1, NodesV1};
 use tessera_raft::cluster::{Member, PROMOTION_LAG};
 
-/// How long a voter in the preferred zone must be healthy before it gets the leadership, so that a flapping site does not.
+/// How long a voter in the preferred zone must be healthy to become leader. Keeps leadership off a flapping site.
 const STABLE_BEFORE_TRANSFER: Duration = Duration::from_secs(20);
 
 /// A member's health as seen by the leader.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Health {
-    /// How long the member has continuously been reachable and caught up, if it is now.
+    /// How long the member has been reachable and caught up; `None` if it is unhealthy now.
     pub healthy_for: Option<Duration>,
     /// `None` if the member is reachable.
     pub unreachable_for: Option<Duration>,
@@ -27,7 +27,7 @@ pub(super) struct Health {
 /// The members as the leader sees them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct ClusterView {
-    /// This node.
+    /// The ID of this node, which is the leader.
     pub leader: u64,
     pub voters: BTreeSet<u64>,
     pub members: BTreeMap<u64, Member>,

@@ -19,7 +19,7 @@ pub enum ZoneWarning {
 
 /// Warns about each zone that the cluster cannot afford to lose, and about a preferred zone that has no voter.
 ///
-/// An unreachable node reports no zone, so a warning may be missing while it is down, but none is false.
+/// An unreachable node reports no zone, which can suppress a warning but never causes a false one.
 pub(super) fn warnings(nodes: &[NodeStatus], leader_zone: Option<&str>) -> Vec<ZoneWarning> {
     let voters = || nodes.iter().filter(|node| node.voter);
     let total = voters().count();
@@ -27,7 +27,7 @@ pub(super) fn warnings(nodes: &[NodeStatus], leader_zone: Option<&str>) -> Vec<Z
     for zone in voters().filter_map(|node| node.zone.as_deref()) {
         *counts.entry(zone).or_default() += 1;
     }
-    // Exactly half is too many as well: the other half is no majority.
+    // Losing exactly half of the voters also loses quorum.
     let critical = counts.iter().filter(|(_, count)| total > 1 && 2 * **count >= total);
     let mut warnings: Vec<_> = critical
         .map(|(&zone, &voters)| ZoneWarning::CriticalZone { zone: zone.to_owned(), voters, total })

@@ -37,7 +37,7 @@ const HEADER_LEN: usize = 46;
 const HEADER_AND_MAC_LEN: usize = 78;
 const TAG: usize = 16;
 const CHUNK: u32 = 64 * 1024;
-/// The longest chunk accepted from other programs.
+/// Maximum chunk size accepted when reading a file.
 const CHUNK_MAX: u32 = 16 * 1024 * 1024;
 /// RFC 9106 section 4, second recommended option: 64 MiB, 3 passes, 4 lanes.
 const COST: Cost = Cost { memory_kib: 64 * 1024, passes: 3, lanes: 4 };

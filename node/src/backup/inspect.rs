@@ -18,7 +18,7 @@ pub struct BackupContents {
     pub counts: BTreeMap<&'static str, u64>,
     /// Ids of the keys in the included cluster key file; `None` if none is included.
     pub included_keys: Option<Vec<KeyId>>,
-    /// The keys the content needs.
+    /// The cluster keys that the backup requires.
     pub keys: Vec<KeyReport>,
 }
 
@@ -46,7 +46,7 @@ impl BackupContents {
     }
 }
 
-/// A key the content of a backup needs.
+/// A cluster key that a backup requires.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyReport {
     pub id: KeyId,
@@ -54,9 +54,9 @@ pub struct KeyReport {
     pub sealed: u64,
     /// Number of PIN hashes that use this key.
     pub pins: u64,
-    /// Its check value in hexadecimal digits, as `tessera key status` and `tessera key show` print it.
+    /// The key's hex check value, as printed by `tessera key status` and `tessera key show`.
     pub check: String,
-    /// Whether it is among the given or the included keys.
+    /// Whether the key was supplied by the caller or included in the backup.
     pub is_available: bool,
     /// Number of corrupt secrets, which fail to decrypt although the key is available.
     pub unreadable: u64,
@@ -117,7 +117,7 @@ fn check_keys(header: &ArchiveHeader, ring: &Keyring) -> Result<(), BackupError>
 }
 
 fn count_unreadable(key: &Key, record: &Record, ring: &Keyring, unreadable: &mut BTreeMap<KeyId, u64>) {
-    // This replaces nothing and cannot fail.
+    // The callback only reads each secret, so the call cannot fail.
     let _ = record.reseal(key, &mut |purpose, identity, sealed| {
         if ring.check_value(sealed.key).is_some() && ring.open(purpose, identity, sealed).is_err() {
             *unreadable.entry(sealed.key).or_default() += 1;

@@ -202,7 +202,7 @@ impl<'a> Reader<'a> {
             let line = error.span().map_or(1, |span| line_of(text, span.start));
             reader.report(Origin::Line(line), "", "not valid TOML".to_owned());
         }
-        // After a syntax error the rest is guesswork, which would hide the real problem.
+        // Stop after a syntax error, because follow-up errors would hide the real problem.
         if reader.problems.is_empty() {
             reader.add_document(text, document.get_ref());
         }

@@ -95,7 +95,7 @@ pub struct HttpSection {
     pub tls: Option<HttpTls>,
     /// Proxies whose `X-Forwarded-For` is trusted: addresses and networks.
     pub trusted_proxies: Vec<String>,
-    /// Whether connections of these proxies begin with a PROXY protocol header.
+    /// Whether connections from trusted proxies begin with a PROXY protocol header.
     pub proxy_protocol: bool,
     /// Threads of the HTTP runtime; 0 for one per processor.
     pub threads: usize,
@@ -143,7 +143,7 @@ pub struct SessionSection {
     pub max_lifetime_seconds: u64,
     /// A token is refreshed when it has less than this left; 0 means never (`JWT_ACCESS_TOKEN_REFRESH`).
     pub refresh_seconds: u64,
-    /// Whether browsers may send the cookies over HTTPS only (`SESSION_COOKIE_SECURE`).
+    /// Whether cookies have the `Secure` attribute (`SESSION_COOKIE_SECURE`).
     pub cookie_secure: bool,
 }
 
@@ -165,7 +165,7 @@ pub struct LimitsSection {
     pub client_refusals: u64,
     /// Failed logins per minute for one user; 0 for no limit.
     pub user_refusals: u64,
-    /// Addresses and networks of clients without any limit.
+    /// Client addresses and networks that are exempt from the limits.
     pub trusted_clients: Vec<String>,
 }
 

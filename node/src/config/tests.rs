@@ -215,10 +215,10 @@ fn members_must_contain_the_node_and_be_distinct() {
     let three = [member(1, "otp1.example.com"), member(2, "otp2"), member(3, "otp3")].concat();
     assert_eq!(parse(&format!("{MINIMAL}{three}"), &[]).unwrap().members.len(), 3);
     let cases = [
-        ([member(2, "otp2"), member(3, "otp3")].concat(), "is not among them"),
+        ([member(2, "otp2"), member(3, "otp3")].concat(), "must include this node"),
         ([member(1, "otp9"), member(2, "otp2")].concat(), "differs from cluster.advertise"),
-        ([three.clone(), member(3, "otp4")].concat(), "occurs twice"),
-        ([three.clone(), member(4, "otp2")].concat(), "occurs twice"),
+        ([three.clone(), member(3, "otp4")].concat(), "duplicate id"),
+        ([three.clone(), member(4, "otp2")].concat(), "duplicate id"),
         ([three, "[[members]]\nid = 4\nweight = 1\n".to_owned()].concat(), "members[3].weight: unknown key"),
     ];
     for (members, expected) in cases {

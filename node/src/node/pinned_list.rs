@@ -1,4 +1,4 @@
-//! Long lists that are produced piece by piece from one state.
+//! Long lists that are streamed in batches from one pinned state.
 
 use std::fmt;
 use std::sync::Arc;

@@ -145,7 +145,7 @@ impl Request for Probe {
     }
 }
 
-/// Only lists, and writes nothing.
+/// A read-only list request.
 struct Listing;
 
 impl Request for Listing {
@@ -186,7 +186,7 @@ async fn conflict_is_retried_on_newer_state_with_fresh_entropy() {
     let sent = runner.store.committed.lock().unwrap().clone();
     let seen: Vec<u64> = sent.iter().map(|txn| txn.expects[0].revision.0).collect();
     assert_eq!(seen, [0, 7, 8]);
-    assert_eq!(runner.connectors.calls.load(Ordering::SeqCst), 1, "answers are kept");
+    assert_eq!(runner.connectors.calls.load(Ordering::SeqCst), 1, "answers should be reused");
     assert_eq!(runner.metrics.conflicts.get(), 2);
     assert_ne!(entropy, [0; 32]);
 }

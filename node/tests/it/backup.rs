@@ -140,7 +140,7 @@ async fn restore_and_verify(backup: &GoldenBackup) -> (Node, tempfile::TempDir) 
     let config = without_key(dir.path());
     assert!(restored_from(backup, &config, dir.path()).unwrap().wrote_key_file);
     let node = start_ready(config).await;
-    assert!(!accepted(&node, backup.token, "1234755224").await, "used before the backup");
+    assert!(!accepted(&node, backup.token, "1234755224").await, "a used OTP must stay invalid");
     assert!(!accepted(&node, backup.token, "1235287082").await, "wrong PIN");
     assert!(accepted(&node, backup.token, "1234287082").await);
     (node, dir)

@@ -1,4 +1,4 @@
-//! A node with real keys, certificates, disk and replication.
+//! Integration tests that run a node with real keys, certificates, storage and replication.
 
 #![expect(clippy::unwrap_used, clippy::panic, reason = "test helpers may panic, like tests")]
 

@@ -46,7 +46,7 @@ const ATTEMPT_TIME_MIN: Duration = Duration::from_secs(1);
 
 /// Maximum number of messages in flight. SMSCs allow ten or more.
 const WINDOW: usize = 10;
-/// Shorter than the time that other nodes wait for a session.
+/// Idle time after which a session is closed. Shorter than the time that other nodes wait for a session.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Lifetime of a busy session. The node then stays unbound for `COOLDOWN`, which exceeds the other nodes' retry delay.
 const SESSION_AGE_MAX: Duration = Duration::from_secs(3);

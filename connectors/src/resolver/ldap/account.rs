@@ -9,7 +9,7 @@ pub(super) const EXPIRES: &str = "accountExpires";
 
 /// `ADS_UF_ACCOUNTDISABLE`.
 const DISABLED: i64 = 2;
-/// The values of an account that never expires.
+/// The `accountExpires` values that mean "never expires".
 const NEVER: [i64; 3] = [0, -1, i64::MAX];
 const UNITS_PER_MILLISECOND: u64 = 10_000;
 const MILLISECONDS_FROM_1601_TO_1970: u64 = 11_644_473_600_000;

@@ -14,7 +14,7 @@ use super::filter::{Filters, LOGIN_PLACEHOLDER, strip_whitespace};
 /// Replaces an unlimited timeout, so that a dead directory cannot block a request forever.
 const TIMEOUT_MAX: Duration = Duration::from_secs(30);
 
-/// The attribute with the groups of a user, in Active Directory and with OpenLDAP's overlay `memberof`.
+/// The attribute that lists a user's groups, in Active Directory and with OpenLDAP's `memberof` overlay.
 pub(super) const GROUPS: &str = "memberOf";
 /// Attributes with passwords and their hashes.
 const SECRETS: [&str; 6] =

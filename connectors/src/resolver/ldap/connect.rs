@@ -56,7 +56,7 @@ pub(super) struct Endpoint {
 pub(super) enum UserBindError {
     /// The connection failed, so the password was never sent.
     Unreachable(ResolverFailure),
-    /// The password was sent.
+    /// The password was sent, but the server gave no usable response.
     Unanswered {
         problem: ResolverFailure,
         /// Whether the server has other addresses, which may work better.

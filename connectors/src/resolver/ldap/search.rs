@@ -27,7 +27,7 @@ pub(super) struct Query<'a> {
     pub(super) scope: Scope,
     pub(super) filter: String,
     pub(super) attributes: Vec<String>,
-    /// Applies to each message of the response.
+    /// Timeout for each message of the response.
     pub(super) timeout: Duration,
 }
 

@@ -101,7 +101,7 @@ mod tests {
             ("**", "alice", true),
             ("", "", true),
             ("", "alice", false),
-            // In the middle the star is a character like any other.
+            // A `*` in the middle of a pattern is literal.
             ("a*e", "alice", false),
             ("a*e", "a*e", true),
             // SQL wildcards are literal.

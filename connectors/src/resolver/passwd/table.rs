@@ -226,7 +226,7 @@ impl Table {
         table
     }
 
-    /// Adds a user; `false` if another one has the same login.
+    /// Adds a user. Returns false if another user has the same login.
     fn insert(&mut self, line: &PasswdLine<'_>) -> bool {
         let user = User::new(line);
         let known = self.by_uid.get(line.uid).copied();
@@ -253,7 +253,6 @@ impl Table {
         self.skipped
     }
 
-    /// Returns the number of logins that several users have.
     pub(super) fn shared_logins(&self) -> usize {
         self.shared.len()
     }
@@ -450,7 +449,7 @@ mod tests {
             "alice",
             "the user's tokens should still have an owner"
         );
-        assert_eq!(ids("bob"), ["2"], "one user in two lines");
+        assert_eq!(ids("bob"), ["2"], "two lines with the same ID should be one user");
     }
 
     /// `ü` is U+00FC, or U+0075 and U+0308; macOS writes the latter.

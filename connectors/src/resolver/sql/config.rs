@@ -190,7 +190,7 @@ impl UrlParts {
         })?;
         if url.password().is_some() {
             // The URL is stored and displayed in plaintext.
-            let problem = "put the password in the parameter Password, where it is kept secret";
+            let problem = "put the password in the parameter Password, which is stored encrypted";
             return Err(DefinitionError::invalid("Connect", problem));
         }
         Ok(Self {
@@ -204,7 +204,7 @@ impl UrlParts {
     }
 }
 
-/// LinOTP expects special characters encoded as in a URL.
+/// Percent-decodes a parameter, because LinOTP expects special characters to be URL-encoded.
 fn decoded(text: &str) -> String {
     percent_decode_str(text).decode_utf8().map_or_else(|_| text.to_owned(), std::borrow::Cow::into_owned)
 }

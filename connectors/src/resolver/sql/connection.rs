@@ -52,8 +52,7 @@ impl Options {
         }
     }
 
-    /// Connects. If encryption is only preferred and the TLS handshake fails, connects without, as `PostgreSQL`'s tools
-    /// do.
+    /// Connects to the database. If TLS is only preferred and the handshake fails, falls back to plaintext like `psql`.
     ///
     /// Old servers support only obsolete cipher suites. If the fallback also fails, the handshake error is returned,
     /// because the server may simply refuse unencrypted connections.
@@ -144,7 +143,7 @@ fn mysql(server: &Server, encryption: Encryption) -> MySqlConnectOptions {
     let mut options = MySqlConnectOptions::new()
         .port(server.port)
         .username(&server.user)
-        // A resolver's condition must mean the same as in the server's own tools.
+        // The resolver's `WHERE` clause must behave as it does in the MySQL client.
         .pipes_as_concat(false)
         .no_engine_substitution(false)
         .timezone(None)

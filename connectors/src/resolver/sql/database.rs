@@ -62,7 +62,7 @@ pub(super) struct Database {
     consecutive_timeouts: AtomicU32,
 }
 
-/// A connection and the table as it was when the connection was made.
+/// A connection, and the table schema that was read when it was opened.
 struct Session {
     connection: Connection,
     table: Arc<Table>,
@@ -83,7 +83,7 @@ impl std::fmt::Debug for Database {
 }
 
 impl Database {
-    /// Does not connect yet.
+    /// Creates the pool without connecting.
     pub(super) fn new(config: SqlConfig, backoff: Arc<Backoff>) -> Self {
         Self {
             options: Options::new(&config.server),

@@ -1,5 +1,5 @@
-//! The table of users and its queries. Names come from the database itself and are quoted; anything that a user or an
-//! administrator enters is a bound value.
+//! Builds the queries on the user table. Identifiers come from the database schema and are quoted; all user input is
+//! passed as bound parameters.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use super::dialect::{Column, Dialect, pattern};
 const LOOKUP_ROWS_MAX: usize = 16;
 /// Limit on rows in a listing. This many users take tens of megabytes.
 pub(super) const LIST_ROWS_MAX: usize = 200_000;
-/// Comparisons in searches, the longer ones first so that `<=` is not taken for `<`.
+/// Comparison operators in searches, longest first so that `<=` is not parsed as `<`.
 const OPERATORS: [&str; 4] = [">=", "<=", ">", "<"];
 
 /// A row; all values are read as text.
@@ -120,14 +120,13 @@ impl Table {
         self.select_by(&self.select_list(), &self.user_id, id.as_str())
     }
 
-    /// Finds a user's id and the hash of the password; `None` if the table has no passwords.
+    /// Selects a user's ID and password hash. Returns `None` if the table has no password column.
     pub(super) fn password_of(&self, id: &UserId) -> Option<Statement> {
         let password = self.password.as_ref()?;
         let columns = [&self.user_id, password].map(|column| self.dialect.text(&column.name));
         Some(self.select_by(&columns.join(", "), &self.user_id, id.as_str()))
     }
 
-    /// Counts the users.
     pub(super) fn count(&self) -> Statement {
         let sql = format!("SELECT {} FROM {}", self.dialect.text("COUNT(*)"), self.source);
         Statement { sql, values: Vec::new() }
@@ -209,7 +208,7 @@ impl Table {
             .collect();
         let filled = |field: &str| attributes.get(field).filter(|text| !text.is_empty()).cloned();
         let (user_id, login) = (UserId::from(filled(USER_ID)?), filled(USERNAME)?);
-        // Without letters, case cannot be tested. SQLite has upper case for ASCII letters only.
+        // Case sensitivity can be tested only if the login has letters. SQLite converts only ASCII letters.
         let has_letters = match self.dialect {
             Dialect::Sqlite => login.bytes().any(|byte| byte.is_ascii_alphabetic()),
             Dialect::Postgres | Dialect::MySql => login.to_lowercase() != login.to_uppercase(),

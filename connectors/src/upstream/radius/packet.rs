@@ -88,7 +88,7 @@ fn joined(values: impl Iterator<Item = impl AsRef<[u8]>>, separator: &[u8]) -> V
     all
 }
 
-/// Marks a state that is written in hex.
+/// Prefix of a hex-encoded State attribute.
 const HEX: &str = "0x";
 
 /// Converts a State attribute to a transaction ID, hex-encoding it unless it is printable.

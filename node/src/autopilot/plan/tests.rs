@@ -119,7 +119,7 @@ fn learner_is_promoted_only_after_staying_healthy() {
 
 #[test]
 fn no_promotion_if_it_would_lose_quorum() {
-    // Three of five are needed: two voters and the new one.
+    // Quorum is three of five: the two live voters plus the new one.
     case(&[1, 2, 3, 4], &[5]).dead(3, 1).dead(4, 1).check(Some(Step::Promote(5)));
     case(&[1, 2, 3, 4, 6], &[5]).dead(2, 1).dead(3, 1).dead(4, 1).check(None);
 }
@@ -154,7 +154,7 @@ fn replacement_swaps_voters_in_one_step() {
     case(&[1, 2, 3], &[4]).replaces(4, 3).dead(3, 5).check(Some(Step::Replace { old: 3, new: 4 }));
     case(&[1, 2, 3], &[4]).replaces(4, 3).check(Some(Step::Replace { old: 3, new: 4 }));
     case(&[1, 2, 3], &[4]).replaces(4, 1).check(Some(Step::TransferLeadership(2)));
-    // Not until the replacement has caught up.
+    // The swap waits until the replacement has caught up.
     case(&[1, 2, 3], &[4]).replaces(4, 3).health(4, Health::default()).check(None);
     // The old node has been removed by hand in the meantime.
     case(&[1, 2], &[4]).replaces(4, 3).check(Some(Step::Promote(4)));

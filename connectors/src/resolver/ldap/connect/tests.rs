@@ -130,7 +130,7 @@ async fn every_address_is_tried() {
     }
 }
 
-/// The same goes for a second address that is equally slow.
+/// A second, equally slow address does not shorten the timeout either.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
 async fn refused_address_does_not_shorten_timeout_of_slow_address() {
