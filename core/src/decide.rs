@@ -1,7 +1,7 @@
-//! Decides requests.
+//! Request handling as pure functions of the state.
 //!
 //! A request is a type that implements [`Request`]; [`decide`] runs it on a view and returns a question, a decision or
-//! a defect. Each family of requests has its own file; rules take effect in the order of the calls in one function.
+//! a defect. Each group of requests has its own file, where one function applies the rules in order.
 
 pub mod admins;
 pub mod auth_context;

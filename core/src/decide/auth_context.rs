@@ -6,10 +6,10 @@ use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::record::EntryPoint;
 
-/// Maximum station length in bytes, which is the size limit of a RADIUS attribute.
+/// Maximum length of a calling station ID in bytes, which is the size limit of a RADIUS attribute.
 const STATION_MAX: usize = 253;
 
-/// Where a login comes from, apart from the client's address.
+/// Describes where a login came from. The client's address is stored separately.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LoginSource {
     pub entry: EntryPoint,

@@ -50,7 +50,7 @@ pub fn otp_pin_mode(
         Some((mode, others)) if others.iter().all(|other| other == mode) => Ok(*mode),
         None => Ok(OtpPinMode::default()),
         Some(_) => {
-            Err(Refusal::Other("the token's realms have different policies for the PIN".to_owned()).into())
+            Err(Refusal::Other("the token's realms have different `otppin` policies".to_owned()).into())
         }
     }
 }
@@ -79,7 +79,7 @@ pub struct Split<'p> {
 }
 
 impl<'p> Split<'p> {
-    /// Splits the way most token types do.
+    /// Splits the input according to the PIN mode. Most token types use this.
     #[must_use]
     pub fn by_mode(submitted: &'p str, mode: OtpPinMode, digits: u32, prepend_pin: bool) -> Self {
         match mode {

@@ -5,9 +5,7 @@ use ring::signature::{Ed25519KeyPair, KeyPair as _};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-/// The user presence flag.
 const PRESENT: u8 = 0x01;
-/// The user verification flag.
 const VERIFIED: u8 = 0x04;
 /// The flag for attested credential data.
 const CREDENTIAL: u8 = 0x40;
@@ -61,7 +59,7 @@ impl Authenticator {
         data
     }
 
-    /// `navigator.credentials.create`.
+    /// Simulates `navigator.credentials.create`.
     pub(crate) fn create(&mut self, options: &Value) -> String {
         self.user_handle = options["user"]["id"].as_str().map(str::to_owned);
         let mut data = self.data(&options["rp"]["id"], CREDENTIAL);
@@ -86,7 +84,7 @@ impl Authenticator {
         .to_string()
     }
 
-    /// `navigator.credentials.get`.
+    /// Simulates `navigator.credentials.get`.
     pub(crate) fn get(&mut self, options: &Value) -> String {
         let data = self.data(&options["rpId"], 0);
         let client_data = self.client_data("webauthn.get", &options["challenge"]);

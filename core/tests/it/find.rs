@@ -1,4 +1,4 @@
-//! Finding the token, or the time, that an OTP belongs to: `getSerialByOtp`, `totp_lookup`.
+//! Tests for `getSerialByOtp` and `totp_lookup`, which find the token or time that matches an OTP.
 
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::tokens::find::{OtpOwner, OtpTimeStep, SerialByOtp, TotpLookup};

@@ -28,7 +28,7 @@ fn retry_gets_the_same_reply_and_consumes_no_otp() {
     let row = state.last_audit();
     assert!(row.success);
     assert_eq!(&*row.info, "repeated request, answered as before");
-    // Without the key, or under another one, it is a replay.
+    // With no key or a different key, the request is a replay.
     assert!(!check(&mut state, "alice", &format!("pin{}", OTPS[0])));
     assert!(!accepted(&mut state, &with_key("k2", &format!("pin{}", OTPS[0]))));
     assert!(accepted(&mut state, &with_key("k3", &format!("pin{}", OTPS[1]))));

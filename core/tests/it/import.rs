@@ -84,7 +84,7 @@ fn hostile_files_are_refused() {
     let line = "x".repeat(20_000_000);
     let billion_laughs =
         "<!DOCTYPE a [<!ENTITY a \"aaaaaaaaaa\"><!ENTITY b \"&a;&a;&a;\">]><KeyContainer>&b;</KeyContainer>";
-    // Comparing every pair would take an hour.
+    // A pairwise check for duplicate attributes would take an hour.
     let attributes = format!("<Tokens><Token {}/></Tokens>", "a=\"\" ".repeat(1_000_000));
     for text in [nested.as_str(), line.as_str(), billion_laughs, attributes.as_str()] {
         assert!(pskc::parse(text, &Protection::Plain, false).is_err());

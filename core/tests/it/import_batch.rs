@@ -203,7 +203,7 @@ fn sequential_yubikeys_get_distinct_serials() {
             "{serial}"
         );
     }
-    // The tool keeps appending to the same file.
+    // The Yubikey personalization tool keeps appending to the same file.
     let reports = outcomes(state.run(&batch(&keys(0..52))).unwrap());
     assert_eq!(reports.iter().filter(|(_, _, outcome)| *outcome == ImportOutcome::Created).count(), 2);
     assert_eq!(
@@ -228,7 +228,7 @@ fn reimported_yubikey_keeps_its_serial() {
     }
 }
 
-/// The same identity with another key means that the slot was rewritten.
+/// The same public id with a different AES key means that the slot was reprogrammed.
 #[test]
 fn reprogrammed_slot_keeps_its_serial() {
     let mut state = TestState::with_users();

@@ -75,7 +75,7 @@ fn login_succeeds_after_the_lock_expires() {
     assert_eq!((usage.fail_count, usage.info.len()), (0, 0), "a success clears the lock state");
 }
 
-/// 15, 30, 60, … minutes, then a day each.
+/// Locks last 15, 30, 60, … minutes, up to one day.
 #[test]
 fn lock_duration_doubles_up_to_a_day() {
     let mut state = state();
@@ -119,7 +119,7 @@ fn lock_lasts_until_reset_by_default() {
     expect(&mut state, "alice", &valid_pass(0), true, ALICE);
 }
 
-/// A new rule also helps users who are locked already: their next login starts the clock.
+/// A new lock duration also applies to tokens that are already locked, starting at the next login.
 #[test]
 fn permanent_lock_gets_an_expiry_at_the_next_login() {
     let mut state = alice_with_token();

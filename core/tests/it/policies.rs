@@ -31,7 +31,7 @@ mod sign_out;
 pub(crate) mod site;
 mod spelling;
 
-/// One test per entry; each starts with a fresh [`site::Site`].
+/// Defines one test per entry; each starts with a fresh [`site::Site`].
 macro_rules! cases {
     ($($(#[$attribute:meta])* $id:ident($site:ident) $body:block)+) => {$(
         $(#[$attribute])*

@@ -1,4 +1,4 @@
-//! Invariants of every sequence of requests: no OTP is accepted twice, no counter goes back, no stale decision commits.
+//! Invariants of any request sequence: no OTP is accepted twice, no counter decreases, no stale decision commits.
 
 use std::collections::BTreeSet;
 
@@ -197,8 +197,8 @@ proptest! {
         }
     }
 
-    /// Two nodes decide on the same state: the second conflicts, decides again, and refuses an OTP used or skipped by
-    /// then.
+    /// Two nodes process logins against the same state. The second transaction conflicts, and its retry rejects an OTP
+    /// that has since been used or skipped.
     #[test]
     fn concurrent_logins_conflict(
         token_type in select(vec!["hmac", "totp"]),

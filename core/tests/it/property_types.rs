@@ -185,8 +185,8 @@ proptest! {
         }
     }
 
-    /// mOTP: twice the window, in slots. OCRA2: half the window back, but never below the counter. Yubikey: no upper
-    /// limit.
+    /// The mOTP window is twice the count window, in time slots. The OCRA2 window extends back by half its size, but
+    /// never below the counter. Yubikeys have no upper limit.
     #[test]
     fn value_is_accepted_exactly_inside_the_window(
         kind in select(vec![TokenKind::Motp, TokenKind::Yubikey, TokenKind::Ocra2]),

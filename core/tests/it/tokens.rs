@@ -147,7 +147,7 @@ pub(crate) fn pairing_url_of(state: &mut TestState, request: &Init) -> String {
     }
 }
 
-/// Defines a provider; the first of a channel becomes the default.
+/// Adds a provider. The first provider of each channel becomes its default.
 #[track_caller]
 pub(crate) fn add_provider(state: &mut TestState, channel: &str, name: &str) {
     let class = some(match channel {

@@ -314,7 +314,7 @@ fn wrong_answers_are_counted() {
     assert_eq!(state.usage("A").count_auth, Some(2));
 }
 
-/// Neither a serial nor a wildcard reaches beyond the user's own tokens.
+/// A serial or wildcard can only select the user's own tokens.
 #[test]
 fn a_serial_picks_one_of_the_users_own_tokens() {
     let mut state = alice_with_token();

@@ -42,7 +42,7 @@ pub struct ParsedUser<'a> {
 /// The user named in a request, who may not exist.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestUser {
-    /// The login after splitting.
+    /// The login name without the realm.
     pub login: String,
     /// The realm from the parameter or login name, or else the default realm, if any.
     pub realm: Option<RealmName>,

@@ -319,7 +319,7 @@ impl<'a> TokenChecker<'a> {
             return Ok(CheckResult::Invalid);
         }
         let verification = match self.verify(cx, subject, split.otp, None) {
-            // Only a correct PIN shows that this is more than a guess.
+            // Report the outage only if the PIN was correct; otherwise the request may be a guess.
             Err(Interruption::Unavailable(fault))
                 if self.pins.mode() == OtpPinMode::TokenPin
                     && subject.checks_pin()

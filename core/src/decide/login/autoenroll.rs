@@ -118,8 +118,7 @@ fn offered_types(
     Ok(if owned.permits(cx, user, &AUTOENROLLMENT)? { parse_types(&list) } else { None })
 }
 
-/// Returns true if an enrollment started at login may be completed, which it may not if the user has since gained a
-/// second factor.
+/// Returns true if an enrollment started at login may be completed: the user must still have no second factor.
 pub(crate) fn may_finish(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     Enrollment::of(cx, user)?.any.permits(cx, user, &AUTOENROLLMENT)
 }

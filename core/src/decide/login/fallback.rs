@@ -98,8 +98,8 @@ fn find_bypass(
     Ok(is_open.then_some(OtpBypass::PassOnNoToken))
 }
 
-/// Returns the settings and policy actions that may admit a user with no token in this realm, in evaluation order. Most
-/// are final, whether or not they succeed.
+/// Returns the settings and policy actions that may admit a user with no token in this realm, in evaluation order.
+/// The list ends at the first rule that always decides the login.
 pub(super) fn rules_without_token(
     cx: &mut Context<'_>,
     user: &KnownUser,

@@ -40,7 +40,7 @@ pub struct PasskeyChallenge {
     /// The challenge, which doubles as the transaction id.
     pub challenge: String,
     pub rp_id: String,
-    /// Always required, because the passkey is the only factor.
+    /// Always `required`, because the passkey is the only factor.
     pub user_verification: &'static str,
 }
 
@@ -296,7 +296,7 @@ fn mark_used(cx: &mut Context<'_>, ticket: &Ticket, serial: &Serial) {
 pub struct RelatedOrigins;
 
 impl Request for RelatedOrigins {
-    /// In alphabetical order.
+    /// The origins, sorted alphabetically.
     type Reply = Vec<String>;
     const AUDITED: bool = false;
     const NEEDS_READ_BARRIER: bool = true;

@@ -20,7 +20,7 @@ use crate::token::push::{
 use crate::user::{Serial, TransactionId};
 use std::sync::Arc;
 
-/// `validate/pair`: a phone sends its key, for `qr` and for `push` with LinOTP's app.
+/// `validate/pair`: registers a phone's public key for a `qr` token, or for a `push` token used with LinOTP's app.
 #[derive(Clone, Debug, Default)]
 pub struct Pair {
     pub response: Option<String>,
@@ -121,7 +121,7 @@ fn verify_response(
 pub struct EnrollPhone {
     pub serial: String,
     pub credential: SecretText,
-    /// `pubkey`.
+    /// The `pubkey` parameter.
     pub public_key: String,
 }
 
@@ -175,7 +175,7 @@ fn signed_by(
 impl Request for Poll {
     /// The pending requests, with the field names that the app expects.
     type Reply = Vec<BTreeMap<&'static str, String>>;
-    /// Phones poll every few seconds.
+    /// Not audited, because phones poll every few seconds.
     const AUDITED: bool = false;
     const NEEDS_READ_BARRIER: bool = true;
 
@@ -207,7 +207,7 @@ pub struct PrivacyideaPushResponse {
     pub answer: Option<String>,
     /// Whether `decline` was sent.
     pub declines: bool,
-    /// `decline_reason`.
+    /// The `decline_reason` parameter.
     pub reason: Option<String>,
 }
 
@@ -282,7 +282,7 @@ impl PrivacyideaPushResponse {
     }
 }
 
-/// Has the phone display a code. The login completes when the user enters it at the login prompt.
+/// Returns a code for the phone to display. The login completes when the user enters it at the login prompt.
 fn show_code(
     cx: &mut Context<'_>,
     serial: &Serial,
@@ -301,7 +301,7 @@ fn show_code(
 #[derive(Clone, Debug, Default)]
 pub struct UpdatePushAddress {
     pub serial: String,
-    /// `new_fb_token`.
+    /// The `new_fb_token` parameter.
     pub address: String,
     pub timestamp: String,
     pub signature: String,

@@ -175,7 +175,7 @@ pub struct PollTransaction(pub String);
 impl Request for PollTransaction {
     /// Whether the push was approved. `None` if it is pending or the transaction does not exist.
     type Reply = Option<bool>;
-    /// Plugins poll twice a second.
+    /// Not audited, because plugins poll twice a second.
     const AUDITED: bool = false;
     const NEEDS_READ_BARRIER: bool = true;
 

@@ -201,7 +201,7 @@ fn prompt(tokens: &[ChallengedToken]) -> Option<String> {
                 format!("{message}, then enter OK here")
             }
             Some(TokenType::Ocra2) => {
-                format!("Your answer to {}", token.attribute("challenge").unwrap_or(message))
+                format!("Enter the response to challenge {}", token.attribute("challenge").unwrap_or(message))
             }
             _ => message.to_owned(),
         };

@@ -40,7 +40,7 @@ pub(crate) fn purge(cx: &mut Context<'_>, user: Option<&KnownUser>, used: &Token
     Ok(())
 }
 
-/// Returns true if the token's scope marks it as a rollout token. An invalid scope does not.
+/// Returns true if the token's scope is valid and marks it as a rollout token.
 fn is_for_rollout(token: &TokenV1) -> bool {
     let paths = match token.info.get("scope") {
         Some(InfoValue::Json(json) | InfoValue::Text(json)) if !json.is_empty() => scope_paths(json),

@@ -19,10 +19,10 @@ use crate::resolver_name::is_local_admins;
 use crate::token::phone::WAS_PAIRED;
 use crate::user::{Owner, Serial};
 
-/// Ids of this length are GUIDs or distinguished names. Shorter ones, such as numbers, recur in unrelated resolvers.
+/// Minimum length of a globally unique id, such as a GUID or DN. Shorter ids can collide across resolvers.
 const UNIQUE_ID_LENGTH: usize = 16;
 
-/// Where a person has tokens, from the least to the most protected.
+/// The realms in which a person has tokens. Variants are ordered from least to most restrictive.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum TokenOwnership {
     #[default]
@@ -61,9 +61,9 @@ impl TokenOwnership {
 /// The tokens of a person, in all resolvers and realms.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Enrollment {
-    /// Based on all tokens except unconfirmed ones. Used for logins.
+    /// Ownership based on all confirmed tokens. Used for logins.
     pub(crate) any: TokenOwnership,
-    /// Also excludes devices that were never paired. Used for self-service, where users pair them.
+    /// Like `any`, but excludes devices that were never paired. Used for self-service, where users pair them.
     pub(crate) completed: TokenOwnership,
     in_other_realms: Vec<(Serial, Arc<TokenV1>)>,
     in_realm: Vec<Serial>,

@@ -55,7 +55,7 @@ pub enum TransactionVerdict {
         verdict: Box<Verdict>,
         /// The serial and type name of the token that matched, or else of the last one checked.
         token: (Serial, &'static str),
-        /// That token's fail counter afterwards.
+        /// The token's fail counter after the check.
         fail_count: u32,
     },
 }

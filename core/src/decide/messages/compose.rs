@@ -110,7 +110,7 @@ pub fn providers(
         }
     }
     if known.is_empty() {
-        let text = format!("none of the {} providers named by a policy exists", channel.name());
+        let text = format!("none of the {} providers listed in the policy exists", channel.name());
         return Err(Refusal::Other(text).into());
     }
     Ok(known)
@@ -136,7 +136,7 @@ pub fn address(
     };
     let found = user_address.unwrap_or(token_address).trim();
     if found.is_empty() {
-        return Err(Refusal::Other(format!("the token has no {attribute}")).into());
+        return Err(Refusal::Other(format!("the token has no {attribute} contact")).into());
     }
     Ok(found.to_owned())
 }

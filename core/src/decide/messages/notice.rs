@@ -32,10 +32,10 @@ pub(crate) fn notify_owner(
     serial: &Serial,
 ) -> Result<(), Stop> {
     let (english, german) = match event {
-        TokenEvent::Added => ("A login method was added", "Ein Anmeldeweg wurde hinzugefügt"),
-        TokenEvent::Removed => ("A login method was removed", "Ein Anmeldeweg wurde entfernt"),
-        TokenEvent::Disabled => ("A login method was blocked", "Ein Anmeldeweg wurde gesperrt"),
-        TokenEvent::Enabled => ("A login method was re-enabled", "Ein Anmeldeweg wurde wieder eingeschaltet"),
+        TokenEvent::Added => ("A login method was added", "Eine Anmeldemethode wurde hinzugefügt"),
+        TokenEvent::Removed => ("A login method was removed", "Eine Anmeldemethode wurde entfernt"),
+        TokenEvent::Disabled => ("A login method was blocked", "Eine Anmeldemethode wurde gesperrt"),
+        TokenEvent::Enabled => ("A login method was re-enabled", "Eine Anmeldemethode wurde reaktiviert"),
         TokenEvent::PinChanged => ("Your PIN was changed", "Ihre PIN wurde geändert"),
     };
     let (login, realm, client) = (&user.login, &user.realm, &cx.facts.caller.client);
@@ -71,7 +71,7 @@ pub(crate) fn link_email(
     let content = if is_german(cx) {
         let text = format!(
             "Richten Sie hier den zweiten Faktor für {login} ein. Das dauert etwa eine Minute.\n\n<otp>\n\n\
-             Der Link gilt einmal und {hours} Stunden lang. Geben Sie ihn nicht weiter.\n"
+             Der Link ist {hours} Stunden gültig und nur einmal verwendbar. Geben Sie ihn nicht weiter.\n"
         );
         ("Richten Sie Ihre Anmeldung ein", text)
     } else {

@@ -47,9 +47,9 @@ pub(crate) struct OtpMessage<'a> {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DeliveryMode {
-    /// Before the client gets its reply; the challenge is removed if no provider accepts the message.
+    /// Delivered before the client gets its reply. The challenge is removed if no provider accepts the message.
     BeforeReply,
-    /// In the background, by the leader.
+    /// Delivered in the background by the leader.
     Background,
 }
 
@@ -86,7 +86,7 @@ pub(crate) struct PreparedMessage {
     pub(crate) channel: Channel,
     pub(crate) providers: Vec<ProviderName>,
     pub(crate) content: Content,
-    /// As in [`MessageV1`].
+    /// A newly enrolled token, which is deleted if delivery fails.
     pub(crate) enrolled: Option<Serial>,
 }
 

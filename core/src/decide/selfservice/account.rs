@@ -51,9 +51,9 @@ pub struct Account {
     /// The subset of `actions` reported to LinOTP's frontends.
     pub advertised_actions: Vec<&'static str>,
     pub values: BTreeMap<&'static str, Value>,
-    /// `maxtoken`.
+    /// The token limit from the `maxtoken` policy.
     pub tokens_max: Option<i64>,
-    /// `maxtoken<TYPE>`.
+    /// The per-type token limits from the `maxtoken<TYPE>` policies.
     pub types_max: BTreeMap<TokenType, i64>,
     /// The token types that the user may enroll and, where required, activate.
     pub types: Vec<TokenType>,

@@ -154,7 +154,7 @@ fn enroll(cx: &mut Context<'_>, session: &Session, params: &Init) -> Result<Enro
     if let Some(serial) = non_empty(params.serial.as_deref()) {
         // Re-enrolling could take over another user's token or bypass the delete permission.
         if cx.view.token(&crate::serial::parse(serial)?).is_some() {
-            return Err(Refusal::Other(format!("the serial {serial} is taken")).into());
+            return Err(Refusal::Other(format!("serial {serial} is already in use")).into());
         }
         init.serial = Some(serial.to_owned());
     }

@@ -26,19 +26,15 @@ pub struct LoginPageInfo {
     pub default_realm: Option<RealmName>,
     /// The realms to choose from; `None` unless `selfservice.realmbox` is on.
     pub realms: Option<Vec<RealmName>>,
-    /// `mfa_login`.
+    /// Whether the `mfa_login` policy is set.
     pub requires_mfa: bool,
-    /// `mfa_3_fields`.
+    /// Whether the `mfa_3_fields` policy is set.
     pub has_code_field: bool,
     pub auto_assigns: bool,
     pub auto_enrolls: bool,
-    /// `footer_text`.
     pub footer: Option<Box<str>>,
-    /// `imprint_url`.
     pub imprint: Option<Box<str>>,
-    /// `privacy_notice_url`.
     pub privacy: Option<Box<str>>,
-    /// `helpdesk_text`.
     pub helpdesk: Option<Box<str>>,
     /// A challenge for usernameless sign-in, if passkeys are configured.
     pub passkey: Option<PasskeyChallenge>,

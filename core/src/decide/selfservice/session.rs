@@ -22,7 +22,7 @@ use crate::record::{Key, Record, SessionStage, SessionV1, TokenV1};
 use crate::secret::SecretText;
 use crate::user::{Serial, TransactionId};
 
-/// How long a verified second factor stays fresh, unless a policy overrides it.
+/// How long after verifying a second factor the user needs no step-up, unless a policy overrides it.
 const FRESH_SECONDS: u64 = 300;
 
 #[derive(Clone, Debug)]
@@ -43,7 +43,7 @@ pub trait SelfServiceAction: Send + Sync {
         false
     }
 
-    /// See [`Request::undelivered`].
+    /// See [`Request::on_delivery_failure`].
     fn undelivered(reply: Self::Reply, challenge: &TransactionId) -> Self::Reply {
         let _ = challenge;
         reply
@@ -225,7 +225,7 @@ impl Session {
                 return Ok(false);
             }
             Some(IntOrDuration::Int(0) | IntOrDuration::Seconds(0)) => return Ok(false),
-            // The action without a value reads as 1.
+            // An action without a value is parsed as 1.
             None | Some(IntOrDuration::Int(1)) => FRESH_SECONDS,
             Some(IntOrDuration::Int(seconds)) => u64::try_from(seconds).unwrap_or(FRESH_SECONDS),
             Some(IntOrDuration::Seconds(seconds)) => seconds,

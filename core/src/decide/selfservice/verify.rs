@@ -35,11 +35,11 @@ const PROMPT: &str = "Please enter your otp";
 pub enum VerifyPurpose {
     /// The second step of sign-in, or a later step-up.
     SignIn,
-    /// `verify`.
+    /// `verify`: checks that a token works.
     Test,
     /// `activate_init`: confirms that a newly paired phone works.
     Activate,
-    /// `finishocra2token`.
+    /// `finishocra2token`: completes an OCRA2 enrollment.
     FinishOcra,
 }
 
@@ -367,7 +367,7 @@ fn collect(
 pub struct PollChallenges {
     /// Defaults to the session's pending transaction.
     pub transaction: Option<String>,
-    /// `use_offline`.
+    /// `use_offline`: whether to return data for offline use.
     pub offline: bool,
     /// Whether this is part of a sign-in. If so, the password suffices, and only the session's own transaction is
     /// visible.

@@ -14,7 +14,7 @@ const PROMPT_SECONDS: u64 = 15 * 60;
 /// Rate limit window for messages and notices.
 const MESSAGE_SECONDS: u64 = 3600;
 
-/// Maximum notices per user and window. A user who has received this many has been warned enough.
+/// Maximum number of notification emails per user and window.
 const NOTICES_MAX: usize = 30;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,7 +40,7 @@ impl Quota {
         token.owner.as_ref().map_or_else(|| Self(Key::Quota(format!(" {serial}").into())), Self::of_owner)
     }
 
-    /// Counts one item, or fails if the limit has been reached.
+    /// Counts one message or prompt against the quota, or fails if the limit has been reached.
     pub(crate) fn consume(self, cx: &mut Context<'_>, kind: QuotaKind) -> Result<(), Refusal> {
         if format_level(cx) < GUARDS_LEVEL {
             return Ok(());

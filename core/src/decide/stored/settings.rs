@@ -1,4 +1,4 @@
-//! Writing settings.
+//! Helpers for writing settings.
 
 use crate::context::Context;
 use crate::decision::Stop;

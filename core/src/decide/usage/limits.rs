@@ -111,9 +111,9 @@ fn exceeded(
 /// How many times a token may be used.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct UsageLimits {
-    /// `count_auth_max`.
+    /// The maximum number of login attempts (`count_auth_max`).
     pub attempts: Option<u64>,
-    /// `count_auth_success_max`.
+    /// The maximum number of successful logins (`count_auth_success_max`).
     pub successes: Option<u64>,
 }
 

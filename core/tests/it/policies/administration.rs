@@ -1,4 +1,4 @@
-//! Policies are stored, found, checked, imported and exported.
+//! Tests for storing, querying, checking, importing and exporting policies.
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -137,7 +137,7 @@ cases! {
         assert_rejected(import(&mut site, file), "invalid day of the month 32");
     }
 
-    /// Early versions stored windows like this. An upgrade must not activate them.
+    /// Early versions stored time windows in this form. An upgrade must not activate them.
     stored_window_that_never_matches_is_explained(site) {
         site.policy(p("otppin=2"));
         let key = Key::Policy(PolicyName::from("P"));

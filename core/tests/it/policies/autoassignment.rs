@@ -43,7 +43,7 @@ cases! {
         site.check("eva", &format!("pw-eva{}", OTPS[4]), true);
     }
 
-    /// The other server gets the login and the whole password as it was sent.
+    /// The upstream server receives the login name and the full password, unchanged.
     remote_token_is_assigned_if_its_server_accepts(site) {
         site.policy(e("autoassignment"));
         for (serial, server) in [("R1", "https://one.example"), ("R2", "https://one.example"), ("R3", "https://two.example")] {

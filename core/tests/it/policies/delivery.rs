@@ -49,7 +49,7 @@ impl Site {
         all.collect()
     }
 
-    /// Answers the challenge of the first SMS and lets the leader send the rest.
+    /// Answers the first SMS challenge, then has the leader deliver the queued messages.
     fn log_in(&mut self, options: &[(&str, &str)]) -> Vec<String> {
         let id = self.challenge(&request("hans", "1234"));
         let all = options.iter();
@@ -300,7 +300,7 @@ cases! {
         site.check("hans", &pin_and_otp(2), true);
     }
 
-    /// Each OTP belongs to its challenge.
+    /// An OTP is valid only for the challenge it was sent for.
     an_otp_by_mail_answers_its_own_challenge(site) {
         site.with_message_token("email").state.set("EmailBlockingTimeout", "0");
         let ids = [(); 2].map(|()| site.challenge(&request("hans", "1234")));

@@ -68,7 +68,7 @@ cases! {
         assert_eq!(site.init(&init_request("M1", "", "max", "r2")).as_deref(), Ok("M1"), "another realm");
     }
 
-    /// Two tokens in one request count as two.
+    /// Each token in a request counts toward the limit.
     tokencount_counts_all_tokens_of_a_request(site) {
         for serial in ["X1", "X2"] {
             site.enroll(serial, "1234", "", "r1");
@@ -114,7 +114,7 @@ cases! {
 
     /// The limit applies as if tokens were assigned one by one, even in a multi-batch dry run.
     import_respects_maxtoken(site) {
-        // hans has one already.
+        // hans already has one token.
         site.policy(e("maxtoken=3"));
         let lines = (0..4).map(|number| format!("N{number},{RFC_SEED},hans\n")).collect::<String>();
         let text = format!("serial,key,user\n{lines}");

@@ -52,7 +52,7 @@ cases! {
         assert!(matches!(get_otp(&mut site, "H1"), Ok(GetOtpReply::Otp { .. })));
     }
 
-    /// RFC 4226 appendix D.
+    /// Expected values come from RFC 4226 appendix D.
     returns_the_next_otps_without_consuming_them(site) {
         site.state.set("linotpGetotp.active", "True");
         site.policy(g("max_count_hotp=3"));

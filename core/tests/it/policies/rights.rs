@@ -168,7 +168,7 @@ cases! {
         site.allowed(&enable("H1"), true).allowed(&enable("U1"), true);
     }
 
-    /// A policy that names the administrator hides what one for `*` would grant them.
+    /// A policy that names the administrator overrides a wildcard policy.
     an_exact_policy_hides_a_general_one(site) {
         tokens(&mut site);
         site.policy(admin("enable").realm("*").user("*"));

@@ -274,7 +274,7 @@ cases! {
         }
         site.state.set("selfservice.language", "de");
         site.change(&session, Change::Delete).unwrap();
-        assert_eq!(site.notices(), ["Ein Anmeldeweg wurde entfernt"]);
+        assert_eq!(site.notices(), ["Eine Anmeldemethode wurde entfernt"]);
     }
 
     resync_unlocks_a_token_during_sign_in(site) {

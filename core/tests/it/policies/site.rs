@@ -185,7 +185,7 @@ impl Site {
         self.state.run(&request(user, pass)).unwrap()
     }
 
-    /// Expects this result of `check(user, pass)`, and the same in the audit log.
+    /// Asserts the result of a login, both in the reply and in the audit log.
     #[track_caller]
     pub(super) fn check(&mut self, user: &str, pass: &str, accepted: bool) -> &mut Self {
         let verdict = self.verdict(user, pass);

@@ -116,14 +116,14 @@ fn invalid_assertions_are_rejected_with_an_audit_reason() {
 fn cloned_key_disables_the_token_but_reordered_answers_do_not() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
     register(&mut state, "F1", &mut device);
-    // Two tabs: the second answer arrives first.
+    // With two browser tabs open, the second response may arrive first.
     let (first, second) = (challenge(&mut state), challenge(&mut state));
     let early = device.get(&first.1);
     let late = device.get(&second.1);
     assert!(answers_transaction(&mut state, &second.0, &late));
     assert!(!answers_transaction(&mut state, &first.0, &early));
     assert!(state.token("F1").active);
-    // The device stops counting, as password managers do.
+    // The device stops reporting a signature counter, as password managers do.
     let counted = std::mem::replace(&mut device.counter, 0);
     state.now = state.now.plus_seconds(5);
     assert!(!log_in(&mut state, &mut device));

@@ -197,7 +197,7 @@ fn counter_advances_and_older_responses_are_rejected() {
         let token = trigger(state, &[("data", "12345678")]);
         token.transaction_id.as_str().to_owned()
     };
-    // The device was used three times without the server.
+    // The device generated three responses that never reached the server.
     let transaction = ask(&mut state);
     assert!(answer(&mut state, &transaction, &answer_to(COUNTER, "12345678", 3)));
     assert_eq!(state.usage("A").next_counter, 4);

@@ -39,7 +39,7 @@ fn password_is_stored_hashed() {
     let stored = state.keyring.open(Purpose::Seed, "A", &sealed).unwrap();
     let stored = std::str::from_utf8(&stored).unwrap();
     assert!(stored.starts_with("pin-hash-1:1:") && !stored.contains("hunter2"), "{stored}");
-    // The same password looks different for another token.
+    // The same password has a different hash on another token.
     let mut other = of_type("pw", "hunter2");
     other.serial = Some("B".to_owned());
     enroll(&mut state, &other);

@@ -117,7 +117,7 @@ fn facets_policy_controls_allowed_origins() {
 #[test]
 fn cloned_key_disables_the_token_but_reordered_answers_do_not() {
     let (mut state, mut key) = registered();
-    // Two tabs: the second answer arrives first.
+    // With two browser tabs open, the second response may arrive first.
     let (first, second) = (trigger(&mut state), trigger(&mut state));
     let (early, late) = (key.log_in(&first.1), key.log_in(&second.1));
     assert!(answer(&mut state, &second.0, &late));

@@ -79,7 +79,7 @@ fn any_prefix_is_accepted_without_a_public_id() {
     login(&mut state, &submitted(AT_257), true);
 }
 
-/// An empty identity is valid too, even for a token that had another one before.
+/// An empty public id is valid, even if the token previously had one.
 #[test]
 fn a_key_without_public_identity_types_32_characters() {
     let mut state = state(Some(PREFIX));
@@ -91,7 +91,7 @@ fn a_key_without_public_identity_types_32_characters() {
     login(&mut state, &format!("pin{AT_256}"), false);
 }
 
-/// LinOTP learns the private identity before it has checked the PIN; we do not.
+/// LinOTP stores the private id before it has checked the PIN; we do not.
 #[test]
 fn private_id_is_stored_only_after_a_successful_login() {
     let mut state = state(None);

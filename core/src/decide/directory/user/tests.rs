@@ -55,10 +55,10 @@ fn check(state: &mut TestState, params: UserParams, expected: &str) {
 #[test]
 fn login_names_resolve_to_user_and_realm() {
     let table = [
-        // 1. None of the parameters.
+        // 1. No user parameter.
         ("true", "", "", "", "-"),
         ("true", "", "corp", "", "-"),
-        // 2. A realm parameter: no splitting, any case.
+        // 2. With a realm parameter (case-insensitive), the login name is not split.
         ("true", "alice", "corp", "", "alice@corp#u1"),
         ("true", "alice", " CORP ", "", "alice@corp#u1"),
         ("true", " alice ", "corp", "", "alice@corp#u1"),
@@ -98,7 +98,7 @@ fn login_names_resolve_to_user_and_realm() {
         ("false", "LAB\\carol", "", "", "?LAB\\carol@corp"),
         ("false", "carol@lab", "corp", "", "?carol@lab@corp"),
         ("1", "carol@lab", "", "staff", "?carol@lab@corp"),
-        // 6. resConf limits the lookup; brackets are dropped, any case.
+        // 6. resConf (case-insensitive) selects one resolver; text in parentheses is ignored.
         ("true", "alice", "", "staff", "alice@corp#u1"),
         ("true", "alice", "", "STAFF (useridresolver.Passwd)", "alice@corp#u1"),
         ("true", "alice", "", "guests", "?alice@corp"),

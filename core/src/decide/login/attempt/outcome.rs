@@ -142,8 +142,8 @@ impl TokenChecker<'_> {
         verdict
     }
 
-    /// Closes an answered challenge. A code sent without a transaction marks it valid only if it cannot belong to
-    /// another login, whose client could mistake that for its own success.
+    /// Closes an answered challenge. If the code came without a transaction id, the challenge is marked valid only when
+    /// it must belong to this login. Otherwise another polling client could mistake the success for its own.
     fn close(&self, cx: &mut Context<'_>, answered: &StoredChallenge, token: &TokenV1) {
         let is_own = self.login.transaction.is_some() || {
             let all = challenge::of_token(cx, &answered.record.serial, token, None);

@@ -246,7 +246,7 @@ fn a_challenge_from_before_the_upgrade_can_be_answered_after_it() {
     assert_eq!([(); 2].map(|()| site.state.run(&collect).unwrap().accepted), [true, false]);
 }
 
-/// The test state checks that no key of level 5 is used below that level.
+/// `TestState` asserts that no record key from format level 5 is used at a lower level.
 #[test]
 fn challenges_work_with_members_of_the_previous_format_level() {
     let mut site = site();

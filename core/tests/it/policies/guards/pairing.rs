@@ -1,4 +1,4 @@
-//! Only the phone that has read a token's pairing URL can pair with it, and only for a while.
+//! Only the phone that has read a token's pairing URL can pair with it, and only until the URL expires.
 
 use data_encoding::BASE64URL_NOPAD;
 use tessera_core::decide::login::phone::Pair;

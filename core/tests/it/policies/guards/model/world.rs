@@ -80,7 +80,7 @@ impl World {
                 "P1" => self.site.add_phone(self.home),
                 _ => drop(self.site.init(&device("sms", "S1", self.home)).unwrap()),
             }
-            // A lock would end the interesting part of a run.
+            // Avoid lockouts, which would make the rest of the run trivial.
             self.site.state.change_token(serial, |token| token.fail_count_max = 1000);
         }
         self.site.init(&init("N1", SEED, OTHER_HANS_PIN, "hans@partners")).unwrap();
