@@ -1,8 +1,8 @@
 //! The admin UI under `/manage/`. Each page has a `handler`, which runs requests on the node, and a `view`, which
 //! renders HTML.
 //!
-//! Forms post to their own page and get a redirect (303) that names the result, so that a reload repeats nothing. The
-//! URL holds all the state of a page.
+//! Forms post to their own page and are answered with a 303 redirect, so reloading never resubmits them. All page
+//! state is kept in the URL.
 
 pub(crate) mod administrators;
 pub(crate) mod api_keys;

@@ -63,7 +63,7 @@ pub(crate) static STYLES: LazyLock<Asset> = LazyLock::new(|| {
     )
 });
 
-/// The scripts share one scope, but depend only on `part.js`.
+/// The JavaScript bundle. The files share one module scope, but each may use only the helpers in `part.js`.
 pub(crate) static SCRIPTS: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new(
         "/static/tessera.js",

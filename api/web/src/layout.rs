@@ -213,7 +213,7 @@ impl AdminLayout<'_> {
             ("↑ ↓", language.say("move", "bewegen")),
             (
                 "x",
-                language.say("select; hold Shift to select a range", "auswählen; mit Umschalt einen Bereich"),
+                language.say("select; hold Shift to select a range", "auswählen; Bereich mit gedrückter Umschalttaste"),
             ),
             ("↵", language.say("open", "öffnen")),
         ];

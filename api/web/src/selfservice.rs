@@ -1,8 +1,8 @@
 //! The self-service portal under `/selfservice/`. Handlers run the same requests as `/userservice`, under the same
 //! names in the audit log.
 //!
-//! A form names its action in the field `do`. The reply is a redirect, unless it contains something that must not be
-//! fetched twice.
+//! Forms send their action in the `do` field. The response is a redirect, unless it shows a one-time secret such as
+//! a seed.
 
 pub(crate) mod confirm;
 mod context;

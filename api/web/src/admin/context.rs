@@ -32,8 +32,8 @@ pub(crate) struct AdminContext {
 
 impl AdminContext {
     pub(crate) async fn open(call: &Call, section: Section) -> Result<Self, Failure> {
-        // Local state is at least as recent as the state that validated the session. Using it lets pages with local
-        // access work without a quorum.
+        // Local state is at least as recent as the state that validated the session. Reading it lets pages that only
+        // need local data work without a quorum.
         let rights = call.shared.node.rights_of(&call.caller).await?.map_err(Failure::Unaudited)?;
         let health = match rights.has_anywhere("cluster/read") {
             true => Some(call.shared.extension::<HealthCache>().health(&call.shared.node).await),

@@ -34,7 +34,7 @@ const RESOLVER: &[Translation] = &[
     (&["Database"], "Datenbank", "Bei SQLite der Dateipfad auf jedem Knoten"),
     (&["User"], "Benutzername", ""),
     (&["Password"], "Passwort", ""),
-    (&["conParams"], "Optionen der Verbindung", "Zum Beispiel sslmode=verify-full"),
+    (&["conParams"], "Verbindungsoptionen", "Zum Beispiel sslmode=verify-full"),
     (&["Connect"], "Verbindungs-URL", "Ersetzt die einzelnen Felder. Darf das Passwort nicht enthalten."),
     (&["Table"], "Tabelle oder View der Benutzer", ""),
     (&["Map"], "Spalten-Zuordnung", "Ordnet Benutzerfeldern Spalten zu; userid und username sind Pflicht."),

@@ -1,4 +1,4 @@
-//! Styles and scripts.
+//! Serves the CSS and JavaScript bundles.
 
 use http::header::{ACCEPT_ENCODING, CACHE_CONTROL, CONTENT_ENCODING, HeaderValue, VARY};
 use tessera_api_http::call::Call;

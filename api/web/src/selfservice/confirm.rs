@@ -1,4 +1,4 @@
-//! `/selfservice/confirm`: the second factor, after the password or before a change.
+//! `/selfservice/confirm`: asks for the second factor, either at sign-in or before a sensitive change.
 
 use http::StatusCode;
 use tessera_api_http::call::Call;

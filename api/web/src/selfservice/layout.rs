@@ -188,7 +188,7 @@ pub(crate) fn error_note(viewer: Viewer<'_>, error: Option<&FormError>) -> Marku
         FormError::ResyncFailed => (
             "These codes do not match any of your devices. Enter two consecutive codes from the correct account in \
              your app.",
-            "Diese Codes passen zu keinem Ihrer Geräte. Ist es das richtige Konto in der App, und folgten sie aufeinander?",
+            "Diese Codes passen zu keinem Ihrer Geräte. Geben Sie zwei aufeinanderfolgende Codes des richtigen Kontos ein.",
         ),
         FormError::Passkey => (
             "That passkey was not accepted. Try again or use another method.",

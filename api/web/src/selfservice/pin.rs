@@ -39,7 +39,7 @@ fn describe(rule: &PinRule, viewer: Viewer<'_>) -> String {
     };
     format!(
         "{}{length}{contents}",
-        viewer.say("You enter this PIN when you sign in.", "Sie geben sie beim Anmelden ein.")
+        viewer.say("You enter this PIN when you sign in.", "Diese PIN geben Sie beim Anmelden ein.")
     )
 }
 

@@ -223,7 +223,7 @@ impl Key {
     }
 }
 
-/// Renders a new key. No other response contains it.
+/// Renders a newly created key. This is the only time that the key is shown.
 pub(crate) fn created(language: Language, name: &str, key: &str) -> Markup {
     let note = Note {
         tone: Tone::Success,

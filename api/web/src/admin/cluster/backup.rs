@@ -1,4 +1,4 @@
-//! Backup download. The node encrypts the file, since a browser cannot do what `tessera backup create` does.
+//! Backup download. Unlike with `tessera backup create`, the node encrypts the file, because the browser cannot.
 
 use http::header::{CONTENT_DISPOSITION, HeaderValue};
 use tessera_api_http::call::Call;

@@ -1,7 +1,7 @@
 //! `/manage/cluster`: cluster status and node operations.
 //!
-//! The page uses local state, so it works without a quorum. As under `/cluster`, each operation has its own route and
-//! permission. These routes accept only POST, so following a link never changes anything.
+//! The page uses local state, so it works without a quorum. As in the `/cluster` API, each operation has its own
+//! route and permission. These routes accept only POST, so following a link never changes anything.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;

@@ -62,7 +62,7 @@ impl Passkey<'_> {
             language,
             "This page is not served from {0}. Open it under that domain, or have the user register in the \
              self-service portal.",
-            "Die Adresse dieser Seite gehört nicht zu {0}. Öffnen Sie sie unter einem Namen dieser Domain, oder lassen Sie die Person sich in Ihrem Portal registrieren.",
+            "Die Adresse dieser Seite gehört nicht zu {0}. Öffnen Sie die Seite unter dieser Domain oder verweisen Sie den Benutzer auf das Self-Service-Portal.",
             self.domain
         );
         let duplicate = language.say(

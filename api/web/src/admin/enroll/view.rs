@@ -359,7 +359,7 @@ fn radius(language: Language) -> Markup {
     }
 }
 
-/// The page that shows a new seed. No other response contains the seed.
+/// The page that shows a new seed. This is the only time that the seed is shown.
 #[derive(Clone, Copy)]
 // Not `Debug`: it holds a seed.
 pub(crate) struct ScanPage<'a> {
@@ -439,7 +439,7 @@ impl FirstCodeForm<'_> {
                 (hidden("digits", &digits.to_string()))
                 h2 { label for="code" { (language.say("Enter the code from the app", "Code aus der App eingeben")) } }
                 @if let Some(problem) = problem { p.problem role="alert" { (problem) } }
-                @else { p.soft { (language.say("The code is checked as soon as you finish typing.", "Er wird geprüft, sobald er vollständig ist.")) } }
+                @else { p.soft { (language.say("The code is checked as soon as you finish typing.", "Der Code wird geprüft, sobald er vollständig ist.")) } }
                 div.try {
                     input.input.digits #code name="otp" inputmode="numeric" autocomplete="one-time-code" data-digits=(digits) required autofocus;
                     button.button.main { (language.say("Finish", "Fertig")) }

@@ -31,7 +31,7 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     };
     let admitted = match call.run_as(LOGIN, AdminLogin { login: login.clone(), password }).await {
         Ok(Some(admitted)) => admitted,
-        // Unknown, ambiguous and wrong logins get the same reply.
+        // An unknown username, an ambiguous username and a wrong password all get the same response.
         Ok(None) | Err(Failure::Refused { .. }) => {
             let wrong = LoginPage { login: &login, next: &next, problem: Some(Problem::WrongCredentials) };
             return Ok(page(&call, &wrong).status(StatusCode::UNAUTHORIZED).outcome(ReplyOutcome::Rejected));

@@ -150,18 +150,18 @@ const fn precedence_reason(language: Language, column: Column) -> &'static str {
     match column {
         Column::User => language.say(
             "a policy that names the user takes precedence",
-            "eine andere nennt den Benutzer und geht vor",
+            "eine Richtlinie für diesen Benutzer hat Vorrang",
         ),
         Column::Realm => language.say(
             "a policy that names the realm takes precedence",
-            "eine andere nennt den Realm und geht vor",
+            "eine Richtlinie für diesen Realm hat Vorrang",
         ),
         Column::Client => language.say(
             "a policy that names the client takes precedence",
-            "eine andere nennt die Adresse und geht vor",
+            "eine Richtlinie für diesen Client hat Vorrang",
         ),
         Column::Action | Column::Time => {
-            language.say("another policy takes precedence", "eine andere geht vor")
+            language.say("another policy takes precedence", "eine andere Richtlinie hat Vorrang")
         }
     }
 }
@@ -267,7 +267,7 @@ pub(crate) fn writers_note(language: Language, writers: &PolicyWriters) -> Marku
             )
             .to_owned(),
         (false, true) => language
-            .say("So would all other administrators.", "Und jeder andere Administrator auch.")
+            .say("So would all other administrators.", "Das gilt auch für alle anderen Administratoren.")
             .to_owned(),
         (false, false) => say!(
             language,

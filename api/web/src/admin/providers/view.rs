@@ -48,7 +48,7 @@ impl ProvidersPage<'_> {
         html! {
             div.work.person {
                 div.head { h1 { (language.say("Messages", "Nachrichten")) } }
-                p.soft { (language.say("Providers that deliver codes. For each channel, the first provider is tried first.",
+                p.soft { (language.say("Providers that deliver codes. Each channel tries its providers from the top.",
                     "Anbieter für den Versand von Codes. Je Kanal wird der oberste zuerst verwendet.")) }
                 @for channel in Channel::ALL { (self.section(language, channel)) }
             }

@@ -227,7 +227,7 @@ fn password(name: &str) -> Markup {
     html! { input.input type="password" name=(name) id=(name) autocomplete="new-password"; }
 }
 
-/// Renders a new shared secret. No other response contains it.
+/// Renders a newly generated shared secret. This is the only time that the secret is shown.
 pub(crate) fn created(language: Language, name: &str, secret: &str) -> Markup {
     let title = &say!(language, "Shared secret for {name}", "Shared Secret für {name}");
     let text = language.say(

@@ -22,7 +22,7 @@ pub(crate) struct RealmCounts {
 pub(crate) struct TrendChart {
     /// Empty for tokens without a realm.
     pub(crate) realm: String,
-    /// The peak count in each step; `None` where there is no data.
+    /// The peak count in each interval; `None` where there is no data.
     pub(crate) steps: Vec<Option<u64>>,
     /// The period's peak and when it was reached (`None` if before the period).
     pub(crate) highest: Option<(u64, Option<Timestamp>)>,
@@ -35,7 +35,7 @@ pub(crate) struct TrendSection<'a> {
     pub(crate) from: &'a str,
     pub(crate) to: &'a str,
     pub(crate) status: &'a str,
-    /// Length of a step in days.
+    /// Length of each interval in days.
     pub(crate) days: u64,
     pub(crate) step_starts: &'a [Timestamp],
     pub(crate) trends: &'a [TrendChart],
@@ -262,7 +262,7 @@ fn reporting_disabled_note(language: Language) -> Markup {
         text: language.say(
             "To record the token count whenever it changes, add a policy with the scope reporting and the action \
              token_total.",
-            "Mit einer Richtlinie im Bereich reporting und der Aktion token_total wird die Zahl der Token notiert, sobald sie sich ändert.",
+            "Mit einer Richtlinie im Bereich reporting und der Aktion token_total wird die Zahl der Token aufgezeichnet, sobald sie sich ändert.",
         ),
         buttons: Some(add),
     }
@@ -282,7 +282,7 @@ fn purge_dialog(language: Language, day: &str, csrf: &str) -> Markup {
         title: language.say("Delete old report data?", "Alte Daten löschen?"),
         text: language.say(
             "The data is deleted from all reports, in every realm you can view. This cannot be undone.",
-            "Sie verschwinden aus allen Berichten, für alle Realms, die Sie sehen. Das lässt sich nicht rückgängig machen.",
+            "Die Daten werden in allen für Sie sichtbaren Realms gelöscht. Das lässt sich nicht rückgängig machen.",
         ),
         buttons: Some(Form { action: ADDRESS, csrf }.wrap("question", &content)),
     }

@@ -89,7 +89,7 @@ async fn create_realm(call: &Call) -> Result<Reply, Failure> {
     let specs: Vec<&ResolverSpec> =
         views.filter(|view| chosen.contains(&view.name)).map(|view| &view.spec).collect();
     if specs.is_empty() {
-        return Err(invalid("stores", "choose at least one").into());
+        return Err(invalid("stores", "choose at least one resolver").into());
     }
     set_realm(call, &name, &specs).await?;
     Ok(Flash { action: "create", subject: name.as_str(), count: 1 }.redirect_to("/manage/stores"))
@@ -121,7 +121,7 @@ pub(crate) fn refusal(failure: Failure) -> Result<Refusal, Failure> {
     }
 }
 
-/// Returns the names of all user resolvers except those in `known`.
+/// Returns the names of all user resolvers except those in `excluded`.
 pub(crate) fn other_resolvers(all: &ResolverOverview, known: &[&str]) -> Vec<String> {
     let views = all.resolvers.iter().map(|(view, _)| view);
     let others = views.filter(|view| {

@@ -276,7 +276,7 @@ mod tests {
             ("DefaultMaxFailCount", &[("DefaultMaxFailCount", "10")][..], "10", false),
             ("DefaultMaxFailCount", &[], "10", false),
             ("DefaultMaxFailCount", &[("DefaultMaxFailCount", "8")], "8", true),
-            // A new cluster starts with 15 minutes. Without an entry, lockouts never expire.
+            // New clusters store a 15-minute lockout. If the setting is missing, lockouts never expire.
             ("DefaultLockEnds", &[], "0", true),
             ("DefaultLockEnds", &[("DefaultLockEnds", "900")], "15m", false),
             ("PrependPin", &[("PrependPin", "no")], "False", true),

@@ -17,7 +17,7 @@ use crate::admin::context::AdminContext;
 use crate::components::form::url_encode;
 
 const UNDO_SECONDS: u64 = 60;
-/// Values are left out of the URL above this length.
+/// If the encoded changes are longer than this, the URL carries only their keys.
 const LENGTH_MAX: usize = 1500;
 
 #[derive(Clone, Debug, PartialEq, Eq)]

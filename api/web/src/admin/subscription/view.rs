@@ -60,7 +60,7 @@ impl SubscriptionPage<'_> {
                     div.field {
                         label for="license" { (language.say("Subscription file", "Subskriptionsdatei")) }
                         input.input type="file" name="license" id="license" accept=".pem,.txt,.lic" aria-describedby="license-help";
-                        span.help #license-help { (language.say("The text file that came with your subscription.", "Die Textdatei, die Sie dazu bekommen haben.")) }
+                        span.help #license-help { (language.say("The text file that came with your subscription.", "Die Textdatei, die Sie mit Ihrer Subskription erhalten haben.")) }
                     }
                     div.buttons {
                         button.button name="action" value="install" { (language.say("Install", "Einspielen")) }

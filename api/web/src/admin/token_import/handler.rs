@@ -1,7 +1,6 @@
 //! `/manage/tokens/import`: previews and imports token files, using the same code as `/admin/loadtokens`.
 //!
-//! The server does not keep the file, so the browser uploads it again for the import. The script does this
-//! automatically.
+//! The server does not keep the file after the preview, so the page's JavaScript uploads it again for the import.
 
 use data_encoding::HEXLOWER;
 use serde_json::Value;
@@ -233,7 +232,7 @@ fn sample(token: &Value) -> Sample {
     }
 }
 
-/// Imports the tokens. Streams a progress line per batch to the script, or else redirects to the result page.
+/// Imports the tokens. Streams one progress line per batch if requested; otherwise redirects to the result page.
 async fn import(
     call: &Call,
     opened: ParsedFile,

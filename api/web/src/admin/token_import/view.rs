@@ -127,7 +127,7 @@ impl Import<'_> {
                 say!(
                     language,
                     "{0} existing, seed will be replaced",
-                    "{0} mit anderem Schlüssel vorhanden, der ersetzt wird",
+                    "{0} vorhanden, Seed wird ersetzt",
                     number(*replaced)
                 ),
             ),
@@ -201,7 +201,7 @@ fn drop_zone(language: Language) -> Markup {
         div.drop {
             (Icon::Import)
             label for="file" {
-                b { (language.say("Choose the file that came with your tokens", "Wählen Sie die Datei, die mit Ihren Token kam")) }
+                b { (language.say("Choose the file that came with your tokens", "Wählen Sie die mit Ihren Token gelieferte Datei")) }
                 " " span.soft { (language.say("or drop it anywhere on this page", "oder legen Sie sie irgendwo auf dieser Seite ab")) }
             }
             p.soft.small { (language.say("CSV, PSKC, XML (SafeNet, Aladdin, Feitian), DAT or daily passwords",

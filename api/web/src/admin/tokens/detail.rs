@@ -295,7 +295,7 @@ impl TokenDetail<'_> {
             Dialog::Closed => html! {},
             Dialog::Pin => ask(
                 language.say("New PIN", "Neue PIN"),
-                language.say("The PIN is entered before the code.", "Sie wird vor dem Code eingegeben."),
+                language.say("The PIN is entered before the code.", "Die PIN wird vor dem Code eingegeben."),
                 &field("pin", "PIN", "", None, &html! { input.input type="password" name="pin" id="pin" autocomplete="new-password" autofocus; }),
                 ("main", "pin", language.say("Save", "Speichern")),
             ),

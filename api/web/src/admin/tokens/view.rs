@@ -312,7 +312,7 @@ impl TokensPage<'_> {
     }
 }
 
-/// Renders a live search field whose results replace the `found` element. `is_first` enables autofocus.
+/// Renders a live search field whose results replace the `#found` element.
 pub(crate) fn search(
     language: Language,
     address: &str,

@@ -1,4 +1,4 @@
-//! The top of a user's page: whether the user can log in, why not, and what fixes it.
+//! The banner on a user's page that says whether the user can log in and, if not, why and how to fix it.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;

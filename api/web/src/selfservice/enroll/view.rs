@@ -57,7 +57,7 @@ fn type_label(viewer: Viewer<'_>, code: &str) -> (Icon, (&'static str, &'static 
         "qr" => (
             Icon::Phone,
             ["QR code login", "Works when your phone is offline"],
-            ["QR-Code-Anmeldung", "Geht auch ohne Netz"],
+            ["QR-Code-Anmeldung", "Funktioniert auch offline"],
         ),
         "yubico" => {
             (Icon::Key, ["YubiKey", "It types the code for you"], ["YubiKey", "Er tippt den Code für Sie"])
@@ -113,7 +113,7 @@ pub(crate) fn type_picker(viewer: Viewer<'_>, codes: &[&str]) -> PortalPage {
 
 #[derive(Clone, Debug)]
 pub(crate) struct EnrollForm<'a> {
-    /// One of [`ADDABLE`].
+    /// One of [`ENROLLABLE`].
     pub(crate) code: &'a str,
     /// The prefilled phone number, email address or serial.
     pub(crate) value: &'a str,
@@ -174,7 +174,7 @@ impl EnrollForm<'_> {
     }
 }
 
-/// The page that shows the QR code. No other response contains it.
+/// The page that shows the enrollment QR code. This is the only time that the code is shown.
 #[derive(Clone, Copy)]
 // Not `Debug`: it holds a seed.
 pub(crate) struct ScanPage<'a> {
@@ -199,7 +199,7 @@ impl ScanPage<'_> {
                 .say("You need the LinOTP Authenticator app.", "Sie brauchen die App LinOTP Authenticator."),
             _ => viewer.say(
                 "You can use any app, such as Google Authenticator, Microsoft Authenticator, Aegis or 2FAS.",
-                "Jede eignet sich: Google Authenticator, Microsoft Authenticator, Aegis, 2FAS.",
+                "Jede App eignet sich, etwa Google Authenticator, Microsoft Authenticator, Aegis oder 2FAS.",
             ),
         };
         let body = html! {
@@ -229,7 +229,7 @@ impl ScanPage<'_> {
             }
             p.soft.small.after {
                 (viewer.say("Your phone is activated once you complete this step.", "Ihr Handy wird aktiviert, sobald Sie diesen Schritt abschließen."))
-                @if self.replaces { " " (viewer.say("Your old phone will then stop working for sign-in.", "Das alte gilt danach nicht mehr.")) }
+                @if self.replaces { " " (viewer.say("Your old phone will then stop working for sign-in.", "Mit dem alten Handy können Sie sich danach nicht mehr anmelden.")) }
             }
         };
         let title = if self.replaces {
@@ -250,7 +250,7 @@ pub(crate) fn recovery_codes(viewer: Viewer<'_>, codes: &[String]) -> PortalPage
     let lead = viewer.say(
         "Print these codes or write them down, and store them separately from your phone. Each works once. They \
          will not be shown again.",
-        "Drucken Sie sie aus oder schreiben Sie sie ab, und bewahren Sie sie nicht beim Handy auf. Jeder gilt einmal. Sie sehen sie nur jetzt.",
+        "Drucken oder notieren Sie diese Codes und bewahren Sie sie getrennt vom Handy auf. Jeder Code gilt einmal. Die Codes werden nur jetzt angezeigt.",
     );
     let body = html! {
         div.block data-address=(HOME) { (token::code_list(codes)) }

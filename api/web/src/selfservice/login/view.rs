@@ -170,7 +170,7 @@ pub(crate) fn invalid_link(viewer: Viewer<'_>, contact: Option<&str>) -> PortalP
     let lead = viewer.say(
         "The link has expired or has already been used. Ask your helpdesk for a new one, and let them know if you \
          did not use it yourself.",
-        "Er wurde schon benutzt oder ist abgelaufen. Bitten Sie Ihren Helpdesk um einen neuen, und sagen Sie dazu, falls nicht Sie ihn benutzt haben.",
+        "Der Link ist abgelaufen oder wurde bereits verwendet. Bitten Sie Ihren Helpdesk um einen neuen. Falls Sie den Link nicht selbst verwendet haben, weisen Sie darauf hin.",
     );
     let body = html! { @if let Some(contact) = contact { p.card.door { (contact) } } };
     PortalPage::new(

@@ -50,7 +50,7 @@ pub(crate) fn new_phone(viewer: Viewer<'_>, phones: &[TokenCard]) -> PortalPage 
     let body = html! { @if !phones.is_empty() { ul.card.block { @for method in phones { (method.list_item(viewer, &replace(method))) } } } };
     let lead = viewer.say(
         "Your old phone keeps working until the new one is set up.",
-        "Es funktioniert, bis das neue eingerichtet ist.",
+        "Ihr altes Handy funktioniert, bis das neue eingerichtet ist.",
     );
     PortalPage::new(
         Layout::Task,

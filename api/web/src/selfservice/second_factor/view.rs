@@ -10,7 +10,7 @@ use crate::selfservice::pin;
 
 #[derive(Clone, Debug)]
 pub(crate) enum FactorInput {
-    /// A code that is submitted automatically at this length, or never if the length is 0.
+    /// A numeric code. The form auto-submits after this many digits; 0 disables auto-submit.
     Code(u32),
     /// Free text, such as a password or a YubiKey OTP.
     Text,
@@ -85,7 +85,7 @@ impl FactorForm {
                 }
                 FactorInput::Phone { prompt, image, takes_code } => {
                     @if let Some(image) = image {
-                        p { (viewer.say("Scan this with the app on your phone.", "Scannen Sie das mit der App auf Ihrem Handy.")) }
+                        p { (viewer.say("Scan this with the app on your phone.", "Scannen Sie den QR-Code mit der App auf Ihrem Handy.")) }
                         img.qr.large src=(image) alt=(viewer.say("QR code", "QR-Code"));
                     } @else {
                         p { (viewer.say("Open the app on your phone and confirm.", "Öffnen Sie die App auf Ihrem Handy und bestätigen Sie.")) }
@@ -121,8 +121,8 @@ impl FactorForm {
                     button.button.(class) { (if self.completes_enrollment { viewer.say("Finish", "Fertig") } else { viewer.say("Confirm", "Bestätigen") }) }
                 }
                 p.soft.small.hint #otp-help {
-                    (viewer.say("Do not include your PIN.", "Ohne PIN davor."))
-                    @if digits > 0 { " " (viewer.say("The code is checked as soon as you finish typing.", "Er wird geprüft, sobald er vollständig ist.")) }
+                    (viewer.say("Do not include your PIN.", "Geben Sie den Code ohne PIN ein."))
+                    @if digits > 0 { " " (viewer.say("The code is checked as soon as you finish typing.", "Der Code wird geprüft, sobald er vollständig ist.")) }
                 }
             }
         }
@@ -132,7 +132,7 @@ impl FactorForm {
 pub(crate) fn passkey_errors(viewer: Viewer<'_>) -> Markup {
     let wrong_domain = viewer.say(
         "Passkeys do not work at this address. Contact your helpdesk.",
-        "Unter dieser Adresse funktionieren keine Passkeys. Sagen Sie es Ihrem Helpdesk.",
+        "Unter dieser Adresse funktionieren keine Passkeys. Wenden Sie sich an Ihren Helpdesk.",
     );
     let duplicate =
         viewer.say("This device already has your passkey.", "Dieses Gerät hat Ihren Passkey schon.");

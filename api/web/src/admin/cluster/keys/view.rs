@@ -141,7 +141,7 @@ impl ClusterKeysPage<'_> {
                     "Key {old_key} is no longer needed. Remove it from the key file and copy the file to every node. \
                      Keep a copy of the key for as long as you keep older backups.",
                     "Schlüssel {old_key} wird nicht mehr gebraucht. Entfernen Sie ihn aus der Datei, und kopieren Sie die Datei auf jeden Knoten. \
-                     Bewahren Sie den Schlüssel auf, solange Sie Sicherungen von früher haben."
+                     Bewahren Sie den Schlüssel auf, solange Sie ältere Sicherungen aufbewahren."
                 ),
             ),
         }

@@ -14,7 +14,7 @@ use crate::admin::cluster::view::{PAGE, QuorumStatus};
 use crate::admin::cluster::warning::Warning;
 use crate::admin::context::AdminContext;
 
-/// A node with less lag counts as in sync, because under load some entries are always in flight.
+/// A node that lags by fewer entries counts as in sync, because under load some entries are always in flight.
 const SYNC_LAG_THRESHOLD: u64 = 100;
 
 pub(crate) struct ClusterView {

@@ -204,7 +204,7 @@ impl JoiningNode {
             ),
             Stage::Expected => (
                 say!(language, "Waiting for node {node}", "Warten auf Knoten {node}"),
-                html! { (language.say("This is one of the initial nodes. Start it to continue.", "Er gehört zu den ersten Knoten: Starten Sie ihn.")) },
+                html! { (language.say("This is one of the initial nodes. Start it to continue.", "Dieser Knoten gehört zur Erstkonfiguration. Starten Sie ihn, um fortzufahren.")) },
             ),
         };
         html! {

@@ -23,11 +23,11 @@ pub(crate) enum StateComparison {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum AuditIntegrity {
-    /// No entries are missing up to this one.
+    /// The log has no gaps up to this entry number.
     Complete(u64),
     /// All entries up to `row` were just verified.
     Checked { row: u64, is_newest: bool },
-    /// This entry is missing or was modified.
+    /// The entry with this number is missing or was modified.
     Broken(u64),
 }
 

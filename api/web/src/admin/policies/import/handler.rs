@@ -61,7 +61,7 @@ pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
 
 fn file(call: &Call) -> Result<String, Refusal> {
     let bytes = call.params.file("file").filter(|bytes| !bytes.is_empty());
-    let bytes = bytes.ok_or_else(|| invalid("file", "choose a file with policies"))?;
+    let bytes = bytes.ok_or_else(|| invalid("file", "choose a policy file"))?;
     decode_text(bytes.to_vec(), "").map_err(|problem| invalid("file", &problem.to_string()))
 }
 

@@ -123,7 +123,7 @@ impl ResolverForm<'_> {
         let value = self.values.get(name).map_or(spec.default_value(), String::as_str);
         let input = match spec.value_type {
             FieldType::Text | FieldType::Number => {
-                // A browser cannot point to an empty field in a collapsed section.
+                // Browsers cannot show a validation error for a required field inside a collapsed section.
                 let is_required =
                     (spec.presence == Presence::Required && !spec.is_advanced) || name == "Table";
                 html! { input.input name=(name) id=(name) value=(value) autocapitalize="none" spellcheck="false" required[is_required]; }

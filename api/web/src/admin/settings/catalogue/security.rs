@@ -16,8 +16,8 @@ pub(crate) const SECURITY: Group = Group {
                 "/userservice verlangt für Änderungen einen zweiten Faktor",
             ],
             [
-                "Off: the password alone can replace a token there.",
-                "Aus: Das Passwort allein kann dort ein Token ersetzen.",
+                "Off: a password alone is enough to replace a token.",
+                "Aus: Zum Ersetzen eines Tokens genügt das Passwort.",
             ],
         ),
         setting(
@@ -26,8 +26,8 @@ pub(crate) const SECURITY: Group = Group {
             "False",
             ["Restrict passkeys to configured origins", "Passkeys auf festgelegte Origins beschränken"],
             [
-                "Off: every subdomain of their domain can use them.",
-                "Aus: Jede Subdomain ihrer Domain kann sie benutzen.",
+                "Off: a passkey works on any subdomain of its domain.",
+                "Aus: Ein Passkey gilt für jede Subdomain seiner Domain.",
             ],
         ),
         setting(
@@ -37,7 +37,7 @@ pub(crate) const SECURITY: Group = Group {
             ["Administrators use their token PIN", "Administratoren benutzen die PIN ihres Tokens"],
             [
                 "Off: an otppin policy for all realms applies to them too.",
-                "Aus: Eine Richtlinie otppin für alle Realms gilt auch für sie.",
+                "Aus: Eine otppin-Richtlinie für alle Realms gilt auch für sie.",
             ],
         ),
         setting(

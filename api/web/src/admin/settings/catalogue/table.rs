@@ -188,7 +188,7 @@ pub(crate) const GROUPS: [Group; 14] = [
     },
     Group {
         id: "locks",
-        names: ["Lockout and resync", "Sperren und Fenster"],
+        names: ["Lockout and resync", "Sperren und Synchronisieren"],
         description: ["", ""],
         settings: &[
             setting(
@@ -560,7 +560,7 @@ pub(crate) const GROUPS: [Group; 14] = [
                 SettingType::Switch,
                 "False",
                 ["Reject policies with unknown actions", "Richtlinien mit unbekannten Aktionen ablehnen"],
-                ["Helps to catch typos.", "Damit ein Tippfehler auffällt."],
+                ["Helps to catch typos.", "Hilft, Tippfehler zu erkennen."],
             ),
             setting(
                 "linotpGetotp.active",
