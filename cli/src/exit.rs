@@ -14,7 +14,7 @@ pub(crate) const UNREACHABLE: u8 = 3;
 /// There is no valid session, or the login was rejected.
 pub(crate) const NOT_LOGGED_IN: u8 = 4;
 
-/// Ctrl-C, as shells report it.
+/// The exit code that shells use for Ctrl-C (128 + SIGINT).
 pub(crate) const INTERRUPTED: u8 = 130;
 
 /// The footer of `tessera --help`.
@@ -44,7 +44,7 @@ pub(crate) struct UsageError(pub(crate) String);
 #[error("not logged in{0}: run `tessera login`, or pass --user and --password")]
 pub(crate) struct NotLoggedIn(pub(crate) String);
 
-/// Ctrl-C while typing a secret.
+/// The user pressed Ctrl-C while typing a secret.
 #[derive(Debug, thiserror::Error)]
 #[error("interrupted")]
 pub(crate) struct Interrupted;

@@ -13,7 +13,7 @@ use self::table::Table;
 /// How results are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Format {
-    /// Tables and sentences.
+    /// Human-readable tables and messages.
     Text,
     /// Indented JSON, for scripts.
     Json,
@@ -67,7 +67,7 @@ pub(crate) fn stderr_is_terminal() -> bool {
     std::io::stderr().is_terminal()
 }
 
-/// Shows the progress of long work on one line of standard error, overwriting it each time.
+/// Shows the progress of a long operation on one line of standard error, overwriting it each time.
 pub(crate) fn progress(text: &str) {
     let mut stream = std::io::stderr().lock();
     let _ = write!(stream, "\r\x1b[K{}", escaped(text));
@@ -168,12 +168,12 @@ fn show(lines: &[String]) {
     lines.iter().for_each(|text| line(text));
 }
 
-/// Prints a sentence, or the value as JSON.
+/// Prints `text`, or `value` in JSON mode.
 pub(crate) fn result(format: Format, text: &str, value: &impl Serialize) -> anyhow::Result<()> {
     results(format, [text], value)
 }
 
-/// Prints some lines, or the value as JSON.
+/// Prints each of `texts` on its own line, or `value` in JSON mode.
 pub(crate) fn results(
     format: Format,
     texts: impl IntoIterator<Item = impl AsRef<str>>,

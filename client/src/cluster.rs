@@ -79,7 +79,7 @@ pub struct NodeStatus {
     /// `settled`, `joining` or `leaving`.
     #[serde(default, deserialize_with = "lenient::string")]
     pub condition: String,
-    /// What a leaving node is waiting for.
+    /// The reason why a leaving node cannot be removed yet.
     #[serde(default, deserialize_with = "lenient::string")]
     pub hindrance: String,
     /// The `host:port` at which other nodes reach this node.

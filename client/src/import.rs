@@ -66,7 +66,7 @@ struct RawLine {
     stop_code: Option<String>,
 }
 
-/// The transient errors of servers that send no `stop_code`.
+/// Error messages that count as transient if the server is too old to send a `stop_code`.
 const LEGACY_TRANSIENT_ERRORS: [&str; 3] =
     ["the cluster is not available", "the outcome of the request is not known", "the node is busy"];
 

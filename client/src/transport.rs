@@ -81,12 +81,12 @@ pub(crate) struct Request<'a> {
 }
 
 impl<'a> Request<'a> {
-    /// A read-only request with the session.
+    /// Builds an authenticated read-only request.
     pub(crate) fn get(path: &'a str, parameters: &'a Parameters<'a>) -> Self {
         Self { method: Method::GET, retry: Retry::Safe, ..Self::post(path, Payload::Parameters(parameters)) }
     }
 
-    /// A request with the session that changes state.
+    /// Builds an authenticated request that changes state.
     pub(crate) fn post(path: &'a str, payload: Payload<'a>) -> Self {
         let (access, retry) = (Access::Session, Retry::OnlyIfUnsent);
         Self { method: Method::POST, path, payload, access, retry, idempotency_key: None }
@@ -161,7 +161,7 @@ impl Transport {
             }
             try_next = true;
             // A frozen node keeps the connection open without responding. Keep waiting for it too: it may
-            // still be first.
+            // still respond first.
             let completed = match order.len() {
                 0 => in_flight.next().await,
                 _ if reply_started.load(Ordering::Relaxed) => in_flight.next().await,

@@ -98,7 +98,7 @@ pub enum Verdict {
     },
     /// The server issued a challenge that the user must answer.
     Challenge(Challenge),
-    /// The server could not process the check: it reported failure without an error, or `:-/`.
+    /// The server could not process the check: it reported failure without an error, or replied `:-/`.
     Failed,
 }
 

@@ -133,7 +133,7 @@ impl Password {
         if self.new_password != "-" {
             return Ok(Secret::new(self.new_password.as_str()));
         }
-        prompt::new_secret(&format!("New password of {}", self.login))
+        prompt::new_secret(&format!("New password for {}", self.login))
     }
 }
 

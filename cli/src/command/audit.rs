@@ -99,7 +99,7 @@ impl Audit {
     }
 }
 
-/// Has every node verify its audit log, then compares the results.
+/// Asks every node to verify its audit log, then compares the results.
 async fn verify_nodes(connected: Connected, format: Format) -> anyhow::Result<()> {
     let status = connected.client.cluster_status().await?;
     let mut nodes = Vec::with_capacity(status.nodes.len());
@@ -143,7 +143,7 @@ async fn verify_signed(client: &Client, node: String, url: String) -> NodeResult
     verify(client, outcome.node, outcome.url).await
 }
 
-/// Has one node verify its entire audit log.
+/// Asks one node to verify its entire audit log.
 async fn verify(client: &Client, node: String, url: String) -> NodeResult {
     let mut outcome = NodeResult { node, url, rows: 0, signed: 0, check: None, problem: None };
     let mut from = 1;

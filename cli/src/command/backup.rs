@@ -275,7 +275,7 @@ fn name_at(at: UnixMillis) -> String {
     format!("{NAME_PREFIX}{}{NAME_SUFFIX}", rfc3339(at).replace(['-', ':'], ""))
 }
 
-/// Deletes all but the newest `keep` backups named by [`name_at`]. Other files are left alone.
+/// Deletes all but the newest `keep` backups named by [`backup_name`]. Other files are left alone.
 fn keep_newest(directory: &Path, keep: usize) -> anyhow::Result<()> {
     let is_generated = |name: &str| {
         let time = name.strip_prefix(NAME_PREFIX).and_then(|name| name.strip_suffix(NAME_SUFFIX));

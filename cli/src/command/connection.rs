@@ -123,7 +123,7 @@ impl Connection {
         self.given_ca_or(|| Self::sessions().ok()?.by_login_url(&self.url)?.ca.clone())
     }
 
-    /// Returns the CA certificates from `--ca` or `TESSERA_CA`, falling back to `known`.
+    /// Returns the CA certificates from `--ca` or `TESSERA_CA`, falling back to `saved_ca`.
     fn given_ca_or(&self, known: impl FnOnce() -> Option<String>) -> anyhow::Result<Option<String>> {
         // The variable is not bound to `--ca`, because `tessera cert` uses that option for the cluster CA.
         let set = || std::env::var_os("TESSERA_CA").filter(|path| !path.is_empty()).map(PathBuf::from);

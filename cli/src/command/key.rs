@@ -41,7 +41,7 @@ pub(crate) enum Key {
     Status(Status),
     /// Switch to a new key that all nodes hold, and wait until all secrets are re-encrypted.
     #[command(after_help = "Procedure:\n  1. tessera key add cluster.key\n  \
-        2. copy the file to every node; `tessera key status` shows who has loaded it\n  3. tessera key \
+        2. copy the file to every node, and check with `tessera key status`\n  3. tessera key \
         rotate\n  4. tessera key remove cluster.key OLD, and copy the file again\n\nLogins keep working \
         during the rotation. You can interrupt and rerun the command; the rotation continues in the \
         background.")]
@@ -274,7 +274,7 @@ mod tests {
         };
         assert_eq!(row(&status, &status.keys[0]), ["1", "", "-", "7", "2", "1,2", "no, can be removed"]);
         assert_eq!(row(&status, &status.keys[1]), ["2", "yes", "-", "7", "2", "1", "yes"]);
-        assert_eq!(row(&status, &status.keys[2])[5..], ["-", "no"], "gone, but PINs were hashed under it");
+        assert_eq!(row(&status, &status.keys[2])[5..], ["-", "no"], "a removed key with hashed PINs");
         assert_eq!(row(&status, &status.keys[3])[5..], ["1", "not yet"]);
         let json = as_json(&status);
         assert_eq!((json["current"].as_u64(), json["nodes"][1]["keys"][0].as_u64()), (Some(2), Some(1)));

@@ -13,7 +13,7 @@ use super::session_file::{self, SavedSession};
 use crate::exit::UsageError;
 use crate::output::{self, Format};
 
-/// Timeout for fetching the node URLs, which the login can do without.
+/// Timeout for fetching the node URLs. The login succeeds even if this request fails.
 const NODES_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The start of the server's error message when the administrator must also supply an OTP.

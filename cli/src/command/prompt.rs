@@ -93,7 +93,7 @@ pub(super) fn new_secret(description: &str) -> anyhow::Result<Secret> {
     }
     loop {
         let secret = ask_secret(description)?;
-        if ask_secret(&format!("{description}, again"))?.expose() == secret.expose() {
+        if ask_secret(&format!("{description} (repeat)"))?.expose() == secret.expose() {
             return Ok(secret);
         }
         output::note("The entries do not match. Try again.");

@@ -124,7 +124,7 @@ async fn test(client: &Client, format: Format, name: &str) -> anyhow::Result<()>
                 output::json(&json!({ "name": name, "cause": cause, "error": problem }))?;
             }
             let hint = FAILURE_HINTS.iter().find(|(known, _)| cause.as_deref() == Some(known.code()));
-            let hint = hint.map(|(_, flags)| format!("; check {flags} of `tessera resolver add`"));
+            let hint = hint.map(|(_, flags)| format!("; check {flags} in `tessera resolver add`"));
             anyhow::bail!("test of resolver {name} failed: {problem}{}", hint.unwrap_or_default())
         }
     }

@@ -27,7 +27,7 @@ use crate::{exit, output};
 const OPEN_FILES_MIN: u64 = 256;
 /// Added to the commit timeout to get the shutdown grace period for in-flight requests.
 ///
-/// A few requests, such as large imports, may take up to [`REQUEST_COMMITS`] commits and are aborted.
+/// A few requests, such as large imports, may take up to [`REQUEST_TIMEOUT_FACTOR`] commits and are aborted.
 const SHUTDOWN_MARGIN: Duration = Duration::from_secs(5);
 /// The minimum shutdown grace period for in-flight requests.
 const SHUTDOWN_GRACE_MIN: Duration = Duration::from_secs(10);

@@ -68,7 +68,7 @@ impl Sessions {
         self.by_login_url(urls).or_else(|| self.all().find(|saved| saved.is_valid_at(urls)))
     }
 
-    /// Like [`Self::at`], but matches only the URLs given at login, not those that the cluster reported.
+    /// Like [`Self::for_urls`], but matches only the URLs given at login, not those that the cluster reported.
     pub(super) fn by_login_url(&self, urls: &[String]) -> Option<&SavedSession> {
         match urls {
             [] => self.current.as_ref(),
@@ -126,7 +126,7 @@ impl Sessions {
     }
 }
 
-/// `$XDG_STATE_HOME/tessera/session.json`, or the same below `~/.local/state`.
+/// Returns `$XDG_STATE_HOME/tessera/session.json`. The state directory defaults to `~/.local/state`.
 pub(super) fn path() -> Option<PathBuf> {
     path_in(
         std::env::var_os("XDG_STATE_HOME").map(PathBuf::from),

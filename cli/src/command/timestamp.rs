@@ -12,7 +12,7 @@ const FORMATS: &str = "a time such as 2026-12-31, '2026-12-31 23:59', today or y
 const MONTHS: [&str; 12] =
     ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 
-/// A time with the precision it was written in.
+/// A timestamp that keeps the precision of its input: day, minute, second or fraction of a second.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Timestamp {
     /// The start of the day, minute or second.

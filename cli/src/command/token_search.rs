@@ -40,7 +40,7 @@ pub(super) struct FoundTokens {
     pub(super) owner_search_error: Option<ClientError>,
 }
 
-/// Finds the tokens in `within` that contain `text` in their serial, type, description or owner's login.
+/// Finds the tokens matching `query` that contain `text` in their serial, type, description or owner's login.
 ///
 /// The server's filter ignores logins but matches user IDs and resolver specifications, which users do not
 /// expect, so it serves only as a prefilter. Searching logins makes the server query the resolvers for all

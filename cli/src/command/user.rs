@@ -21,7 +21,7 @@ use crate::output::{self, Format};
 /// Timeout for checking whether a user exists. The check only adds a hint to an empty list.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// How many removed users are listed by login.
+/// Maximum number of removed users to list by name.
 const REMOVED_LISTED_MAX: usize = 10;
 
 #[derive(Debug, Subcommand)]
@@ -171,7 +171,7 @@ fn print_preview(format: Format, preview: &UsersPreview) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The logins of the first removed users, and how many more there are.
+/// Lists the logins of the first few removed users, followed by a count of the rest.
 fn removed(changes: &ImportedUsers) -> String {
     let mut names: Vec<String> = changes.deleted.values().take(REMOVED_LISTED_MAX).cloned().collect();
     let more = changes.deleted.len().saturating_sub(names.len());
@@ -261,7 +261,7 @@ async fn owners(client: &Client) -> anyhow::Result<BTreeSet<(String, String)>> {
     Ok(owners)
 }
 
-/// Whether the administrator may see the tokens of every realm, as far as the server reports their rights.
+/// Returns true if the server reports that the administrator may view tokens in every realm.
 async fn sees_all_tokens(client: &Client) -> bool {
     let context = client.call(Method::Get, "/manage/context", &[]).await.unwrap_or_default();
     let rights = context.pointer("/detail/permissions/anyRealm").and_then(Value::as_array);
@@ -280,7 +280,7 @@ pub(super) async fn note_if_unknown(client: &Client, login: &str, realm: Option<
     if let Ok(Ok(page)) = listed
         && page.users.is_empty()
     {
-        output::note(&format!("no resolver lists a user {login}"));
+        output::note(&format!("user {login} was not found in any resolver"));
     }
 }
 

@@ -46,7 +46,7 @@ impl WhyArgs {
     }
 }
 
-/// Derives the last login's reason code for older servers, which send only the sentence.
+/// Derives the last login's reason code for older servers, which send only the detail message.
 fn code_from_detail(diagnosis: &Diagnosis) -> Option<&'static str> {
     let login = diagnosis.last_login.as_ref().filter(|login| login.result == "rejected")?;
     FailureReason::from_detail(&login.detail).map(FailureReason::code)
@@ -127,7 +127,7 @@ fn summary(diagnosis: &Diagnosis, code: Option<&str>) -> String {
             "no policy with the action 'authorize' allows the user to log in from this client"
         }
         Reason::Forwarded => return format!("logins of {user_label} are forwarded to another server"),
-        Reason::UnknownUser => "no resolver in the realm knows this login",
+        Reason::UnknownUser => "the user was not found in any of the realm's resolvers",
         Reason::AmbiguousUser => "several users in the realm have this login",
         Reason::ResolverUnavailable => "a resolver is not responding; check it with `tessera resolver test`",
         Reason::AccountDisabled => "the account is disabled in Active Directory",

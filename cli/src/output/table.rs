@@ -33,7 +33,7 @@ impl Table {
         self.wrapped(max_width).concat()
     }
 
-    /// Like [`Self::fitted`], but moves the last column below its rows if words would otherwise be split.
+    /// Like [`Self::fit_to_width`], but moves the last column below its rows if words would otherwise be split.
     pub(super) fn fit_with_text_below(mut self, max_width: usize) -> Vec<String> {
         let has_texts = self.rows.iter().skip(1).any(|row| row.last().is_some_and(|text| !text.is_empty()));
         self.drop_empty();

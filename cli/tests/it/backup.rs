@@ -12,7 +12,7 @@ fn tokens() -> usize {
 }
 
 /// Runs `work` and prints how long it took.
-#[expect(clippy::print_stdout, reason = "the figures are for people to read")]
+#[expect(clippy::print_stdout, reason = "the test prints its measurements")]
 fn timed<T>(description: &str, work: impl FnOnce() -> T) -> T {
     let started = Instant::now();
     let result = work();

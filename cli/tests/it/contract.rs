@@ -10,7 +10,7 @@ use crate::support::stdout;
 use crate::tools::require;
 
 const SEED: &str = "1";
-/// Generated requests for each operation.
+/// Number of requests to generate per operation.
 const EXAMPLES: &str = "5";
 /// No reply may be a 5xx, or have an undocumented status, type or shape.
 const CHECKS: &str =

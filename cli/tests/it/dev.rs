@@ -90,7 +90,7 @@ impl Dev {
                 return printed;
             }
         }
-        panic!("it ended instead of running: {printed:?}");
+        panic!("`tessera dev` exited during startup: {printed:?}");
     }
 
     pub(crate) fn stop(mut self) {
@@ -103,7 +103,7 @@ impl Dev {
 
 impl Drop for Dev {
     fn drop(&mut self) {
-        // Its nodes notice that their parent is gone.
+        // The nodes exit when their parent process does.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
@@ -117,7 +117,7 @@ pub(crate) fn signal(signal: Signal, pid: u32) {
     kill_process(Pid::from_raw(pid.try_into().unwrap()).unwrap(), signal).unwrap();
 }
 
-/// A process that has ended is a zombie until it is reaped, which in a container may never happen.
+/// Treats zombies as dead, because a container may never reap them.
 fn is_alive(pid: u64) -> bool {
     std::fs::read_to_string(format!("/proc/{pid}/status")).is_ok_and(|status| !status.contains("State:\tZ"))
 }

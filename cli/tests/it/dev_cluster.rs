@@ -17,7 +17,6 @@ use crate::support::{WAIT_LIMIT, stderr, stdout};
 pub(crate) const PIN: &str = "1234";
 /// The seed of the test vectors in RFC 4226, 6238 and 6287: `12345678901234567890`.
 pub(crate) const SEED: &str = "3132333435363738393031323334353637383930";
-/// Concurrent requests.
 const TASKS: usize = 8;
 
 /// A cluster in a directory, which can be stopped and restarted.
@@ -67,7 +66,6 @@ impl DevCluster {
         nodes.iter().filter_map(|node| node["term"].as_u64()).max().unwrap()
     }
 
-    /// Kills a node.
     pub(crate) fn kill(&self, id: u64) {
         let file = cluster_file(&self.directory);
         let node = file["nodes"].as_array().unwrap().iter().find(|node| node["id"] == id).unwrap();
@@ -106,7 +104,7 @@ impl DevCluster {
         run(&[arguments, &connection].concat(), &self.home)
     }
 
-    /// A client for all nodes, with a session.
+    /// Returns a logged-in client for all nodes.
     pub(crate) async fn client(&self) -> Client {
         let client = Client::builder().urls(self.urls.iter().cloned()).timeout(WAIT_LIMIT).build().unwrap();
         client.login("admin", PASSWORD).await.unwrap();
@@ -114,7 +112,7 @@ impl DevCluster {
     }
 }
 
-/// The OTP of the tokens from [`enroll`] for a counter.
+/// Returns the OTP that tokens created by [`enroll`] generate at `counter`.
 pub(crate) fn otp(counter: usize) -> String {
     let hotp = Hotp::new(b"12345678901234567890", HashAlgorithm::Sha1, 6).unwrap();
     hotp.code(counter.try_into().unwrap()).as_str().to_owned()
@@ -169,11 +167,11 @@ pub(crate) async fn each<F>(
     }
 }
 
-/// Logins that got no answer.
+/// Number of logins that received no response.
 pub(crate) static UNANSWERED: AtomicUsize = AtomicUsize::new(0);
 
 /// Returns true if the OTP for `counter` is accepted. If a leader change leaves the outcome unknown, as
-/// happens on a busy machine, the token's counter decides.
+/// happens on a busy machine, the result is inferred from the token's counter.
 pub(crate) async fn accepted(client: &Client, number: usize, counter: usize) -> bool {
     let pass = format!("{PIN}{}", otp(counter));
     let started = Instant::now();
@@ -198,12 +196,11 @@ async fn next_counter(client: &Client, number: usize) -> Option<usize> {
     usize::try_from(page.rows.first()?.next_counter).ok()
 }
 
-/// Waits for a condition.
 #[track_caller]
 pub(crate) fn wait_until(description: &str, mut condition: impl FnMut() -> bool) {
     let deadline = Instant::now() + WAIT_LIMIT;
     while !condition() {
-        assert!(Instant::now() < deadline, "not within {WAIT_LIMIT:?}: {description}");
+        assert!(Instant::now() < deadline, "timed out after {WAIT_LIMIT:?}: {description}");
         std::thread::park_timeout(Duration::from_millis(200));
     }
 }

@@ -69,7 +69,7 @@ fn each_printed_fix_removes_its_finding() {
     let shell = Shell(&env);
     shell.run(&format!("tessera login --user admin --password '{PASSWORD}'"));
     shell.run("tessera backup new-key backup.key");
-    wait_until("all three nodes vote", || !codes(&shell.doctor().1).contains(&"no_spare_voter"));
+    wait_until("all three nodes are voters", || !codes(&shell.doctor().1).contains(&"no_spare_voter"));
     let mut expected = vec!["admin_mfa_missing", "admin_without_token", "no_recent_backup", "plain_http"];
     assert_eq!(codes(&shell.doctor().1), expected, "a new cluster");
 
@@ -109,7 +109,7 @@ fn each_printed_fix_removes_its_finding() {
     }
     env.resume();
     let shell = Shell(&env);
-    wait_until("nothing is found", || stdout(&shell.command("tessera doctor")) == "no problems found\n");
+    wait_until("doctor passes", || stdout(&shell.command("tessera doctor")) == "no problems found\n");
 
     env.kill(3);
     wait_until("the lost node is reported", || {

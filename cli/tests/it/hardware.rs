@@ -190,7 +190,7 @@ fn program_yubikeys(fixture: &Fixture, first_otp: fn(&[u8]) -> String) -> Vec<St
     let key = BASE32_NOPAD.decode(input.lines().next().unwrap().as_bytes()).unwrap();
     assert!(fixture.is_accepted("UBOM1382015_2", &first_otp(&key)));
     assert_eq!(program("--mode aes --prefix ecebeeejedecebeg"), "UBAM1382015_1\n");
-    assert!(fixture.is_accepted("UBAM1382015_1", AES_OTP), "the key that was read back");
+    assert!(fixture.is_accepted("UBAM1382015_1", AES_OTP), "ykman's key must be enrolled");
     assert_eq!(program("--mode static --slot 2"), "UBSM1382015_2\n");
     assert!(fixture.is_accepted("UBSM1382015_2", fixture.recorded("typed").lines().next().unwrap()));
     assert_eq!(program("--challenge-response"), "UBOM1382015_1\n");

@@ -12,7 +12,7 @@ use crate::support::WAIT_LIMIT;
 /// Lowers the open file limit for the node, which needs a few hundred descriptors itself.
 const FILES: &str = "ulimit -n 600; exec \"$0\" \"$@\"";
 
-/// Wraps a command so that it runs under [`FILES`].
+/// Wraps a command so that it runs under [`ULIMIT_WRAPPER`].
 fn with_few_files(command: &Command) -> Command {
     let mut limited = Command::new("/bin/sh");
     limited.args(["-c", FILES]).arg(command.get_program()).args(command.get_args());
@@ -42,6 +42,6 @@ fn idle_connections_neither_crash_a_node_nor_block_clients() {
     }
     let url = format!("http://127.0.0.1:{http}");
     json(&["cluster", "snapshot", "--url", &url, "--user", "admin", "--password", PASSWORD, "--json"], &home);
-    assert!(is_ready(&http), "the node needs files for its snapshot");
+    assert!(is_ready(&http), "the node ran out of file descriptors during the snapshot");
     dev.stop();
 }

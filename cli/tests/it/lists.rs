@@ -8,14 +8,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use crate::dev::{Dev, PASSWORD, cluster_file, json};
 use crate::support::WAIT_LIMIT;
 
-/// How much ten lists may add to a node's memory. With 100,000 tokens they are a gigabyte of text.
+/// Memory growth allowed while serving ten token lists, which total a gigabyte of text with 100,000 tokens.
 const GROWTH_KIB: u64 = 150 * 1024;
 
 /// A response's status line and headers, and its body length (`None` if truncated).
 struct Reply {
     head: String,
     length: Option<usize>,
-    /// The last bytes.
+    /// The last 200 bytes of the body.
     end: String,
 }
 
@@ -63,7 +63,7 @@ fn concurrent_lists_are_complete_and_do_not_block_logins() {
     list_ten_times_during_logins(2000);
 }
 
-#[expect(clippy::print_stdout, reason = "the figures are for people to read")]
+#[expect(clippy::print_stdout, reason = "the test prints its measurements")]
 pub(crate) fn list_ten_times_during_logins(token_count: usize) {
     let temp = tempfile::tempdir().unwrap();
     let (directory, file) = (temp.path().join("dev"), temp.path().join("tokens.csv"));
@@ -112,12 +112,12 @@ pub(crate) fn list_ten_times_during_logins(token_count: usize) {
             continue;
         }
         assert!(head.starts_with("HTTP/1.1 200"), "{head}");
-        // A record has 900 bytes.
+        // Each token record is about 900 bytes.
         assert!(length.is_some_and(|length| length > token_count * 500), "{length:?} {end}");
         assert!(end.contains("\"id\": 1\n}"), "{end}");
         complete_count += 1;
     }
-    println!("{complete_count} whole lists, {logins} logins, {growth} KiB more than {before} KiB");
+    println!("{complete_count} complete lists, {logins} logins, {growth} KiB more than {before} KiB");
     assert!(complete_count > 0);
     assert!(growth < GROWTH_KIB, "{growth} KiB more than {before} KiB");
     dev.stop();

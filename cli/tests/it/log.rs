@@ -1,4 +1,4 @@
-//! The log of a running node.
+//! Tests the log output of a running node.
 
 use std::fs::{self, File};
 use std::io::{Read as _, Write as _};

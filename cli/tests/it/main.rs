@@ -1,10 +1,10 @@
-//! The binary as its users run it.
+//! End-to-end tests of the `tessera` binary.
 
 #![expect(
     clippy::unwrap_used,
     clippy::indexing_slicing,
     clippy::panic,
-    reason = "the helpers of the tests may fail like the tests"
+    reason = "test support code may panic"
 )]
 
 mod audit;

@@ -38,7 +38,7 @@ sys.exit(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
 /// An administrator with their own home directory.
 pub(crate) struct Operator<'a> {
     pub(crate) home: &'a Path,
-    /// `TESSERA_URL`, unless it is empty.
+    /// The value for `TESSERA_URL`; empty leaves the variable unset.
     pub(crate) url: &'a str,
 }
 

@@ -177,7 +177,7 @@ async fn logins_do_not_wait_for_unrelated_servers() {
     }
     for otp in &OTPS[1..] {
         log_in(otp).await;
-        // The next round runs in the middle of other logins.
+        // Wait until the other logins are under way, so that the next round overlaps with them.
         timeout(WAIT_LIMIT, refused.acquire_many(2)).await.unwrap().unwrap().forget();
     }
     assert!(!gina.is_finished(), "the logins waited for the mail server");

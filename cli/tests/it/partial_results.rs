@@ -37,7 +37,7 @@ fn with_three_realms(temp: &Path) -> DevCluster {
         env.run_ok(&[&import[..], &["--plaintext-passwords"]].concat());
         env.run_ok(&["realm", "set", realm, "--resolver", resolver]);
     }
-    // The office's users, under another name.
+    // A second realm with the same users as `office`.
     env.run_ok(&["realm", "set", "vpn", "--resolver", "staff"]);
     for (serial, owner, realm) in [("O1", "alice", "office"), ("V1", "bob", "vpn"), ("S1", "alice", "shop")] {
         let init = ["token", "init", "--serial", serial, "--owner", owner, "--realm", realm];

@@ -65,7 +65,7 @@ impl Fixture {
         self.clients[node].call(Method::Post, path, form).await.map_err(|error| error.to_string())
     }
 
-    /// Sets a policy, each time on another node.
+    /// Sets a policy, using a different node on each call.
     pub(crate) async fn policy(&mut self, scope: &str, action: &str) {
         self.policy_for("P", scope, action, &[]).await;
     }
@@ -222,7 +222,7 @@ async fn authorization(env: &mut Fixture) {
     env.delete_policy("P").await;
 }
 
-/// The callback URLs shown by tokens.
+/// Checks that challenges include the callback URL from the policy.
 async fn callbacks(env: &mut Fixture) {
     let init = [("type", "ocra2"), ("serial", "O1"), ("otpkey", SEED), ("pin", "1234"), ("user", "hans")];
     env.post(0, "/admin/init", &init).await.unwrap();
@@ -251,7 +251,7 @@ async fn exceed(env: &mut Fixture) {
     env.delete_policy("P").await;
 }
 
-/// The leader changes after one attempt too many: the token is disabled once, with the same counters everywhere.
+/// Changes the leader after a token exceeds its usage limit. All nodes must keep the same state and fail counter.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_token_is_disabled_only_once_across_a_leader_change() {
     let mut env = Fixture::start(3).await;
@@ -302,7 +302,7 @@ async fn enrollment(env: &mut Fixture) {
     env.delete_policy("P").await;
 }
 
-/// Rights set on one node apply on the others immediately.
+/// Permissions set on one node apply on the others immediately.
 async fn rights(env: &mut Fixture) {
     env.policy_for("A", "admin", "show, enable", &[("user", "admin"), ("realm", "r1")]).await;
     for node in 0..env.clients.len() {

@@ -50,7 +50,7 @@ fn a_removed_node_discards_its_identity_without_the_cluster() {
     std::fs::write(directory.path().join("data/removed"), "").unwrap();
     let again = run_as_admin(&closed_port, &provision);
     assert!(stderr(&again).contains("node 3 was removed from the cluster"), "{}", stderr(&again));
-    assert!(stderr(&again).contains("no cluster found"), "it tries to join again: {}", stderr(&again));
+    assert!(stderr(&again).contains("no cluster found"), "must try to rejoin: {}", stderr(&again));
     assert!(
         directory.path().join("data.removed/identity").exists() && !directory.path().join("data").exists()
     );

@@ -1,4 +1,4 @@
-//! `tessera resolver add`, with answers at a real terminal.
+//! Tests the interactive prompts of `tessera resolver add` on a pseudo-terminal.
 
 use std::process::Command;
 
@@ -39,7 +39,7 @@ fn a_database_and_a_directory_are_added_at_a_terminal() {
     let users = json(&["user", "list", "--realm", "people", "--json"], home);
     assert_eq!(users[0]["username"], "carol", "{users}");
 
-    // Setting up a directory does not contact it.
+    // Adding an LDAP resolver with `--no-test` does not contact the server.
     let closed_port = ClosedPort::new();
     let answers = format!("ldap|corp|ldap://{}|dc=x|cn=otp|geheim", closed_port.address);
     let output = answered(&answers, &["--no-test"]);

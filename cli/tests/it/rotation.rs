@@ -136,7 +136,7 @@ fn the_cluster_key_is_replaced_while_users_log_in() {
     let rotated = env.json(&["key", "rotate", "--to", "2"]);
     let during = load.logins();
     assert_eq!((&rotated["current"], &rotated["removable"]), (&2.into(), &serde_json::json!([1])));
-    wait_until("users go on", || load.logins() >= during + 60);
+    wait_until("logins continue", || load.logins() >= during + 60);
     runtime.block_on(load.finish());
     let unanswered = UNANSWERED.load(Ordering::Relaxed) - unanswered;
     assert!(unanswered == 0 || env.term() != term, "{unanswered} logins without an answer, and no election");
@@ -148,7 +148,7 @@ fn the_cluster_key_is_replaced_while_users_log_in() {
     for file in [&shared, &own] {
         env.run_ok(&["key", "remove", file, "1"]);
     }
-    wait_until("all nodes have forgotten the old key", || nodes_with_key(&env, 1) == 0);
+    wait_until("all nodes have unloaded the old key", || nodes_with_key(&env, 1) == 0);
     let check = |client: &Client, counter: usize| {
         for number in 0..UNUSED_TOKENS {
             assert!(runtime.block_on(accepted(client, number, counter)), "{}", serial(number));

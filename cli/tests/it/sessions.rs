@@ -72,7 +72,7 @@ fn confirms_node_removal(operator: &Operator<'_>) {
 }
 
 fn prompts_for_secrets(operator: &Operator<'_>) {
-    // A typo is noticed, and the input is not shown.
+    // A mismatched confirmation is detected, and the input is not echoed.
     let add = ["admin", "add", "eve", "--new-password", "-"];
     let (code, output) =
         operator.run_on_terminal(&add, "first secret|frist secret|second secret|second secret");

@@ -1,4 +1,4 @@
-//! Running the binary.
+//! Utilities for running the `tessera` binary in tests.
 
 use std::net::{TcpListener, TcpStream};
 use std::process::{Command, Output};
@@ -9,7 +9,7 @@ pub(crate) const WAIT_LIMIT: Duration = Duration::from_secs(120);
 /// The request timeout for commands, equal to [`WAIT_LIMIT`].
 pub(crate) const TIMEOUT: &str = "--timeout=120";
 
-/// A command of the binary, isolated from the developer's environment.
+/// Builds a `tessera` command, isolated from the developer's environment.
 pub(crate) fn tessera(arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_tessera"));
     command.args(arguments);

@@ -143,7 +143,7 @@ fn gets_errors_for_missing_objects(operator: &Operator<'_>) {
     let (code, output) = operator.run_on_terminal(&["token", "list", "--realm", "new"], "");
     assert_eq!((code, output.as_str()), (Some(1), "tessera: there is no realm new\r\n"));
     let (_, output) = operator.run_on_terminal(&["token", "list", "--owner", "nobody"], "");
-    assert!(output.contains("no resolver lists a user nobody"), "{output}");
+    assert!(output.contains("user nobody was not found"), "{output}");
 }
 
 /// Terminals get the short form, while scripts get the full, stable output.
@@ -188,7 +188,7 @@ fn enrolls_a_phone(operator: &Operator<'_>) {
     assert_eq!(code, Some(0), "{output}");
     // The cluster has no domain name to use as the issuer.
     assert!(output.contains("otpauth://totp/Tessera:bob?secret="), "{output}");
-    // The dark border of the QR code's upper left corner, after the light one.
+    // The top edge of the QR code's upper left finder pattern, after the quiet zone.
     assert!(output.contains("\u{1b}[30;107m    █▀▀▀▀▀█ "), "{output}");
 }
 
@@ -196,7 +196,7 @@ fn enrolls_a_serial_again(operator: &Operator<'_>) {
     operator.run_ok(&["token", "init", "--type", "totp", "--owner", "bob", "--serial", "PHONE"]);
     let again =
         |arguments: &[&str]| operator.run_script(&[&["token", "init", "--type"], arguments].concat()).0;
-    assert_eq!(again(&["totp", "--serial", "PHONE"]), Some(2), "the phone would show wrong OTPs");
+    assert_eq!(again(&["totp", "--serial", "PHONE"]), Some(2), "a new seed requires --genkey");
     // The second step of a rollout: the server checks the code.
     let app = ["ocra2", "--serial", "APP"];
     assert_eq!(again(&[&app[..], &["--genkey", "--shared-secret"]].concat()), Some(0));

@@ -67,7 +67,7 @@ struct Device {
     /// The next value, valid for one login.
     next: Box<dyn FnMut() -> Response>,
     wrong: &'static str,
-    /// The type has no replay protection: passwords.
+    /// True for password tokens, which have no replay protection.
     repeats: bool,
     /// The value used for the last login, and the transaction it answered.
     used: Option<(Response, Option<String>)>,
@@ -262,7 +262,7 @@ async fn exercise(device: &mut Device, nodes: &[Client; 3]) {
     assert!(device.login_next(third).await, "{serial}: after the reset");
 }
 
-/// Waits for a leader other than `former` and returns its ID.
+/// Waits for a leader other than `old_leader` and returns its ID.
 fn leader(url: &str, home: &Path, old_leader: Option<u64>) -> u64 {
     let deadline = Instant::now() + WAIT_LIMIT;
     let status = ["cluster", "status", "--url", url, "--user", "admin", "--password", PASSWORD, "--json"];
@@ -306,10 +306,10 @@ async fn every_token_type_works_across_nodes_and_leader_changes() {
     leader(&urls[left[0]], &home, Some(old_leader));
     for device in &mut devices {
         let again = device.replay(&nodes[left[0]]).await;
-        assert_eq!(again, device.repeats, "{}: a replay at the new leader's", device.serial);
-        assert!(device.login_next(&nodes[left[1]]).await, "{}: after the change", device.serial);
+        assert_eq!(again, device.repeats, "{}: replay after failover", device.serial);
+        assert!(device.login_next(&nodes[left[1]]).await, "{}: login after failover", device.serial);
         let again = device.replay(&nodes[left[0]]).await;
-        assert_eq!(again, device.repeats, "{}: and its replay", device.serial);
+        assert_eq!(again, device.repeats, "{}: replay of the new login", device.serial);
     }
     cluster.stop();
 }

@@ -8,7 +8,7 @@ use crate::freeradius::{FreeRadius, OTP, PASSWORD, SECRET, program};
 use crate::policies::{Fixture, SECOND_OTPS, SECOND_SEED};
 use crate::support::ClosedPort;
 
-/// The token's PIN when it is checked here; the second cluster has a different one.
+/// The PIN that the local cluster checks; the second cluster uses a different one.
 const PIN: &str = "local";
 
 impl Fixture {
@@ -19,7 +19,7 @@ impl Fixture {
         self.post(1, "/admin/init", &[&own, parameters].concat()).await.unwrap();
     }
 
-    /// Triggers a challenge from the other server and returns its message; the answer must log in at another node.
+    /// Triggers an upstream challenge, answers it on a different node, and returns the challenge message.
     async fn answer_challenge(&mut self, pass: &str, answer: &str) -> String {
         self.policy("authentication", "challenge_response=*").await;
         let reply = self.ask(&[("user", "hans"), ("pass", pass)]).await;

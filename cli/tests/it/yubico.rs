@@ -17,7 +17,7 @@ pub(crate) const IDENTITY: &str = "vvincredible";
 
 const MODHEX: &str = "cbdefghijklnrtuv";
 
-/// The key's OTP with this number.
+/// Returns the YubiKey's nth OTP.
 pub(crate) fn otp(number: usize) -> String {
     IDENTITY.chars().chain(MODHEX.chars().cycle().skip(number).take(32)).collect()
 }
@@ -59,7 +59,7 @@ fn answer(mut stream: TcpStream, seen: &mut BTreeSet<String>) -> std::io::Result
     let mut lines =
         vec![format!("nonce={}", value("nonce")), format!("otp={otp}"), format!("status={status}")];
     if status == "BAD_OTP" {
-        // Yubico's own program leaves out nonce and OTP here.
+        // Yubico's server omits the nonce and OTP for this status.
         lines.drain(..2);
     }
     let mac = Hmac::<Sha1>::new_from_slice(SECRET).unwrap().chain_update(lines.join("&")).finalize();

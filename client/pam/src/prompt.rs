@@ -27,7 +27,7 @@ impl Prompt {
             let line = match token_type.as_str() {
                 "fido2" | "u2f" | "qr" => continue,
                 _ if field("enrollment_url").is_some() => continue,
-                "ocra2" => format!("Your response to {}", field("challenge").unwrap_or_default()),
+                "ocra2" => format!("Response to challenge {}", field("challenge").unwrap_or_default()),
                 _ => token.message.clone(),
             };
             awaits_push |= token_type == "push";

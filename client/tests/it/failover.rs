@@ -114,7 +114,7 @@ async fn retryable_requests_are_hedged_when_a_node_freezes() {
     let second = Server::start(|_| value("{}")).await;
     let client = builder().urls([&frozen.url, &second.url]).timeout(100 * TEST_TIMEOUT).build().unwrap();
     let realms = tokio::time::timeout(TEST_TIMEOUT, client.list_realms()).await;
-    assert_eq!(realms.expect("it waits for the frozen node").unwrap(), Vec::new());
+    assert_eq!(realms.expect("the request should be hedged").unwrap(), Vec::new());
     assert_eq!((frozen.received().len(), second.received().len()), (1, 1));
 }
 

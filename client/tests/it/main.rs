@@ -3,7 +3,7 @@
 #![expect(
     clippy::unwrap_used,
     clippy::indexing_slicing,
-    reason = "the helpers of the tests may fail like the tests"
+    reason = "test support code may panic"
 )]
 
 mod api;

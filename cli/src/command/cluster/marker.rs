@@ -31,7 +31,7 @@ const SERVICE_ACCOUNT_DIR: &str = "/var/run/secrets/kubernetes.io/serviceaccount
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long to retry an unresponsive API server before bootstrapping without the marker.
 const API_RETRY_TIMEOUT: Duration = Duration::from_secs(30);
-/// How long to cache the finding that another machine owns the marker.
+/// How long to wait before rechecking a marker that belongs to another machine.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// The marker's key for the founder's nonce. The pod manifest exposes it as an environment variable.
 const FOUNDER_KEY: &str = "founder";

@@ -24,7 +24,7 @@ alice:$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4:1001:1001:Alice Exa
 bob:$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4:1002:1002:Bob Example,,+49 151 2,+49 30 2,bob@example.com:/home/bob:/usr/sbin/nologin
 ";
 
-/// The self-service actions that the demo users are allowed.
+/// The self-service actions that the demo users may perform.
 const SELFSERVICE: &str = "enrollTOTP, enrollTAN, setOTPPIN, setDescription, verify, resync, reset, disable, enable, delete, \
                            history, fresh_factor=5m";
 

@@ -1,4 +1,4 @@
-//! The warning that a scope's first policy takes rights away from the administrators it does not name.
+//! Warns that the first policy in a scope revokes the permissions of all administrators it does not name.
 
 use tessera_client::{Client, Policy, PolicyFilter};
 use tessera_core::policy::Scope;

@@ -104,7 +104,7 @@ impl Add {
         let mut settings = Settings(serde_json::from_str(config).unwrap_or_default());
         let channels = [Channel::Sms, Channel::Email, Channel::Voice, Channel::Push];
         let known_class = channels.into_iter().find_map(|channel| ProviderClass::find(channel, &class));
-        // Before, so that these values are not prompted for, and after, so that they override the flags.
+        // Apply `--set` twice: first to suppress the prompts for its values, then to override the other flags.
         self.set.iter().for_each(|(key, value)| settings.set(key, value.clone()));
         if let Some(class) = known_class {
             self.fill(&mut settings, class, existing.is_some())?;
@@ -174,7 +174,7 @@ impl Add {
         exists: bool,
     ) -> anyhow::Result<()> {
         let is_set = !settings.text(field.key).is_empty() || self.set.iter().any(|(key, _)| key == field.key);
-        // The default sender of email is only a placeholder.
+        // The default sender address is only a placeholder.
         let is_required = (field.presence == Presence::Required && !is_local(class))
             || (class == ProviderClass::SmtpEmail && field.role == Some(Role::Sender));
         // REST providers have no default parameter names, so they get those of HTTP providers.
@@ -221,7 +221,7 @@ fn is_local(class: ProviderClass) -> bool {
     by_role(fields(class), Role::Server).is_none()
 }
 
-/// A provider's settings while they are being assembled. A dot in a key separates an object from its member.
+/// A provider's settings under construction. A dotted key refers to a field of a nested object.
 struct Settings(Map<String, Value>);
 
 impl Settings {

@@ -10,7 +10,6 @@ use tokio::task::JoinSet;
 use crate::exit::is_transient;
 use crate::output::{self, Format};
 
-/// Maximum number of concurrent requests.
 const TASKS: usize = 8;
 /// Maximum number of attempts per request while the cluster is unreachable.
 const ATTEMPTS: u32 = 6;

@@ -29,7 +29,6 @@ pub(super) fn examples(command: &str) -> String {
     )
 }
 
-/// A change to tokens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Change {
     Enable,
@@ -292,7 +291,7 @@ mod tests {
         let disabled = |selection: Selection| !selection.needs_listing(Change::Disable);
         assert!(disabled(selection(Some("A"), None)) && disabled(selection(None, Some("alice"))));
         assert!(!disabled(selection(Some("A*"), None)) && !disabled(selection(None, Some("a*"))));
-        assert!(!disabled(selection(None, None)), "a realm alone");
+        assert!(!disabled(selection(None, None)), "a realm-only selection needs a listing");
         assert!(!disabled(Selection { dry_run: true, ..selection(Some("A"), None) }));
         assert!(!disabled(Selection { filter: Some("x".to_owned()), ..selection(Some("A"), None) }));
         assert!(
