@@ -103,7 +103,7 @@ fn hardware_tokens_come_with_their_users(files: &Files<'_>) {
     assert!(output.contains("6 digits, sha1, 60 s  bob"), "{output}");
     assert!(!output.contains(BASE32) && !output.contains(HEX), "{output}");
     assert!(
-        output.ends_with("dry run: 2 created, 0 replaced, 0 unchanged, 0 failed, 0 skipped\n"),
+        output.ends_with("would be: 2 created, 0 replaced, 0 unchanged, 0 failed, 0 skipped\n"),
         "{output}"
     );
     assert_eq!(files.operator.serials(&[]), Vec::<String>::new());

@@ -259,7 +259,7 @@ impl Import {
         }
         let counted: Vec<String> =
             counts.iter().map(|(outcome, count)| format!("{count} {outcome}")).collect();
-        let prefix = if self.dry_run { "dry run: " } else { "" };
+        let prefix = if self.dry_run { "would be: " } else { "" };
         output::line(&format!("{prefix}{}", counted.join(", ")));
         Ok(())
     }
