@@ -42,7 +42,7 @@ pub struct Options {
     /// Uses the `wan` timing profile, because a busy machine causes spurious elections with `lan`. Set by scenarios
     /// that cannot tolerate them and by those that `./test` runs.
     pub wan_timing: bool,
-    /// The program that the nodes start with, instead of the one under test.
+    /// If set, the nodes initially run this binary instead of the one under test.
     pub initial_program: Option<PathBuf>,
 }
 
@@ -126,12 +126,12 @@ impl Cluster {
         self.level = Some(level);
     }
 
-    /// Sets the program of the nodes and commands that start from now on.
+    /// Sets the binary for all nodes and commands started after this call.
     pub fn set_program(&mut self, program: &Path) {
         program.clone_into(&mut self.program);
     }
 
-    /// Sets the `node.zone` of a node from its next start on.
+    /// Sets a node's `node.zone`, effective from its next start.
     pub fn set_zone(&mut self, id: u64, zone: &str) {
         self.zones.insert(id, zone.to_owned());
     }
@@ -140,7 +140,7 @@ impl Cluster {
         &self.history
     }
 
-    /// Returns the network between its nodes. After changing it, call [`Cluster::record_quorum`].
+    /// Returns the network between the nodes. After changing it, call [`Cluster::record_quorum`].
     pub fn network(&self) -> &Network {
         &self.network
     }

@@ -18,7 +18,7 @@ use crate::wait;
 /// How long responses are held before being dropped. Shorter than the election timeout (450 ms), to avoid an election.
 const RESPONSE_HOLD_TIME: Duration = Duration::from_millis(250);
 
-/// A node with a full disk stops at its next write, if there is one within this time.
+/// How long to wait for a node with a full disk to exit, which it does on its next write.
 const DISK_FULL_LIMIT: Duration = Duration::from_secs(3);
 
 /// 4 Mbit/s, in bytes per second.
@@ -52,7 +52,7 @@ pub enum Fault {
     ResponsesLost,
     /// A node's disk is full.
     DiskFull,
-    /// A write to the disk of one node does not return.
+    /// Disk writes on one node block indefinitely.
     DiskHangs,
     /// The nodes are stopped (SIGTERM) and restarted one by one.
     RollingRestart,
@@ -64,7 +64,7 @@ pub enum Fault {
     ClockStep,
     /// A node's disk is slow.
     SlowDisk,
-    /// All disks are so slow that votes miss their usual timeout.
+    /// All disks are so slow that persisting a vote exceeds the usual timeout.
     SlowDisks,
     /// All links are throttled.
     LowBandwidth,
@@ -215,12 +215,12 @@ struct Roles {
     leader: u64,
     /// A randomly chosen follower.
     follower: u64,
-    /// All but the leader.
+    /// All nodes except the leader.
     others: Vec<u64>,
 }
 
 impl Roles {
-    /// Without a leader, a random node is treated as one.
+    /// Determines the current roles. If there is no leader, a random node stands in for it.
     async fn find(cluster: &Cluster, rng: &mut SeededRng) -> Result<Self> {
         let ids = cluster.ids();
         let known = cluster.current_leader().await;
@@ -255,7 +255,7 @@ async fn drop_responses(cluster: &Cluster, roles: &Roles) {
     }
 }
 
-/// Fills a node's disk. The node may not write, and thus stop, in time; healing restarts it either way.
+/// Fills a node's disk. The node exits only if it writes before the timeout; healing restarts it either way.
 async fn disk_full(
     cluster: &mut Cluster,
     rng: &mut SeededRng,

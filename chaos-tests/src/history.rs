@@ -62,7 +62,7 @@ pub struct Attempt {
     pub sent: SentOtp,
     /// The target node, or `None` if the client picked one itself.
     pub node: Option<u64>,
-    /// When it was sent, from the start of the history.
+    /// When the request was sent, relative to the start of the history.
     pub started: Duration,
     /// When the outcome was known.
     pub ended: Duration,
@@ -127,11 +127,11 @@ pub struct Outage {
     pub node: u64,
     /// When the signal was sent.
     pub from: Duration,
-    /// When the node was ready again; `None` while it is not.
+    /// When the node became ready again, or `None` if it is still down.
     pub until: Option<Duration>,
 }
 
-/// Everything seen so far.
+/// All requests, outages and faults recorded so far.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Record {
     pub attempts: Vec<Attempt>,
@@ -203,7 +203,7 @@ impl History {
         self.start.elapsed()
     }
 
-    /// Returns a copy of everything seen so far.
+    /// Returns a snapshot of the history.
     pub fn record(&self) -> Record {
         self.lock().clone()
     }
@@ -220,7 +220,7 @@ impl History {
         self.lock().reads.push(reading);
     }
 
-    /// Records whether there is a majority from now on.
+    /// Records whether the cluster currently has a quorum.
     pub fn set_quorum(&self, exists: bool) {
         let from = self.now();
         let majorities = &mut self.lock().quorum_changes;

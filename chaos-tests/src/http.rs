@@ -42,7 +42,7 @@ async fn exchange(url: &str, path: &str, form: Option<&str>) -> Result<Response>
     Ok(Response { status, body, elapsed: started.elapsed() })
 }
 
-/// Status and body. Chunked bodies are not decoded: all that matters here is whether there is one.
+/// Splits a response into status and body. Chunked bodies are not decoded, as tests only check whether a body exists.
 fn split(bytes: &[u8]) -> Result<(u16, Vec<u8>)> {
     let end = bytes
         .windows(4)

@@ -1,19 +1,18 @@
 //! A linearizability checker.
 //!
 //! A history is *linearizable* (Herlihy and Wing, "Linearizability: a correctness condition for concurrent objects",
-//! 1990) if every request can be given one moment between its sending and its answer at which it took effect, such
-//! that all answers are those of a sequential object. The search is Wing and Gong's ("Testing and verifying
-//! concurrent objects", 1993) with Lowe's improvement ("Testing for linearizability", 2017): a branch ends when it
-//! reaches a set of placed requests and an object state seen before.
+//! 1990) if each request can be assigned an instant between its invocation and response such that all responses match
+//! those of a sequential object. The search is Wing and Gong's ("Testing and verifying concurrent objects", 1993) with
+//! Lowe's improvement ("Testing for linearizability", 2017): a branch is pruned when it reaches a combination of
+//! linearized requests and object state that was already visited.
 //!
-//! A request of unknown outcome has no answer to explain and no end: it may have taken effect at any moment after it
-//! was sent, or never.
+//! A request with an unknown outcome may have taken effect at any time after it was sent, or never.
 
 use std::collections::HashSet;
 use std::hash::Hash;
 use std::time::Duration;
 
-/// The sequential object.
+/// The sequential model that a history is checked against.
 pub trait Specification {
     type State: Clone + Eq + Hash;
     /// A request and its response, if any.
@@ -269,7 +268,7 @@ mod tests {
             expect(&[call(0, 10, Write(5)), call(1, 9, Read(seen))], Verdict::Linearizable);
         }
         expect(&[call(0, 10, Write(5)), call(1, 9, Read(7))], Verdict::NotLinearizable(1));
-        // A request sent at the very moment of another's answer counts as concurrent.
+        // A request sent exactly when another one completes counts as concurrent.
         expect(&[call(0, 10, Write(5)), call(10, 12, Read(0))], Verdict::Linearizable);
     }
 

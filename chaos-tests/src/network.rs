@@ -30,13 +30,13 @@ use crate::wait;
 /// Read buffer size in bytes.
 const CHUNK: usize = 64 * 1024;
 
-/// Chunks in transit; beyond this the sender has to wait, as on a real link.
+/// Maximum number of chunks in transit. Beyond this the sender blocks, as on a real link.
 const IN_FLIGHT: usize = 64;
 
 /// How long to wait when accepting a connection has failed.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 
-/// The least time TCP waits before it retransmits a lost packet (Linux: `TCP_RTO_MIN`).
+/// TCP's minimum retransmission timeout (`TCP_RTO_MIN` on Linux).
 const RETRANSMISSION: Duration = Duration::from_millis(200);
 
 /// The current state of a link, in one direction.
@@ -335,7 +335,7 @@ mod tests {
     use super::*;
     use crate::scenario::block_on;
 
-    /// Sends and expects the echo.
+    /// Sends `text` and returns true if it is echoed back.
     async fn echoes(stream: &mut TcpStream, text: &[u8]) -> bool {
         let mut answer = vec![0; text.len()];
         stream.write_all(text).await.is_ok() && stream.read_exact(&mut answer).await.is_ok() && answer == text

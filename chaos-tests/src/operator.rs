@@ -23,9 +23,9 @@ pub struct JoinToken {
 /// How a new node finds its cluster.
 #[derive(Debug)]
 pub enum JoinMethod<'a> {
-    /// It waits for `tessera cluster join`.
+    /// The node waits for `tessera cluster join`.
     Command,
-    /// Its configuration names a peer and holds the token.
+    /// The node's configuration contains a peer address and the join token.
     Configuration {
         /// `host:port` of a member.
         peer: &'a str,
@@ -79,7 +79,7 @@ pub async fn run_expecting_error(cluster: &Cluster, nodes: &[u64], arguments: &[
 pub async fn join_token(cluster: &Cluster, nodes: &[u64], arguments: &[&str]) -> Result<JoinToken> {
     let all: Vec<&str> = ["cluster"].iter().chain(arguments).chain(&["--json"]).copied().collect();
     let stdout = run_ok(cluster, nodes, &all).await?;
-    serde_json::from_str(&stdout).with_context(|| format!("not a token: {stdout}"))
+    serde_json::from_str(&stdout).with_context(|| format!("failed to parse the join token: {stdout}"))
 }
 
 /// Replaces a lost node using the documented procedure. Returns the new node's ID once it is ready.

@@ -13,7 +13,7 @@ pub const DIGITS: u32 = 6;
 /// Length of a TOTP time step in seconds, the default of RFC 6238 section 4.1 and of `/admin/init`.
 pub const TIME_STEP: u64 = 30;
 
-/// Counters, or time steps around now, within which the OTPs of a token do not recur.
+/// Number of counters, or time steps around now, that are checked for repeated OTPs.
 const UNIQUE_OTP_RANGE: u64 = 200;
 
 /// Distance below which an OTP must not recur: more than the look-ahead of a login ([`crate::cluster::COUNT_WINDOW`])
@@ -25,13 +25,13 @@ const WRONG_OTP_DISTANCE: u64 = 2_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TokenKind {
-    /// RFC 4226: a counter of uses.
+    /// Counter-based (RFC 4226).
     Hotp,
-    /// RFC 6238: the number of the time step.
+    /// Time-based (RFC 6238).
     Totp,
 }
 
-/// The user's side of a token.
+/// A simulated OTP device.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Token {
     pub serial: String,

@@ -40,7 +40,7 @@ pub fn signal(signal: Signal, pids: &[u32]) -> Result<()> {
 /// Returns false once a process has ended, even if its parent has not collected its exit status yet.
 pub fn is_alive(pid: u32) -> bool {
     let Ok(stat) = fs::read_to_string(format!("/proc/{pid}/stat")) else { return false };
-    // The name in parentheses may hold anything; the state follows the last one (proc_pid_stat(5)).
+    // The process name may contain parentheses, so the state follows the last `)` (proc_pid_stat(5)).
     let state = stat.rsplit_once(')').and_then(|(_, rest)| rest.trim_start().chars().next());
     !matches!(state, None | Some('Z' | 'X'))
 }

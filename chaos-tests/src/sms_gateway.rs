@@ -87,7 +87,7 @@ async fn read(stream: &mut TcpStream) -> Result<(String, String)> {
     let mut request = Vec::new();
     loop {
         let length = stream.read_buf(&mut request).await?;
-        anyhow::ensure!(length > 0 && request.len() <= REQUEST_MAX, "no request");
+        anyhow::ensure!(length > 0 && request.len() <= REQUEST_MAX, "the request is truncated or too large");
         let text = String::from_utf8_lossy(&request);
         let Some((head, body)) = text.split_once("\r\n\r\n") else { continue };
         let content_length = head.lines().find_map(|line| {

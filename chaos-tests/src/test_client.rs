@@ -27,7 +27,7 @@ pub type Listing = BTreeMap<String, TokenCounters>;
 /// A client for one node, or for several, in which case it picks a node per request.
 #[derive(Debug, Clone)]
 pub struct TestClient {
-    /// The node; `None` for all.
+    /// The target node, or `None` if the client uses several.
     pub node: Option<u64>,
     client: Client,
     history: Arc<History>,
@@ -66,7 +66,7 @@ impl TestClient {
         acknowledged
     }
 
-    /// Sends the OTP of a counter.
+    /// Logs in with the OTP for `counter`.
     pub async fn login(&self, token: &Token, counter: u64) -> Outcome {
         self.check(token, SentOtp::Valid(counter), token.otp(counter)).await
     }
@@ -89,7 +89,7 @@ impl TestClient {
         self.record(&token.serial, token.kind, SentOtp::Valid(counter), started, outcome)
     }
 
-    /// Sends digits that are not an OTP.
+    /// Attempts a login with an invalid OTP.
     pub async fn wrong_login(&self, token: &Token, digits: &str) -> Outcome {
         self.check(token, SentOtp::Wrong, digits.to_owned()).await
     }

@@ -8,10 +8,10 @@ use anyhow::{Result, bail};
 /// How often a condition is checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
-/// The deadline of every wait and every request. It only guards against hanging, and says nothing about speed.
+/// Timeout for all waits and requests. It guards against hangs and is not a performance target.
 pub const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Polls `probe` until it returns a value. `what` describes the condition for the timeout error.
+/// Polls `probe` until it returns a value. `description` names the condition in the timeout error.
 pub async fn until<T, F, P>(description: &str, mut probe: P) -> Result<T>
 where
     P: FnMut() -> F,

@@ -8,7 +8,7 @@ const COUNT: u16 = 4000;
 
 /// Reserves consecutive ports, for TCP and UDP on every local address, until this process ends. Returns the first.
 ///
-/// The reservation is a UDP socket on a partner port, so it blocks other tests but not the server.
+/// Each port is reserved by binding a UDP socket at a fixed offset, which keeps other tests out but not the server.
 #[expect(clippy::panic, reason = "only tests and benchmarks call this")]
 pub fn free_ports(count: u16) -> u16 {
     let reserve = |port| {
@@ -16,7 +16,7 @@ pub fn free_ports(count: u16) -> u16 {
         UdpSocket::bind((Ipv4Addr::UNSPECIFIED, port)).ok()?;
         TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)).ok().map(|_| reservation)
     };
-    // The nodes of a test that has just ended may still call their peers, so each process starts at another port.
+    // Nodes of a finished test may still contact their peers, so each process starts at a different port.
     let end = COUNT - count;
     let start = u16::try_from(std::process::id().wrapping_mul(97) % u32::from(end)).unwrap_or_default();
     for first in (start..end).chain(0..start).map(|offset| FIRST + offset) {

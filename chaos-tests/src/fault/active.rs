@@ -82,7 +82,7 @@ impl ActiveFaults {
         operator::retry_while_unavailable(cluster, &others, &["cluster", "remove", &new_node.to_string()])
             .await?;
         let status = cluster.wait_for_exit(new_node).await?;
-        ensure!(status.success(), "the removed node {new_node} ended with {status}");
+        ensure!(status.success(), "the removed node {new_node} exited with {status}");
         cluster.remove_node(new_node);
         cluster.record_quorum();
         Ok(())

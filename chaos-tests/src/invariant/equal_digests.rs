@@ -54,7 +54,7 @@ pub fn violations(digests: &[NodeDigest]) -> Vec<String> {
         let other = first.entry(one.checkpoint).or_insert(one);
         if other.digest != one.digest {
             found.push(format!(
-                "at checkpoint {} node {} holds {} and node {} {}",
+                "at checkpoint {}, node {} has digest {} but node {} has {}",
                 one.checkpoint, other.node, other.digest, one.node, one.digest
             ));
         }

@@ -39,7 +39,7 @@ enum Operation {
     Read(TokenCounters),
 }
 
-/// Next acceptable counter, and refusals since the last success. The last accepted OTP, sent again, is not counted.
+/// The next acceptable counter and the fail count. Replaying the last accepted OTP does not count as a failure.
 type Counters = (u64, u64);
 
 impl Specification for HotpToken {
@@ -200,7 +200,7 @@ mod tests {
         expect(&refused, &[reading(5, 19, 0, 0)], 0);
     }
 
-    /// Each answer is right on its own, but together they need the counter to go back.
+    /// Each response is valid on its own, but together they imply that the counter decreased.
     #[test]
     fn detects_decreasing_counter() {
         let logins = [attempt(0, 9, 1, Valid(5), Accepted), attempt(20, 29, 2, Valid(7), Accepted)];
@@ -213,7 +213,7 @@ mod tests {
         let unknown = attempt(0, 9, 1, Valid(2), Unavailable);
         expect(&[unknown.clone(), attempt(10, 19, 2, Valid(2), Rejected)], &[reading(20, 29, 3, 0)], 0);
         expect(&[unknown.clone(), attempt(10, 19, 2, Valid(2), Accepted)], &[reading(20, 29, 3, 0)], 0);
-        // If it came after the other, it was refused and not counted.
+        // If the indeterminate attempt took effect second, it was rejected without counting as a failure.
         expect(&[unknown.clone(), attempt(10, 19, 2, Valid(2), Accepted)], &[reading(20, 29, 3, 1)], 1);
         expect(&[unknown, attempt(10, 19, 2, Valid(2), Rejected)], &[reading(20, 29, 0, 1)], 1);
     }

@@ -47,7 +47,7 @@ fn differences(listings: &[Listing]) -> Vec<String> {
         for serial in first.keys().chain(other.keys().filter(|serial| !first.contains_key(*serial))) {
             let (here, on_other) = (first.get(serial), other.get(serial));
             if here != on_other {
-                found.push(format!("{serial}: the first node shows {here:?}, node {position} {on_other:?}"));
+                found.push(format!("{serial}: the first node shows {here:?}, node {position} shows {on_other:?}"));
             }
         }
     }

@@ -37,7 +37,7 @@ fn violations_of_token(attempts: &[&Attempt]) -> Vec<String> {
         let next = used.map_or(0, |used| used.saturating_add(1));
         let within = attempt.kind == TokenKind::Totp || counter.saturating_sub(next) < COUNT_WINDOW;
         if !excused && within {
-            found.push(format!("a fresh OTP was refused: {attempt}"));
+            found.push(format!("a fresh OTP was rejected: {attempt}"));
         }
     }
     found

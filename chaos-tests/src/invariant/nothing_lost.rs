@@ -43,7 +43,7 @@ fn wrong_counter(serial: &str, attempts: &[&Attempt], counters: TokenCounters) -
     let in_range =
         u64::try_from(counters.next_counter).is_ok_and(|next| (at_least..=at_most).contains(&next));
     (!in_range).then(|| {
-        format!("{serial}: the counter is {}, it must be {at_least} to {at_most}", counters.next_counter)
+        format!("{serial}: the counter is {}, expected {at_least} to {at_most}", counters.next_counter)
     })
 }
 
@@ -75,7 +75,7 @@ fn wrong_fail_counter(serial: &str, attempts: &[&Attempt], counters: TokenCounte
     let in_range =
         usize::try_from(counters.fail_count).is_ok_and(|count| (at_least..=at_most).contains(&count));
     (!in_range).then(|| {
-        format!("{serial}: the fail counter is {}, it must be {at_least} to {at_most}", counters.fail_count)
+        format!("{serial}: the fail counter is {}, expected {at_least} to {at_most}", counters.fail_count)
     })
 }
 

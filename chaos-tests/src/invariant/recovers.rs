@@ -20,10 +20,10 @@ pub fn violations(record: &Record) -> Vec<String> {
         .filter(|span| unanswered(span))
         .map(|(from, answer, until)| {
             format!(
-                "a majority was connected from {} to {} ms, but the first answer came {}",
+                "a quorum was connected from {} to {} ms; first response: {}",
                 from.as_millis(),
                 until.as_millis(),
-                answer.map_or("not at all".to_owned(), |at| format!("at {} ms", at.as_millis()))
+                answer.map_or("none".to_owned(), |at| format!("at {} ms", at.as_millis()))
             )
         })
         .collect()
@@ -70,7 +70,7 @@ mod tests {
 
     const SECOND: u64 = 1000;
 
-    /// There is a majority from 0 s, none from 10 s, and one again from 20 s.
+    /// Checks a history in which quorum is lost at 10 s and regained at 20 s.
     #[track_caller]
     fn expect(attempts: &[crate::history::Attempt], violations: usize, recoveries: &[u64]) {
         let majority = |(seconds, exists)| QuorumChange { from: Duration::from_secs(seconds), exists };

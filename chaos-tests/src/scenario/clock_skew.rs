@@ -1,7 +1,7 @@
 //! Steps the nodes' wall clocks, including the leader's, by seconds, hours and days during TOTP logins.
 //!
-//! One wrong clock changes nothing, even if its node becomes the leader or the cluster starts with it. When all are
-//! wrong the cluster follows them, and recovers soon after they do.
+//! One wrong clock has no effect, even on the leader or at startup. If all clocks are wrong, cluster time follows
+//! them and recovers soon after they are corrected.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ const SECOND: i64 = 1_000;
 const HOUR: i64 = 3_600 * SECOND;
 const DAY: i64 = 24 * HOUR;
 
-/// Longer than a node's last readings of other clocks stay valid.
+/// Long enough for a node's readings of its peers' clocks to expire.
 const SETTLE_TIME: Duration = Duration::from_millis(1_500);
 
 /// Steps every node's clock, then all of them.
@@ -55,7 +55,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     cluster.clear_fault(successor, "clock-step-ms")?;
     wait::pause(SETTLE_TIME).await;
 
-    // Done after the restart, to use the first minute, in which a node does not move the state's time backwards.
+    // Run this right after the restart: during its first minute, a node does not move the state's time backwards.
     for node in cluster.ids() {
         for step in [90 * SECOND, 5 * HOUR, DAY, -DAY] {
             scenario::progress(cluster, &format!("the clock of node {node} steps by {step} ms"));
@@ -104,7 +104,7 @@ pub async fn cold_start() -> Result<ScenarioReport> {
         cluster.launch(1)?;
         cluster.launch(2)?;
         let url = cluster.url(1)?.to_owned();
-        wait::until("the first two to have a leader", || async {
+        wait::until("the first two nodes to elect a leader", || async {
             let answer = http::request(&url, "/readyz", None).await.ok()?;
             (answer.status == 200 || String::from_utf8_lossy(&answer.body).contains("time is not known"))
                 .then_some(())
@@ -139,7 +139,7 @@ impl Users {
     /// Logs in once on every node.
     async fn log_in(&mut self, node_clients: &[TestClient], when: &str) -> Result<()> {
         for client in node_clients {
-            let token = self.tokens.next().context("there are too few tokens")?;
+            let token = self.tokens.next().context("ran out of test tokens")?;
             let outcome = client.login(&token, oracle::time_step()).await;
             ensure!(
                 outcome == Outcome::Accepted,

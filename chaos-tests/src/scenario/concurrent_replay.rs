@@ -1,4 +1,4 @@
-//! The same fresh OTP of every token is sent to all three nodes at the same instant: one acceptance each.
+//! Sends each token's next OTP to all three nodes concurrently. Exactly one request must be accepted.
 
 use anyhow::{Result, ensure};
 use futures::stream::{self, StreamExt as _};
@@ -42,12 +42,12 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     invariant::check_history(&record)?;
     ensure!(
         record.count(&Outcome::Accepted) == 1_050,
-        "{} acceptances of 1050 OTPs",
+        "expected 1050 accepted logins, got {}",
         record.count(&Outcome::Accepted)
     );
     ensure!(
         record.count(&Outcome::Rejected) == 2_100,
-        "{} refusals of 2100",
+        "expected 2100 rejected logins, got {}",
         record.count(&Outcome::Rejected)
     );
 
@@ -63,7 +63,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     invariant::ensure_none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }
 
-/// Sends one OTP of every token to all sites and counts the acceptances.
+/// Sends one OTP per token to all nodes and checks that it is accepted exactly once.
 async fn one_acceptance_each(
     node_clients: &[TestClient],
     tokens: &[Token],
@@ -79,7 +79,7 @@ async fn one_acceptance_each(
         let accepted = outcomes.iter().filter(|outcome| **outcome == Outcome::Accepted).count();
         ensure!(
             accepted == 1,
-            "{} of 3 requests with one OTP of {} were accepted: {outcomes:?}",
+            "{} of 3 requests with the same OTP for {} were accepted: {outcomes:?}",
             accepted,
             token.serial
         );

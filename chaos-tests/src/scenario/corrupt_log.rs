@@ -96,7 +96,7 @@ fn largest_segment(data_dir: &Path) -> Result<PathBuf> {
         }
     }
     segments.sort();
-    Ok(segments.pop().with_context(|| format!("no write-ahead log below {}", data_dir.display()))?.1)
+    Ok(segments.pop().with_context(|| format!("no write-ahead log found in {}", data_dir.display()))?.1)
 }
 
 /// Corrupts a few bytes in the used part of a segment and returns their offset.

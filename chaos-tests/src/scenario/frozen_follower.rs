@@ -37,7 +37,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         .iter()
         .find(|client| client.node == Some(leader))
         .cloned()
-        .context("no client of the leader")?;
+        .context("no client for the leader")?;
     let term = term(&at_leader, leader).await?;
 
     let tokens = load::enroll_hotp(&node_clients, "ICE", 64, rng).await?;
@@ -51,11 +51,11 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         accepted?;
         cluster.thaw(follower)?;
         cluster.wait_ready(&[follower]).await?;
-        // It has caught up once it answers a request that needs a read barrier.
+        // The follower has caught up once it answers a request that needs a read barrier.
         let thawed = node_clients
             .iter()
             .find(|client| client.node == Some(follower))
-            .context("no client of the follower")?;
+            .context("no client for the follower")?;
         wait::until("the thawed node to list tokens", || async { thawed.tokens().await.ok() }).await?;
         wait::pause(Duration::from_secs(1)).await;
     }
@@ -84,5 +84,5 @@ async fn term(client: &TestClient, leader: u64) -> Result<i64> {
     let status = client.client().cluster_status().await?;
     let node =
         status.nodes.iter().find(|node| node.id == leader.to_string()).context("the leader is not listed")?;
-    node.term.context("the leader shows no term")
+    node.term.context("the leader reported no term")
 }

@@ -20,7 +20,7 @@ use crate::scenario::{self, ScenarioReport};
 use crate::test_client::{Listing, TestClient};
 use crate::wait;
 
-/// Requests that must have been answered before something breaks.
+/// Number of requests that must complete before a fault is injected.
 const REQUESTS_BEFORE: usize = 200;
 
 /// How long entries are reported durable before they are written: well below an election timeout, since an election
@@ -30,7 +30,7 @@ const REPORTED_EARLY: &str = "report-before-flush-ms 200";
 /// About half of the kills lose nothing, because a node that had written the acknowledged entries is elected.
 const KILLS_MAX: usize = 20;
 
-/// How often the leader's answers are lost.
+/// Number of times that the leader's responses are dropped.
 const ROUNDS: usize = 6;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -84,7 +84,7 @@ impl ViolationCounts {
 fn check_detection(injected: Injected, counts: &ViolationCounts, detectors: &[(&str, usize)]) -> Result<()> {
     match injected {
         Injected::No => {
-            ensure!(counts.total() == 0, "violations without a defect");
+            ensure!(counts.total() == 0, "found violations although no defect was injected");
         }
         Injected::Yes => {
             for (name, count) in detectors {

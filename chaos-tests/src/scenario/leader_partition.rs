@@ -19,7 +19,7 @@ use crate::wait;
 const CUTS: [Fault; 4] =
     [Fault::LeaderIsolated, Fault::LeaderOutboundCut, Fault::LeaderInboundCut, Fault::Bridge];
 
-/// Logins that must be accepted during each cut.
+/// Logins that must be accepted during each partition.
 const LOGINS_EACH: usize = 30;
 
 pub async fn run(options: &Options) -> Result<ScenarioReport> {

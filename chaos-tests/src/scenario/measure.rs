@@ -104,7 +104,7 @@ async fn stop_leaders(
         }
         let history = cluster.history().clone();
         let accepted = || async { history.accepted_since(stopped_at).then_some(()) };
-        wait::until("a success after the leader has gone", accepted).await?;
+        wait::until("a successful login after the leader stopped", accepted).await?;
         let watched = cluster.history().now().saturating_sub(stopped_at);
         wait::pause(OBSERVATION_PERIOD.saturating_sub(watched)).await;
         let gap = history.record().longest_gap(stopped_at);

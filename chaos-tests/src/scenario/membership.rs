@@ -20,7 +20,6 @@ use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
 use crate::wait;
 
-/// Number of tokens per node.
 const TOKENS_EACH: usize = 30;
 /// Logins between two steps, so that every step happens under load.
 const LOGINS_BETWEEN: usize = 30;
@@ -88,7 +87,6 @@ impl Steps<'_> {
         Ok(())
     }
 
-    /// Waits for some more logins.
     async fn wait_for_logins(&self) -> Result<()> {
         self.cluster.wait_accepted(LOGINS_BETWEEN).await
     }
@@ -141,7 +139,7 @@ impl Steps<'_> {
         Ok(node.raft_addr)
     }
 
-    /// With two of five dead, removing a third one would leave no majority.
+    /// Kills two of five nodes and checks that removing a third is rejected because it would lose quorum.
     async fn try_unsafe_removal(&mut self) -> Result<String> {
         let leader = self.cluster.leader(&self.observer).await?;
         let others: Vec<u64> = (1..=5).filter(|id| *id != leader).collect();
@@ -185,7 +183,7 @@ impl Steps<'_> {
         self.cluster.history().mark_down(id);
         operator::run_ok(self.cluster, nodes, arguments).await?;
         let status = self.cluster.wait_for_exit(id).await?;
-        ensure!(status.success(), "the removed node {id} ended with {status}");
+        ensure!(status.success(), "the removed node {id} exited with {status}");
         let marker = self.cluster.data_dir(id)?.join("removed");
         ensure!(marker.exists(), "removed node {id} left no marker for `tessera cluster provision`");
         self.cluster.remove_node(id);
@@ -209,13 +207,13 @@ impl Steps<'_> {
         let (status, text) = self.start_expecting_exit(1).await?;
         ensure!(
             !status.success() && !text.contains("panicked"),
-            "the wiped node ended with {status}:\n{text}"
+            "the wiped node exited with {status}:\n{text}"
         );
         ensure!(
             text.contains("tessera cluster replace 1"),
             "the error does not explain how to rejoin:\n{text}"
         );
-        ensure!(!text.contains("creating a new cluster"), "the wiped node made a second cluster:\n{text}");
+        ensure!(!text.contains("creating a new cluster"), "the wiped node created a second cluster:\n{text}");
         let new = operator::replace(self.cluster, &[2, 3], 1).await?;
         ensure!(new == 6, "expected the replacement to be node 6, got {new}");
         let last = text.lines().rev().find(|line| line.contains("replace 1")).unwrap_or_default();

@@ -108,9 +108,9 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
 
 /// The tokens, grouped by workload.
 struct Tokens {
-    /// OTPs sent to all nodes at once.
+    /// Tokens whose OTPs are sent to all nodes concurrently.
     contested: Vec<Token>,
-    /// Users who log in at one node after another.
+    /// Tokens whose logins rotate across the nodes.
     owned: Vec<Token>,
     /// Tokens that an attacker tries to guess.
     guess_targets: Vec<Token>,
@@ -212,7 +212,7 @@ async fn random_rounds(cluster: &mut Cluster, rng: &mut SeededRng, duration: Dur
     Ok(())
 }
 
-/// Injects faults, heals them after `lasts`, and waits until the cluster accepts logins again.
+/// Injects faults, heals them after `fault_duration`, and waits until the cluster accepts logins again.
 async fn round(
     cluster: &mut Cluster,
     rng: &mut SeededRng,

@@ -37,7 +37,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let client = node_clients
         .iter()
         .find(|client| client.node == Some(survivor))
-        .context("no client of the survivor")?;
+        .context("no client for the surviving node")?;
     cluster.kill(&[leader, other]).await?;
 
     let url = cluster.url(survivor)?.to_owned();
@@ -53,7 +53,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     ensure!(answer.status == 503 && answer.body.is_empty(), "not an empty 503: {answer:?}");
     ensure!(
         answer.elapsed > COMMIT_TIMEOUT / 2,
-        "503 came without waiting: {} ms",
+        "got 503 after only {} ms",
         answer.elapsed.as_millis()
     );
     let ready = http::request(&url, "/readyz", None).await?;

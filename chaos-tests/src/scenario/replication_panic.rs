@@ -11,7 +11,7 @@ use crate::invariant;
 use crate::load::{self, Load};
 use crate::scenario::{self, ScenarioReport};
 
-/// The switches of `raft/src/fault.rs`.
+/// The fault switches that cause a panic (`raft/src/fault.rs`).
 const PANICS: [&str; 4] = ["panic-in-batch", "panic-in-append", "panic-in-write", "panic-in-apply"];
 
 /// Runs one round under load for each panic location.
@@ -30,7 +30,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         cluster.history().mark_down(leader);
         cluster.set_fault(leader, panic)?;
         let status = cluster.wait_for_exit(leader).await.context(panic)?;
-        ensure!(!status.success(), "node {leader} ended with {status} after {panic}");
+        ensure!(!status.success(), "node {leader} exited with {status} after {panic}");
         let elapsed = cluster.history().now().saturating_sub(started);
         summary.add(&format!("time from {panic} to exit"), format!("{} ms", elapsed.as_millis()));
         clients.stop().await?;

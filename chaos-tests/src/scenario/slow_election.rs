@@ -17,7 +17,7 @@ use crate::{http, load, wait};
 const SLOW_DISK: &str = "sync-delay-ms 600";
 /// An election needs several sequential writes, so this delay makes it exceed the commit timeout.
 const VERY_SLOW_DISK: &str = "sync-delay-ms 2000";
-/// Longer than a node that is cut off stays ready.
+/// Longer than a partitioned node keeps reporting ready.
 const OBSERVATION_PERIOD: Duration = Duration::from_millis(1_500);
 
 /// How long the election lasts.
@@ -81,7 +81,7 @@ async fn scenario(
     cluster.restart(&[leader]).await
 }
 
-/// Checks that some node is ready from the start of the election on.
+/// Checks that at least one node stays ready during the election.
 async fn stays_ready(urls: &[String]) -> Result<()> {
     wait::until("a node to be ready during the election", || async {
         (ready_nodes(urls).await.ok()? > 0).then_some(())
@@ -90,7 +90,7 @@ async fn stays_ready(urls: &[String]) -> Result<()> {
     let started = Instant::now();
     while started.elapsed() < OBSERVATION_PERIOD {
         wait::pause(Duration::from_millis(50)).await;
-        ensure!(ready_nodes(urls).await? > 0, "no node is ready although a login can still wait");
+        ensure!(ready_nodes(urls).await? > 0, "no node is ready before the commit timeout expired");
     }
     Ok(())
 }

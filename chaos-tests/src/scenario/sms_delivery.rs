@@ -1,5 +1,5 @@
-//! Nodes, leaders and followers in turn, are killed between the commit of an SMS challenge and its delivery: every user
-//! still gets the message and logs in with it.
+//! Kills leaders and followers alternately, after an SMS challenge is committed but before it is delivered. Every
+//! user must still receive the message and be able to log in.
 //!
 //! The rounds overlap, because the leader resends a dead node's message only after that node's delivery deadline. By
 //! then the next node has been killed, possibly the leader that just took over the message.

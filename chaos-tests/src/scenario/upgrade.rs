@@ -1,7 +1,7 @@
 //! A rolling upgrade from a released binary, under load and without a failed login.
 //!
-//! Each version leads the mixed cluster and sends a snapshot to the other. Both binaries must be debug builds, because only
-//! those can be told to keep so little log that a snapshot is needed.
+//! Each version leads the mixed cluster and sends a snapshot to the other. Both binaries must be debug builds, because
+//! forcing a snapshot requires a fault switch.
 
 use std::path::Path;
 
@@ -13,7 +13,7 @@ use crate::environment::{self, SeededRng};
 use crate::scenario::{self, ScenarioReport};
 use crate::{http, invariant, operator, wait};
 
-/// Enough for more log entries than the nodes keep, even if every entry has a login of each client.
+/// Produces more log entries than the nodes retain, even if each entry batches one login from every client.
 const LOGINS_PER_STEP: usize = 500;
 const SNAPSHOT_ATTEMPTS: usize = 5;
 

@@ -36,7 +36,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut SeededRng, report: &mut S
     clients.stop().await?;
     invariant::all_accepted(&cluster.history().record())?;
 
-    // The zone is only a preference: without it, another one leads.
+    // The zone is only a preference: if it is down, a node in another zone becomes leader.
     client.set_config("autopilot.leader_zone", "west", None).await?;
     cluster.kill(&[3]).await?;
     ensure!(cluster.wait_leader().await? != 3, "a dead node is reported as the leader");

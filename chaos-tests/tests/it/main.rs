@@ -1,6 +1,6 @@
 //! Runs each scenario on its own cluster and prints its measurements.
 //!
-//! `./test` runs three quick ones: replay protection, durability when all nodes are killed, and a partition.
+//! `./test` runs three quick scenarios: replay protection, durability when all nodes are killed, and a partition.
 
 /// Defines a test for each `name: scenario;` row.
 macro_rules! scenarios {
@@ -34,7 +34,7 @@ fn check(scenario: impl Future<Output = anyhow::Result<ScenarioReport>>) -> Resu
     Ok(())
 }
 
-/// A scenario's findings as text, without the backtrace, which would only show this harness.
+/// Formats a scenario's error without the backtrace, which would show only the harness.
 struct Failure(anyhow::Error);
 
 impl fmt::Debug for Failure {

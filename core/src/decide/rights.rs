@@ -191,7 +191,7 @@ impl GrantedRealms {
 }
 
 pub(crate) fn denied(action: &str, description: &str) -> Stop {
-    Refusal::NotAllowed(format!("you do not have the right '{action}' for {description}")).into()
+    Refusal::NotAllowed(format!("you do not have permission '{action}' for {description}")).into()
 }
 
 /// Requires permission for an action in `realm`, or in all realms if it is `None`.

@@ -244,7 +244,7 @@ pub enum AdminStatus {
 impl Request for RevalidateAdmin {
     type Reply = AdminStatus;
     const AUDITED: bool = false;
-    // It writes nothing, so nothing has to be committed.
+    // This request writes nothing, so a read barrier replaces the commit.
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<AdminStatus, Stop> {

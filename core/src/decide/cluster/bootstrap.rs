@@ -141,7 +141,7 @@ mod tests {
     fn settings(state: &mut TestState) -> std::collections::BTreeMap<String, String> {
         match state.run(&GetConfig::default()).unwrap() {
             ConfigView::All(all) => all,
-            ConfigView::One(..) => panic!("one entry instead of all"),
+            ConfigView::One(..) => panic!("expected all entries, got one"),
         }
     }
 

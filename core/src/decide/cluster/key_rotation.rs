@@ -20,7 +20,7 @@ use crate::secret::{KeyId, Keyring, Purpose, SealError};
 use crate::state::StateRead;
 use crate::txn::Revision;
 
-/// Prefix of the names of stored PIN keys; the number of the cluster key follows.
+/// Stored PIN keys are named with this prefix followed by the cluster key ID.
 const PIN_KEY: &str = "pin-key-";
 
 pub(crate) fn key_check() -> Key {
@@ -169,7 +169,7 @@ fn stored_pin_keys(state: &dyn StateRead) -> Vec<(KeyId, Arc<ClusterSecretV1>)> 
 #[must_use]
 pub fn stale_records(state: &dyn StateRead, after: Option<&Key>, current: KeyId, limit: usize) -> Vec<Key> {
     let mut found = Vec::new();
-    // The smallest of all keys.
+    // The record key that sorts first.
     let first = Key::Token("".into());
     state.scan(after.unwrap_or(&first), &mut |key, slot| {
         if found.len() >= limit {
@@ -193,7 +193,7 @@ pub struct ClusterKeyUsage {
     pub sealed: BTreeMap<KeyId, u64>,
     /// Number of PIN hashes by key.
     pub pins: BTreeMap<KeyId, u64>,
-    /// Keys whose PIN key is in the state: their PIN hashes do not need the key itself.
+    /// Cluster keys whose derived PIN key is stored, so that their PIN hashes no longer depend on them.
     pub pin_keys: Vec<KeyId>,
 }
 
@@ -206,7 +206,7 @@ impl ClusterKeyUsage {
             ..Self::default()
         };
         let mut count = |key: &Key, record: &Record| {
-            // This replaces nothing, and cannot fail.
+            // `reseal` is used only to visit the secrets, so it cannot fail.
             let _ = record.reseal(key, &mut |_, _, sealed| {
                 *found.sealed.entry(sealed.key).or_default() += 1;
                 Ok::<_, std::convert::Infallible>(None)

@@ -30,7 +30,7 @@ pub struct RestoreSummary {
     /// Number of challenges, revocations and cached replies that were dropped.
     pub dropped: u64,
     pub advanced: u64,
-    /// Tokens whose counter should have been advanced but that are unusable anyway.
+    /// Number of unusable tokens, whose counters could not be advanced.
     pub unusable: u64,
     /// Number of API keys invalidated. Their names and scopes stay listed so that they can be recreated.
     pub invalidated_keys: u64,
@@ -223,9 +223,9 @@ mod tests {
         let before = state.usage("T1").next_counter;
         assert_eq!(before, 0);
         state.run(&restore(Some(0))).unwrap();
-        assert!(!check(&mut state, "T1", "081804"), "the step of the restore");
+        assert!(!check(&mut state, "T1", "081804"), "the current time step is used up");
         state.now = UnixMillis::from_seconds(1_111_111_111);
-        assert!(check(&mut state, "T1", "050471"), "the step after it");
+        assert!(check(&mut state, "T1", "050471"), "the next time step is valid");
         assert!(check(&mut state, "H1", "755224"), "a margin of 0 does not change HOTP counters");
     }
 
@@ -244,9 +244,9 @@ mod tests {
         state.run(&init).unwrap();
         state.now = UnixMillis::from_seconds(1_296_121_200);
         state.run(&restore(Some(0))).unwrap();
-        assert!(!check(&mut state, "M1", "6ed4e4"), "the slot of the restore");
+        assert!(!check(&mut state, "M1", "6ed4e4"), "the current time slot is used up");
         state.now = UnixMillis::from_seconds(1_296_121_300);
-        assert!(check(&mut state, "M1", "502a59"), "a later one");
+        assert!(check(&mut state, "M1", "502a59"), "a later time slot is valid");
     }
 
     /// Uses the OTPs for counters 256, 512 and 513. An OTP used after the backup may have been the first since the key

@@ -34,7 +34,7 @@ pub(crate) fn record_count_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
     if !configuration.policies.has_active(Scope::Reporting) {
         return Ok(());
     }
-    // Only a label for the report's rows.
+    // The method name is used only to label the report rows.
     let (_, method) = cx.facts.caller.action.split_once('/').unwrap_or_default();
     let touched: BTreeSet<RealmName> = changes
         .iter()
@@ -75,7 +75,7 @@ fn counted_realms(token: &TokenV1) -> Vec<RealmName> {
     if token.realms.is_empty() { vec![RealmName::from(NO_REALM)] } else { token.realms.clone() }
 }
 
-/// Returns the number of all stored tokens, as far as this node knows.
+/// Returns the total number of tokens in this node's state.
 pub(crate) fn token_count(cx: &Context<'_>) -> usize {
     let state = cx.view.unrecorded();
     TokenType::ALL.iter().map(|known| state.index_len(&IndexKey::TokensOfType(*known))).sum()
@@ -85,7 +85,7 @@ pub(crate) fn format_token_count(tokens: usize) -> String {
     format!("tokennum = {tokens}")
 }
 
-/// Adds the number of all tokens to the audit row.
+/// Adds the total token count to the audit row.
 fn audit_token_count(cx: &mut Context<'_>, changes: &[TokenChange]) {
     let stored = token_count(cx);
     let removed = changes.iter().filter(|change| change.after.is_none()).count();
@@ -144,7 +144,7 @@ pub(crate) fn reported_statuses(
         selection: Precedence::Strict,
         complete: false,
     };
-    // Neither user nor client: the report does not depend on who changed the token.
+    // Omit user and client, because the report does not depend on who changed the token.
     let subject = Subject { realm: Some(realm.as_str()), time: Some(local_time(cx)), ..Subject::default() };
     let mut statuses = BTreeSet::new();
     for found in configuration.policies.select(&lookup, &subject, cx)? {

@@ -272,7 +272,7 @@ pub(crate) fn audit_serials(cx: &mut Context<'_>, serials: &[Serial]) {
                 types.push(name);
             }
         }
-        // The column is short, so names that would be cut off anyway are not collected.
+        // The audit column has a length limit, so further serials would be truncated anyway.
         if names.len() == AUDITED_TOKENS_MAX {
             break;
         }

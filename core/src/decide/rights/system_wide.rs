@@ -49,7 +49,7 @@ pub(crate) fn require(cx: &mut Context<'_>, action: &Action<bool>) -> Result<(),
     if is_granted(cx, action)? {
         return Ok(());
     }
-    Err(Refusal::NotAllowed(format!("you do not have the right to {}", describe_action(action))).into())
+    Err(Refusal::NotAllowed(format!("you do not have permission to {}", describe_action(action))).into())
 }
 
 fn describe_action(action: &Action<bool>) -> String {
@@ -213,7 +213,7 @@ mod tests {
             (&cluster::BACKUP, "manage the cluster: cluster/backup"),
         ] {
             add_policy_for(&mut state, "p", action.scope.name(), "*", "somebody");
-            let refusal = Refusal::NotAllowed(format!("you do not have the right to {text}"));
+            let refusal = Refusal::NotAllowed(format!("you do not have permission to {text}"));
             assert_eq!(state.run(&Permission(action)), Err(refusal));
         }
     }

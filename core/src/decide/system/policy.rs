@@ -197,13 +197,13 @@ fn is_valid_name(name: &str) -> bool {
 fn validate_fields(name: &str, record: &PolicyV1) -> Result<(), Refusal> {
     let invalid = |problem: String| Err(Refusal::Other(problem));
     if name.is_empty() {
-        return invalid("the name of a policy must not be empty".to_owned());
+        return invalid("the policy name must not be empty".to_owned());
     }
     if record.action.trim().is_empty() {
-        return invalid("both the name and the action of a policy are required".to_owned());
+        return invalid("both a policy name and an action are required".to_owned());
     }
     if !is_valid_name(name) {
-        return invalid("the name of a policy may only contain letters, digits and '_'".to_owned());
+        return invalid("the policy name may only contain letters, digits and '_'".to_owned());
     }
     for (field, text) in [("scope", &record.scope), ("realm", &record.realm)] {
         if text.trim().is_empty() {
@@ -262,7 +262,7 @@ impl Request for SetPolicy {
     fn decide(&self, cx: &mut Context<'_>) -> Result<String, Stop> {
         let name = self.name.as_deref().ok_or(Refusal::MissingParameter("name"))?;
         if name.is_empty() {
-            return Err(Refusal::Other("the name of a policy must not be empty".to_owned()).into());
+            return Err(Refusal::Other("the policy name must not be empty".to_owned()).into());
         }
         for (text, name) in [(&self.action, "action"), (&self.scope, "scope"), (&self.realm, "realm")] {
             if text.is_none() {

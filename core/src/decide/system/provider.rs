@@ -77,7 +77,7 @@ pub struct SetDefaultProvider(pub ProviderParams);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProviderChangeOutcome {
     Applied,
-    /// Contains the reason.
+    /// The change was rejected for the given reason.
     Rejected(String),
 }
 

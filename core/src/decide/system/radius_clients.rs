@@ -38,9 +38,9 @@ pub struct SetRadiusClient {
     pub secret: Option<SecretText>,
     /// The host name in the client's certificate. Empty for a UDP client.
     pub certificate: Option<String>,
-    /// The realm of its users; empty for none.
+    /// The realm of the client's users, or empty for none.
     pub realm: Option<String>,
-    /// Whether its requests may lack a Message-Authenticator.
+    /// Whether the client's requests may lack a Message-Authenticator.
     pub allows_unsigned: Option<bool>,
 }
 

@@ -345,14 +345,14 @@ mod tests {
                 assert_eq!(name, key);
                 value
             }
-            ConfigView::All(_) => panic!("all entries instead of one"),
+            ConfigView::All(_) => panic!("expected one entry, got all"),
         }
     }
 
     fn all(state: &mut TestState) -> BTreeMap<String, String> {
         match state.run(&GetConfig::default()).unwrap() {
             ConfigView::All(all) => all,
-            ConfigView::One(..) => panic!("one entry instead of all"),
+            ConfigView::One(..) => panic!("expected all entries, got one"),
         }
     }
 

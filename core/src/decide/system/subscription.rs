@@ -58,7 +58,7 @@ pub fn installed(settings: &Settings) -> Option<License> {
 }
 
 impl Request for GetSupportInfo {
-    /// The entries of the file; empty without a file.
+    /// The entries of the subscription file, or empty if none is installed.
     type Reply = Vec<(String, String)>;
     const NEEDS_READ_BARRIER: bool = true;
 
@@ -90,7 +90,7 @@ impl Request for IsSupportValid {
 }
 
 impl Request for ShowSubscription {
-    /// `None` without a file.
+    /// `None` if no subscription is installed.
     type Reply = Option<Subscription>;
     const NEEDS_READ_BARRIER: bool = true;
 

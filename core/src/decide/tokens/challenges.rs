@@ -31,7 +31,7 @@ pub struct CheckStatus {
 pub struct TokenChallenges {
     /// The token, without information about its owner.
     pub token: TokenRow,
-    /// Its challenges, the newest first.
+    /// The token's challenges, newest first.
     pub challenges: Vec<ChallengeView>,
 }
 

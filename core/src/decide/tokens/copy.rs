@@ -60,7 +60,7 @@ impl Request for CopyUser {
             let action = admin::COPY_TOKEN_USER.name;
             let granted = granted_realms(cx, &[action])?;
             granted.check_move(action, &target, &source.realms)?;
-            // The target enters the realms that only the source is in.
+            // Also check the realms that the target token is added to.
             granted.check_move(action, &source, &target.realms)?;
             change_token(cx, &to, |token| {
                 token.owner.clone_from(&source.owner);
@@ -112,7 +112,7 @@ mod tests {
         add_token(&mut state, "H3", None, &["corp"]);
         add_policy(&mut state, "p", "admin", "copytokenuser", "corp");
         for (from, to) in [("H1", "BOTH"), ("BOTH", "H1")] {
-            let refusal = "you do not have the right 'copytokenuser' for realm lab";
+            let refusal = "you do not have permission 'copytokenuser' for realm lab";
             assert_eq!(
                 state.run(&CopyUser(pair(from, to))),
                 Err(Refusal::NotAllowed(refusal.to_owned())),

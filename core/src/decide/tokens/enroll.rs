@@ -29,7 +29,7 @@ use crate::user::{RealmName, Serial};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EnrolledToken {
     pub serial: Serial,
-    /// The seed as typed or generated (`seed://…`), for the types that show it.
+    /// The provided or generated seed (`seed://…`), if the token type reveals it.
     pub seed_text: Option<SecretText>,
     /// The `otpauth://` URI, which contains the seed, for the types that have one.
     pub otpauth_url: Option<SecretText>,

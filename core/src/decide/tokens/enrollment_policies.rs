@@ -29,7 +29,7 @@ use crate::user::{RealmName, Serial};
 const EXACT_COUNT_MAX: usize = 512;
 
 const PIN_LENGTH_MAX: i64 = 99;
-/// The shortest PIN that is sent by email.
+/// Minimum length of a PIN that is sent by email.
 const MAILED_PIN_LENGTH: i64 = 6;
 
 /// The user and realms that enrollment policies are evaluated for.
@@ -259,7 +259,7 @@ pub(crate) fn stored_pin(
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct PinStorage<'a> {
-    /// The request asks for the reversible form.
+    /// Whether the request asks for the PIN to be encrypted instead of hashed.
     pub(crate) reversible: bool,
     pub(crate) realms: &'a [RealmName],
 }

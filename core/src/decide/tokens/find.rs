@@ -20,7 +20,7 @@ use crate::user::{RealmName, ResolverSpec, Serial};
 /// Number of upcoming OTPs compared per token.
 const WINDOW: u32 = 10;
 const LOOKUP_WINDOW: &str = "24h";
-/// The widest window of a look-up, in seconds: 31 days are 89,280 steps.
+/// Maximum lookup window in seconds: 31 days, or 89,280 time steps.
 const LOOKUP_WINDOW_MAX: u64 = 31 * 86_400;
 
 /// `admin/getSerialByOtp`: finds the token that generates an OTP.
@@ -31,14 +31,14 @@ pub struct SerialByOtp {
     pub token_type: Option<String>,
     /// `realm`: only tokens in this realm.
     pub realm: Option<String>,
-    /// `assigned`: only tokens that have an owner, or that have none.
+    /// `assigned`: restricts the search to assigned (`true`) or unassigned (`false`) tokens.
     pub assigned: Option<bool>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OtpOwner {
     pub serial: Serial,
-    /// Login of its owner, if there is one.
+    /// The owner's login, or empty if there is none.
     pub login: String,
     pub resolver: Option<ResolverSpec>,
 }
@@ -107,7 +107,7 @@ impl SerialByOtp {
             let serial = Serial::from(serial);
             let stored = state.record(&Key::Token(serial.clone())).map(|slot| slot.record);
             if let Some(Record::Token(token)) = stored {
-                // The second OTP of an automatic resynchronisation does not count.
+                // Ignore any auto-resync in progress, which would also accept its second OTP.
                 let usage = UsageV1 { auto_resync: None, ..usage() };
                 let searched = TokenV1 { count_window: WINDOW, ..TokenV1::clone(&token) };
                 let otp = token.token_type.rules().normalize_otp(otp);
@@ -133,7 +133,7 @@ impl SerialByOtp {
 pub struct TotpLookup {
     pub serial: Option<String>,
     pub otp: Option<SecretText>,
-    /// `window`: how far to look back, a duration; a day if absent.
+    /// `window`: how far back to search. Defaults to one day.
     pub window: Option<String>,
 }
 

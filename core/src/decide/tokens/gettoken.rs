@@ -24,7 +24,7 @@ const VALUES_MAX: u32 = 10_000;
 /// `gettoken/getotp`: returns a token's current OTP.
 #[derive(Clone, Debug, Default)]
 pub struct GetOtp {
-    /// The token, or a user with exactly one.
+    /// Selects a token by serial, or by a user who owns exactly one.
     pub selection: Selection,
 }
 

@@ -66,7 +66,7 @@ pub enum ImportOutcome {
     Created,
     /// A token with this serial and type had a different seed and was re-enrolled.
     Replaced,
-    /// There was a token with this serial, type and seed; nothing was changed.
+    /// A token with this serial, type and seed already exists.
     Unchanged,
     Failed(ImportProblem),
 }
@@ -140,13 +140,13 @@ impl ImportBatch {
             None if *granted == GrantedRealms::Everywhere => Ok(None),
             None => match realms.find(|realm| granted.has_realm(realm)) {
                 Some(realm) => Ok(Some(realm.clone())),
-                None => Err(refuse("you do not have the right to import into any existing realm".to_owned())),
+                None => Err(refuse("you do not have permission to import into any existing realm".to_owned())),
             },
             Some(realm) if !configuration.realms.contains_key(realm) => {
                 Err(refuse(format!("there is no realm '{realm}'")))
             }
             Some(realm) if !granted.has_realm(realm) => {
-                Err(refuse(format!("you do not have the right 'import' for realm {realm}")))
+                Err(refuse(format!("you do not have permission 'import' for realm {realm}")))
             }
             Some(realm) => Ok(Some(realm.clone())),
         }

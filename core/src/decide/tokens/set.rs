@@ -443,7 +443,7 @@ mod tests {
         assert_eq!(state.run(&set("H1", &[])), Err(Refusal::Usage(USAGE)));
     }
 
-    /// `Count = floor(Count * oldStep / newStep)`; 1001 steps of 30 s are 500 whole ones of 60 s.
+    /// `Count = floor(Count * oldStep / newStep)`; 1001 steps of 30 s are 500 whole steps of 60 s.
     #[test]
     fn time_step_needs_one_exact_totp_token() {
         let mut state = state();
@@ -465,7 +465,7 @@ mod tests {
         assert_eq!(state.token("T1").pin, Pin::Unset);
     }
 
-    /// As in LinOTP, which stores it for every type.
+    /// LinOTP also stores the time step for every token type.
     #[test]
     fn time_step_is_stored_for_other_token_types() {
         let mut state = state();
@@ -518,12 +518,12 @@ mod tests {
             }
             for pattern in ["*", "L*"] {
                 // The error must not reveal which tokens exist.
-                let refusal = format!("you do not have the right '{right}' for token {pattern}");
+                let refusal = format!("you do not have permission '{right}' for token {pattern}");
                 assert_eq!(state.run(&request(pattern)), Err(Refusal::NotAllowed(refusal)), "{name}");
             }
             add_policy(&mut state, "p", "admin", right, "lab");
             // The time step may be invalid for this token, so check only that access is not denied.
-            assert!(!is_denied(state.run(&request("L1"))), "{name} with the right");
+            assert!(!is_denied(state.run(&request("L1"))), "{name} with permission");
         }
     }
 

@@ -13,7 +13,7 @@ use crate::time::{DateTime, UnixMillis};
 use crate::user::Serial;
 use crate::validity::format_validity;
 
-/// The word that removes a limit.
+/// The parameter value that removes a limit.
 const UNLIMITED: &str = "unlimited";
 
 /// Dates are stored with a two-digit year, and 69 or above means the 1900s.

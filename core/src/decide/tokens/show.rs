@@ -138,7 +138,7 @@ impl ShowTokens {
         cx.note(&format!("realm: {}, filter: {}", realm.unwrap_or("*"), text.unwrap_or_default()));
         let granted = granted_realms(cx, &[])?;
         if granted.is_empty() {
-            return Err(Refusal::NotAllowed("you have no rights in scope admin".to_owned()).into());
+            return Err(Refusal::NotAllowed("you have no permissions in scope admin".to_owned()).into());
         }
         let configuration = cx.view.configuration();
         let realms = self.visible(RealmFilter::parse(realm), &configuration, &granted)?;
@@ -213,7 +213,7 @@ impl ShowTokens {
         }
         match named.any(|realm| granted.has_realm(realm)) {
             true => Ok(realms),
-            false if self.strict => Err(Refusal::NotAllowed("you have no rights in this realm".to_owned())),
+            false if self.strict => Err(Refusal::NotAllowed("you have no access to this realm".to_owned())),
             false => Ok(RealmFilter::unfiltered()),
         }
     }

@@ -49,9 +49,9 @@ pub struct SetDefaultRealm {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RealmView {
     pub name: RealmName,
-    /// Its configuration key, with the `linotp.` prefix.
+    /// The realm's configuration key, with the `linotp.` prefix.
     pub entry: String,
-    /// Its resolvers in look-up order.
+    /// The realm's resolvers in lookup order.
     pub resolvers: Vec<ResolverSpec>,
     pub default: bool,
     pub admin: bool,
@@ -173,7 +173,7 @@ fn check_lockout(cx: &Context<'_>, name: &RealmName, resolvers: &[ResolverSpec])
 }
 
 impl Request for DelRealm {
-    /// Whether it existed.
+    /// Whether the realm existed.
     type Reply = bool;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
@@ -250,7 +250,7 @@ mod tests {
         state.run(&GetRealms { realm: Some(realm.to_owned()) }).unwrap()
     }
 
-    /// Unknown names list everything.
+    /// An unknown realm name returns all realms.
     #[test]
     fn realms_are_listed() {
         let mut state = with_admins();

@@ -53,13 +53,13 @@ pub struct ResolverView {
     pub name: String,
     pub kind: &'static str,
     pub spec: ResolverSpec,
-    /// Its first configuration key, with the `linotp.` prefix.
+    /// The resolver's first configuration key, with the `linotp.` prefix.
     pub entry: String,
     /// All parameters as text; secret ones are empty.
     pub data: BTreeMap<String, String>,
-    /// Whether it is the resolver of the local administrators.
+    /// Whether this resolver holds the local administrators.
     pub admin: bool,
-    /// Whether it can neither be changed nor deleted.
+    /// Whether the resolver can neither be changed nor deleted.
     pub immutable: bool,
     /// Whether the resolver is managed. Included in replies only if true.
     pub readonly: bool,
@@ -129,7 +129,7 @@ impl Request for GetResolver {
 }
 
 impl Request for DelResolver {
-    /// Whether it existed.
+    /// Whether the resolver existed.
     type Reply = bool;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 

@@ -19,7 +19,7 @@ const ANY_FIELD: &str = "searchTerm";
 pub struct FindUsers {
     /// Words that must each occur in the login, name or address.
     pub text: String,
-    /// Only in this realm; in all if it is `None`.
+    /// Restricts the search to this realm. `None` searches all realms.
     pub realm: Option<String>,
 }
 

@@ -73,7 +73,7 @@ fn old_key_is_not_needed_after_rotation() {
     refresh(&mut state);
     assert_eq!(current_key(&state).unwrap().0, KeyId(2));
     assert_eq!(ClusterKeyUsage::of(&state).needed().collect::<Vec<_>>(), [KeyId(1), KeyId(2)]);
-    assert!(check(&mut state, &format!("1234{}", OTPS[1])), "between the switch and the re-sealing");
+    assert!(check(&mut state, &format!("1234{}", OTPS[1])), "must work before re-encryption");
 
     let done = reseal_all(&mut state);
     // The seed, the administrator's password, the signing keys of sessions and of the audit log.
@@ -126,7 +126,7 @@ fn secret_write_conflicts_with_key_switch() {
     );
 }
 
-/// A login writes nothing sealed, so the switch must not delay it.
+/// A login writes no encrypted data, so a key switch must not delay it.
 #[test]
 fn login_does_not_conflict_with_key_switch() {
     let mut state = cluster();

@@ -22,7 +22,7 @@ use crate::record::TokenV1;
 use crate::state::StateRead;
 use crate::user::{RealmName, Serial};
 
-/// Calls whose audit rows identify a token's realm.
+/// API actions whose audit rows identify a token's realm.
 pub const CALLS: [&str; 5] =
     ["admin/init", "admin/assign", "admin/tokenrealm", "admin/copyTokenUser", "admin/losttoken"];
 
@@ -75,7 +75,7 @@ impl RealmEvidence {
         Self { serials: tokens, origins: BTreeMap::new() }
     }
 
-    /// Processes the next audit row, oldest first. Only rows matching [`CALLS`] or `ASSIGNING_LOGIN_PATTERNS` matter.
+    /// Processes the next audit row, oldest first. Rows that say nothing about a token's realm are ignored.
     pub fn add_row(&mut self, row: &AuditRowV1) {
         // A login that enrolls a token is audited as failed, because it only issues a challenge.
         let is_enrolled = row.action_detail.contains("enrolled automatically");
@@ -243,7 +243,7 @@ mod tests {
         }
     }
 
-    /// Returns a login in `third`.
+    /// Returns the audit row of a login in realm `third`.
     fn login_row(serial: &str, detail: &str, success: bool) -> AuditRowV1 {
         AuditRowV1 { success, action_detail: detail.into(), ..audit_row("validate/check", serial, "third") }
     }
@@ -309,7 +309,7 @@ mod tests {
             ("MORE", &["lab", "second"]),
             ("NOWHERE", &["second", "third"]),
             ("OTHER", &["corp", "lab"]),
-            // The row is gone.
+            // This token has no audit row.
             ("UNKNOWN", &all),
             ("lostGONE", &["second"]),
         ] {
@@ -331,7 +331,7 @@ mod tests {
             ("passOnNoToken", "corp,Second", true),
             ("passthru=false", "second", false),
             ("otppin=1", "second", false),
-            // Counts the tokens of all realms.
+            // A wildcard policy considers the user's tokens in all realms.
             ("passthru", "*", false),
         ] {
             let mut state = state();
@@ -346,7 +346,7 @@ mod tests {
                 token.realms.iter().map(RealmName::as_str).eq(expected.iter().copied()),
                 "{action} {realm}"
             );
-            assert_eq!(&*state.last_audit().realm, expected.join(" "), "the row has the realms it is in now");
+            assert_eq!(&*state.last_audit().realm, expected.join(" "), "the row lists the new realms");
         }
     }
 }

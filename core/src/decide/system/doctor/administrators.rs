@@ -16,7 +16,7 @@ use crate::record::{IndexKey, Key};
 use crate::resolver_name::{ADMIN_REALM, is_local_admins, name_of};
 use crate::user::{Owner, PolicyName, RealmName, ResolverSpec, UserEntry};
 
-/// Why the password is enough for an administrator.
+/// The reason an administrator can sign in with only a password.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum MfaGap {
     NoPolicy,

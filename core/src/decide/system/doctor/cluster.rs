@@ -1,4 +1,4 @@
-//! Checks of the members and the backups.
+//! Checks cluster members, certificates and backups.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -7,7 +7,7 @@ use super::finding::{Certificate, Finding};
 use crate::policy::forward::host_and_port;
 use crate::time::UnixMillis;
 
-/// A certificate with fewer days left is reported.
+/// Certificates that expire within this many days are reported.
 pub const EXPIRY_WARNING_DAYS: i64 = 30;
 /// A backup older than this is reported.
 pub const BACKUP_DAYS_MAX: u64 = 7;

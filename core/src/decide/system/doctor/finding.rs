@@ -7,7 +7,7 @@ use crate::user::{AdminLogin, PolicyName, RadiusClientName, RealmName, ResolverN
 /// Expiry within this many days is serious, because the next check may not happen until after a holiday.
 const EXPIRY_SERIOUS_DAYS: i64 = 7;
 
-/// How urgent a finding is. Sorts the more urgent first.
+/// The urgency of a finding. More urgent values sort first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
     /// The second factor can be bypassed, or the cluster is about to fail.
@@ -73,7 +73,7 @@ pub enum Finding {
     },
     /// The last backup is too old; `None` if the audit log has none.
     NoRecentBackup(Option<UnixMillis>),
-    /// One more failure loses the quorum.
+    /// One more voter failure would lose quorum.
     NoSpareVoter {
         voters: usize,
         unreachable: Vec<u64>,
@@ -93,14 +93,14 @@ pub enum PolicyRisk {
     AutoassignmentWithoutPassword,
     /// `mfa_passOnNoToken`.
     SelfservicePassOnNoToken,
-    /// A right to enroll or assign tokens in the self-service, without `mfa_login`.
+    /// The policy allows self-service enrollment or assignment without `mfa_login`.
     EnrollmentWithoutMfa {
         /// An unused name for the policy that is missing.
         new_policy: PolicyName,
     },
     /// `fresh_factor=0`.
     FreshFactorOff {
-        /// Whether signing in to the self-service needs a second factor.
+        /// Whether signing in to the self-service portal needs a second factor.
         has_mfa_login: bool,
     },
     /// `enrollSPASS` or `enrollPW`.

@@ -1,4 +1,4 @@
-//! Checks the active policies. A policy is reported whoever it applies to, since one user without MFA is enough.
+//! Checks the active policies. Risks are reported even for a single user, since one account without MFA is enough.
 
 use super::finding::{Finding, PolicyRisk, SafeDefault, SharedResolver};
 use crate::configuration::Configuration;

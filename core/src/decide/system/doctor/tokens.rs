@@ -1,4 +1,4 @@
-//! Checks of the stored tokens.
+//! Checks for static password tokens and pairings that never expire.
 
 use std::ops::ControlFlow;
 

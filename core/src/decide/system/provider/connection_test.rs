@@ -41,7 +41,7 @@ impl Request for TestProvider {
     fn decide(&self, cx: &mut Context<'_>) -> Result<ProviderTest, Stop> {
         let (channel, name) = (self.params.channel()?, self.params.name()?);
         if recipient(self.to.as_deref()).is_some() {
-            // A test costs money and may disturb people.
+            // Sending a test message costs money and reaches a real recipient.
             require_system(cx, SystemRight::Write)?;
         }
         let configuration = cx.view.configuration();

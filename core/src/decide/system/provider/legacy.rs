@@ -147,7 +147,7 @@ mod tests {
     fn get(state: &mut TestState, key: &str) -> Option<String> {
         match state.run(&GetConfig { key: Some(key.to_owned()), other_parameters: false }).unwrap() {
             ConfigView::One(_, value) => value,
-            ConfigView::All(_) => panic!("all entries instead of one"),
+            ConfigView::All(_) => panic!("expected one entry, got all"),
         }
     }
 

@@ -18,9 +18,9 @@ pub struct ListSettings;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredSetting {
-    /// Its key, without the prefix `linotp.`.
+    /// The key, without the prefix `linotp.`.
     pub key: String,
-    /// Its value; `None` if it is secret.
+    /// The value, or `None` for a secret.
     pub value: Option<String>,
 }
 

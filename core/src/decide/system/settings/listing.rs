@@ -55,7 +55,7 @@ pub(crate) fn flat_config(configuration: &Configuration) -> BTreeMap<String, Str
     }
     for ((channel, name), provider) in &configuration.providers {
         if is_legacy_provider(*channel, name) {
-            // Its class is a setting.
+            // The legacy provider's class is stored as a setting, so it is already listed.
             all.insert(format!("{}Config", channel.config_key()), ciphertext(&provider.config));
             continue;
         }

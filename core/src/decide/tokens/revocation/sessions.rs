@@ -21,7 +21,7 @@ pub(super) enum Links {
     /// Links created in a user session, possibly by an attacker. Helpdesk links are kept, as one may replace the lost
     /// token.
     UserCreated,
-    /// The helpdesk's links too.
+    /// All links, including those created by the helpdesk.
     All,
 }
 

@@ -112,7 +112,7 @@ pub(super) enum TextFilter {
 /// A substring search across several fields. Types and resolvers are shared by many tokens, so they are matched up
 /// front.
 pub(super) struct SubstringSearch {
-    /// In lower case.
+    /// The search string in lower case.
     text: String,
     types: Vec<TokenType>,
     /// Each existing resolver, and whether its spec contains the search string.

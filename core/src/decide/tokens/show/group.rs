@@ -5,7 +5,7 @@ use crate::record::{TokenHead, TokenType, UsageV1};
 use crate::time::UnixMillis;
 use crate::validity::parse_validity;
 
-/// A token is expiring if it has fewer seconds left than this: two weeks, enough time to get a replacement.
+/// Tokens count as expiring during their last two weeks, which leaves time to get a replacement.
 const EXPIRY_WARNING_SECONDS: u64 = 14 * 86_400;
 
 /// The summary state of a token. If several apply, the first one wins.

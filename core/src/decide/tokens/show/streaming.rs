@@ -26,7 +26,7 @@ pub struct StreamTokens(pub ShowTokens);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Rows {
     All(Vec<TokenRow>),
-    /// More than [`ROWS_MAX`], available through [`NextRows`].
+    /// The page exceeds [`ROWS_MAX`], so its rows must be fetched with [`NextRows`].
     Deferred(Arc<LargePage>),
 }
 
@@ -151,7 +151,7 @@ mod tests {
             (long.tokens, long.page_size, long.pages),
             (full_list.tokens, full_list.page_size, full_list.pages)
         );
-        let Rows::Deferred(page) = long.rows else { panic!("a short page") };
+        let Rows::Deferred(page) = long.rows else { panic!("expected deferred rows") };
         assert_eq!(state.questions.len(), 1, "owners in a large file are looked up later");
         let (mut from, mut rows) = (0, Vec::new());
         while from < page.len() {

@@ -246,7 +246,7 @@ fn rows_include_the_owner() {
     assert_eq!((unassigned.owner, unassigned.user.username.as_str()), (None, ""));
 }
 
-/// A realm the administrator may not see does not narrow the list.
+/// A filter for a realm that the administrator cannot access is ignored, except in strict mode.
 #[test]
 fn forbidden_realm_is_ignored_or_rejected() {
     let mut state = state();

@@ -14,7 +14,7 @@ use crate::resolver_failure::ResolverFailure;
 use crate::resolver_name::spec;
 use crate::user::{ResolverName, UserEntry};
 
-/// The name of a draft. It is too short for a stored resolver, so a test never affects that resolver's connections.
+/// The name used for drafts. It is too short to be valid, so a test never affects a stored resolver's connections.
 const NAME: &str = "new";
 const SAMPLE_SIZE: usize = 5;
 const SERVERS: [&str; 4] = ["LDAPURI", "Server", "Database", "Connect"];

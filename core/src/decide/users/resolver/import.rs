@@ -41,7 +41,7 @@ impl Request for ImportUsers {
                 return Err(Refusal::Other("local administrators cannot be imported".to_owned()).into());
             }
             Some(existing) if existing.kind != ResolverKind::Sql || !existing.readonly => {
-                let text = format!("resolver {} exists already and is not a managed resolver", self.resolver);
+                let text = format!("resolver {} already exists and is not a managed resolver", self.resolver);
                 return Err(Refusal::Other(text).into());
             }
             Some(existing) => stored_users(existing, &self.resolver, cx.facts.keyring)?,

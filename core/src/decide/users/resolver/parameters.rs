@@ -115,7 +115,7 @@ impl ParameterReader<'_> {
             (Some(_), None) => SecretText::from(""),
             (Some(_), Some((_, secret))) if secret.expose().is_empty() => SecretText::from(""),
             (_, Some((_, secret))) if !self.destination_changed() => secret.clone(),
-            // A change to an anonymous account.
+            // The resolver is switching to anonymous access, which needs no secret.
             (Some(_), Some(_))
                 if self.sent.get(account(self.kind)).is_none_or(|name| name.trim().is_empty()) =>
             {

@@ -35,7 +35,7 @@ fn rejection_message(state: &mut TestState, request: &SetResolver) -> String {
     let before = state.run(&GetResolvers).unwrap();
     let refusal = state.run(request).unwrap_err();
     assert!(!state.last_audit().success);
-    assert_eq!(state.run(&GetResolvers).unwrap(), before, "something was stored");
+    assert_eq!(state.run(&GetResolvers).unwrap(), before, "a rejected request must store nothing");
     refusal.to_string()
 }
 
@@ -390,7 +390,7 @@ fn unchanged_definition_is_not_rewritten() {
     assert_ne!(state.index_revision(&IndexKey::Configuration), before);
 }
 
-/// Tokens follow their users to the new ids, by login.
+/// Token owners are matched by login and get their new IDs.
 #[test]
 fn changing_the_id_attribute_remaps_token_owners() {
     let mut state = TestState::with_users();
